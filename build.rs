@@ -14,7 +14,7 @@ fn main() {
     let of = |name: &str| std::env::var(name).unwrap_or_default();
     println!("cargo:rustc-env=SYSTOLE_PROFILE={}", of("PROFILE"));
     let native = of("HOST") == of("TARGET") && of("CARGO_CFG_TARGET_ENV") == "gnu";
-    if native && c_library().is_some_and(|version| version >= (2, 36)) {
+    if native && glibc_version().is_some_and(|version| version >= (2, 36)) {
         println!("cargo:rustc-link-arg-bins=-Wl,-z,pack-relative-relocs");
     }
     if native && let Some(directory) = unwinder().as_deref().and_then(|file| file.parent()) {
@@ -58,7 +58,7 @@ fn git(arguments: &[&str]) -> Option<String> {
 
 /// Returns the glibc version of the build machine. Binaries built here require at least that
 /// version anyway.
-fn c_library() -> Option<(u32, u32)> {
+fn glibc_version() -> Option<(u32, u32)> {
     let output = Command::new("getconf").arg("GNU_LIBC_VERSION").output().ok()?;
     let text = String::from_utf8(output.stdout).ok()?;
     let (major, minor) = text.trim().strip_prefix("glibc ")?.split_once('.')?;

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{CommandFactory as _, Parser, Subcommand};
-use lab::face::{complain, note};
+use lab::console::{note, report_error};
 
 use crate::compatible::{LINKS, exit_code, print};
 use crate::{links, manual};
@@ -180,7 +180,7 @@ fn warn_of_unoptimised_build() {
 }
 
 fn finish(result: Result<(), String>) -> ExitCode {
-    result.map_or_else(|text| complain(&format!("systole: {text}")), |()| ExitCode::SUCCESS)
+    result.map_or_else(|text| report_error(&format!("systole: {text}")), |()| ExitCode::SUCCESS)
 }
 
 #[cfg(test)]

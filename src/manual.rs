@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use pcs_cli::manual::plain;
+use pcs_cli::manual::escape_roff;
 
 use crate::command::grammar;
 use crate::compatible::LINKS;
@@ -55,12 +55,13 @@ fn page_of_tool(name: &str, purpose: &str) -> Result<String, String> {
         .and_then(|own| Command::new(own).args([name, "--help"]).stdin(Stdio::null()).output())
         .map_err(|error| format!("cannot run '{name} --help': {error}"))?;
     let help = if help.stdout.is_empty() { help.stderr } else { help.stdout };
-    let help: Vec<String> = String::from_utf8_lossy(&help).trim().lines().map(plain).collect();
+    let help: Vec<String> =
+        String::from_utf8_lossy(&help).trim().lines().map(escape_roff).collect();
     Ok(format!(
         ".TH {} 8 \"\" \"{SOURCE}\" \"Cluster administration\"\n.SH NAME\n{} \\- {}\n.SH DESCRIPTION\n.nf\n{}\n.fi\n{SEE_ALSO}",
         name.to_uppercase(),
-        plain(name),
-        plain(purpose),
+        escape_roff(name),
+        escape_roff(purpose),
         help.join("\n")
     ))
 }

@@ -87,7 +87,7 @@ fn rust_files(directory: &Path) -> Vec<PathBuf> {
     found
 }
 
-fn shown(path: &Path) -> String {
+fn relative_path(path: &Path) -> String {
     path.strip_prefix(root()).unwrap_or(path).display().to_string()
 }
 
@@ -163,7 +163,7 @@ fn phases_of_the_scheduler_use_earlier_ones_only() {
             for (number, line) in code_lines(&text) {
                 for later in &SCHEDULER_PHASES[position + 1..] {
                     if line.contains(&format!("crate::{later}::")) {
-                        wrong.push(format!("{}:{} uses {later}", shown(&path), number + 1));
+                        wrong.push(format!("{}:{} uses {later}", relative_path(&path), number + 1));
                     }
                 }
             }
@@ -173,15 +173,15 @@ fn phases_of_the_scheduler_use_earlier_ones_only() {
 }
 
 /// The maximum number of files in an import cycle within a crate.
-const CIRCLE_MAX: usize = 3;
+const IMPORT_CYCLE_MAX: usize = 3;
 
 #[test]
 fn no_more_than_three_files_import_each_other_in_a_circle() {
     let (mut seen, mut wrong) = (0, Vec::new());
     for name in LAYERS.iter().copied().flatten() {
         let imports = Imports::of_crate(&directory_of(name).join("src"));
-        seen += imports.taken.values().map(Vec::len).sum::<usize>();
-        for circle in imports.circles().iter().filter(|circle| circle.len() > CIRCLE_MAX) {
+        seen += imports.imported.values().map(Vec::len).sum::<usize>();
+        for circle in imports.circles().iter().filter(|circle| circle.len() > IMPORT_CYCLE_MAX) {
             wrong.push(format!("{name}: {}", circle.join(", ")));
         }
     }
@@ -194,18 +194,18 @@ fn no_more_than_three_files_import_each_other_in_a_circle() {
 #[derive(Default)]
 struct Imports {
     /// The paths that each module imports.
-    taken: BTreeMap<String, Vec<String>>,
+    imported: BTreeMap<String, Vec<String>>,
     /// The source path of each re-export (`pub use`).
-    passed_on: BTreeMap<String, String>,
+    reexports: BTreeMap<String, String>,
 }
 
 impl Imports {
     fn of_crate(source: &Path) -> Self {
         let mut files = rust_files(source);
         let of_tests = ["tests.rs", "stories.rs", "testing.rs"];
-        files.retain(|path| !of_tests.iter().any(|ending| shown(path).ends_with(ending)));
-        let taken = files.iter().map(|path| (module_of(source, path), Vec::new())).collect();
-        let mut imports = Self { taken, ..Self::default() };
+        files.retain(|path| !of_tests.iter().any(|ending| relative_path(path).ends_with(ending)));
+        let imported = files.iter().map(|path| (module_of(source, path), Vec::new())).collect();
+        let mut imports = Self { imported, ..Self::default() };
         for path in &files {
             imports.read(&module_of(source, path), &fs::read_to_string(path).unwrap_or_default());
         }
@@ -226,15 +226,15 @@ impl Imports {
                 let Some(name) = self.full_name(module, &name) else { continue };
                 if is_passed_on {
                     let last = name.rsplit("::").next().unwrap_or_default();
-                    self.passed_on.insert(join(module, last), name);
+                    self.reexports.insert(join(module, last), name);
                 } else {
-                    self.taken.entry(module.to_owned()).or_default().push(name);
+                    self.imported.entry(module.to_owned()).or_default().push(name);
                 }
             }
         }
         for path in paths_in_code(text) {
             let name = self.full_name(module, path);
-            self.taken.entry(module.to_owned()).or_default().extend(name);
+            self.imported.entry(module.to_owned()).or_default().extend(name);
         }
     }
 
@@ -250,16 +250,16 @@ impl Imports {
                 let is_further = rest.starts_with("super::");
                 if is_further { self.full_name(parent, rest) } else { Some(join(parent, rest)) }
             }
-            _ => self.taken.contains_key(&join(module, first)).then(|| join(module, name)),
+            _ => self.imported.contains_key(&join(module, first)).then(|| join(module, name)),
         }
     }
 
     /// Returns the module that defines `name`, following re-exports.
     fn origin<'a>(&'a self, mut name: &'a str) -> &'a str {
-        while let Some(from) = self.passed_on.get(name) {
+        while let Some(from) = self.reexports.get(name) {
             name = from;
         }
-        while !self.taken.contains_key(name) {
+        while !self.imported.contains_key(name) {
             name = name.rsplit_once("::").map_or("", |(module, _)| module);
         }
         name
@@ -269,7 +269,7 @@ impl Imports {
     fn needed_by<'a>(&'a self, module: &'a str) -> BTreeSet<&'a str> {
         let (mut needed, mut open) = (BTreeSet::new(), vec![module]);
         while let Some(next) = open.pop() {
-            for name in self.taken.get(next).into_iter().flatten() {
+            for name in self.imported.get(next).into_iter().flatten() {
                 let origin = self.origin(name);
                 if origin != next && needed.insert(origin) {
                     open.push(origin);
@@ -281,7 +281,7 @@ impl Imports {
 
     fn circles(&self) -> BTreeSet<Vec<&str>> {
         let needed: BTreeMap<&str, BTreeSet<&str>> =
-            self.taken.keys().map(|module| (module.as_str(), self.needed_by(module))).collect();
+            self.imported.keys().map(|module| (module.as_str(), self.needed_by(module))).collect();
         let need_each_other = |module: &str| {
             let others = needed[module].iter().copied();
             others
@@ -313,7 +313,7 @@ fn paths_in_code(text: &str) -> Vec<&str> {
 #[test]
 fn paths_in_code_count_as_imports() {
     let mut imports = Imports::default();
-    imports.taken.extend(["", "a", "b"].map(|module| (module.to_owned(), Vec::new())));
+    imports.imported.extend(["", "a", "b"].map(|module| (module.to_owned(), Vec::new())));
     imports.read("a", "fn f() {\n    crate::b::g::<u8>();\n}\n");
     assert!(imports.circles().iter().all(Vec::is_empty));
     imports.read("b", "fn g() {\n    super::a::f();\n}\n");
@@ -361,7 +361,7 @@ fn code_lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
 }
 
 fn is_test_file(path: &Path) -> bool {
-    let text = shown(path);
+    let text = relative_path(path);
     text.contains("/tests/")
         || text.starts_with("tests/")
         || text.ends_with("/tests.rs")
@@ -381,7 +381,11 @@ fn cores_do_no_io() {
             for (number, line) in code_lines(&text) {
                 for (word, why) in BANNED_IN_CORES {
                     if line.contains(word) {
-                        wrong.push(format!("{}:{}: {word}: {why}", shown(&path), number + 1));
+                        wrong.push(format!(
+                            "{}:{}: {word}: {why}",
+                            relative_path(&path),
+                            number + 1
+                        ));
                     }
                 }
             }
@@ -421,7 +425,7 @@ fn the_library_does_not_print_leak_exit_or_read_the_environment() {
         let text = fs::read_to_string(path).unwrap();
         for (number, line) in code_lines(&text) {
             for (call, reason) in BANNED_IN_LIBRARY.iter().filter(|(call, _)| line.contains(call)) {
-                wrong.push(format!("{}:{}: {call}: {reason}", shown(path), number + 1));
+                wrong.push(format!("{}:{}: {call}: {reason}", relative_path(path), number + 1));
             }
         }
     }
@@ -432,7 +436,7 @@ fn the_library_does_not_print_leak_exit_or_read_the_environment() {
 fn only_the_raft_module_uses_the_raft_crate() {
     let mut wrong = Vec::new();
     for path in rust_files(&root()) {
-        let name = shown(&path);
+        let name = relative_path(&path);
         if name.starts_with("membership/src/raft/")
             || name.starts_with("membership/raft-proto/")
             || name == "tests/tidy.rs"
@@ -458,9 +462,9 @@ fn only_the_raft_module_uses_the_raft_crate() {
 fn every_file_says_what_it_is_for() {
     let silent: Vec<String> = rust_files(&root())
         .iter()
-        .filter(|path| !shown(path).contains("/generated/"))
+        .filter(|path| !relative_path(path).contains("/generated/"))
         .filter(|path| !fs::read_to_string(path).unwrap().trim_start().starts_with("//!"))
-        .map(|path| shown(path))
+        .map(|path| relative_path(path))
         .collect();
     assert!(silent.is_empty(), "no `//!` on the first line: {}", silent.join(", "));
 }
@@ -484,7 +488,7 @@ fn messages_have_no_words_of_ours() {
         let text = fs::read_to_string(&path).unwrap();
         for (number, line) in code_lines(&text) {
             for word in OBSCURE.iter().filter(|word| line.contains(**word)) {
-                wrong.push(format!("{}:{}: {word}", shown(&path), number + 1));
+                wrong.push(format!("{}:{}: {word}", relative_path(&path), number + 1));
             }
         }
     }
@@ -492,7 +496,7 @@ fn messages_have_no_words_of_ours() {
 }
 
 /// Code patterns that indicate a duplicated helper, each with the files that may contain it.
-const ONE_HOME: &[(&str, &[&str])] = &[
+const UNIQUE_HELPERS: &[(&str, &[&str])] = &[
     ("Error::source(", &[]),
     ("strsim::", &["model/src/nearest.rs"]),
     // Two of these files replace a file and sync its directory. The others rename files that need
@@ -503,11 +507,11 @@ const ONE_HOME: &[(&str, &[&str])] = &[
             "exec/src/files.rs",
             "client/src/replace.rs",
             "membership/src/raft/log_store.rs",
-            "node/src/shell/birth.rs",
+            "node/src/shell/bootstrap.rs",
             "exec/src/log/file.rs",
             "status/src/event_files.rs",
             "lrmd/src/shell.rs",
-            "lrmd/src/kept.rs",
+            "lrmd/src/state_files.rs",
             "node/src/shell/move_over.rs",
         ],
     ),
@@ -517,9 +521,9 @@ const ONE_HOME: &[(&str, &[&str])] = &[
 fn small_helpers_are_not_written_again() {
     let mut wrong = Vec::new();
     for path in rust_files(&root()).into_iter().filter(|path| !is_test_file(path)) {
-        let (name, text) = (shown(&path), fs::read_to_string(&path).unwrap());
+        let (name, text) = (relative_path(&path), fs::read_to_string(&path).unwrap());
         for (number, line) in code_lines(&text) {
-            for (words, homes) in ONE_HOME {
+            for (words, homes) in UNIQUE_HELPERS {
                 if line.contains(words) && !homes.contains(&name.as_str()) {
                     wrong.push(format!("{name}:{}: {words}", number + 1));
                 }
@@ -551,7 +555,8 @@ fn the_tests_of_a_module_are_in_its_module_tests() {
         is_named_so && !name.contains("tests/")
     };
     let all = rust_files(&root());
-    let wrong: Vec<String> = all.iter().map(|path| shown(path)).filter(is_misplaced).collect();
+    let wrong: Vec<String> =
+        all.iter().map(|path| relative_path(path)).filter(is_misplaced).collect();
     assert!(wrong.is_empty(), "see CONTRIBUTING.md for their place: {}", wrong.join(", "));
 }
 
@@ -568,7 +573,7 @@ fn nothing_is_left_half_done() {
         let text = fs::read_to_string(&path).unwrap();
         for (number, line) in text.lines().enumerate() {
             if marks.iter().any(|mark| line.contains(mark)) {
-                wrong.push(format!("{}:{}: {}", shown(&path), number + 1, line.trim()));
+                wrong.push(format!("{}:{}: {}", relative_path(&path), number + 1, line.trim()));
             }
         }
     }
@@ -586,7 +591,7 @@ fn golden_cases_are_complete() {
         }
         for file in ["about.txt", "cib.xml", "expected.txt"] {
             if !directory.join(file).exists() {
-                wrong.push(format!("{} lacks {file}", shown(&directory)));
+                wrong.push(format!("{} lacks {file}", relative_path(&directory)));
             }
         }
     }
@@ -619,7 +624,7 @@ fn files_named_in_the_documentation_exist() {
         for path in paths_in(&text) {
             seen += 1;
             if !root().join(path).exists() {
-                missing.push(format!("{}: {path}", shown(page)));
+                missing.push(format!("{}: {path}", relative_path(page)));
             }
         }
     }

@@ -114,7 +114,7 @@ impl Error {
 fn rejection_text(reports: &[Report], cause: &Failed) -> String {
     let last = match cause {
         Failed::Because(report) => Some(&**report),
-        Failed::Reported | Failed::Said => None,
+        Failed::Reported | Failed::ReportedWithoutSummary => None,
     };
     reports.iter().chain(last).map(Report::text).collect::<Vec<_>>().join("\n")
 }

@@ -234,7 +234,7 @@ impl Session {
         }
         let cluster = self.cluster()?;
         // Every reader of an excerpt needs the live information next, so request both at once.
-        cluster.ask_ahead();
+        cluster.prefetch_info();
         query(cluster).map_err(Error::Read)
     }
 

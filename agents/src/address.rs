@@ -5,7 +5,7 @@ use std::net::{IpAddr, Ipv4Addr};
 
 use model::OcfCode;
 
-use crate::call::{Call, Failure, fail, tried};
+use crate::call::{Call, Failure, fail, with_context};
 use crate::interface;
 
 /// The maximum length of an interface name or label.
@@ -13,7 +13,7 @@ const LABEL_MAX: usize = 15;
 
 /// The address settings of an IPaddr2 resource.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Wanted {
+pub(crate) struct AddressConfig {
     pub(crate) ip: IpAddr,
     pub(crate) interface: Option<String>,
     pub(crate) prefix: Option<u8>,
@@ -29,7 +29,7 @@ pub(crate) struct Wanted {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Broadcast {
     /// The default: the broadcast address of the network that contains the IP address.
-    Usual,
+    NetworkDefault,
     /// `broadcast=+`: the last address of the subnet that the configured netmask defines.
     Last,
     /// `broadcast=-`: the first address of the subnet that the configured netmask defines. Very old
@@ -40,7 +40,7 @@ pub(crate) enum Broadcast {
 
 /// The interface and prefix length with which an address is assigned.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Place {
+pub(crate) struct AddressPlacement {
     pub(crate) interface: String,
     pub(crate) prefix: u8,
     /// The prefix length of the connected route to the address. It can differ from `prefix`, for
@@ -48,7 +48,7 @@ pub(crate) struct Place {
     pub(crate) network: u8,
 }
 
-impl Place {
+impl AddressPlacement {
     /// Returns the broadcast address for `ip`. IPv6 networks and networks of one or two addresses
     /// have no default broadcast address.
     pub(crate) fn broadcast(&self, ip: IpAddr, wanted: Broadcast) -> Option<IpAddr> {
@@ -58,7 +58,7 @@ impl Place {
         let first = |hosts: u32| Ipv4Addr::from_bits(ip.to_bits() & !hosts);
         match wanted {
             Broadcast::Given(address) => Some(address),
-            Broadcast::Usual => hosts(self.network).map(last),
+            Broadcast::NetworkDefault => hosts(self.network).map(last),
             Broadcast::Last => hosts(self.prefix).map(last),
             Broadcast::First => hosts(self.prefix).map(first),
         }
@@ -66,7 +66,7 @@ impl Place {
     }
 }
 
-impl Wanted {
+impl AddressConfig {
     /// Parses and validates the resource's parameters.
     pub(crate) fn read(call: &Call) -> Result<Self, Failure> {
         let wrong = |text: String| fail(OcfCode::NotConfigured, text);
@@ -90,7 +90,7 @@ impl Wanted {
             );
         }
         let ip = match call.meta("clone").and_then(|number| number.parse::<u8>().ok()) {
-            Some(number) if call.is_true("unique_clone_address") => plus(ip, number),
+            Some(number) if call.is_true("unique_clone_address") => add_offset(ip, number),
             _ => ip,
         };
         // Older configurations use the name `netmask`.
@@ -105,7 +105,7 @@ impl Wanted {
             },
         };
         let broadcast = match call.parameter("broadcast") {
-            None => Broadcast::Usual,
+            None => Broadcast::NetworkDefault,
             Some("+") => Broadcast::Last,
             Some("-") => Broadcast::First,
             Some(text) => match text.parse() {
@@ -141,7 +141,7 @@ impl Wanted {
 
     /// Determines the interface and prefix length. Values that are not configured come from the
     /// most specific directly connected network.
-    pub(crate) fn place(&self) -> Result<Place, Failure> {
+    pub(crate) fn resolve_placement(&self) -> Result<AddressPlacement, Failure> {
         if let Some(interface) = &self.interface
             && index(interface).is_none()
         {
@@ -152,13 +152,13 @@ impl Wanted {
             );
         }
         let route = interface::route(self.ip, self.interface.as_deref());
-        match tried(route, || "the routing table cannot be read".to_owned())? {
+        match with_context(route, || "the routing table cannot be read".to_owned())? {
             Some((interface, network)) => {
-                Ok(Place { interface, prefix: self.prefix.unwrap_or(network), network })
+                Ok(AddressPlacement { interface, prefix: self.prefix.unwrap_or(network), network })
             }
             // The address is outside the interface's networks.
             None if let (Some(interface), Some(prefix)) = (&self.interface, self.prefix) => {
-                Ok(Place { interface: interface.clone(), prefix, network: prefix })
+                Ok(AddressPlacement { interface: interface.clone(), prefix, network: prefix })
             }
             None => fail(
                 OcfCode::UnknownError,
@@ -205,7 +205,7 @@ fn prefix(text: &str, ip: IpAddr) -> Option<u8> {
         .then(|| u8::try_from(mask.count_ones()).unwrap_or(most))
 }
 
-fn plus(ip: IpAddr, number: u8) -> IpAddr {
+fn add_offset(ip: IpAddr, number: u8) -> IpAddr {
     match ip {
         IpAddr::V4(ip) => Ipv4Addr::from_bits(ip.to_bits().wrapping_add(number.into())).into(),
         IpAddr::V6(ip) => {
@@ -219,8 +219,8 @@ mod tests {
     use super::*;
     use crate::call::tests::call;
 
-    fn read(parameters: &[(&str, &str)]) -> Result<Wanted, Failure> {
-        Wanted::read(&call("IPaddr2", "start", parameters))
+    fn read(parameters: &[(&str, &str)]) -> Result<AddressConfig, Failure> {
+        AddressConfig::read(&call("IPaddr2", "start", parameters))
     }
 
     #[test]
@@ -252,7 +252,8 @@ mod tests {
 
     #[test]
     fn the_broadcast_address_follows_from_the_network_or_with_a_sign_from_the_netmask() {
-        let place = |prefix, network| Place { interface: "eth0".to_owned(), prefix, network };
+        let resolve_placement =
+            |prefix, network| AddressPlacement { interface: "eth0".to_owned(), prefix, network };
         let ip = IpAddr::from([10, 9, 0, 77]);
         for (text, prefix, network, expected) in [
             (None, 24, 24, Some([10, 9, 0, 255])),
@@ -270,7 +271,7 @@ mod tests {
             let parameters: Vec<_> =
                 parameters.iter().filter_map(|(name, value)| Some((*name, (*value)?))).collect();
             let wanted = read(&parameters).unwrap().broadcast;
-            let found = place(prefix, network).broadcast(ip, wanted);
+            let found = resolve_placement(prefix, network).broadcast(ip, wanted);
             assert_eq!(found, expected.map(IpAddr::from), "{text:?}, /{prefix} in /{network}");
         }
     }

@@ -31,7 +31,7 @@ pub(crate) fn announce(name: &str, ip: IpAddr, count: u64, interval_ms: u64, bac
     if count == 0 {
         return;
     }
-    if let Err(error) = once(name, ip) {
+    if let Err(error) = announce_once(name, ip) {
         note(&format!("{ip} could not be announced on {name}: {error}"));
         return;
     }
@@ -70,7 +70,7 @@ pub fn announce_held(addresses: &[String]) {
 }
 
 /// Sends the remaining announcements in the background process that [`announce`] started.
-pub(crate) fn continued(name: &str, ip: &str, count: &str, interval_ms: &str) -> OcfCode {
+pub(crate) fn run_background(name: &str, ip: &str, count: &str, interval_ms: &str) -> OcfCode {
     let (Ok(ip), Ok(count), Ok(interval_ms)) = (ip.parse(), count.parse(), interval_ms.parse())
     else {
         return OcfCode::InvalidParam;
@@ -85,13 +85,13 @@ fn repeat(name: &str, ip: IpAddr, count: u64, interval_ms: u64) {
         // If the address was removed in the meantime, another host may own it now.
         let ours = interface::addresses()
             .is_ok_and(|all| all.iter().any(|a| a.ip == ip && a.interface == name));
-        if !ours || once(name, ip).is_err() {
+        if !ours || announce_once(name, ip).is_err() {
             return;
         }
     }
 }
 
-fn once(name: &str, ip: IpAddr) -> io::Result<()> {
+fn announce_once(name: &str, ip: IpAddr) -> io::Result<()> {
     let link = interface::link(name)?;
     let Some((link, mac)) = link.and_then(|link| link.addr().map(|mac| (link, mac))) else {
         // Interfaces without a hardware address, such as tunnels, need no announcement.
@@ -139,7 +139,7 @@ fn arp(operation: u8, mac: Mac, sender: Ipv4Addr, target: Ipv4Addr) -> Vec<u8> {
 
 /// Sends an ARP probe for `ip` and waits up to one second. Returns the MAC address of another host
 /// that uses `ip`, if any.
-pub(crate) fn who_has(name: &str, ip: Ipv4Addr) -> io::Result<Option<String>> {
+pub(crate) fn arp_probe(name: &str, ip: Ipv4Addr) -> io::Result<Option<String>> {
     let Some(link) = interface::link(name)? else { return Ok(None) };
     let Some(mac) = link.addr() else { return Ok(None) };
     let socket = packet_socket()?;

@@ -23,7 +23,7 @@ pub(crate) fn fail<T>(code: OcfCode, reason: impl Into<String>) -> Result<T, Fai
 
 /// Converts an error to a generic OCF failure. The exit reason starts with the text that `what`
 /// returns.
-pub(crate) fn tried<T, E: fmt::Display>(
+pub(crate) fn with_context<T, E: fmt::Display>(
     result: Result<T, E>,
     what: impl FnOnce() -> String,
 ) -> Result<T, Failure> {
@@ -149,11 +149,11 @@ impl Call {
             .map(|(name, value)| format!("{name}={value}\n"))
             .chain([format!("# {} {}\n", self.kind, self.action)])
             .collect();
-        tried(std::fs::write(file, text), || format!("cannot write envfile {file}"))
+        with_context(std::fs::write(file, text), || format!("cannot write envfile {file}"))
     }
 
     /// Runs a cluster tool, which inherits stdout and stderr. Returns `true` if the tool succeeds.
-    pub(crate) fn tool(&self, program: &str, arguments: &[&str]) -> io::Result<bool> {
+    pub(crate) fn run_tool(&self, program: &str, arguments: &[&str]) -> io::Result<bool> {
         let status = Command::new(program)
             .args(arguments)
             .env_clear()
@@ -175,7 +175,7 @@ impl Call {
     ) -> Result<(), Failure> {
         let mut words = vec!["-n", name, "-U", value];
         words.extend(dampen.into_iter().flat_map(|time| ["-d", time]));
-        if tried(self.tool("attrd_updater", &words), no_updater)? {
+        if with_context(self.run_tool("attrd_updater", &words), no_updater)? {
             return Ok(());
         }
         fail(OcfCode::UnknownError, format!("node attribute {name} could not be set to {value}"))
@@ -196,7 +196,7 @@ impl Call {
     /// Removes a node attribute. If `attrd_updater` reports a failure, it is only logged, because a
     /// stale attribute does not affect the resource's state.
     pub(crate) fn remove_attribute(&self, name: &str) -> Result<(), Failure> {
-        if !tried(self.tool("attrd_updater", &["-D", "-n", name]), no_updater)? {
+        if !with_context(self.run_tool("attrd_updater", &["-D", "-n", name]), no_updater)? {
             note(&format!("node attribute {name} could not be removed"));
         }
         Ok(())

@@ -9,7 +9,7 @@ use model::OcfCode;
 use nix::ifaddrs::getifaddrs;
 use nix::net::if_::InterfaceFlags;
 
-use crate::call::{Call, Failure, fail, note, tried};
+use crate::call::{Call, Failure, fail, note, with_context};
 use crate::child;
 use crate::processes::{self, Comparison};
 use crate::state::State;
@@ -18,7 +18,7 @@ const STATE_PREFIX: &str = "/run/systole-check";
 
 /// Returns `true` if the check resource `id` is running on this node and passing.
 pub(crate) fn passes(id: &str) -> bool {
-    Memory::read(&State::at(format!("{STATE_PREFIX}-{id}")).read()).is_good
+    CheckState::read(&State::at(format!("{STATE_PREFIX}-{id}")).read()).is_good
 }
 
 /// Returns `true` if the check with this id has started on this node.
@@ -32,7 +32,7 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
     match call.action.as_str() {
         "start" => {
             state.check()?;
-            record(call, &state, Memory { is_good: run(call)?, others: 0 })
+            record(call, &state, CheckState { is_good: run(call)?, contrary_results: 0 })
         }
         "stop" => {
             state.remove()?;
@@ -41,7 +41,7 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
         }
         "monitor" | "status" if !state.exists() => Ok(OcfCode::NotRunning),
         "monitor" | "status" => {
-            let before = Memory::read(&state.read());
+            let before = CheckState::read(&state.read());
             record(call, &state, before.with(run(call)?, needed(call)?))
         }
         "reload-agent" => Ok(OcfCode::Ok),
@@ -58,31 +58,31 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
 /// The published result of a check, and the number of consecutive results that have contradicted
 /// it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Memory {
+struct CheckState {
     is_good: bool,
-    others: u64,
+    contrary_results: u64,
 }
 
-impl Memory {
+impl CheckState {
     fn read(text: &str) -> Self {
-        let (value, others) = text.split_once(' ').unwrap_or((text, "0"));
-        Self { is_good: value == "1", others: others.parse().unwrap_or(0) }
+        let (value, contrary_results) = text.split_once(' ').unwrap_or((text, "0"));
+        Self { is_good: value == "1", contrary_results: contrary_results.parse().unwrap_or(0) }
     }
 
     fn text(self) -> String {
-        format!("{} {}", u8::from(self.is_good), self.others)
+        format!("{} {}", u8::from(self.is_good), self.contrary_results)
     }
 
     /// Returns the state after one more result. `needed` holds the numbers of consecutive failures
     /// and successes that change the published result.
     fn with(self, is_good: bool, needed: (u64, u64)) -> Self {
         if is_good == self.is_good {
-            return Self { others: 0, ..self };
+            return Self { contrary_results: 0, ..self };
         }
         let needed = if is_good { needed.1 } else { needed.0 };
-        match self.others.saturating_add(1) {
-            others if others < needed => Self { others, ..self },
-            _ => Self { is_good, others: 0 },
+        match self.contrary_results.saturating_add(1) {
+            contrary_results if contrary_results < needed => Self { contrary_results, ..self },
+            _ => Self { is_good, contrary_results: 0 },
         }
     }
 }
@@ -97,7 +97,7 @@ fn attribute(call: &Call) -> String {
 }
 
 /// Stores and publishes a result. It is published each time, because a node can lose its attributes.
-fn record(call: &Call, state: &State, memory: Memory) -> Result<OcfCode, Failure> {
+fn record(call: &Call, state: &State, memory: CheckState) -> Result<OcfCode, Failure> {
     // Write the file first, because actions that the attribute change triggers may read it.
     state.replace(&memory.text())?;
     call.refresh_attribute(&attribute(call), if memory.is_good { "1" } else { "0" })?;
@@ -159,7 +159,8 @@ impl Test {
     fn problem(self) -> Result<Option<String>, Failure> {
         Ok(match self {
             Self::Command { mut command, timeout } => {
-                let mut child = tried(command.spawn(), || "/bin/sh cannot be run".to_owned())?;
+                let mut child =
+                    with_context(command.spawn(), || "/bin/sh cannot be run".to_owned())?;
                 match child::wait_until(&mut child, Instant::now() + timeout) {
                     Some(status) if status.success() => None,
                     Some(status) => Some(format!("the command ended with {status}")),
@@ -170,7 +171,8 @@ impl Test {
                 }
             }
             Self::Link(name) => {
-                let mut all = tried(getifaddrs(), || "interfaces cannot be listed".to_owned())?;
+                let mut all =
+                    with_context(getifaddrs(), || "interfaces cannot be listed".to_owned())?;
                 let working = InterfaceFlags::IFF_UP | InterfaceFlags::IFF_RUNNING;
                 match all.find(|entry| entry.interface_name == name) {
                     Some(entry) if entry.flags.contains(working) => None,
@@ -180,7 +182,7 @@ impl Test {
             }
             Self::Processes { words, comparison, min, max } => {
                 let count = processes::count(&words, comparison);
-                let count = tried(count, || "processes cannot be listed".to_owned())?;
+                let count = with_context(count, || "processes cannot be listed".to_owned())?;
                 (!(min..=max).contains(&count)).then(|| format!("{count} such processes run"))
             }
             Self::Nothing => None,
@@ -204,10 +206,10 @@ mod tests {
 
     #[test]
     fn the_attribute_changes_after_enough_results_in_a_row() {
-        let mut memory = Memory { is_good: true, others: 0 };
+        let mut memory = CheckState { is_good: true, contrary_results: 0 };
         let mut seen = Vec::new();
         for is_good in [false, true, false, false, false, true, true] {
-            memory = Memory::read(&memory.with(is_good, (3, 2)).text());
+            memory = CheckState::read(&memory.with(is_good, (3, 2)).text());
             seen.push(memory.is_good);
         }
         assert_eq!(seen, [true, true, true, true, false, false, true]);

@@ -8,7 +8,7 @@ use model::OcfCode;
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::{Group, Pid, User};
 
-use crate::call::{Failure, fail, sleep, tried};
+use crate::call::{Failure, fail, sleep, with_context};
 
 /// The time between SIGTERM and SIGKILL.
 const KILL_DELAY: Duration = Duration::from_secs(1);
@@ -16,13 +16,14 @@ const KILL_DELAY: Duration = Duration::from_secs(1);
 /// Makes a command run as `[USER]` or `[USER, GROUP]`. With an empty list it runs as the agent's user.
 pub(crate) fn set_user(command: &mut Command, names: &[String]) -> Result<(), Failure> {
     let Some(name) = names.first() else { return Ok(()) };
-    let found = tried(User::from_name(name), || format!("user {name} cannot be looked up"))?;
+    let found = with_context(User::from_name(name), || format!("user {name} cannot be looked up"))?;
     let Some(user) = found else {
         return fail(OcfCode::NotConfigured, format!("there is no user {name}"));
     };
     let mut gid = user.gid;
     if let Some(name) = names.get(1) {
-        let found = tried(Group::from_name(name), || format!("group {name} cannot be looked up"))?;
+        let found =
+            with_context(Group::from_name(name), || format!("group {name} cannot be looked up"))?;
         let Some(group) = found else {
             return fail(OcfCode::NotConfigured, format!("there is no group {name}"));
         };

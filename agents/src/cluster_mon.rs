@@ -8,7 +8,7 @@ use nix::errno::Errno;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 
-use crate::call::{Call, Failure, fail, sleep, tried};
+use crate::call::{Call, Failure, fail, sleep, with_context};
 
 /// Runs an action of `ocf:pacemaker:ClusterMon`.
 pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
@@ -18,16 +18,16 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
     };
     let pid_file = file("pidfile", "pid");
     match call.action.as_str() {
-        "start" if running(&pid_file).is_some() => Ok(OcfCode::Ok),
+        "start" if running_pid(&pid_file).is_some() => Ok(OcfCode::Ok),
         "start" => start(call, &pid_file, &file("htmlfile", "html")),
         "stop" => {
-            while let Some(pid) = running(&pid_file) {
+            while let Some(pid) = running_pid(&pid_file) {
                 // This loop needs no timeout, because the executor kills a stop that takes too
                 // long.
                 match kill(pid, Signal::SIGTERM) {
                     // The process has just exited.
                     Err(Errno::ESRCH) => break,
-                    told => tried(told, || "cannot end crm_mon".to_owned())?,
+                    result => with_context(result, || "cannot end crm_mon".to_owned())?,
                 }
                 sleep(std::time::Duration::from_millis(50));
             }
@@ -35,10 +35,10 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
             Ok(OcfCode::Ok)
         }
         "monitor" | "status" => {
-            Ok(if running(&pid_file).is_some() { OcfCode::Ok } else { OcfCode::NotRunning })
+            Ok(if running_pid(&pid_file).is_some() { OcfCode::Ok } else { OcfCode::NotRunning })
         }
         "validate-all" => {
-            seconds(call)?;
+            refresh_seconds(call)?;
             user(call)?;
             Ok(OcfCode::Ok)
         }
@@ -47,7 +47,7 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
 }
 
 /// Returns the PID in `pid_file` if it belongs to a running `crm_mon`.
-fn running(pid_file: &str) -> Option<Pid> {
+fn running_pid(pid_file: &str) -> Option<Pid> {
     let pid: i32 = fs::read_to_string(pid_file).ok()?.trim().parse().ok().filter(|pid| *pid > 1)?;
     // After a crash, another program may have reused the PID.
     let line = fs::read(format!("/proc/{pid}/cmdline")).ok()?;
@@ -56,7 +56,7 @@ fn running(pid_file: &str) -> Option<Pid> {
 
 /// Returns the refresh interval in seconds. An `update` value below 1000 means seconds, as in old
 /// guides. Larger values mean milliseconds.
-fn seconds(call: &Call) -> Result<u64, Failure> {
+fn refresh_seconds(call: &Call) -> Result<u64, Failure> {
     let update = call.number("update", 15_000)?;
     Ok(if update < 1000 { update.max(1) } else { update / 1000 })
 }
@@ -70,20 +70,20 @@ fn user(call: &Call) -> Result<&str, Failure> {
 }
 
 fn start(call: &Call, pid_file: &str, html_file: &str) -> Result<OcfCode, Failure> {
-    let seconds = seconds(call)?.to_string();
+    let refresh_seconds = refresh_seconds(call)?.to_string();
     let options = call.parameter("extra_options").unwrap_or_default();
-    let mut words = vec!["crm_mon", "-p", pid_file, "-d", "-i", &seconds];
+    let mut words = vec!["crm_mon", "-p", pid_file, "-d", "-i", &refresh_seconds];
     words.extend(options.split_whitespace());
     let output = format!("--output-to={html_file}");
     words.extend(["--output-as=html", &output]);
     let user = user(call)?;
     let began = if user == "root" {
-        call.tool(words[0], &words[1..])
+        call.run_tool(words[0], &words[1..])
     } else {
         let words = [&["-u", user, "--"], words.as_slice()].concat();
-        call.tool("runuser", &words)
+        call.run_tool("runuser", &words)
     };
-    if tried(began, || "crm_mon cannot be run".to_owned())? {
+    if with_context(began, || "crm_mon cannot be run".to_owned())? {
         return Ok(OcfCode::Ok);
     }
     fail(OcfCode::UnknownError, "crm_mon ended at once; its own words are in the log")
@@ -97,7 +97,10 @@ mod tests {
     #[test]
     fn small_numbers_are_seconds() {
         for (update, wanted) in [("", 15), ("10", 10), ("30000", 30), ("0", 1)] {
-            assert_eq!(seconds(&call("ClusterMon", "start", &[("update", update)])), Ok(wanted));
+            assert_eq!(
+                refresh_seconds(&call("ClusterMon", "start", &[("update", update)])),
+                Ok(wanted)
+            );
         }
     }
 

@@ -20,7 +20,7 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
         },
         "validate-all" => {
             wanted(call)?;
-            match Synchronisation::is_possible() {
+            match Synchronisation::check_available() {
                 Ok(()) => Ok(OcfCode::Ok),
                 Err(why) => fail(OcfCode::NotInstalled, why),
             }

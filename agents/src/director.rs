@@ -4,13 +4,13 @@
 use std::collections::BTreeMap;
 
 use ::director::core::NAMES;
-use ::director::service::{self, Asked, Refusal};
+use ::director::service::{self, DirectorError, RequestOutcome};
 use model::OcfCode;
 
 use crate::call::{Call, Failure, fail};
 
 /// The subcommand of `systole agent` that runs the director process.
-pub(crate) const WORK: &str = "balance";
+pub(crate) const BALANCE_SUBCOMMAND: &str = "balance";
 
 /// Runs an action of `ocf:systole:director`.
 pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
@@ -20,32 +20,32 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
         set.map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
     };
     match call.action.as_str() {
-        "start" => done(service::start(id, &parameters(), &["agent", WORK])),
-        "stop" => done(service::stop(id)),
+        "start" => to_ocf_result(service::start(id, &parameters(), &["agent", BALANCE_SUBCOMMAND])),
+        "stop" => to_ocf_result(service::stop(id)),
         "monitor" | "status" => match service::check(id) {
-            Asked::Answered(()) => Ok(OcfCode::Ok),
-            Asked::Absent => Ok(OcfCode::NotRunning),
-            Asked::Silent(why) => fail(OcfCode::UnknownError, why),
+            RequestOutcome::Responded(()) => Ok(OcfCode::Ok),
+            RequestOutcome::Absent => Ok(OcfCode::NotRunning),
+            RequestOutcome::Failed(why) => fail(OcfCode::UnknownError, why),
         },
-        "reload-agent" => done(service::change(id, &parameters())),
+        "reload-agent" => to_ocf_result(service::change(id, &parameters())),
         "validate-all" => {
-            done(service::validate(&parameters()).map(drop))?;
+            to_ocf_result(service::validate(&parameters()).map(drop))?;
             match service::validate_here(&parameters()) {
                 // This code bans only the local node, because the parameters may work on another
                 // node.
-                Err(Refusal::Parameters(why)) => fail(OcfCode::NotInstalled, why),
-                other => done(other.map(drop)),
+                Err(DirectorError::Parameters(why)) => fail(OcfCode::NotInstalled, why),
+                other => to_ocf_result(other.map(drop)),
             }
         }
         _ => Ok(OcfCode::UnimplementFeature),
     }
 }
 
-fn done(result: Result<(), Refusal>) -> Result<OcfCode, Failure> {
+fn to_ocf_result(result: Result<(), DirectorError>) -> Result<OcfCode, Failure> {
     match result {
         Ok(()) => Ok(OcfCode::Ok),
-        Err(Refusal::Parameters(why)) => fail(OcfCode::NotConfigured, why),
-        Err(Refusal::Failure(why)) => fail(OcfCode::UnknownError, why),
+        Err(DirectorError::Parameters(why)) => fail(OcfCode::NotConfigured, why),
+        Err(DirectorError::Failure(why)) => fail(OcfCode::UnknownError, why),
     }
 }
 

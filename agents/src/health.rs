@@ -7,14 +7,14 @@ use std::fs;
 
 use model::OcfCode;
 
-use crate::call::{Call, Failure, fail, sleep, tried};
+use crate::call::{Call, Failure, fail, sleep, with_context};
 use crate::state::State;
 
 /// The minimum number of clock ticks (1/100 s each) for a meaningful measurement.
 const TICKS_MIN: u64 = 20;
 
 /// A CPU metric with its node attribute and default thresholds.
-struct Measure {
+struct CpuMetric {
     attribute: &'static str,
     state: &'static str,
     /// The index of the metric among the numbers in the `cpu` line of `/proc/stat`.
@@ -27,8 +27,8 @@ struct Measure {
 }
 
 /// Runs an action of `ocf:pacemaker:HealthCPU`, which measures CPU idle time.
-pub(crate) fn processors(call: &Call) -> Result<OcfCode, Failure> {
-    let measure = Measure {
+pub(crate) fn health_cpu(call: &Call) -> Result<OcfCode, Failure> {
+    let measure = CpuMetric {
         attribute: "#health-cpu",
         state: "/run/health-cpu",
         column: 3,
@@ -42,7 +42,7 @@ pub(crate) fn processors(call: &Call) -> Result<OcfCode, Failure> {
 
 /// Runs an action of `ocf:pacemaker:HealthIOWait`, which measures I/O wait time.
 pub(crate) fn waiting(call: &Call) -> Result<OcfCode, Failure> {
-    let measure = Measure {
+    let measure = CpuMetric {
         attribute: "#health-iowait",
         state: "/run/health-iowait",
         column: 4,
@@ -54,13 +54,13 @@ pub(crate) fn waiting(call: &Call) -> Result<OcfCode, Failure> {
     act(call, &measure)
 }
 
-fn act(call: &Call, measure: &Measure) -> Result<OcfCode, Failure> {
+fn act(call: &Call, measure: &CpuMetric) -> Result<OcfCode, Failure> {
     let state = State::of(call, "state", measure.state, ".state");
     match call.action.as_str() {
         "start" => {
             state.check()?;
             limits(call, measure)?;
-            state.write(&counted()?)?;
+            state.write(&read_cpu_counters()?)?;
             Ok(OcfCode::Ok)
         }
         // Keep the attribute. Without it the node would appear healthy, and resources would move
@@ -72,12 +72,12 @@ fn act(call: &Call, measure: &Measure) -> Result<OcfCode, Failure> {
         "monitor" | "status" if !state.exists() => Ok(OcfCode::NotRunning),
         "monitor" | "status" => {
             let before = state.read();
-            let mut now = counted()?;
+            let mut now = read_cpu_counters()?;
             let mut measured = percent(&before, &now, measure.column);
             if measured.is_none() {
                 let before = now;
                 sleep(std::time::Duration::from_millis(500));
-                now = counted()?;
+                now = read_cpu_counters()?;
                 measured = percent(&before, &now, measure.column);
             }
             state.write(&now)?;
@@ -99,7 +99,7 @@ fn act(call: &Call, measure: &Measure) -> Result<OcfCode, Failure> {
 }
 
 /// Returns the yellow and red thresholds in percent.
-fn limits(call: &Call, measure: &Measure) -> Result<(u64, u64), Failure> {
+fn limits(call: &Call, measure: &CpuMetric) -> Result<(u64, u64), Failure> {
     let (yellow, red) =
         (call.number("yellow_limit", measure.yellow)?, call.number("red_limit", measure.red)?);
     let is_in_order = if measure.is_bad_below { red <= yellow } else { yellow <= red };
@@ -115,8 +115,9 @@ fn limits(call: &Call, measure: &Measure) -> Result<(u64, u64), Failure> {
 }
 
 /// Returns the line of `/proc/stat` that has the totals for all CPUs.
-fn counted() -> Result<String, Failure> {
-    let text = tried(fs::read_to_string("/proc/stat"), || "cannot read /proc/stat".to_owned())?;
+fn read_cpu_counters() -> Result<String, Failure> {
+    let text =
+        with_context(fs::read_to_string("/proc/stat"), || "cannot read /proc/stat".to_owned())?;
     Ok(text.lines().next().unwrap_or_default().to_owned())
 }
 
@@ -172,7 +173,7 @@ mod tests {
     #[test]
     fn limits_in_the_wrong_order_are_refused() {
         let limits = [("yellow_limit", "10"), ("red_limit", "50")];
-        let refused = processors(&call("HealthCPU", "validate-all", &limits)).unwrap_err();
+        let refused = health_cpu(&call("HealthCPU", "validate-all", &limits)).unwrap_err();
         assert_eq!(refused.code, OcfCode::NotConfigured);
         assert_eq!(waiting(&call("HealthIOWait", "validate-all", &limits)), Ok(OcfCode::Ok));
     }

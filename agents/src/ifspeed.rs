@@ -6,7 +6,7 @@ use std::path::Path;
 
 use model::OcfCode;
 
-use crate::call::{Call, Failure, fail, tried};
+use crate::call::{Call, Failure, fail, with_context};
 use crate::interface;
 use crate::state::State;
 
@@ -24,7 +24,7 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
         "start" => {
             interface(call)?;
             state.write("")?;
-            tell(call, name)
+            publish_speed(call, name)
         }
         "stop" => {
             state.remove()?;
@@ -32,7 +32,7 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
             Ok(OcfCode::Ok)
         }
         "monitor" | "status" if !state.exists() => Ok(OcfCode::NotRunning),
-        "monitor" | "status" => tell(call, name),
+        "monitor" | "status" => publish_speed(call, name),
         "reload-agent" => Ok(OcfCode::Ok),
         "validate-all" => {
             interface(call)?;
@@ -43,7 +43,7 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
     }
 }
 
-fn tell(call: &Call, name: &str) -> Result<OcfCode, Failure> {
+fn publish_speed(call: &Call, name: &str) -> Result<OcfCode, Failure> {
     let ports = call.parameter("bridge_ports").filter(|ports| *ports != "detect");
     let ports = ports.map(|ports| ports.split_whitespace().collect::<Vec<_>>());
     let speed = speed(Path::new(INTERFACES), &interface(call)?, ports.as_deref(), DEPTH_MAX);
@@ -57,7 +57,8 @@ fn interface(call: &Call) -> Result<String, Failure> {
     let name = match (call.parameter("iface"), call.parameter("ip")) {
         (Some(name), _) => name.to_owned(),
         (None, Some(ip)) => {
-            let addresses = tried(interface::addresses(), || "cannot list addresses".to_owned())?;
+            let addresses =
+                with_context(interface::addresses(), || "cannot list addresses".to_owned())?;
             let ip = ip.parse::<std::net::IpAddr>().or_else(|_| {
                 fail(OcfCode::NotConfigured, format!("parameter ip={ip} is not an address"))
             })?;
@@ -123,7 +124,7 @@ mod tests {
     use crate::call::tests::call;
 
     /// Creates fake sysfs files under `root`.
-    fn tells(root: &Path, files: &[(&str, &str)]) {
+    fn write_sysfs(root: &Path, files: &[(&str, &str)]) {
         for (file, text) in files {
             let path = root.join(file);
             fs::create_dir_all(path.parent().unwrap()).unwrap();
@@ -134,7 +135,7 @@ mod tests {
     #[test]
     fn what_carries_together_is_counted_together() {
         let root = tempfile::tempdir().unwrap();
-        tells(
+        write_sysfs(
             root.path(),
             &[
                 ("eth0/speed", "1000\n"),

@@ -8,7 +8,7 @@ use nix::sys::socket::LinkAddr;
 
 /// An address on an interface.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Assigned {
+pub(crate) struct InterfaceAddress {
     pub(crate) interface: String,
     pub(crate) ip: IpAddr,
     pub(crate) prefix: u8,
@@ -18,7 +18,7 @@ pub(crate) struct Assigned {
     pub(crate) has_carrier: bool,
 }
 
-impl Assigned {
+impl InterfaceAddress {
     /// Returns `true` if `ip` is in the same network as this address.
     pub(crate) fn covers(&self, ip: IpAddr) -> bool {
         contains(self.ip, self.prefix, ip)
@@ -34,7 +34,7 @@ pub(crate) fn has_carrier(interface: &str) -> std::io::Result<bool> {
 }
 
 /// Returns all addresses of all interfaces.
-pub(crate) fn addresses() -> std::io::Result<Vec<Assigned>> {
+pub(crate) fn addresses() -> std::io::Result<Vec<InterfaceAddress>> {
     let mut found = Vec::new();
     for entry in getifaddrs()? {
         let ip = |storage: &nix::sys::socket::SockaddrStorage| {
@@ -54,7 +54,7 @@ pub(crate) fn addresses() -> std::io::Result<Vec<Assigned>> {
         let prefix = u8::try_from(prefix).unwrap_or(0);
         let has_carrier = entry.flags.contains(CARRIER);
         let label = Some(entry.interface_name).filter(|label| *label != interface);
-        found.push(Assigned { interface, ip: address, prefix, label, has_carrier });
+        found.push(InterfaceAddress { interface, ip: address, prefix, label, has_carrier });
     }
     Ok(found)
 }
@@ -78,13 +78,13 @@ pub(crate) fn route(ip: IpAddr, only: Option<&str>) -> std::io::Result<Option<(S
 
 /// A network reached without a gateway.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Connected {
+struct ConnectedRoute {
     interface: String,
     network: IpAddr,
     prefix: u8,
 }
 
-fn best_route(routes: &[Connected], ip: IpAddr, only: Option<&str>) -> Option<(String, u8)> {
+fn best_route(routes: &[ConnectedRoute], ip: IpAddr, only: Option<&str>) -> Option<(String, u8)> {
     routes
         .iter()
         .filter(|route| only.is_none_or(|only| only == route.interface))
@@ -110,13 +110,13 @@ fn contains(network: IpAddr, prefix: u8, ip: IpAddr) -> bool {
     }
 }
 
-fn parse_ipv4_routes(text: &str) -> Vec<Connected> {
+fn parse_ipv4_routes(text: &str) -> Vec<ConnectedRoute> {
     text.lines().skip(1).filter_map(parse_ipv4_route).collect()
 }
 
 /// Parses a line of `/proc/net/route`: `Iface Destination Gateway Flags RefCnt Use Metric Mask …`.
 /// Addresses are printed as native-endian hex numbers.
-fn parse_ipv4_route(line: &str) -> Option<Connected> {
+fn parse_ipv4_route(line: &str) -> Option<ConnectedRoute> {
     let words: Vec<&str> = line.split_whitespace().collect();
     let [interface, destination, gateway, _, _, _, _, mask, ..] = words.as_slice() else {
         return None;
@@ -128,17 +128,17 @@ fn parse_ipv4_route(line: &str) -> Option<Connected> {
         return None;
     }
     let network = IpAddr::V4(Ipv4Addr::from_bits(number(destination)?));
-    Some(Connected { interface: (*interface).to_owned(), network, prefix })
+    Some(ConnectedRoute { interface: (*interface).to_owned(), network, prefix })
 }
 
-fn parse_ipv6_routes(text: &str) -> Vec<Connected> {
+fn parse_ipv6_routes(text: &str) -> Vec<ConnectedRoute> {
     text.lines().filter_map(parse_ipv6_route).collect()
 }
 
 /// Parses a line of `/proc/net/ipv6_route`:
 /// `destination prefix source prefix next-hop metric refcnt use flags interface`. Numbers are in
 /// hex.
-fn parse_ipv6_route(line: &str) -> Option<Connected> {
+fn parse_ipv6_route(line: &str) -> Option<ConnectedRoute> {
     const LOCAL: u32 = 0x8000_0000;
     /// The metric of the route that the kernel adds with an address.
     const KERNEL_METRIC: &str = "00000100";
@@ -158,26 +158,26 @@ fn parse_ipv6_route(line: &str) -> Option<Connected> {
         return None;
     }
     let network = IpAddr::V6(Ipv6Addr::from_bits(address(destination)?));
-    Some(Connected { interface: (*interface).to_owned(), network, prefix })
+    Some(ConnectedRoute { interface: (*interface).to_owned(), network, prefix })
 }
 
 /// The state of duplicate address detection (DAD) for an IPv6 address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Tentative {
+pub(crate) enum DadState {
     /// Detection is still in progress.
-    Asking,
+    InProgress,
     /// Another host uses the address.
     Duplicate,
     /// The address is not tentative and can be used.
-    No,
+    Usable,
 }
 
 /// Returns the state of duplicate address detection for an IPv6 address.
-pub(crate) fn tentative(ip: Ipv6Addr, interface: &str) -> std::io::Result<Tentative> {
-    Ok(parse_tentative(&std::fs::read_to_string("/proc/self/net/if_inet6")?, ip, interface))
+pub(crate) fn dad_state(ip: Ipv6Addr, interface: &str) -> std::io::Result<DadState> {
+    Ok(parse_dad_state(&std::fs::read_to_string("/proc/self/net/if_inet6")?, ip, interface))
 }
 
-fn parse_tentative(text: &str, ip: Ipv6Addr, interface: &str) -> Tentative {
+fn parse_dad_state(text: &str, ip: Ipv6Addr, interface: &str) -> DadState {
     const TENTATIVE: u32 = 0x40;
     const DAD_FAILED: u32 = 0x08;
     let wanted = format!("{:032x}", ip.to_bits());
@@ -189,15 +189,15 @@ fn parse_tentative(text: &str, ip: Ipv6Addr, interface: &str) -> Tentative {
         {
             let flags = u32::from_str_radix(flags, 16).unwrap_or(0);
             return if flags & DAD_FAILED != 0 {
-                Tentative::Duplicate
+                DadState::Duplicate
             } else if flags & TENTATIVE != 0 {
-                Tentative::Asking
+                DadState::InProgress
             } else {
-                Tentative::No
+                DadState::Usable
             };
         }
     }
-    Tentative::No
+    DadState::Usable
 }
 
 #[cfg(test)]
@@ -241,9 +241,9 @@ eth1\t640019AC\t00000000\t0001\t0\t0\t0\tE0FFFFFF\t0\t0\t0
     fn duplicates_and_tentative_addresses_are_told_apart() {
         let text = "fd000009000000000000000000000005 03 40 00 c0 lan0\n\
                     fd000009000000000000000000000006 03 40 00 88 lan0\n";
-        let state = |ip: &str| parse_tentative(text, ip.parse().unwrap(), "lan0");
-        assert_eq!(state("fd00:9::5"), Tentative::Asking);
-        assert_eq!(state("fd00:9::6"), Tentative::Duplicate);
-        assert_eq!(state("fd00:9::7"), Tentative::No);
+        let state = |ip: &str| parse_dad_state(text, ip.parse().unwrap(), "lan0");
+        assert_eq!(state("fd00:9::5"), DadState::InProgress);
+        assert_eq!(state("fd00:9::6"), DadState::Duplicate);
+        assert_eq!(state("fd00:9::7"), DadState::Usable);
     }
 }

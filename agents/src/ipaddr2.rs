@@ -8,10 +8,10 @@ use std::time::{Duration, Instant};
 use model::{OcfCode, Paths};
 use nix::sched::{CloneFlags, setns};
 
-use crate::address::{Place, Wanted, index};
+use crate::address::{AddressConfig, AddressPlacement, index};
 use crate::announce;
-use crate::call::{Call, Failure, fail, note, sleep, tried};
-use crate::interface::{self, Assigned, Tentative};
+use crate::call::{Call, Failure, fail, note, sleep, with_context};
+use crate::interface::{self, DadState, InterfaceAddress};
 use crate::netlink::{self, Address, AddressFlags};
 use crate::state::State;
 
@@ -21,11 +21,11 @@ const LOOPBACK: &str = "lo";
 pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
     enter_namespace(call)?;
     match call.action.as_str() {
-        "start" => start(call, &Wanted::read(call)?),
+        "start" => start(call, &AddressConfig::read(call)?),
         "stop" => stop(call),
         "monitor" | "status" => monitor(call),
         "validate-all" => {
-            check_link(&Wanted::read(call)?.place()?)?;
+            check_link(&AddressConfig::read(call)?.resolve_placement()?)?;
             Ok(OcfCode::Ok)
         }
         _ => Ok(OcfCode::UnimplementFeature),
@@ -34,7 +34,7 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
 
 /// The parameters that do not require running the agent for a monitor. They either locate the
 /// address or apply only when it is added.
-const PLAIN: [&str; 18] = [
+const FAST_PATH_PARAMETERS: [&str; 18] = [
     "ip",
     "nic",
     "cidr_netmask",
@@ -57,22 +57,24 @@ const PLAIN: [&str; 18] = [
 
 /// The lifetime of the cached address list. Monitors share the list because reading it gets slower
 /// with each address.
-const GOOD_FOR: Duration = Duration::from_millis(250);
+const CACHE_LIFETIME: Duration = Duration::from_millis(250);
 
 /// A cache of this node's IP addresses.
 #[derive(Debug, Default)]
-pub struct Addresses {
-    seen: Option<(Instant, Vec<Assigned>)>,
+pub struct AddressCache {
+    seen: Option<(Instant, Vec<InterfaceAddress>)>,
 }
 
-impl Addresses {
+impl AddressCache {
     /// Returns `true` if the resource's address is known to be assigned correctly, so that a
     /// monitor need not run the agent.
     ///
     /// Returns `false` if that is uncertain or if the parameters require further checks.
     pub fn has(&mut self, parameters: &BTreeMap<String, String>) -> bool {
         let is_plain = |(name, value): (&String, &String)| {
-            name.starts_with("CRM_meta_") || PLAIN.contains(&name.as_str()) || value.is_empty()
+            name.starts_with("CRM_meta_")
+                || FAST_PATH_PARAMETERS.contains(&name.as_str())
+                || value.is_empty()
         };
         let is_deep = parameters.get("OCF_CHECK_LEVEL").is_some_and(|level| level != "0");
         if is_deep || !parameters.iter().all(is_plain) {
@@ -81,8 +83,8 @@ impl Addresses {
         let environment =
             parameters.iter().map(|(name, value)| (format!("OCF_RESKEY_{name}"), value.clone()));
         let call = Call::new("IPaddr2", "monitor", environment.collect());
-        let Ok(wanted) = Wanted::read(&call) else { return false };
-        if self.seen.as_ref().is_none_or(|(at, _)| at.elapsed() > GOOD_FOR) {
+        let Ok(wanted) = AddressConfig::read(&call) else { return false };
+        if self.seen.as_ref().is_none_or(|(at, _)| at.elapsed() > CACHE_LIFETIME) {
             self.seen = interface::addresses().ok().map(|all| (Instant::now(), all));
         }
         let Some((_, all)) = &self.seen else { return false };
@@ -105,7 +107,7 @@ impl Addresses {
 /// Returns `None` unless exactly one interface qualifies.
 ///
 /// This spares the executor from reading the routing table, which can be huge.
-fn nearest_interface(all: &[Assigned], ip: IpAddr) -> Option<&str> {
+fn nearest_interface(all: &[InterfaceAddress], ip: IpAddr) -> Option<&str> {
     let others = || all.iter().filter(|other| other.ip != ip && other.covers(ip));
     let best = others().max_by_key(|other| other.prefix)?;
     others()
@@ -122,16 +124,18 @@ fn enter_namespace(call: &Call) -> Result<(), Failure> {
             format!("network_namespace={name}: there is no {path} on this node"),
         );
     }
-    let file = tried(File::open(&path), || format!("cannot open {path}"))?;
-    tried(setns(&file, CloneFlags::CLONE_NEWNET), || format!("cannot enter namespace {name}"))
+    let file = with_context(File::open(&path), || format!("cannot open {path}"))?;
+    with_context(setns(&file, CloneFlags::CLONE_NEWNET), || {
+        format!("cannot enter namespace {name}")
+    })
 }
 
-fn read_addresses() -> Result<Vec<Assigned>, Failure> {
-    tried(interface::addresses(), || "the node's addresses cannot be read".to_owned())
+fn read_addresses() -> Result<Vec<InterfaceAddress>, Failure> {
+    with_context(interface::addresses(), || "the node's addresses cannot be read".to_owned())
 }
 
 /// Returns the state file in which the start action saves `fact` for later actions.
-fn record(call: &Call, wanted: &Wanted, fact: &str) -> State {
+fn record(call: &Call, wanted: &AddressConfig, fact: &str) -> State {
     let paths = Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE));
     let directory = paths.resource_agents_run_dir();
     // If this fails, the later write reports the error.
@@ -146,7 +150,7 @@ fn record(call: &Call, wanted: &Wanted, fact: &str) -> State {
 /// Without `nic`, the routing table determines the interface. The interface recorded at start also
 /// counts, because its routes can disappear. If there is neither a route nor a record, as after a
 /// start by an earlier version, every interface except loopback counts.
-fn served(call: &Call, wanted: &Wanted) -> Result<Vec<Assigned>, Failure> {
+fn assignments(call: &Call, wanted: &AddressConfig) -> Result<Vec<InterfaceAddress>, Failure> {
     let mut found = read_addresses()?;
     found.retain(|assigned| is_wanted(wanted, assigned));
     if found.is_empty() {
@@ -156,7 +160,7 @@ fn served(call: &Call, wanted: &Wanted) -> Result<Vec<Assigned>, Failure> {
         Some(name) => vec![name.clone()],
         None => {
             let route = interface::route(wanted.ip, None);
-            let route = tried(route, || "the routing table cannot be read".to_owned())?;
+            let route = with_context(route, || "the routing table cannot be read".to_owned())?;
             let started_on = record(call, wanted, "interface").read();
             if route.is_none() && started_on.is_empty() {
                 found.retain(|assigned| assigned.interface != LOOPBACK);
@@ -171,7 +175,7 @@ fn served(call: &Call, wanted: &Wanted) -> Result<Vec<Assigned>, Failure> {
 
 /// Records the interface of a resource without `nic`. Errors are only logged, because a full `/run`
 /// must not fail the action.
-fn record_interface(call: &Call, wanted: &Wanted, interface: &str) {
+fn record_interface(call: &Call, wanted: &AddressConfig, interface: &str) {
     if wanted.interface.is_some() {
         return;
     }
@@ -183,7 +187,7 @@ fn record_interface(call: &Call, wanted: &Wanted, interface: &str) {
     }
 }
 
-fn is_wanted(wanted: &Wanted, assigned: &Assigned) -> bool {
+fn is_wanted(wanted: &AddressConfig, assigned: &InterfaceAddress) -> bool {
     assigned.ip == wanted.ip && wanted.prefix.is_none_or(|prefix| prefix == assigned.prefix)
 }
 
@@ -196,13 +200,15 @@ fn no_carrier<T>(interface: &str) -> Result<T, Failure> {
     )
 }
 
-fn wait_for_carrier(wanted: &Wanted, interface: &str) -> Result<(), Failure> {
+fn wait_for_carrier(wanted: &AddressConfig, interface: &str) -> Result<(), Failure> {
     /// The time to wait for a carrier. Ethernet negotiation takes a few seconds after a link is set
     /// up.
     const CARRIER_TIMEOUT: Duration = Duration::from_secs(5);
     let deadline = Instant::now() + CARRIER_TIMEOUT;
     let has_carrier = || {
-        tried(interface::has_carrier(interface), || format!("interface {interface} cannot be read"))
+        with_context(interface::has_carrier(interface), || {
+            format!("interface {interface} cannot be read")
+        })
     };
     while wanted.needs_carrier && !has_carrier()? {
         if Instant::now() > deadline {
@@ -213,13 +219,13 @@ fn wait_for_carrier(wanted: &Wanted, interface: &str) -> Result<(), Failure> {
     Ok(())
 }
 
-fn start(call: &Call, wanted: &Wanted) -> Result<OcfCode, Failure> {
-    if let Some(assigned) = served(call, wanted)?.first() {
+fn start(call: &Call, wanted: &AddressConfig) -> Result<OcfCode, Failure> {
+    if let Some(assigned) = assignments(call, wanted)?.first() {
         wait_for_carrier(wanted, &assigned.interface)?;
         record_interface(call, wanted, &assigned.interface);
         return Ok(OcfCode::Ok);
     }
-    let place = wanted.place()?;
+    let place = wanted.resolve_placement()?;
     check_link(&place)?;
     let interface = place.interface.as_str();
     let Some(number) = index(interface) else {
@@ -227,12 +233,15 @@ fn start(call: &Call, wanted: &Wanted) -> Result<OcfCode, Failure> {
     };
     let label = wanted.full_label(interface)?;
     // The kernel allows an IPv6 address only once per interface, regardless of its prefix length.
-    let is_in_the_way = |other: &Assigned| other.ip == wanted.ip && other.interface == interface;
+    let is_in_the_way =
+        |other: &InterfaceAddress| other.ip == wanted.ip && other.interface == interface;
     if wanted.ip.is_ipv6() && read_addresses()?.iter().any(is_in_the_way) {
         let reason = format!("{} is on {interface} already, with another prefix length", wanted.ip);
         return fail(OcfCode::UnknownError, reason);
     }
-    tried(netlink::set_up(number, true), || format!("interface {interface} cannot be set up"))?;
+    with_context(netlink::set_up(number, true), || {
+        format!("interface {interface} cannot be set up")
+    })?;
     wait_for_carrier(wanted, interface)?;
     if wanted.lvs {
         take_from_loopback(wanted.ip, &record(call, wanted, "loopback"))?;
@@ -241,7 +250,8 @@ fn start(call: &Call, wanted: &Wanted) -> Result<OcfCode, Failure> {
     if let IpAddr::V4(ip) = wanted.ip
         && call.is_true("run_arping")
     {
-        let asked = tried(announce::who_has(interface, ip), || format!("cannot ask for {ip}"))?;
+        let asked =
+            with_context(announce::arp_probe(interface, ip), || format!("cannot ask for {ip}"))?;
         if let Some(mac) = asked {
             return fail(
                 OcfCode::UnknownError,
@@ -263,7 +273,7 @@ fn start(call: &Call, wanted: &Wanted) -> Result<OcfCode, Failure> {
         preferred: wanted.preferred,
         ..Address::plain(number, wanted.ip, place.prefix)
     };
-    tried(netlink::add(&address), || {
+    with_context(netlink::add(&address), || {
         format!("{}/{} cannot be added to {interface}", wanted.ip, place.prefix)
     })?;
     // Without a carrier, the kernel does not start duplicate address detection.
@@ -278,10 +288,10 @@ fn start(call: &Call, wanted: &Wanted) -> Result<OcfCode, Failure> {
 
 /// Rejects InfiniBand interfaces. They use a different ARP format, so the address could not be
 /// announced, and clients would keep using the old node after a failover.
-fn check_link(place: &Place) -> Result<(), Failure> {
+fn check_link(place: &AddressPlacement) -> Result<(), Failure> {
     const INFINIBAND: u16 = 32;
     let name = &place.interface;
-    let link = tried(interface::link(name), || format!("interface {name} cannot be read"))?;
+    let link = with_context(interface::link(name), || format!("interface {name} cannot be read"))?;
     if link.is_some_and(|link| link.hatype() == INFINIBAND) {
         return fail(
             OcfCode::NotInstalled,
@@ -292,19 +302,19 @@ fn check_link(place: &Place) -> Result<(), Failure> {
 }
 
 /// Waits for IPv6 duplicate address detection to finish. The address is unusable until then.
-fn wait_for_duplicate_detection(ip: IpAddr, place: &Place) -> Result<(), Failure> {
+fn wait_for_duplicate_detection(ip: IpAddr, place: &AddressPlacement) -> Result<(), Failure> {
     /// The timeout for duplicate address detection. Detection takes one second by default, but
     /// interfaces can be slow to come up.
-    const PATIENCE: Duration = Duration::from_secs(15);
+    const DAD_TIMEOUT: Duration = Duration::from_secs(15);
     let IpAddr::V6(v6) = ip else { return Ok(()) };
-    let until = Instant::now() + PATIENCE;
+    let until = Instant::now() + DAD_TIMEOUT;
     loop {
-        let state = interface::tentative(v6, &place.interface);
-        match tried(state, || "the state of IPv6 addresses cannot be read".to_owned())? {
-            Tentative::No => return Ok(()),
-            Tentative::Duplicate => {
+        let state = interface::dad_state(v6, &place.interface);
+        match with_context(state, || "the state of IPv6 addresses cannot be read".to_owned())? {
+            DadState::Usable => return Ok(()),
+            DadState::Duplicate => {
                 if let Some(number) = index(&place.interface) {
-                    tried(netlink::remove(number, ip, place.prefix), || {
+                    with_context(netlink::remove(number, ip, place.prefix), || {
                         format!("duplicate {ip} cannot be removed")
                     })?;
                 }
@@ -313,20 +323,20 @@ fn wait_for_duplicate_detection(ip: IpAddr, place: &Place) -> Result<(), Failure
                     format!("{ip} is in use on the network of {} already", place.interface),
                 );
             }
-            Tentative::Asking if Instant::now() > until => {
+            DadState::InProgress if Instant::now() > until => {
                 return fail(
                     OcfCode::UnknownError,
-                    format!("{ip} is still tentative after {} s", PATIENCE.as_secs()),
+                    format!("{ip} is still tentative after {} s", DAD_TIMEOUT.as_secs()),
                 );
             }
-            Tentative::Asking => sleep(Duration::from_millis(20)),
+            DadState::InProgress => sleep(Duration::from_millis(20)),
         }
     }
 }
 
 fn stop(call: &Call) -> Result<OcfCode, Failure> {
     // An address with invalid parameters was never added.
-    let wanted = match Wanted::read(call) {
+    let wanted = match AddressConfig::read(call) {
         Ok(wanted) => wanted,
         Err(failure) if call.parameter("ip").is_some() => {
             note(&failure.reason);
@@ -334,10 +344,10 @@ fn stop(call: &Call) -> Result<OcfCode, Failure> {
         }
         Err(failure) => return Err(failure),
     };
-    let served = served(call, &wanted)?;
-    for assigned in &served {
+    let assignments = assignments(call, &wanted)?;
+    for assigned in &assignments {
         let Some(number) = index(&assigned.interface) else { continue };
-        tried(netlink::remove(number, assigned.ip, assigned.prefix), || {
+        with_context(netlink::remove(number, assigned.ip, assigned.prefix), || {
             format!("{} cannot be removed from {}", assigned.ip, assigned.interface)
         })?;
     }
@@ -348,7 +358,7 @@ fn stop(call: &Call) -> Result<OcfCode, Failure> {
         note(&failure.reason);
     }
     if wanted.lvs {
-        return_to_loopback(wanted.ip, &record(call, &wanted, "loopback"), !served.is_empty())?;
+        return_to_loopback(wanted.ip, &record(call, &wanted, "loopback"), !assignments.is_empty())?;
     }
     Ok(OcfCode::Ok)
 }
@@ -360,7 +370,7 @@ fn take_from_loopback(ip: IpAddr, record: &State) -> Result<(), Failure> {
     for assigned in read_addresses()?.iter().filter(|a| a.ip == ip && a.interface == LOOPBACK) {
         let label = assigned.label.as_deref().unwrap_or(LOOPBACK);
         record.write(&format!("{} {label}", assigned.prefix))?;
-        tried(netlink::remove(number, ip, assigned.prefix), || {
+        with_context(netlink::remove(number, ip, assigned.prefix), || {
             format!("{ip} cannot be taken from the loopback interface")
         })?;
     }
@@ -387,7 +397,7 @@ fn return_to_loopback(ip: IpAddr, record: &State, was_served: bool) -> Result<()
     {
         let label = ip.is_ipv4().then(|| label.to_owned());
         let address = Address { is_local: true, label, ..Address::plain(number, ip, prefix) };
-        tried(netlink::add(&address), || {
+        with_context(netlink::add(&address), || {
             format!("{ip} cannot be put back on the loopback interface")
         })?;
     }
@@ -395,7 +405,7 @@ fn return_to_loopback(ip: IpAddr, record: &State, was_served: bool) -> Result<()
 }
 
 fn monitor(call: &Call) -> Result<OcfCode, Failure> {
-    let wanted = match Wanted::read(call) {
+    let wanted = match AddressConfig::read(call) {
         Ok(wanted) => wanted,
         // A resource with invalid parameters cannot be running, so the probe reports it as stopped.
         Err(failure) if call.is_probe() && call.parameter("ip").is_some() => {
@@ -404,7 +414,7 @@ fn monitor(call: &Call) -> Result<OcfCode, Failure> {
         }
         Err(failure) => return Err(failure),
     };
-    let Some(assigned) = served(call, &wanted)?.into_iter().next() else {
+    let Some(assigned) = assignments(call, &wanted)?.into_iter().next() else {
         return Ok(OcfCode::NotRunning);
     };
     if wanted.needs_carrier && !assigned.has_carrier {
@@ -427,7 +437,7 @@ mod tests {
     fn only_an_address_that_is_certainly_there_needs_no_agent() {
         let is_in_place = |parameters: &[(&str, &str)]| {
             let pairs = parameters.iter().map(|(name, value)| ((*name).into(), (*value).into()));
-            Addresses::default().has(&pairs.collect())
+            AddressCache::default().has(&pairs.collect())
         };
         let there = ("ip", "127.0.0.1");
         assert!(is_in_place(&[there, ("nic", "lo"), ("CRM_meta_timeout", "20000")]));

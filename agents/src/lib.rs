@@ -39,7 +39,7 @@ use model::OcfCode;
 
 pub use announce::{announce_held, arp_claimant};
 use call::{Call, Failure};
-pub use ipaddr2::Addresses;
+pub use ipaddr2::AddressCache;
 
 /// A built-in OCF agent.
 #[derive(Clone, Copy, Debug)]
@@ -79,7 +79,7 @@ const AGENTS: [Agent; 19] = [
         provider: "pacemaker",
         kind: "HealthCPU",
         metadata: include_str!("metadata/pacemaker-healthcpu.xml"),
-        act: health::processors,
+        act: health::health_cpu,
     },
     Agent {
         provider: "pacemaker",
@@ -188,9 +188,9 @@ pub fn main(arguments: &[OsString]) -> ExitCode {
         arguments.iter().map(|word| word.to_string_lossy().into_owned()).collect();
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
     if let ["announce", interface, ip, count, interval_ms] = words.as_slice() {
-        return exit(announce::continued(interface, ip, count, interval_ms));
+        return exit(announce::run_background(interface, ip, count, interval_ms));
     }
-    if let [director::WORK, ..] = words.as_slice() {
+    if let [director::BALANCE_SUBCOMMAND, ..] = words.as_slice() {
         return ::director::service::main(&arguments[1..]);
     }
     if let ["alert", kind] = words.as_slice() {

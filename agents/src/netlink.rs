@@ -72,16 +72,16 @@ impl Address {
 /// Adds an address. Succeeds if the address already exists.
 pub(crate) fn add(address: &Address) -> io::Result<()> {
     let message = RouteNetlinkMessage::NewAddress(address.message());
-    unless(Errno::EEXIST, ask(message, NLM_F_CREATE | NLM_F_EXCL))
+    ignore_errno(Errno::EEXIST, send_request(message, NLM_F_CREATE | NLM_F_EXCL))
 }
 
 /// Removes an address. Succeeds if the address does not exist.
 pub(crate) fn remove(index: u32, ip: IpAddr, prefix: u8) -> io::Result<()> {
     let message = RouteNetlinkMessage::DelAddress(Address::plain(index, ip, prefix).message());
-    unless(Errno::EADDRNOTAVAIL, ask(message, 0))
+    ignore_errno(Errno::EADDRNOTAVAIL, send_request(message, 0))
 }
 
-fn unless(fine: Errno, result: io::Result<()>) -> io::Result<()> {
+fn ignore_errno(fine: Errno, result: io::Result<()>) -> io::Result<()> {
     match result {
         Err(error) if error.raw_os_error() == Some(fine as i32) => Ok(()),
         result => result,
@@ -94,7 +94,7 @@ pub(crate) fn set_up(index: u32, is_up: bool) -> io::Result<()> {
     link.header.index = index;
     link.header.flags = if is_up { LinkFlags::Up } else { LinkFlags::empty() };
     link.header.change_mask = LinkFlags::Up;
-    ask(RouteNetlinkMessage::NewLink(link), 0)
+    send_request(RouteNetlinkMessage::NewLink(link), 0)
 }
 
 /// Makes the kernel load a tunnel driver. This also creates the driver's fallback interface, which
@@ -103,10 +103,13 @@ pub(crate) fn load_tunnel(name: &str, kind: InfoKind) -> io::Result<()> {
     let mut link = LinkMessage::default();
     let info = LinkAttribute::LinkInfo(vec![LinkInfo::Kind(kind)]);
     link.attributes = vec![LinkAttribute::IfName(name.to_owned()), info];
-    unless(Errno::EEXIST, ask(RouteNetlinkMessage::NewLink(link), NLM_F_CREATE | NLM_F_EXCL))
+    ignore_errno(
+        Errno::EEXIST,
+        send_request(RouteNetlinkMessage::NewLink(link), NLM_F_CREATE | NLM_F_EXCL),
+    )
 }
 
-fn ask(message: RouteNetlinkMessage, flags: u16) -> io::Result<()> {
+fn send_request(message: RouteNetlinkMessage, flags: u16) -> io::Result<()> {
     Socket::open(Protocol::NetlinkRoute)?.request(
         message,
         flags | NLM_F_ACK,
@@ -122,7 +125,7 @@ mod tests {
     fn an_error_of_the_kernel_is_returned() {
         let mut link = LinkMessage::default();
         link.header.index = i32::MAX.unsigned_abs();
-        let error = ask(RouteNetlinkMessage::GetLink(link), 0).unwrap_err();
+        let error = send_request(RouteNetlinkMessage::GetLink(link), 0).unwrap_err();
         assert_eq!(error.raw_os_error(), Some(Errno::ENODEV as i32));
     }
 

@@ -5,7 +5,7 @@ use std::process::{Child, Command, Stdio};
 
 use model::OcfCode;
 
-use crate::call::{Call, Failure, fail, note, tried};
+use crate::call::{Call, Failure, fail, note, with_context};
 use crate::state::State;
 
 /// Runs an action of `ocf:pacemaker:ping`.
@@ -81,11 +81,11 @@ fn measure(call: &Call, hosts: &[&str]) -> Result<OcfCode, Failure> {
             .stdout(Stdio::null())
             .stderr(Stdio::null())
             .spawn();
-        running.push((host, tried(child, || "ping cannot be run".to_owned())?));
+        running.push((host, with_context(child, || "ping cannot be run".to_owned())?));
     }
     let mut answering: u64 = 0;
     for (host, mut child) in running {
-        let status = tried(child.wait(), || format!("ping {host}"))?;
+        let status = with_context(child.wait(), || format!("ping {host}"))?;
         if status.success() {
             answering += 1;
         } else {

@@ -7,7 +7,7 @@ use std::net::IpAddr;
 use model::OcfCode;
 
 use crate::address::index;
-use crate::call::{Call, Failure, fail, tried};
+use crate::call::{Call, Failure, fail, with_context};
 use crate::interface;
 use crate::netlink::{self, Address, InfoKind};
 use crate::state::State;
@@ -20,14 +20,14 @@ const SETTINGS: [(&str, &str); 2] = [("arp_ignore", "1"), ("arp_announce", "2")]
 
 /// The kind of interface that holds the virtual address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Home {
+enum InterfaceKind {
     /// The loopback interface, for direct routing.
     Loopback,
     /// A tunnel interface, for encapsulated packets.
     Tunnel,
 }
 
-impl Home {
+impl InterfaceKind {
     fn of(call: &Call) -> Result<Self, Failure> {
         match call.parameter("forward") {
             None | Some("dr") => Ok(Self::Loopback),
@@ -51,25 +51,25 @@ impl Home {
 pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
     let state = State::of(call, "state", "/run/resource-agents/realserver", ".state");
     match call.action.as_str() {
-        "start" => start(&addresses(call)?, Home::of(call)?, &state),
-        "stop" => stop(&addresses(call)?, Home::of(call)?, &state),
+        "start" => start(&addresses(call)?, InterfaceKind::of(call)?, &state),
+        "stop" => stop(&addresses(call)?, InterfaceKind::of(call)?, &state),
         "monitor" | "status" => {
-            let home = Home::of(call)?;
+            let interface_kind = InterfaceKind::of(call)?;
             let mut all = addresses(call)?.into_iter();
-            let missing = all.find(|ip| !matches!(is_here(*ip, home), Ok(true)));
+            let missing = all.find(|ip| !matches!(is_assigned(*ip, interface_kind), Ok(true)));
             match missing {
                 None if state.exists() => Ok(OcfCode::Ok),
                 None => Ok(OcfCode::NotRunning),
                 Some(ip) if state.exists() => fail(
                     OcfCode::UnknownError,
-                    format!("{ip} is no longer on the interface {}", home.interface(ip)),
+                    format!("{ip} is no longer on the interface {}", interface_kind.interface(ip)),
                 ),
                 Some(_) => Ok(OcfCode::NotRunning),
             }
         }
         "validate-all" => {
             addresses(call)?;
-            Home::of(call)?;
+            InterfaceKind::of(call)?;
             state.check()?;
             Ok(OcfCode::Ok)
         }
@@ -92,10 +92,11 @@ fn addresses(call: &Call) -> Result<Vec<IpAddr>, Failure> {
     Ok(all)
 }
 
-fn is_here(ip: IpAddr, home: Home) -> Result<bool, Failure> {
-    let all = tried(interface::addresses(), || "the node's addresses cannot be read".to_owned())?;
-    let is_it = |assigned: &interface::Assigned| {
-        assigned.ip == ip && assigned.interface == home.interface(ip)
+fn is_assigned(ip: IpAddr, interface_kind: InterfaceKind) -> Result<bool, Failure> {
+    let all =
+        with_context(interface::addresses(), || "the node's addresses cannot be read".to_owned())?;
+    let is_it = |assigned: &interface::InterfaceAddress| {
+        assigned.ip == ip && assigned.interface == interface_kind.interface(ip)
     };
     Ok(all.iter().any(is_it))
 }
@@ -106,84 +107,91 @@ fn file(name: &str) -> String {
 }
 
 fn write(file: &str, value: &str) -> Result<(), Failure> {
-    tried(fs::write(file, value), || format!("cannot write {value} to {file}"))
+    with_context(fs::write(file, value), || format!("cannot write {value} to {file}"))
 }
 
 /// Returns the ARP settings from before the first `realserver` resource changed them.
-fn former(state: &State) -> Result<String, Failure> {
+fn original_settings(state: &State) -> Result<String, Failure> {
     if let Some(known) =
         std::iter::once(state.clone()).chain(state.others(PREFIX)).find(State::exists)
     {
         return Ok(known.read());
     }
-    let mut former = String::new();
+    let mut original_settings = String::new();
     for (name, _) in SETTINGS {
         let file = file(name);
-        let before = tried(fs::read_to_string(&file), || format!("cannot read {file}"))?;
-        former.push_str(&format!("{name}={}\n", before.trim()));
+        let before = with_context(fs::read_to_string(&file), || format!("cannot read {file}"))?;
+        original_settings.push_str(&format!("{name}={}\n", before.trim()));
     }
-    Ok(former)
+    Ok(original_settings)
 }
 
-fn start(all: &[IpAddr], home: Home, state: &State) -> Result<OcfCode, Failure> {
+fn start(all: &[IpAddr], interface_kind: InterfaceKind, state: &State) -> Result<OcfCode, Failure> {
     state.check()?;
-    state.write(&former(state)?)?;
+    state.write(&original_settings(state)?)?;
     // Apply the settings before adding the address, or the host could reply to an ARP request for
     // it.
     for (name, value) in SETTINGS {
         write(&file(name), value)?;
     }
     for ip in all {
-        let interface = home.interface(*ip);
-        if home == Home::Tunnel {
+        let interface = interface_kind.interface(*ip);
+        if interface_kind == InterfaceKind::Tunnel {
             let kind = if ip.is_ipv4() { InfoKind::IpIp } else { InfoKind::Ip6Tnl };
-            tried(netlink::load_tunnel(interface, kind), || {
+            with_context(netlink::load_tunnel(interface, kind), || {
                 format!("this kernel has no tunnels, which {interface} is for")
             })?;
         }
         let Some(number) = index(interface) else {
             return fail(OcfCode::UnknownError, format!("this node has no interface {interface}"));
         };
-        if !is_here(*ip, home)? {
+        if !is_assigned(*ip, interface_kind)? {
             let prefix = if ip.is_ipv4() { 32 } else { 128 };
             let address = Address { is_local: true, ..Address::plain(number, *ip, prefix) };
-            tried(netlink::add(&address), || format!("{ip} cannot be added to {interface}"))?;
+            with_context(netlink::add(&address), || {
+                format!("{ip} cannot be added to {interface}")
+            })?;
         }
-        if home == Home::Tunnel {
+        if interface_kind == InterfaceKind::Tunnel {
             if ip.is_ipv4() {
                 // Use loose reverse path filtering, because the route back to the clients does not
                 // use the tunnel.
                 write(&format!("/proc/sys/net/ipv4/conf/{interface}/rp_filter"), "2")?;
             }
-            tried(netlink::set_up(number, true), || format!("{interface} cannot be set up"))?;
+            with_context(netlink::set_up(number, true), || {
+                format!("{interface} cannot be set up")
+            })?;
         }
     }
     Ok(OcfCode::Ok)
 }
 
-fn stop(all: &[IpAddr], home: Home, state: &State) -> Result<OcfCode, Failure> {
+fn stop(all: &[IpAddr], interface_kind: InterfaceKind, state: &State) -> Result<OcfCode, Failure> {
     // Without a state file, this resource was not started and does not own the address.
     if !state.exists() {
         return Ok(OcfCode::Ok);
     }
     for ip in all {
-        let interface = home.interface(*ip);
+        let interface = interface_kind.interface(*ip);
         let Some(number) = index(interface) else { continue };
-        if is_here(*ip, home)? {
+        if is_assigned(*ip, interface_kind)? {
             let prefix = if ip.is_ipv4() { 32 } else { 128 };
-            tried(netlink::remove(number, *ip, prefix), || {
+            with_context(netlink::remove(number, *ip, prefix), || {
                 format!("{ip} cannot be removed from {interface}")
             })?;
         }
-        let left =
-            tried(interface::addresses(), || "the node's addresses cannot be read".to_owned())?;
+        let left = with_context(interface::addresses(), || {
+            "the node's addresses cannot be read".to_owned()
+        })?;
         let is_used = left.iter().any(|other| {
             other.interface == interface
                 && other.ip.is_ipv4() == ip.is_ipv4()
                 && !is_link_local(other.ip)
         });
-        if home == Home::Tunnel && !is_used {
-            tried(netlink::set_up(number, false), || format!("{interface} cannot be set down"))?;
+        if interface_kind == InterfaceKind::Tunnel && !is_used {
+            with_context(netlink::set_up(number, false), || {
+                format!("{interface} cannot be set down")
+            })?;
         }
     }
     // The last `realserver` resource to stop restores the original settings.

@@ -7,7 +7,7 @@ use std::process::{Command, Output, Stdio};
 use model::OcfCode;
 use serde_json::Value;
 
-use crate::call::{Call, Failure, fail, tried};
+use crate::call::{Call, Failure, fail, with_context};
 use crate::state::State;
 
 const TYPES: [&str; 7] =
@@ -103,7 +103,7 @@ impl Route {
         command
             .args(["-json", if self.is_ipv6() { "-6" } else { "-4" }, "route", verb])
             .args(words);
-        tried(command.stdin(Stdio::null()).output(), || {
+        with_context(command.stdin(Stdio::null()).output(), || {
             "ip (package iproute2) cannot be run".into()
         })
     }
@@ -125,8 +125,8 @@ impl Route {
         if output.status.success() {
             return Ok(OcfCode::Ok);
         }
-        let (route, said) = (self.words.join(" "), String::from_utf8_lossy(&output.stderr));
-        fail(OcfCode::UnknownError, format!("'ip route {verb} {route}' failed: {}", said.trim()))
+        let (route, stderr) = (self.words.join(" "), String::from_utf8_lossy(&output.stderr));
+        fail(OcfCode::UnknownError, format!("'ip route {verb} {route}' failed: {}", stderr.trim()))
     }
 }
 

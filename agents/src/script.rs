@@ -7,7 +7,7 @@ use std::process::{Command, Stdio};
 
 use model::OcfCode;
 
-use crate::call::{Call, Failure, fail, note, tried};
+use crate::call::{Call, Failure, fail, note, with_context};
 use crate::state::State;
 
 /// The directories in which Heartbeat searches for scripts, in search order.
@@ -119,7 +119,8 @@ impl<'a> Script<'a> {
 
     fn run(&self, action: &str) -> Result<(), Failure> {
         let name = self.path.display();
-        let status = tried(self.command(action).status(), || format!("{name} cannot be run"))?;
+        let status =
+            with_context(self.command(action).status(), || format!("{name} cannot be run"))?;
         if status.success() {
             return Ok(());
         }
@@ -128,14 +129,14 @@ impl<'a> Script<'a> {
 
     fn is_running(&self) -> Result<bool, Failure> {
         let output = self.command("status").stderr(Stdio::inherit()).output();
-        let output = tried(output, || format!("{} cannot be run", self.path.display()))?;
-        Ok(says_running(&String::from_utf8_lossy(&output.stdout)))
+        let output = with_context(output, || format!("{} cannot be run", self.path.display()))?;
+        Ok(reports_running(&String::from_utf8_lossy(&output.stdout)))
     }
 }
 
 /// Returns `true` if the output of `status` reports a running service. The script's exit status is
 /// not used.
-fn says_running(output: &str) -> bool {
+fn reports_running(output: &str) -> bool {
     let lower = output.to_lowercase();
     let is_denied = lower.contains("not running") || lower.contains("not ok");
     !is_denied && (lower.contains("running") || output.contains("OK"))
@@ -143,16 +144,16 @@ fn says_running(output: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::{OcfCode, act, says_running};
+    use super::{OcfCode, act, reports_running};
     use crate::call::tests::call;
 
     #[test]
     fn the_text_of_status_decides() {
         for running in ["db is running", "Running (pid 7)", "[  OK  ]"] {
-            assert!(says_running(running), "{running}");
+            assert!(reports_running(running), "{running}");
         }
         for stopped in ["", "stopped", "db is not running", "NOT running", "look"] {
-            assert!(!says_running(stopped), "{stopped}");
+            assert!(!reports_running(stopped), "{stopped}");
         }
     }
 

@@ -6,7 +6,7 @@ use std::process::Command;
 use model::OcfCode;
 use serde::Deserialize;
 
-use crate::call::{Call, Failure, fail, tried};
+use crate::call::{Call, Failure, fail, with_context};
 use crate::state::State;
 
 const ATTRIBUTE: &str = "#health-smart";
@@ -19,7 +19,7 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
             state.check()?;
             let colour = colour(call)?;
             state.write("")?;
-            tell(call, colour)
+            publish_colour(call, colour)
         }
         "stop" => {
             state.remove()?;
@@ -27,7 +27,7 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
             Ok(OcfCode::Ok)
         }
         "monitor" | "status" if !state.exists() => Ok(OcfCode::NotRunning),
-        "monitor" | "status" => tell(call, colour(call)?),
+        "monitor" | "status" => publish_colour(call, colour(call)?),
         "reload-agent" => Ok(OcfCode::Ok),
         "validate-all" => {
             state.check()?;
@@ -39,7 +39,7 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
     }
 }
 
-fn tell(call: &Call, colour: Colour) -> Result<OcfCode, Failure> {
+fn publish_colour(call: &Call, colour: Colour) -> Result<OcfCode, Failure> {
     let value = match colour {
         Colour::Green => "green",
         Colour::Yellow => "yellow",
@@ -97,10 +97,10 @@ fn colour(call: &Call) -> Result<Colour, Failure> {
             if let Some(kind) = kind {
                 command.arg(format!("--device={kind}"));
             }
-            let said = command.arg(drive).output().or_else(|error| {
+            let output = command.arg(drive).output().or_else(|error| {
                 fail(OcfCode::NotInstalled, format!("{program} cannot be run: {error}"))
             })?;
-            worst = worst.max(judge(drive, &said.stdout, limits)?);
+            worst = worst.max(evaluate_report(drive, &output.stdout, limits)?);
         }
     }
     Ok(worst)
@@ -123,8 +123,8 @@ struct Temperature {
     current: i64,
 }
 
-fn judge(drive: &str, said: &[u8], limits: (i64, i64, i64)) -> Result<Colour, Failure> {
-    let report: Report = tried(serde_json::from_slice(said), || {
+fn evaluate_report(drive: &str, output: &[u8], limits: (i64, i64, i64)) -> Result<Colour, Failure> {
+    let report: Report = with_context(serde_json::from_slice(output), || {
         format!("smartctl gave no JSON for {drive} (version 7 or later is needed)")
     })?;
     let Some(status) = report.smart_status else {
@@ -145,9 +145,10 @@ mod tests {
 
     #[test]
     fn a_drive_is_judged_by_its_status_and_temperature() {
-        let judge = |text: &str| super::judge("/dev/sda", text.as_bytes(), (0, 60, 5));
+        let evaluate_report =
+            |text: &str| super::evaluate_report("/dev/sda", text.as_bytes(), (0, 60, 5));
         let of = |passed: bool, degrees: i64| {
-            judge(&format!(
+            evaluate_report(&format!(
                 "{{\"smart_status\":{{\"passed\":{passed}}},\"temperature\":{{\"current\":{degrees}}}}}"
             ))
         };
@@ -155,8 +156,8 @@ mod tests {
         assert_eq!(of(true, 56), Ok(Colour::Yellow));
         assert_eq!(of(true, 61), Ok(Colour::Red));
         assert_eq!(of(false, 30), Ok(Colour::Red));
-        assert_eq!(judge("{\"smart_status\":{\"passed\":true}}"), Ok(Colour::Green));
-        assert!(judge("{}").unwrap_err().reason.contains("/dev/sda does not tell"));
-        assert!(judge("usage: smartctl").is_err());
+        assert_eq!(evaluate_report("{\"smart_status\":{\"passed\":true}}"), Ok(Colour::Green));
+        assert!(evaluate_report("{}").unwrap_err().reason.contains("/dev/sda does not tell"));
+        assert!(evaluate_report("usage: smartctl").is_err());
     }
 }

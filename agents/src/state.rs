@@ -4,10 +4,10 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use exec::files::{self, Keeping};
+use exec::files::{self, FileOptions};
 use model::OcfCode;
 
-use crate::call::{Call, Failure, fail, tried};
+use crate::call::{Call, Failure, fail, with_context};
 
 /// The state file of a resource.
 #[derive(Clone, Debug)]
@@ -63,15 +63,15 @@ impl State {
     }
 
     pub(crate) fn write(&self, text: &str) -> Result<(), Failure> {
-        tried(fs::write(&self.path, text), || {
+        with_context(fs::write(&self.path, text), || {
             format!("cannot write state file {}", self.path.display())
         })
     }
 
     /// Replaces the file atomically.
     pub(crate) fn replace(&self, text: &str) -> Result<(), Failure> {
-        let keeping = Keeping { mode: 0o644, ..Keeping::RUNTIME };
-        tried(files::replace(&self.path, text.as_bytes(), keeping), || {
+        let keeping = FileOptions { mode: 0o644, ..FileOptions::RUNTIME };
+        with_context(files::replace(&self.path, text.as_bytes(), keeping), || {
             format!("cannot write state file {}", self.path.display())
         })
     }
@@ -79,7 +79,9 @@ impl State {
     pub(crate) fn remove(&self) -> Result<(), Failure> {
         match fs::remove_file(&self.path) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => {
-                tried(Err(error), || format!("cannot remove state file {}", self.path.display()))
+                with_context(Err(error), || {
+                    format!("cannot remove state file {}", self.path.display())
+                })
             }
             _ => Ok(()),
         }

@@ -69,8 +69,10 @@ fn role(state: &State) -> OcfCode {
 /// a user may run the agent without a cluster.
 fn set_score(call: &Call, score: Option<&str>) {
     let result = match score {
-        Some(score) => call.tool("crm_attribute", &["--promotion", "-l", "reboot", "-v", score]),
-        None => call.tool("crm_attribute", &["--promotion", "-l", "reboot", "-D"]),
+        Some(score) => {
+            call.run_tool("crm_attribute", &["--promotion", "-l", "reboot", "-v", score])
+        }
+        None => call.run_tool("crm_attribute", &["--promotion", "-l", "reboot", "-D"]),
     };
     match result {
         Ok(true) => {}

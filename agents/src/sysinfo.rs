@@ -6,7 +6,7 @@ use std::os::unix::fs::FileTypeExt as _;
 
 use model::OcfCode;
 
-use crate::call::{Call, Failure, fail, tried};
+use crate::call::{Call, Failure, fail, with_context};
 use crate::state::State;
 
 /// Runs an action of `ocf:pacemaker:SysInfo`.
@@ -16,46 +16,47 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
         "start" => {
             state.check()?;
             state.write("")?;
-            tell(call)
+            publish_attributes(call)
         }
         "stop" => {
             state.remove()?;
             Ok(OcfCode::Ok)
         }
         "monitor" | "status" if !state.exists() => Ok(OcfCode::NotRunning),
-        "monitor" | "status" => tell(call),
+        "monitor" | "status" => publish_attributes(call),
         "reload-agent" => Ok(OcfCode::Ok),
         "validate-all" => {
             state.check()?;
             unit(call.parameter("disk_unit"))?;
-            least(call)?;
+            min_free_bytes(call)?;
             Ok(OcfCode::Ok)
         }
         _ => Ok(OcfCode::UnimplementFeature),
     }
 }
 
-fn tell(call: &Call) -> Result<OcfCode, Failure> {
-    let read = |file: &str| tried(fs::read_to_string(file), || format!("cannot read {file}"));
+fn publish_attributes(call: &Call) -> Result<OcfCode, Failure> {
+    let read =
+        |file: &str| with_context(fs::read_to_string(file), || format!("cannot read {file}"));
     let processors = read("/proc/cpuinfo")?;
     let memory = read("/proc/meminfo")?;
-    let system = tried(nix::sys::utsname::uname(), || "uname".to_owned())?;
+    let system = with_context(nix::sys::utsname::uname(), || "uname".to_owned())?;
     let text = |text: &std::ffi::OsStr| text.to_string_lossy().into_owned();
     let mut facts = vec![
         ("arch".to_owned(), text(system.machine())),
         ("os".to_owned(), format!("{}-{}", text(system.sysname()), text(system.release()))),
     ];
-    facts.extend(of_processors(&processors));
+    facts.extend(cpu_attributes(&processors));
     // The second field is the five-minute load average.
     let load = read("/proc/loadavg")?.split(' ').nth(1).map(str::to_owned);
     facts.extend(load.map(|load| ("cpu_load".to_owned(), load)));
-    facts.extend(of_memory(&memory));
+    facts.extend(memory_attributes(&memory));
     let mut is_full = false;
-    let (unit, least) = (unit(call.parameter("disk_unit"))?, least(call)?);
+    let (unit, min_free_bytes) = (unit(call.parameter("disk_unit"))?, min_free_bytes(call)?);
     let disks = call.parameter("disks").unwrap_or_default().split_whitespace();
     for disk in ["/"].into_iter().chain(disks.filter(|disk| *disk != "/")) {
         let free = free_bytes(disk)?;
-        is_full |= least.is_some_and(|least| free < least);
+        is_full |= min_free_bytes.is_some_and(|min_free_bytes| free < min_free_bytes);
         facts.push((attribute_of(disk), (free / unit).to_string()));
     }
     let health = if is_full { "red" } else { "green" };
@@ -73,7 +74,7 @@ fn value<'a>(text: &'a str, name: &str) -> Option<&'a str> {
     lines.filter(|(key, _)| key.trim() == name).map(|(_, value)| value.trim()).next()
 }
 
-fn of_processors(text: &str) -> Vec<(String, String)> {
+fn cpu_attributes(text: &str) -> Vec<(String, String)> {
     let count = text.lines().filter(|line| line.starts_with("processor")).count();
     let speed = value(text, "bogomips").or_else(|| value(text, "BogoMIPS"));
     let facts = [("cpu_info", value(text, "model name")), ("cpu_speed", speed)];
@@ -86,7 +87,7 @@ fn of_processors(text: &str) -> Vec<(String, String)> {
 }
 
 /// Returns the memory attributes in megabytes. Memory that the kernel can reclaim counts as free.
-fn of_memory(text: &str) -> Vec<(String, String)> {
+fn memory_attributes(text: &str) -> Vec<(String, String)> {
     let known =
         [("ram_total", "MemTotal"), ("ram_free", "MemAvailable"), ("free_swap", "SwapFree")];
     let megabytes = |field: &str| {
@@ -113,12 +114,12 @@ fn free_bytes(disk: &str) -> Result<u64, Failure> {
     let is_device = fs::metadata(disk).is_ok_and(|about| about.file_type().is_block_device());
     let mounts =
         if is_device { fs::read_to_string("/proc/self/mounts") } else { Ok(String::new()) };
-    let mounts = tried(mounts, || "cannot read /proc/self/mounts".to_owned())?;
+    let mounts = with_context(mounts, || "cannot read /proc/self/mounts".to_owned())?;
     let place = if is_device { mounted_at(&mounts, disk) } else { Some(disk.to_owned()) };
     let Some(place) = place else {
         return fail(OcfCode::NotConfigured, format!("{disk} in parameter disks is not mounted"));
     };
-    let about = tried(nix::sys::statvfs::statvfs(place.as_str()), || {
+    let about = with_context(nix::sys::statvfs::statvfs(place.as_str()), || {
         format!("cannot ask for the free space of {disk}")
     })?;
     Ok(about.blocks_available().saturating_mul(about.fragment_size()))
@@ -150,7 +151,7 @@ fn unit(letter: Option<&str>) -> Result<u64, Failure> {
 }
 
 /// Returns the `min_disk_free` parameter in bytes, if it is set.
-fn least(call: &Call) -> Result<Option<u64>, Failure> {
+fn min_free_bytes(call: &Call) -> Result<Option<u64>, Failure> {
     let Some(text) = call.parameter("min_disk_free") else { return Ok(None) };
     let digits = text.trim_end_matches(|letter: char| letter.is_ascii_alphabetic());
     let letters = &text[digits.len()..];
@@ -175,7 +176,7 @@ mod tests {
                           processor\t: 1\nmodel name\t: Some CPU 3 GHz\nbogomips\t: 4890.82\n";
         let memory = "MemTotal:       24683712 kB\nMemFree:         1024 kB\nMemAvailable:    2048000 kB\n\
                       SwapFree:              0 kB\n";
-        let facts = [of_processors(processors), of_memory(memory)].concat();
+        let facts = [cpu_attributes(processors), memory_attributes(memory)].concat();
         let facts: Vec<String> =
             facts.iter().map(|(name, value)| format!("{name}={value}")).collect();
         assert_eq!(
@@ -204,18 +205,22 @@ mod tests {
 
     #[test]
     fn the_least_that_must_be_free_has_a_unit() {
-        let least = |text, unit| {
-            super::least(&call(
+        let min_free_bytes = |text, unit| {
+            super::min_free_bytes(&call(
                 "SysInfo",
                 "monitor",
                 &[("min_disk_free", text), ("disk_unit", unit)],
             ))
         };
-        assert_eq!(least("", "G"), Ok(None));
-        assert_eq!(least("2", "K"), Ok(Some(2048)));
-        assert_eq!(least("3m", "G"), Ok(Some(3 << 20)));
+        assert_eq!(min_free_bytes("", "G"), Ok(None));
+        assert_eq!(min_free_bytes("2", "K"), Ok(Some(2048)));
+        assert_eq!(min_free_bytes("3m", "G"), Ok(Some(3 << 20)));
         for (text, unit) in [("much", "G"), ("3X", "G"), ("3", "Z")] {
-            assert_eq!(least(text, unit).unwrap_err().code, OcfCode::NotConfigured, "{text}{unit}");
+            assert_eq!(
+                min_free_bytes(text, unit).unwrap_err().code,
+                OcfCode::NotConfigured,
+                "{text}{unit}"
+            );
         }
     }
 }

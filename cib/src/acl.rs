@@ -39,11 +39,11 @@ pub enum Permissions {
 }
 
 /// The users who are exempt from ACLs because they own the CIB files.
-const ABOVE_LISTS: [&str; 2] = ["root", "hacluster"];
+const EXEMPT_USERS: [&str; 2] = ["root", "hacluster"];
 
 /// Returns `true` if ACLs never apply to this user.
 pub fn is_exempt(user: &str) -> bool {
-    ABOVE_LISTS.contains(&user)
+    EXEMPT_USERS.contains(&user)
 }
 
 /// The access levels of one user, keyed by the child indices that lead from the root to an element.
@@ -52,11 +52,11 @@ pub type Grants = BTreeMap<Vec<usize>, Grant>;
 /// Returns the access levels of a user in the given groups, even if ACLs are disabled. Returns
 /// `None` for an exempt user.
 pub fn grants(document: &Element, user: &str, groups: &[String]) -> Option<Grants> {
-    (!is_exempt(user)).then(|| marks(document, &listed(document, user, groups)))
+    (!is_exempt(user)).then(|| marks(document, &rules_for(document, user, groups)))
 }
 
 /// Returns the ACL rules that apply to a user in the given groups.
-fn listed(document: &Element, user: &str, groups: &[String]) -> Vec<(Grant, Query)> {
+fn rules_for(document: &Element, user: &str, groups: &[String]) -> Vec<(Grant, Query)> {
     let lists = document.at(&["configuration", "acls"]);
     let applies = |list: &Element| {
         let name = list.get("name").or_else(|| list.id()).unwrap_or_default();
@@ -86,7 +86,7 @@ impl Permissions {
         if is_exempt(user) || !enabled(document) {
             return Self::All;
         }
-        let rules = listed(document, user, groups);
+        let rules = rules_for(document, user, groups);
         Self::Listed { user: user.to_owned(), rules }
     }
 

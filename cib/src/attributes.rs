@@ -20,19 +20,19 @@ pub(crate) struct Attributes(String);
 /// The number of bits per digit. Seven bits keep every digit ASCII, so the string stays valid
 /// UTF-8.
 const DIGIT_BITS: u32 = 7;
-const DIGIT: usize = (1 << DIGIT_BITS) - 1;
+const DIGIT_MASK: usize = (1 << DIGIT_BITS) - 1;
 
 /// The number of digits in each header field.
-const SHORT: u32 = 2;
+const HEADER_FIELD_DIGITS: u32 = 2;
 /// The header value that marks a long value. The real length follows the header.
-const LONG: usize = (1 << (SHORT * DIGIT_BITS)) - 1;
+const LONG_VALUE_MARKER: usize = (1 << (HEADER_FIELD_DIGITS * DIGIT_BITS)) - 1;
 /// The number of digits of a length stored outside the header.
 const DIGITS: u32 = usize::BITS.div_ceil(DIGIT_BITS);
 
 fn push_number(number: usize, digits: u32, out: &mut String) {
     for place in 0..digits {
         #[allow(clippy::cast_possible_truncation, reason = "seven bits fit")]
-        let digit = ((number >> (place * DIGIT_BITS)) & DIGIT) as u8;
+        let digit = ((number >> (place * DIGIT_BITS)) & DIGIT_MASK) as u8;
         out.push(char::from(digit));
     }
 }
@@ -40,15 +40,15 @@ fn push_number(number: usize, digits: u32, out: &mut String) {
 impl Attributes {
     /// Appends an attribute. The caller must ensure that the name is not present yet.
     pub(crate) fn push(&mut self, name: &str, value: &str) {
-        self.push_placed(Name::place(name), name, value);
+        self.push_indexed(Name::place(name), name, value);
     }
 
     /// Like [`Self::push`], but takes the precomputed result of [`Name::place`].
-    pub(crate) fn push_placed(&mut self, place: Option<u8>, name: &str, value: &str) {
+    pub(crate) fn push_indexed(&mut self, place: Option<u8>, name: &str, value: &str) {
         let out = &mut self.0;
-        push_number(place.map_or(0, |place| usize::from(place) + 1), SHORT, out);
-        push_number(value.len().min(LONG), SHORT, out);
-        if value.len() >= LONG {
+        push_number(place.map_or(0, |place| usize::from(place) + 1), HEADER_FIELD_DIGITS, out);
+        push_number(value.len().min(LONG_VALUE_MARKER), HEADER_FIELD_DIGITS, out);
+        if value.len() >= LONG_VALUE_MARKER {
             push_number(value.len(), DIGITS, out);
         }
         if place.is_none() {
@@ -88,10 +88,10 @@ impl Attributes {
     pub(crate) fn set(&mut self, name: &str, value: &str) {
         let place = Name::place(name);
         let Some(found) = self.find(place, name) else {
-            return self.push_placed(place, name, value);
+            return self.push_indexed(place, name, value);
         };
         let mut attribute = Self::default();
-        attribute.push_placed(place, name, value);
+        attribute.push_indexed(place, name, value);
         self.0.replace_range(found, &attribute.0);
     }
 
@@ -159,7 +159,7 @@ impl<'a> Iter<'a> {
         self.at += digits.len();
         let [name, more, low, high] = digits.map(usize::from);
         let length = low | high << DIGIT_BITS;
-        let length = if length == LONG { self.long_number() } else { length };
+        let length = if length == LONG_VALUE_MARKER { self.long_number() } else { length };
         Some((name | more << DIGIT_BITS, length))
     }
 
@@ -214,7 +214,16 @@ mod tests {
 
     #[test]
     fn a_value_may_be_of_any_length() {
-        for length in [0, 1, 127, 128, super::LONG - 1, super::LONG, super::LONG + 1, 3_000_000] {
+        for length in [
+            0,
+            1,
+            127,
+            128,
+            super::LONG_VALUE_MARKER - 1,
+            super::LONG_VALUE_MARKER,
+            super::LONG_VALUE_MARKER + 1,
+            3_000_000,
+        ] {
             let mut list = Attributes::default();
             list.push("banana", &"ä".repeat(length));
             list.push("value", &"x".repeat(length));

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use model::ExitCode;
 
 use crate::tree::{Content, Element};
-use crate::versions::{self, Reach, Version};
+use crate::versions::{self, ChangeScope, Version};
 use crate::{patch, upgrade, validate, xpath};
 
 /// The part of the CIB to which a request applies.
@@ -126,7 +126,7 @@ pub const SECTIONS: [&str; 10] = [
 /// request is for another version (103), or if the result is invalid (78).
 pub fn apply(old: &Element, request: &Request) -> Result<Element, EditError> {
     let mut new = change(old, request)?;
-    if let Some(upgraded) = fitting_schema(old, &new) {
+    if let Some(upgraded) = upgrade_if_needed(old, &new) {
         new = upgraded;
     }
     match request {
@@ -137,7 +137,7 @@ pub fn apply(old: &Element, request: &Request) -> Result<Element, EditError> {
         }
         Request::Replace { .. } if new_version_given(old, &new) => {
             // The replacement CIB has its own version.
-            if versions::reach(old, &new) == Reach::Configuration {
+            if versions::change_scope(old, &new) == ChangeScope::Configuration {
                 Version::of(&new).next_epoch().write(&mut new);
             }
         }
@@ -148,13 +148,13 @@ pub fn apply(old: &Element, request: &Request) -> Result<Element, EditError> {
         | Request::DeleteAll { .. }
         | Request::Upgrade => versions::bump(old, &mut new),
     }
-    still_valid(old, &new, matches!(request, Request::Upgrade))?;
+    reject_new_errors(old, &new, matches!(request, Request::Upgrade))?;
     Ok(new)
 }
 
 /// Returns an upgraded CIB if the change uses a feature that its schema lacks. Other tools reject a
 /// CIB that violates its declared schema.
-fn fitting_schema(old: &Element, new: &Element) -> Option<Element> {
+fn upgrade_if_needed(old: &Element, new: &Element) -> Option<Element> {
     if old.child("configuration") == new.child("configuration") {
         return None;
     }
@@ -169,7 +169,7 @@ fn new_version_given(old: &Element, new: &Element) -> bool {
 
 /// Rejects a change that adds validation errors. Existing errors are allowed, so that an operator
 /// can fix a CIB step by step. After an upgrade, no errors are allowed.
-fn still_valid(old: &Element, new: &Element, is_upgrade: bool) -> Result<(), EditError> {
+fn reject_new_errors(old: &Element, new: &Element, is_upgrade: bool) -> Result<(), EditError> {
     let before = (old.get("validate-with"), old.child("configuration"));
     if before == (new.get("validate-with"), new.child("configuration")) {
         return Ok(());
@@ -398,7 +398,7 @@ fn modify(
 /// Recursively copies the attributes of `from` to `to`, and creates missing children.
 fn merge(to: &mut Element, from: &Element) {
     for (key, value) in from.attributes() {
-        let value = counted(to.get(key), key, value);
+        let value = evaluate_increment(to.get(key), key, value);
         to.set(key, value);
     }
     let text: Vec<Content> = from
@@ -427,7 +427,7 @@ fn merge(to: &mut Element, from: &Element) {
 
 /// Returns the new value of an attribute, evaluating increments such as `epoch="epoch++"` and
 /// `epoch="epoch+=3"`.
-fn counted(old: Option<&str>, key: &str, value: &str) -> String {
+fn evaluate_increment(old: Option<&str>, key: &str, value: &str) -> String {
     let by = match value.strip_prefix(key) {
         Some("++") => Some(1),
         Some(rest) => rest.strip_prefix("+=").and_then(|n| n.trim().parse::<i64>().ok()),
@@ -485,10 +485,10 @@ fn locate(
         Target::Document | Target::XPath(_) => Vec::new(),
     };
     let Some(start) = follow(document, &place) else { return Ok(None) };
-    let is_it = |element: &Element| {
+    let is_match = |element: &Element| {
         element.name() == xml.name() && (xml.id().is_none() || element.id() == xml.id())
     };
-    Ok(search(start, &mut place, &is_it, true).then_some(place))
+    Ok(search(start, &mut place, &is_match, true).then_some(place))
 }
 
 fn section_place(document: &Element, name: &str) -> Option<Vec<usize>> {
@@ -521,16 +521,16 @@ fn follow<'a>(document: &'a Element, place: &[usize]) -> Option<&'a Element> {
 fn search(
     element: &Element,
     place: &mut Vec<usize>,
-    is_it: &impl Fn(&Element) -> bool,
+    is_match: &impl Fn(&Element) -> bool,
     itself: bool,
 ) -> bool {
-    if itself && is_it(element) {
+    if itself && is_match(element) {
         return true;
     }
     for (at, content) in element.content().iter().enumerate() {
         if let Content::Element(child) = content {
             place.push(at);
-            if search(child, place, is_it, true) {
+            if search(child, place, is_match, true) {
                 return true;
             }
             place.pop();

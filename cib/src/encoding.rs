@@ -15,7 +15,7 @@ pub enum EncodingError {
         "line {line} has bytes that are no {encoding}; save it as UTF-8, or name its encoding in the \
          first line: <?xml version=\"1.0\" encoding=\"…\"?>"
     )]
-    NotInIt {
+    InvalidBytes {
         /// The expected encoding.
         encoding: &'static str,
         /// The number of the first line with invalid bytes.
@@ -33,7 +33,7 @@ const UTF_8_MARK: &[u8] = "\u{feff}".as_bytes();
 pub fn decode(bytes: Vec<u8>) -> Result<String, EncodingError> {
     let encoding = match Encoding::for_bom(&bytes) {
         Some((encoding, _)) => encoding,
-        None => without_mark(&bytes)?,
+        None => detect_without_bom(&bytes)?,
     };
     if encoding == UTF_8 {
         // Nearly all files are UTF-8, so avoid a copy.
@@ -44,14 +44,14 @@ pub fn decode(bytes: Vec<u8>) -> Result<String, EncodingError> {
         return String::from_utf8(bytes).map_err(|error| {
             let good = &error.as_bytes()[..error.utf8_error().valid_up_to()];
             let line = good.iter().filter(|byte| **byte == b'\n').count() + 1;
-            EncodingError::NotInIt { encoding: "UTF-8", line }
+            EncodingError::InvalidBytes { encoding: "UTF-8", line }
         });
     }
     let (text, _, has_errors) = encoding.decode(&bytes);
     if has_errors {
         let before = text.split(char::REPLACEMENT_CHARACTER).next().unwrap_or_default();
         let line = before.matches('\n').count() + 1;
-        return Err(EncodingError::NotInIt { encoding: encoding.name(), line });
+        return Err(EncodingError::InvalidBytes { encoding: encoding.name(), line });
     }
     Ok(match text {
         Cow::Owned(text) => text,
@@ -60,13 +60,13 @@ pub fn decode(bytes: Vec<u8>) -> Result<String, EncodingError> {
 }
 
 /// Returns the encoding of a file without a byte-order mark.
-fn without_mark(bytes: &[u8]) -> Result<&'static Encoding, EncodingError> {
+fn detect_without_bom(bytes: &[u8]) -> Result<&'static Encoding, EncodingError> {
     match bytes {
         [b'<', 0, ..] => return Ok(UTF_16LE),
         [0, b'<', ..] => return Ok(UTF_16BE),
         _ => {}
     }
-    let Some(label) = declared(bytes) else { return Ok(UTF_8) };
+    let Some(label) = declared_encoding(bytes) else { return Ok(UTF_8) };
     match Encoding::for_label(label) {
         // A declaration that was readable as ASCII cannot really be UTF-16.
         Some(encoding) if [UTF_16LE, UTF_16BE].contains(&encoding) => Ok(UTF_8),
@@ -76,7 +76,7 @@ fn without_mark(bytes: &[u8]) -> Result<&'static Encoding, EncodingError> {
 }
 
 /// Returns the encoding that `<?xml … encoding="…"?>` names.
-fn declared(bytes: &[u8]) -> Option<&[u8]> {
+fn declared_encoding(bytes: &[u8]) -> Option<&[u8]> {
     /// The maximum supported length of the XML declaration.
     const LENGTH_MAX: usize = 200;
     let declaration = bytes.strip_prefix(b"<?xml")?;
@@ -110,12 +110,12 @@ mod tests {
         for label in ["ISO-8859-1", "iso-8859-15", "windows-1252", "Latin1"] {
             assert!(decode(latin(label)).unwrap().ends_with(TEXT), "{label}");
         }
-        let declared = format!("<?xml version=\"1.0\" encoding=\"UTF-8\"?>{TEXT}");
-        assert_eq!(decode(declared.clone().into_bytes()).unwrap(), declared);
+        let declared_encoding = format!("<?xml version=\"1.0\" encoding=\"UTF-8\"?>{TEXT}");
+        assert_eq!(decode(declared_encoding.clone().into_bytes()).unwrap(), declared_encoding);
         assert_eq!(decode(TEXT.into()).unwrap(), TEXT);
         for to_bytes in [u16::to_le_bytes, u16::to_be_bytes] {
-            let declared = format!("<?xml version=\"1.0\" encoding=\"UTF-16\"?>{TEXT}");
-            assert_eq!(decode(utf_16(&declared, to_bytes)).unwrap(), declared);
+            let declared_encoding = format!("<?xml version=\"1.0\" encoding=\"UTF-16\"?>{TEXT}");
+            assert_eq!(decode(utf_16(&declared_encoding, to_bytes)).unwrap(), declared_encoding);
             assert_eq!(decode(utf_16(&format!("\u{feff}{TEXT}"), to_bytes)).unwrap(), TEXT);
         }
         assert_eq!(decode(format!("\u{feff}{TEXT}").into_bytes()).unwrap(), TEXT);
@@ -126,7 +126,7 @@ mod tests {
         let refused = |bytes: &[u8]| decode(bytes.to_vec()).unwrap_err();
         assert_eq!(
             refused(b"<a>\n<b c='Gr\xfc\xdfe'/></a>"),
-            EncodingError::NotInIt { encoding: "UTF-8", line: 2 }
+            EncodingError::InvalidBytes { encoding: "UTF-8", line: 2 }
         );
         assert_eq!(
             refused(b"<?xml version='1.0' encoding='klingon'?><a/>"),
@@ -134,7 +134,7 @@ mod tests {
         );
         assert_eq!(
             refused(b"<\0a\0/\0>\0\x00\xd8<\0"),
-            EncodingError::NotInIt { encoding: "UTF-16LE", line: 1 }
+            EncodingError::InvalidBytes { encoding: "UTF-16LE", line: 1 }
         );
     }
 }

@@ -29,7 +29,7 @@ mod xpath_parse;
 pub use attributes::Iter as Attributes;
 pub use encoding::{EncodingError, decode};
 pub use stream::XmlStream;
-pub use texts::Texts;
+pub use texts::XmlCache;
 pub use tree::{Content, Element};
 pub use versions::Version;
 pub use xml::printable;

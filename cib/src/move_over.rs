@@ -189,7 +189,7 @@ impl Effect {
 ///
 /// In maintenance mode, resources may be running, so the phase becomes `Arrived` even if there was
 /// no marker. Otherwise the marker is removed.
-pub fn arrive(document: &mut Element) {
+pub fn mark_arrived(document: &mut Element) {
     let time = Mark::of(document).map_or(0, |mark| mark.time);
     remove_properties(document, &[MARK, SAVED]);
     if !is_in_maintenance(document) {
@@ -211,7 +211,7 @@ pub fn arrive(document: &mut Element) {
 /// marked again, so that it is not mistaken for a file that Pacemaker wrote.
 pub fn normalize(document: &mut Element) {
     if Mark::of_pacemaker(document).is_some() {
-        arrive(document);
+        mark_arrived(document);
     }
 }
 
@@ -291,7 +291,7 @@ mod tests {
         let mut arrived = document(&[(MAINTENANCE, "true")]);
         let unmarked = arrived.clone();
         assert_eq!(Effect::of(&arrived, &without_maintenance(&arrived)), Effect::None);
-        arrive(&mut arrived);
+        mark_arrived(&mut arrived);
         assert_eq!(Effect::of(&arrived, &arrived), Effect::None);
         assert_eq!(Effect::of(&arrived, &unmarked), Effect::DropsMark);
         assert_eq!(Effect::of(&arrived, &document(&[(MAINTENANCE, "false")])), Effect::Ends);

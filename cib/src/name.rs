@@ -79,17 +79,17 @@ static KNOWN: [&str; 224] = [
 const SLOT_COUNT: usize = 1024;
 
 /// The marker for an empty hash table slot.
-const FREE: u8 = u8::MAX;
+const EMPTY_SLOT: u8 = u8::MAX;
 
 /// A hash table with linear probing that maps the result of [`slot`] to the index of a well-known
 /// name.
 const SLOTS: [u8; SLOT_COUNT] = {
-    assert!(KNOWN.len() < FREE as usize);
-    let mut slots = [FREE; SLOT_COUNT];
+    assert!(KNOWN.len() < EMPTY_SLOT as usize);
+    let mut slots = [EMPTY_SLOT; SLOT_COUNT];
     let mut place = 0;
     while place < KNOWN.len() {
         let mut at = slot(KNOWN[place].len(), ENDS[place]);
-        while slots[at] != FREE {
+        while slots[at] != EMPTY_SLOT {
             at = (at + 1) % SLOT_COUNT;
         }
         #[allow(clippy::cast_possible_truncation, reason = "there are fewer; see above")]
@@ -106,7 +106,7 @@ const SLOTS: [u8; SLOT_COUNT] = {
 type Ends = (u64, u64);
 
 /// The maximum length of a name that `Ends` covers completely.
-const BOTH_ENDS: usize = 2 * size_of::<u64>();
+const SHORT_NAME_MAX: usize = 2 * size_of::<u64>();
 
 /// The first and last bytes of each well-known name.
 static ENDS: [Ends; KNOWN.len()] = {
@@ -150,13 +150,13 @@ impl Name {
         let mut at = slot(text.len(), ends);
         loop {
             let place = SLOTS[at];
-            if place == FREE {
+            if place == EMPTY_SLOT {
                 return None;
             }
             let known = KNOWN[usize::from(place)];
             if ENDS[usize::from(place)] == ends
                 && known.len() == text.len()
-                && (text.len() <= BOTH_ENDS || known == text)
+                && (text.len() <= SHORT_NAME_MAX || known == text)
             {
                 return Some(place);
             }
@@ -210,7 +210,7 @@ mod tests {
             let at = slot(name.len(), super::ends(name.as_bytes()));
             (0..).find(|step| {
                 let found = SLOTS[(at + step) % super::SLOT_COUNT];
-                found != super::FREE && KNOWN[usize::from(found)] == name
+                found != super::EMPTY_SLOT && KNOWN[usize::from(found)] == name
             })
         };
         let worst = KNOWN.iter().filter_map(|name| looks(name)).max();

@@ -94,7 +94,7 @@ pub fn diff(old: &Element, new: &Element) -> Element {
 
 /// Like [`diff`], but the patchset applies to any CIB version (`crm_diff --no-version`).
 pub fn diff_unversioned(old: &Element, new: &Element) -> Element {
-    let mut maker = Maker::default();
+    let mut maker = DiffBuilder::default();
     if old.name() == new.name() && !has_text_change(old, new) {
         let mut path = format!("/{}", step(old));
         maker.deletions(old, new, &mut path);
@@ -176,7 +176,7 @@ fn has_text_change(old: &Element, new: &Element) -> bool {
 }
 
 /// A matching between the children of the old and new versions of an element.
-struct Pairs<'a> {
+struct ChildMatching<'a> {
     /// For each old child, the index of the matching new child.
     to_new: Vec<Option<usize>>,
     /// For each new child, the index of the matching old child.
@@ -185,7 +185,7 @@ struct Pairs<'a> {
     new: &'a [Content],
 }
 
-impl<'a> Pairs<'a> {
+impl<'a> ChildMatching<'a> {
     fn of(old: &'a Element, new: &'a Element) -> Self {
         let (old, new) = (old.content(), new.content());
         let ambiguous = ambiguous_keys(old).into_iter().chain(ambiguous_keys(new)).collect();
@@ -206,13 +206,13 @@ impl<'a> Pairs<'a> {
                 pairs.join(at, at);
             }
         }
-        pairs.part_moved_comments();
+        pairs.unmatch_moved_comments();
         pairs
     }
 
     /// Unmatches comments that have moved, so that they are recreated. A comment has no path, so a
     /// patchset cannot move it.
-    fn part_moved_comments(&mut self) {
+    fn unmatch_moved_comments(&mut self) {
         loop {
             let moved = self.moved();
             let comment = |to: &usize| matches!(self.new[*to], Content::Comment(_));
@@ -244,8 +244,8 @@ impl<'a> Pairs<'a> {
     /// A child has moved if its rank differs between the old and the new order. It is then removed
     /// from the order in which its rank is higher, which affects the ranks of later children.
     fn moved_as_pacemaker(&self, order: &[usize]) -> BTreeSet<usize> {
-        let mut in_old = Counter::full(order.len());
-        let mut in_new = Counter::empty(self.new.len());
+        let mut in_old = FenwickTree::full(order.len());
+        let mut in_new = FenwickTree::empty(self.new.len());
         for to in order {
             in_new.add(*to, true);
         }
@@ -296,9 +296,9 @@ fn ambiguous_keys(content: &[Content]) -> Vec<Key<'_>> {
 }
 
 /// A Fenwick tree that counts the marked positions below an index in logarithmic time.
-struct Counter(Vec<usize>);
+struct FenwickTree(Vec<usize>);
 
-impl Counter {
+impl FenwickTree {
     fn empty(len: usize) -> Self {
         Self(vec![0; len + 1])
     }
@@ -326,18 +326,18 @@ impl Counter {
 }
 
 #[derive(Default)]
-struct Maker {
+struct DiffBuilder {
     deletions: Vec<Element>,
     changes: Vec<Element>,
 }
 
-impl Maker {
+impl DiffBuilder {
     /// Records the deletions below `path`, in the order of `old`.
     fn deletions(&mut self, old: &Element, new: &Element, path: &mut String) {
         if old.content() == new.content() {
             return;
         }
-        let pairs = Pairs::of(old, new);
+        let pairs = ChildMatching::of(old, new);
         let mut gone = 0;
         for (at, content) in pairs.old.iter().enumerate() {
             match (content, pairs.to_new[at]) {
@@ -373,7 +373,7 @@ impl Maker {
         if old.content() == new.content() {
             return;
         }
-        let pairs = Pairs::of(old, new);
+        let pairs = ChildMatching::of(old, new);
         let moved = pairs.moved();
         for (at, content) in pairs.new.iter().enumerate() {
             let Some(from) = pairs.to_old[at] else {
@@ -458,7 +458,7 @@ pub fn apply(old: &Element, patch: &Element) -> Result<Element, PatchError> {
     check_format(patch)?;
     check_base(old, patch)?;
     let mut new = old.clone();
-    let mut placed = Placed::new();
+    let mut placed = PendingInsertions::new();
     for change in patch.children_named("change") {
         let path = Path::parse(change.get("path").unwrap_or_default())
             .map_err(|e| PatchError::NotAPatch(e.to_string()))?;
@@ -481,7 +481,7 @@ pub fn apply(old: &Element, patch: &Element) -> Result<Element, PatchError> {
             Some("create") => {
                 let at = position(change)?.unwrap_or(usize::MAX);
                 let group = placed.entry((usize::MAX - path.len(), path)).or_default();
-                group.extend(change.content().iter().map(|c| (at, Placing::Made(c.clone()))));
+                group.extend(change.content().iter().map(|c| (at, Insertion::Created(c.clone()))));
             }
             Some("move") => {
                 let (parent, last) = path
@@ -489,7 +489,7 @@ pub fn apply(old: &Element, patch: &Element) -> Result<Element, PatchError> {
                     .ok_or_else(|| PatchError::NotAPatch(format!("`{path}` can't be moved")))?;
                 let at = position(change)?.unwrap_or(usize::MAX);
                 let group = placed.entry((usize::MAX - parent.len(), parent)).or_default();
-                group.push((at, Placing::Moved(last)));
+                group.push((at, Insertion::Moved(last)));
             }
             Some(other) => {
                 return Err(PatchError::NotAPatch(format!("there is no operation `{other}`")));
@@ -498,7 +498,7 @@ pub fn apply(old: &Element, patch: &Element) -> Result<Element, PatchError> {
         }
     }
     for ((_, path), group) in placed {
-        place(&mut new, &path, group)?;
+        apply_insertions(&mut new, &path, group)?;
     }
     check_result(&new, patch)?;
     Ok(new)
@@ -506,10 +506,10 @@ pub fn apply(old: &Element, patch: &Element) -> Result<Element, PatchError> {
 
 /// The pending insertions with their positions, grouped by parent. Deeper parents sort first. A
 /// parent that moves can still be found by its path.
-type Placed = BTreeMap<(usize, Path), Vec<(usize, Placing)>>;
+type PendingInsertions = BTreeMap<(usize, Path), Vec<(usize, Insertion)>>;
 
-enum Placing {
-    Made(Content),
+enum Insertion {
+    Created(Content),
     Moved(path::Step),
 }
 
@@ -578,7 +578,11 @@ fn delete(root: &mut Element, path: &Path, at: Option<usize>) -> Result<(), Patc
 
 /// Applies the insertions and moves under one parent. Moved children are removed first. All
 /// children are then inserted in ascending order, so each position is final.
-fn place(root: &mut Element, path: &Path, group: Vec<(usize, Placing)>) -> Result<(), PatchError> {
+fn apply_insertions(
+    root: &mut Element,
+    path: &Path,
+    group: Vec<(usize, Insertion)>,
+) -> Result<(), PatchError> {
     let parent = find(root, path)?;
     let sources = sources(parent, path, &group)?;
     let mut staying: Vec<Option<Content>> =
@@ -586,9 +590,9 @@ fn place(root: &mut Element, path: &Path, group: Vec<(usize, Placing)>) -> Resul
     let mut incoming = Vec::with_capacity(group.len());
     for ((at, placing), source) in group.into_iter().zip(sources) {
         let content = match (placing, source) {
-            (Placing::Made(content), _) => Some(content),
-            (Placing::Moved(_), Some(source)) => staying.get_mut(source).and_then(Option::take),
-            (Placing::Moved(_), None) => None,
+            (Insertion::Created(content), _) => Some(content),
+            (Insertion::Moved(_), Some(source)) => staying.get_mut(source).and_then(Option::take),
+            (Insertion::Moved(_), None) => None,
         };
         incoming.extend(content.map(|content| (at, content)));
     }
@@ -609,11 +613,11 @@ fn place(root: &mut Element, path: &Path, group: Vec<(usize, Placing)>) -> Resul
 fn sources(
     parent: &Element,
     path: &Path,
-    group: &[(usize, Placing)],
+    group: &[(usize, Insertion)],
 ) -> Result<Vec<Option<usize>>, PatchError> {
     let mut index: BTreeMap<Key<'_>, usize> = BTreeMap::new();
     let mut namesakes: BTreeMap<&str, usize> = BTreeMap::new();
-    if group.iter().any(|(_, placing)| matches!(placing, Placing::Moved(_))) {
+    if group.iter().any(|(_, placing)| matches!(placing, Insertion::Moved(_))) {
         for (at, content) in parent.content().iter().enumerate() {
             if let Content::Element(child) = content {
                 index.entry(key(child)).or_insert(at);
@@ -624,8 +628,8 @@ fn sources(
     group
         .iter()
         .map(|(_, placing)| match placing {
-            Placing::Made(_) => Ok(None),
-            Placing::Moved(step) => index
+            Insertion::Created(_) => Ok(None),
+            Insertion::Moved(step) => index
                 .get(&(step.name(), step.id()))
                 .or_else(|| step.id().map_or_else(|| namesakes.get(step.name()), |_| None))
                 .map(|at| Some(*at))

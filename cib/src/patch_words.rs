@@ -8,7 +8,7 @@ use crate::secrets::Masking;
 use crate::tree::Element;
 
 /// The container elements whose changes are attributed to the enclosing element.
-const HOLDERS: [&str; 6] = [
+const CONTAINERS: [&str; 6] = [
     "instance_attributes",
     "meta_attributes",
     "utilization",
@@ -18,7 +18,7 @@ const HOLDERS: [&str; 6] = [
 ];
 
 /// The number of characters at which displayed values are truncated.
-const LETTERS_MAX: usize = 60;
+const VALUE_CHARS_MAX: usize = 60;
 
 /// The element names of resources, which can be nested and can move between parents.
 const RESOURCES: [&str; 5] = ["primitive", "group", "clone", "master", "bundle"];
@@ -26,7 +26,7 @@ const RESOURCES: [&str; 5] = ["primitive", "group", "clone", "master", "bundle"]
 /// Describes each change in a patchset with a phrase such as
 /// `web: target-role=Stopped (was Started)`. Secrets are masked.
 pub fn in_words(before: &Element, patch: &Element, masking: &Masking<'_>) -> Vec<String> {
-    let values = Values { before, masking };
+    let values = ValueFormatter { before, masking };
     let (moves, changes) = (moves(before, patch), patch.children_named("change"));
     let mut phrases: Vec<String> =
         changes.filter_map(|change| phrase(&values, change, &moves)).collect();
@@ -35,9 +35,13 @@ pub fn in_words(before: &Element, patch: &Element, masking: &Masking<'_>) -> Vec
 }
 
 /// A map from a resource ID to the resource and its parent resource, if any.
-type Places<'a> = BTreeMap<&'a str, (&'a Element, Option<&'a Element>)>;
+type ResourceParents<'a> = BTreeMap<&'a str, (&'a Element, Option<&'a Element>)>;
 
-fn find_places<'a>(element: &'a Element, holder: Option<&'a Element>, found: &mut Places<'a>) {
+fn collect_resources<'a>(
+    element: &'a Element,
+    holder: Option<&'a Element>,
+    found: &mut ResourceParents<'a>,
+) {
     let holder = match element.id().filter(|_| RESOURCES.contains(&element.name())) {
         Some(id) => {
             found.insert(id, (element, holder));
@@ -46,26 +50,26 @@ fn find_places<'a>(element: &'a Element, holder: Option<&'a Element>, found: &mu
         None => holder,
     };
     for child in element.children() {
-        find_places(child, holder, found);
+        collect_resources(child, holder, found);
     }
 }
 
 /// Describes each resource that a patchset moves to another parent, keyed by resource ID.
 fn moves<'a>(before: &'a Element, patch: &'a Element) -> BTreeMap<&'a str, String> {
-    let (mut gone, mut made) = (Places::new(), Places::new());
+    let (mut gone, mut made) = (ResourceParents::new(), ResourceParents::new());
     for change in patch.children_named("change") {
         let Ok(path) = Path::parse(change.get("path").unwrap_or_default()) else { continue };
         let holder = |path: &Path| path.find(before).filter(|e| RESOURCES.contains(&e.name()));
         match change.get("operation") {
             Some("create") => {
                 for element in change.children() {
-                    find_places(element, holder(&path), &mut made);
+                    collect_resources(element, holder(&path), &mut made);
                 }
             }
             Some("delete") => {
                 let parent = path.split_last().and_then(|(parent, _)| holder(&parent));
                 if let Some(element) = path.find(before) {
-                    find_places(element, parent, &mut gone);
+                    collect_resources(element, parent, &mut gone);
                 }
             }
             _ => {}
@@ -75,9 +79,11 @@ fn moves<'a>(before: &'a Element, patch: &'a Element) -> BTreeMap<&'a str, Strin
         let (_, from) = gone.get(id)?;
         let text = match (from, to) {
             (from, Some(to)) if from.and_then(Element::id) != to.id() => {
-                format!("{} moved into {}", titled(element), titled(to))
+                format!("{} moved into {}", display_name(element), display_name(to))
             }
-            (Some(from), None) => format!("{} moved out of {}", titled(element), titled(from)),
+            (Some(from), None) => {
+                format!("{} moved out of {}", display_name(element), display_name(from))
+            }
             _ => return None,
         };
         Some((id, text))
@@ -86,12 +92,12 @@ fn moves<'a>(before: &'a Element, patch: &'a Element) -> BTreeMap<&'a str, Strin
 }
 
 /// Formats the values of a change for display.
-struct Values<'a> {
+struct ValueFormatter<'a> {
     before: &'a Element,
     masking: &'a Masking<'a>,
 }
 
-impl<'a> Values<'a> {
+impl<'a> ValueFormatter<'a> {
     /// Returns the elements from the root down to the end of a path.
     fn along(&self, path: &Path) -> Vec<&'a Element> {
         let paths = std::iter::successors(Some(path.clone()), |path| Some(path.split_last()?.0));
@@ -101,8 +107,13 @@ impl<'a> Values<'a> {
     }
 
     /// Returns an attribute value, masked and truncated for display.
-    fn shown(&self, ancestors: &[&Element], element: &Element, attribute: (&str, &str)) -> String {
-        cut(&self.masking.value(self.before, ancestors, element, attribute))
+    fn display_value(
+        &self,
+        ancestors: &[&Element],
+        element: &Element,
+        attribute: (&str, &str),
+    ) -> String {
+        truncate_value(&self.masking.value(self.before, ancestors, element, attribute))
     }
 
     /// Returns the name and the displayed value of a name-value pair.
@@ -110,7 +121,11 @@ impl<'a> Values<'a> {
         let name = Some(element).filter(|e| e.name() == "nvpair")?.get("name")?;
         Some((
             name,
-            self.shown(ancestors, element, ("value", element.get("value").unwrap_or_default())),
+            self.display_value(
+                ancestors,
+                element,
+                ("value", element.get("value").unwrap_or_default()),
+            ),
         ))
     }
 
@@ -122,7 +137,7 @@ impl<'a> Values<'a> {
         element: &'e Element,
         describe: &impl Fn(&Element, Option<(&str, String)>) -> String,
     ) -> String {
-        if !HOLDERS.contains(&element.name()) || element.children().next().is_none() {
+        if !CONTAINERS.contains(&element.name()) || element.children().next().is_none() {
             return describe(element, self.pair(ancestors, element));
         }
         let ancestors = [ancestors, &[element]].concat();
@@ -131,7 +146,11 @@ impl<'a> Values<'a> {
     }
 }
 
-fn phrase(values: &Values<'_>, change: &Element, moves: &BTreeMap<&str, String>) -> Option<String> {
+fn phrase(
+    values: &ValueFormatter<'_>,
+    change: &Element,
+    moves: &BTreeMap<&str, String>,
+) -> Option<String> {
     let before = values.before;
     let is_moved = |element: &Element| element.id().is_some_and(|id| moves.contains_key(id));
     let path = Path::parse(change.get("path").unwrap_or_default()).ok()?;
@@ -140,7 +159,7 @@ fn phrase(values: &Values<'_>, change: &Element, moves: &BTreeMap<&str, String>)
             let made = change.children().next().filter(|made| !is_moved(made))?;
             let parts = values.parts(&values.along(&path), made, &|part, pair| match pair {
                 Some((name, value)) => format!("{name}={value}"),
-                None => format!("{} added", titled(part)),
+                None => format!("{} added", display_name(part)),
             });
             Some(format!("{}{parts}", owner(before, &path)))
         }
@@ -149,16 +168,20 @@ fn phrase(values: &Values<'_>, change: &Element, moves: &BTreeMap<&str, String>)
             let (parent, _) = path.split_last()?;
             let parts = values.parts(&values.along(&parent), gone, &|part, pair| match pair {
                 Some((name, was)) => format!("{name} removed (was {was})"),
-                None => format!("{} removed", titled(part)),
+                None => format!("{} removed", display_name(part)),
             });
             Some(format!("{}{parts}", owner(before, &parent)))
         }
-        "modify" if path.len() > 1 => modified(values, &path, change),
+        "modify" if path.len() > 1 => describe_modification(values, &path, change),
         _ => None,
     }
 }
 
-fn modified(values: &Values<'_>, path: &Path, change: &Element) -> Option<String> {
+fn describe_modification(
+    values: &ValueFormatter<'_>,
+    path: &Path,
+    change: &Element,
+) -> Option<String> {
     let before = values.before;
     let old = path.find(before)?;
     let (parent, _) = path.split_last()?;
@@ -172,8 +195,9 @@ fn modified(values: &Values<'_>, path: &Path, change: &Element) -> Option<String
     let mut text = String::new();
     for attribute in attributes {
         let name = attribute.get("name")?;
-        let shown = |value| values.shown(&ancestors, old, (name, value));
-        let (now, was) = (attribute.get("value").map(shown), old.get(name).map(shown));
+        let display_value = |value| values.display_value(&ancestors, old, (name, value));
+        let (now, was) =
+            (attribute.get("value").map(display_value), old.get(name).map(display_value));
         let comma = if text.is_empty() { "" } else { ", " };
         // Writing to a `String` cannot fail.
         let _written = match (now, was) {
@@ -182,18 +206,18 @@ fn modified(values: &Values<'_>, path: &Path, change: &Element) -> Option<String
             (None, was) => write!(text, "{comma}{name} removed (was {})", was.unwrap_or_default()),
         };
     }
-    (!text.is_empty()).then(|| format!("{}: {text}", titled(old)))
+    (!text.is_empty()).then(|| format!("{}: {text}", display_name(old)))
 }
 
-fn cut(value: &str) -> String {
-    match value.char_indices().nth(LETTERS_MAX) {
+fn truncate_value(value: &str) -> String {
+    match value.char_indices().nth(VALUE_CHARS_MAX) {
         Some((end, _)) => format!("{}…", &value[..end]),
         None => value.to_owned(),
     }
 }
 
 /// Returns a display name for an element, such as `resource web`.
-fn titled(element: &Element) -> String {
+fn display_name(element: &Element) -> String {
     let kind = match element.name() {
         "rsc_location" => "location constraint",
         "rsc_order" => "ordering constraint",
@@ -217,7 +241,7 @@ fn owner(before: &Element, path: &Path) -> String {
     loop {
         let Some(element) = path.find(before) else { return String::new() };
         let name = element.get("uname").or_else(|| element.id());
-        if let Some(name) = name.filter(|_| !HOLDERS.contains(&element.name())) {
+        if let Some(name) = name.filter(|_| !CONTAINERS.contains(&element.name())) {
             return format!("{name}: ");
         }
         match path.split_last() {

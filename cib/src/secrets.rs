@@ -71,7 +71,7 @@ fn agent_named_by(element: &Element) -> Option<AgentSpec> {
 
 /// Returns the agents that receive the `instance_attributes` set at the end of `ancestors`. The set
 /// of a group or clone applies to all of its primitives.
-fn agents_around(document: &Element, ancestors: &[&Element]) -> Vec<AgentSpec> {
+fn receiving_agents(document: &Element, ancestors: &[&Element]) -> Vec<AgentSpec> {
     let is_owner = |element: &&&Element| is_resource(element) || element.name() == "template";
     let is_parameter = ancestors.last().is_some_and(|set| set.name() == "instance_attributes");
     let Some(owner) = ancestors.iter().rfind(is_owner).filter(|_| is_parameter) else {
@@ -125,7 +125,7 @@ impl<'a> Masking<'a> {
         match (element.name(), attribute) {
             ("nvpair", "value") => {
                 let name = element.get("name").unwrap_or_default();
-                let is_private = agents_around(document, ancestors).into_iter().any(|agent| {
+                let is_private = receiving_agents(document, ancestors).into_iter().any(|agent| {
                     let mut agents = self.agents.borrow_mut();
                     let private =
                         agents.entry(agent).or_insert_with_key(|agent| (self.lookup)(agent));
@@ -153,18 +153,23 @@ impl<'a> Masking<'a> {
     }
 
     /// Registers all secrets of the CIB with `scrubber`.
-    pub fn teach(&self, document: &Element, scrubber: &mut Scrubber) {
-        self.teach_below(document, &mut vec![document], scrubber);
+    pub fn register_secrets(&self, document: &Element, scrubber: &mut Scrubber) {
+        self.register_secrets_below(document, &mut vec![document], scrubber);
     }
 
-    fn teach_below(&self, document: &Element, path: &mut Vec<&Element>, scrubber: &mut Scrubber) {
+    fn register_secrets_below(
+        &self,
+        document: &Element,
+        path: &mut Vec<&Element>,
+        scrubber: &mut Scrubber,
+    ) {
         for child in path.last().copied().into_iter().flat_map(Element::children) {
             if let Some(value) = child.get("value") {
                 let (name, is_private) = self.classify(document, path, child, "value");
                 scrubber.learn(name, value, is_private);
             }
             path.push(child);
-            self.teach_below(document, path, scrubber);
+            self.register_secrets_below(document, path, scrubber);
             path.pop();
         }
     }
@@ -230,7 +235,7 @@ mod tests {
         let document = parse(DOCUMENT).unwrap();
         let masking = Masking::new(|agent| recorded(&document, agent));
         let mut scrubber = Scrubber::default();
-        masking.teach(&document, &mut scrubber);
+        masking.register_secrets(&document, &mut scrubber);
         let expected = ["4711", "unknown", "room"]
             .iter()
             .fold(DOCUMENT.to_owned(), |text, secret| text.replace(secret, secret::MASK));

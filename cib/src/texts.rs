@@ -16,12 +16,12 @@ const DEPTH: usize = 2;
 
 /// A cache of the serialized sections of a CIB.
 #[derive(Debug, Default)]
-pub struct Texts {
+pub struct XmlCache {
     /// The cached texts, keyed by section address. Holding the `Arc` prevents reuse of the address.
     kept: BTreeMap<usize, (Arc<Element>, Arc<str>)>,
 }
 
-impl Texts {
+impl XmlCache {
     /// Evicts all sections that are not part of `document`.
     pub fn keep_only(&mut self, document: &Element) {
         let parts = document.children().flat_map(Element::shared_children);
@@ -67,7 +67,7 @@ fn address(section: &Arc<Element>) -> usize {
 
 #[cfg(test)]
 mod tests {
-    use super::Texts;
+    use super::XmlCache;
     use crate::{Element, parse};
 
     const TEXT: &str = "<cib epoch=\"1\"><!-- a --><configuration><!-- b --><resources>\
@@ -77,7 +77,7 @@ mod tests {
     #[test]
     fn a_document_that_changes_has_the_text_of_the_new_one() {
         let mut document = parse(TEXT).unwrap();
-        let mut texts = Texts::default();
+        let mut texts = XmlCache::default();
         for step in 0..5 {
             texts.keep_only(&document);
             assert_eq!(texts.text(&document), document.to_xml(), "step {step}");
@@ -95,7 +95,7 @@ mod tests {
     #[test]
     fn what_is_kept_is_what_the_document_has() {
         let document = parse(TEXT).unwrap();
-        let mut texts = Texts::default();
+        let mut texts = XmlCache::default();
         texts.text(&document);
         let mut part = document.clone();
         part.retain_children(|child| child.name() != "status");

@@ -227,10 +227,10 @@ impl Element {
     /// Removes and returns the first child element that matches the predicate.
     pub fn remove_child(
         &mut self,
-        mut is_it: impl FnMut(&Element) -> bool,
+        mut predicate: impl FnMut(&Element) -> bool,
     ) -> Option<Arc<Element>> {
         let at = self.content.iter().position(|c| match c {
-            Content::Element(child) => is_it(child),
+            Content::Element(child) => predicate(child),
             Content::Text(_) | Content::Comment(_) => false,
         })?;
         match self.content.remove(at) {

@@ -21,7 +21,7 @@ const DEPTH: usize = 3;
 const PARTS_MIN: usize = 64;
 
 /// The prefix that distinguishes tree digests from other digests.
-const FORM: &str = "tree-";
+const DIGEST_PREFIX: &str = "tree-";
 
 type Bytes = [u8; 16];
 
@@ -35,7 +35,7 @@ pub struct TreeDigests {
 
 /// Returns `true` if `digest` is a tree digest.
 pub fn is_tree_digest(digest: &str) -> bool {
-    digest.starts_with(FORM)
+    digest.starts_with(DIGEST_PREFIX)
 }
 
 impl TreeDigests {
@@ -45,7 +45,7 @@ impl TreeDigests {
         if self.kept.len() > PARTS_MIN + 2 * parts(document, 0, &mut |_| {}) {
             self.keep_only(document);
         }
-        format!("{FORM}{}", hex(&bytes))
+        format!("{DIGEST_PREFIX}{}", hex(&bytes))
     }
 
     /// Evicts all subtrees that are not part of `document`.

@@ -58,7 +58,7 @@ impl Version {
 
 /// The scope of a CIB change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Reach {
+pub enum ChangeScope {
     /// At most the version differs.
     Nothing,
     /// Only data that the cluster maintains differs, such as the status section, the DC or the
@@ -70,7 +70,7 @@ pub enum Reach {
 
 /// The attributes of `<cib>` that the cluster maintains. Changing them is not a configuration
 /// change.
-const CLUSTER_KEPT: [&str; 8] = [
+const STATUS_ATTRIBUTES: [&str; 8] = [
     "have-quorum",
     "dc-uuid",
     "cib-last-written",
@@ -82,12 +82,12 @@ const CLUSTER_KEPT: [&str; 8] = [
 ];
 
 /// Returns the scope of the change from `old` to `new`.
-pub fn reach(old: &Element, new: &Element) -> Reach {
+pub fn change_scope(old: &Element, new: &Element) -> ChangeScope {
     let attributes = |of: &Element, kept: bool| -> Vec<(String, String)> {
         let mut found: Vec<_> = of
             .attributes()
             .filter(|(key, _)| {
-                !Version::ATTRIBUTES.contains(key) && CLUSTER_KEPT.contains(key) == kept
+                !Version::ATTRIBUTES.contains(key) && STATUS_ATTRIBUTES.contains(key) == kept
             })
             .map(|(key, value)| (key.to_owned(), value.to_owned()))
             .collect();
@@ -108,12 +108,12 @@ pub fn reach(old: &Element, new: &Element) -> Reach {
         || attributes(old, false) != attributes(new, false)
         || parts(old, false) != parts(new, false)
     {
-        Reach::Configuration
+        ChangeScope::Configuration
     } else if attributes(old, true) != attributes(new, true) || parts(old, true) != parts(new, true)
     {
-        Reach::Status
+        ChangeScope::Status
     } else {
-        Reach::Nothing
+        ChangeScope::Nothing
     }
 }
 
@@ -127,10 +127,10 @@ pub fn bump(old: &Element, new: &mut Element) {
     let next = if (written.admin_epoch, written.epoch) > (before.admin_epoch, before.epoch) {
         Version { num_updates: before.next_update().num_updates, ..written }
     } else {
-        match reach(old, new) {
-            Reach::Nothing => before,
-            Reach::Status => before.next_update(),
-            Reach::Configuration => before.next_epoch(),
+        match change_scope(old, new) {
+            ChangeScope::Nothing => before,
+            ChangeScope::Status => before.next_update(),
+            ChangeScope::Configuration => before.next_epoch(),
         }
     };
     if next != written {
@@ -140,7 +140,7 @@ pub fn bump(old: &Element, new: &mut Element) {
 
 #[cfg(test)]
 mod tests {
-    use super::{Reach, Version, bump, reach};
+    use super::{ChangeScope, Version, bump, change_scope};
     use crate::parse;
 
     const BASE: &str = r#"<cib admin_epoch="1" epoch="5" num_updates="7" have-quorum="1"><configuration/><status/></cib>"#;
@@ -162,16 +162,16 @@ mod tests {
                 "<configuration/>",
                 "<configuration><tags/></configuration>",
                 "1.6.0",
-                Reach::Configuration,
+                ChangeScope::Configuration,
             ),
-            ("<status/>", "<status><node_state id=\"1\"/></status>", "1.5.8", Reach::Status),
-            ("have-quorum=\"1\"", "have-quorum=\"0\"", "1.5.8", Reach::Status),
-            ("admin_epoch=\"1\"", "admin_epoch=\"2\"", "2.5.8", Reach::Nothing),
-            ("<status/>", "<status/>", "1.5.7", Reach::Nothing),
-            ("<cib ", "<cib validate-with=\"none\" ", "1.6.0", Reach::Configuration),
+            ("<status/>", "<status><node_state id=\"1\"/></status>", "1.5.8", ChangeScope::Status),
+            ("have-quorum=\"1\"", "have-quorum=\"0\"", "1.5.8", ChangeScope::Status),
+            ("admin_epoch=\"1\"", "admin_epoch=\"2\"", "2.5.8", ChangeScope::Nothing),
+            ("<status/>", "<status/>", "1.5.7", ChangeScope::Nothing),
+            ("<cib ", "<cib validate-with=\"none\" ", "1.6.0", ChangeScope::Configuration),
         ] {
             let mut new = parse(&BASE.replace(from, to)).unwrap();
-            assert_eq!(reach(&old, &new), far, "{to}");
+            assert_eq!(change_scope(&old, &new), far, "{to}");
             bump(&old, &mut new);
             assert_eq!(Version::of(&new).to_string(), expected, "{to}");
         }

@@ -49,7 +49,7 @@ pub fn parse(text: &str) -> Result<Element, ParseError> {
         root: None,
         attributes: Attributes::default(),
     };
-    builder.document().map_err(|Wrong { at, reason }| place(text, at, reason))
+    builder.document().map_err(|OffsetError { at, reason }| place(text, at, reason))
 }
 
 const BYTE_ORDER_MARK: char = '\u{feff}';
@@ -58,20 +58,20 @@ const BYTE_ORDER_MARK: char = '\u{feff}';
 const SPACE: [char; 4] = [' ', '\t', '\n', '\r'];
 
 /// A syntax error at a byte offset.
-struct Wrong {
+struct OffsetError {
     at: usize,
     reason: String,
 }
 
-impl Wrong {
+impl OffsetError {
     /// Converts an offset within a substring that starts at `begin` to an offset in the whole text.
     fn after(self, begin: usize) -> Self {
         Self { at: begin + self.at, ..self }
     }
 }
 
-fn wrong<T>(at: usize, reason: impl Into<String>) -> Result<T, Wrong> {
-    Err(Wrong { at, reason: reason.into() })
+fn wrong<T>(at: usize, reason: impl Into<String>) -> Result<T, OffsetError> {
+    Err(OffsetError { at, reason: reason.into() })
 }
 
 fn place(text: &str, at: usize, reason: String) -> ParseError {
@@ -93,7 +93,7 @@ struct Builder<'a> {
     line: u32,
     line_end: usize,
     /// The unclosed elements, outermost first.
-    open: Vec<Open<'a>>,
+    open: Vec<OpenElement<'a>>,
     /// The content of all unclosed elements. Sharing one list lets each element get an exactly
     /// sized `Vec` when it closes.
     content: Vec<Content>,
@@ -103,7 +103,7 @@ struct Builder<'a> {
 }
 
 /// An element whose end tag has not been read yet.
-struct Open<'a> {
+struct OpenElement<'a> {
     name: &'a str,
     /// The element, still without content.
     element: Element,
@@ -112,7 +112,7 @@ struct Open<'a> {
 }
 
 impl<'a> Builder<'a> {
-    fn document(&mut self) -> Result<Element, Wrong> {
+    fn document(&mut self) -> Result<Element, OffsetError> {
         let text = self.text;
         let mut reader = quick_xml::Reader::from_str(text);
         let config = reader.config_mut();
@@ -160,7 +160,7 @@ impl<'a> Builder<'a> {
             }
             (after, has_text) = (end, false);
         }
-        if let Some(Open { name, element, .. }) = self.open.last() {
+        if let Some(OpenElement { name, element, .. }) = self.open.last() {
             return wrong(
                 text.len(),
                 format!("<{name}> of line {} is never closed", element.line()),
@@ -176,7 +176,7 @@ impl<'a> Builder<'a> {
 
     /// Describes an error in the markup that begins at `from`.
     #[cold]
-    fn explain(&mut self, error: &Error, from: usize) -> Wrong {
+    fn explain(&mut self, error: &Error, from: usize) -> OffsetError {
         let rest = &self.text[from..];
         let unclosed = |begin: &str, end: &str| format!("`{begin}` without its `{end}`");
         let reason = match error {
@@ -197,7 +197,7 @@ impl<'a> Builder<'a> {
                 // cause.
                 let tag = rest.get(1..).unwrap_or_default();
                 return match self.read_tag(tag, name_at(tag).len(), from + 1) {
-                    Ok(name) => Wrong {
+                    Ok(name) => OffsetError {
                         at: self.text.len(),
                         reason: format!("the tag <{name} is never closed"),
                     },
@@ -206,11 +206,11 @@ impl<'a> Builder<'a> {
             }
             other => other.to_string(),
         };
-        Wrong { at: from, reason }
+        OffsetError { at: from, reason }
     }
 
     /// Processes the text from `from` to the next markup. Text that is only white space is dropped.
-    fn characters(&mut self, from: usize) -> Result<(), Wrong> {
+    fn characters(&mut self, from: usize) -> Result<(), OffsetError> {
         let raw = &self.text[from..self.markup_after(from)];
         if raw.trim().is_empty() {
             return Ok(());
@@ -221,7 +221,7 @@ impl<'a> Builder<'a> {
         self.append_text(&unescape(raw).or_else(|reason| wrong(from, reason))?, from)
     }
 
-    fn append_text(&mut self, text: &str, at: usize) -> Result<(), Wrong> {
+    fn append_text(&mut self, text: &str, at: usize) -> Result<(), OffsetError> {
         let Some(parent) = self.open.last() else {
             return wrong(at, "there is text outside the element; this is not XML");
         };
@@ -234,9 +234,9 @@ impl<'a> Builder<'a> {
     }
 
     /// Processes an end tag, which is the first markup after the offset `after`.
-    fn end_tag(&mut self, name: &str, after: usize) -> Result<(), Wrong> {
+    fn end_tag(&mut self, name: &str, after: usize) -> Result<(), OffsetError> {
         match self.open.pop() {
-            Some(Open { name: opened, mut element, begin }) if opened == name => {
+            Some(OpenElement { name: opened, mut element, begin }) if opened == name => {
                 *element.content_mut() = self.content.drain(begin..).collect();
                 self.close(element, after)
             }
@@ -245,7 +245,7 @@ impl<'a> Builder<'a> {
                 match open {
                     _ if name_at(name) != name => format!("`</{}` without its `>`", name_at(name)),
                     None => "an end tag without its start".to_owned(),
-                    Some(Open { name: opened, element, .. }) => format!(
+                    Some(OpenElement { name: opened, element, .. }) => format!(
                         "</{name}> where </{opened}> was expected, for the one of line {}",
                         element.line()
                     ),
@@ -255,7 +255,12 @@ impl<'a> Builder<'a> {
     }
 
     /// Processes a start tag whose name and attributes end at the offset `end`.
-    fn start_tag(&mut self, tag: &BytesStart<'_>, end: usize, is_empty: bool) -> Result<(), Wrong> {
+    fn start_tag(
+        &mut self,
+        tag: &BytesStart<'_>,
+        end: usize,
+        is_empty: bool,
+    ) -> Result<(), OffsetError> {
         let begin = end - tag.len();
         let name = self.read_tag(&self.text[begin..end], tag.name().as_ref().len(), begin)?;
         let from = begin - "<".len();
@@ -267,7 +272,7 @@ impl<'a> Builder<'a> {
         if self.open.len() >= DEPTH_MAX {
             return wrong(from, format!("more than {DEPTH_MAX} elements inside each other"));
         }
-        self.open.push(Open { name, element, begin: self.content.len() });
+        self.open.push(OpenElement { name, element, begin: self.content.len() });
         Ok(())
     }
 
@@ -277,7 +282,7 @@ impl<'a> Builder<'a> {
         tag: &'a str,
         name_length: usize,
         begin: usize,
-    ) -> Result<&'a str, Wrong> {
+    ) -> Result<&'a str, OffsetError> {
         let element = name_at(&tag[..name_length]);
         if element.is_empty() {
             return wrong(begin - 1, "`<` begins no tag; as a character it is written `&lt;`");
@@ -329,11 +334,11 @@ impl<'a> Builder<'a> {
                 return wrong(from, format!("<{element} has `{name}` twice"));
             }
             if is_plain {
-                self.attributes.push_placed(place, name, raw);
+                self.attributes.push_indexed(place, name, raw);
             } else {
                 let value =
                     normalized(name, raw).map_err(|wrong| wrong.after(begin + value_at_byte))?;
-                self.attributes.push_placed(place, name, &value);
+                self.attributes.push_indexed(place, name, &value);
             }
             previous_end = value_at_byte + raw.len() + "\"".len();
         }
@@ -342,7 +347,7 @@ impl<'a> Builder<'a> {
 
     /// Adds a finished element to its parent, or makes it the root. `at` locates its last tag for
     /// error messages.
-    fn close(&mut self, element: Element, at: usize) -> Result<(), Wrong> {
+    fn close(&mut self, element: Element, at: usize) -> Result<(), OffsetError> {
         if !self.open.is_empty() {
             self.content.push(element.into());
         } else if self.root.is_none() {
@@ -394,13 +399,13 @@ fn is_plain(tag: &str) -> bool {
 }
 
 /// Resolves the references in a value, and turns its white space into spaces (XML 1.0, 3.3.3).
-fn normalized(name: &str, raw: &str) -> Result<String, Wrong> {
+fn normalized(name: &str, raw: &str) -> Result<String, OffsetError> {
     refuse_tag_in_value(name, raw)?;
     let spaced = raw.replace("\r\n", " ").replace(['\n', '\t', '\r'], " ");
     unescape(&spaced).map(Cow::into_owned).or_else(|reason| wrong(0, reason))
 }
 
-fn refuse_tag_in_value(name: &str, raw: &str) -> Result<(), Wrong> {
+fn refuse_tag_in_value(name: &str, raw: &str) -> Result<(), OffsetError> {
     raw.find('<').map_or(Ok(()), |at| {
         wrong(
             at,
@@ -411,7 +416,7 @@ fn refuse_tag_in_value(name: &str, raw: &str) -> Result<(), Wrong> {
 
 /// Describes an error in the attribute that follows the byte `after` of a tag.
 #[cold]
-fn bad_attribute(error: &AttrError, tag: &str, after: usize) -> Wrong {
+fn bad_attribute(error: &AttrError, tag: &str, after: usize) -> OffsetError {
     let rest = tag[after..].trim_start_matches(SPACE);
     let (from, name) = (offset(tag, rest), name_at(rest));
     let (at, reason) = match *error {
@@ -431,7 +436,7 @@ fn bad_attribute(error: &AttrError, tag: &str, after: usize) -> Wrong {
         }
         _ => (from, format!("neither an attribute nor the end of <{}", name_at(tag))),
     };
-    Wrong { at, reason }
+    OffsetError { at, reason }
 }
 
 /// Resolves the five predefined XML entities and character references.

@@ -264,7 +264,7 @@ impl<'a> Parser<'a> {
     fn path(&mut self) -> Result<LocationPath, XPathError> {
         let mut steps = Vec::new();
         let absolute = if self.take("//") {
-            steps.push(anything_below());
+            steps.push(descendant_or_self_step());
             true
         } else if self.take("/") {
             self.space();
@@ -278,7 +278,7 @@ impl<'a> Parser<'a> {
         loop {
             steps.push(self.step()?);
             if self.take("//") {
-                steps.push(anything_below());
+                steps.push(descendant_or_self_step());
             } else if !self.take("/") {
                 return Ok(LocationPath { absolute, steps });
             }
@@ -333,7 +333,7 @@ impl<'a> Parser<'a> {
     }
 }
 
-fn anything_below() -> Step {
+fn descendant_or_self_step() -> Step {
     Step { axis: Axis::DescendantOrSelf, name: None, predicates: Vec::new() }
 }
 

@@ -136,10 +136,10 @@ pub fn metadata(name: &AgentName) -> Result<String, String> {
         _ => {}
     }
     if let Some(agent) = built_in(name) {
-        return ask(&agent.path, &agent.arguments, name);
+        return query_metadata(&agent.path, &agent.arguments, name);
     }
     let Some(program) = program(name) else {
-        return own_metadata(name);
+        return built_in_ocf_metadata(name);
     };
     let stamp = stamp(&program);
     let cached = Path::new(CACHE).join(name.to_string());
@@ -151,7 +151,7 @@ pub fn metadata(name: &AgentName) -> Result<String, String> {
     {
         return Ok(rest.to_owned());
     }
-    let text = ask(&program, &[], name)?;
+    let text = query_metadata(&program, &[], name)?;
     if let Some(stamp) = stamp {
         // The cache is only an optimization, so write errors are ignored.
         let _slower = std::fs::create_dir_all(CACHE)
@@ -168,7 +168,11 @@ fn stamp(program: &Path) -> Option<String> {
     Some(format!("<!-- {} {} {} {} -->\n", m.ino(), m.size(), m.mtime(), m.mtime_nsec()))
 }
 
-fn ask(program: &Path, arguments: &[String], name: &AgentName) -> Result<String, String> {
+fn query_metadata(
+    program: &Path,
+    arguments: &[String],
+    name: &AgentName,
+) -> Result<String, String> {
     let mut command = Command::new(program);
     command.args(arguments).stdin(Stdio::null());
     if name.is_stonith() {
@@ -199,14 +203,14 @@ fn built_in(name: &AgentName) -> Option<exec::fence_agent::Agent> {
 }
 
 /// Returns `true` if this is a built-in OCF agent.
-fn is_own(name: &AgentName) -> bool {
+fn is_built_in_ocf(name: &AgentName) -> bool {
     let provider = name.provider.as_deref().unwrap_or_default();
     name.standard == "ocf" && agents::metadata(provider, &name.kind).is_some()
 }
 
 /// Returns `true` if this is a built-in resource agent or fence agent.
 pub fn is_built_in(name: &AgentName) -> bool {
-    is_own(name) || built_in(name).is_some()
+    is_built_in_ocf(name) || built_in(name).is_some()
 }
 
 /// Returns `true` if the agent is available on this host.
@@ -219,8 +223,8 @@ pub fn is_installed(name: &AgentName) -> bool {
 }
 
 /// Returns the metadata of a built-in OCF agent, or an error if there is no such agent.
-fn own_metadata(name: &AgentName) -> Result<String, String> {
-    if !is_own(name) {
+fn built_in_ocf_metadata(name: &AgentName) -> Result<String, String> {
+    if !is_built_in_ocf(name) {
         return Err("No such agent is installed on this node".to_owned());
     }
     let ourselves = std::env::current_exe().map_err(|error| error.to_string())?;
@@ -270,7 +274,7 @@ pub fn action(
     }
     let mut command = match program(name) {
         Some(program) => Command::new(program),
-        None if is_own(name) => {
+        None if is_built_in_ocf(name) => {
             let mut command = Command::new(std::env::current_exe().ok()?);
             command.args(["agent", &name.to_string()]);
             command
@@ -303,13 +307,19 @@ pub fn validate(name: &AgentName, parameters: &[(String, String)]) -> Option<Val
     // Disable the agent's logging, which is not part of the validation result.
     command.env("HA_logfacility", "none").env("HA_debug", "0");
     command.stdout(Stdio::null()).stderr(Stdio::piped()).process_group(0);
-    let Some(done) = within(PATIENCE, command.spawn().ok()?) else { return Some(silent()) };
+    let Some(done) = wait_with_timeout(VALIDATION_TIMEOUT, command.spawn().ok()?) else {
+        return Some(timed_out_validation());
+    };
     // Exit code 3 means that the action is unimplemented, which counts as valid.
     let valid = matches!(done.status.code(), Some(0 | 3));
     let is_installed = done.status.code().map(OcfCode::from_code) != Some(OcfCode::NotInstalled);
     let private =
         if done.stderr.is_empty() { PrivateParameters::new() } else { private_parameters(name) };
-    Some(Validation { valid, is_installed, output: remarks(&done.stderr, parameters, &private) })
+    Some(Validation {
+        valid,
+        is_installed,
+        output: masked_lines(&done.stderr, parameters, &private),
+    })
 }
 
 /// The placeholder target node that is passed to a fence agent for validation.
@@ -329,20 +339,22 @@ fn validate_device(name: &AgentName, parameters: &[(String, String)]) -> Option<
     let mut agent = command.spawn().ok()?;
     // The agent may close stdin before it has read everything.
     let _unread = agent.stdin.take()?.write_all(options.as_bytes());
-    let Some(done) = within(PATIENCE, agent) else { return Some(silent()) };
-    let output = remarks(&done.stderr, parameters, &private_parameters(name));
+    let Some(done) = wait_with_timeout(VALIDATION_TIMEOUT, agent) else {
+        return Some(timed_out_validation());
+    };
+    let output = masked_lines(&done.stderr, parameters, &private_parameters(name));
     Some(Validation { valid: done.status.success(), is_installed: true, output })
 }
 
 /// The timeout for an agent's `validate-all` action.
-const PATIENCE: Duration = Duration::from_secs(20);
+const VALIDATION_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Waits for an agent's output. On timeout, kills its process group and returns `None`.
-fn within(patience: Duration, agent: Child) -> Option<Output> {
+fn wait_with_timeout(timeout: Duration, agent: Child) -> Option<Output> {
     let group = Pid::from_raw(i32::try_from(agent.id()).ok()?);
     let (ended, is_over) = mpsc::channel::<()>();
     let watch = std::thread::spawn(move || {
-        let late = is_over.recv_timeout(patience) == Err(mpsc::RecvTimeoutError::Timeout);
+        let late = is_over.recv_timeout(timeout) == Err(mpsc::RecvTimeoutError::Timeout);
         if late {
             // The process group may have just exited.
             let _gone = killpg(group, Signal::SIGKILL);
@@ -358,13 +370,14 @@ fn within(patience: Duration, agent: Child) -> Option<Output> {
 }
 
 /// Returns the validation result for an agent that timed out.
-fn silent() -> Validation {
-    let output = vec![format!("the agent gave no answer within {} seconds", PATIENCE.as_secs())];
+fn timed_out_validation() -> Validation {
+    let output =
+        vec![format!("the agent gave no answer within {} seconds", VALIDATION_TIMEOUT.as_secs())];
     Validation { valid: false, is_installed: true, output }
 }
 
 /// Splits an agent's output into lines and masks the secret parameter values.
-fn remarks(
+fn masked_lines(
     text: &[u8],
     parameters: &[(String, String)],
     private: &PrivateParameters,
@@ -446,10 +459,11 @@ mod tests {
             let mut command = Command::new("sh");
             command.args(["-c", line]).stderr(Stdio::piped()).process_group(0).spawn().unwrap()
         };
-        let patience = std::time::Duration::from_millis(100);
+        let timeout = std::time::Duration::from_millis(100);
         // The shell exits immediately, but its child keeps the pipe open.
-        assert!(super::within(patience, spawn("sleep 600 &")).is_none());
-        let answer = super::within(super::PATIENCE, spawn("echo no >&2")).unwrap();
+        assert!(super::wait_with_timeout(timeout, spawn("sleep 600 &")).is_none());
+        let answer =
+            super::wait_with_timeout(super::VALIDATION_TIMEOUT, spawn("echo no >&2")).unwrap();
         assert_eq!(answer.stderr, b"no\n");
     }
 
@@ -459,7 +473,7 @@ mod tests {
             .map(|(name, value)| (name.to_owned(), value.to_owned()));
         let said = b"no option Passwd=secret\n\n ip=10.0.0.1 is wrong ";
         let shown = ["no option Passwd=******", "ip=10.0.0.1 is wrong"];
-        assert_eq!(super::remarks(said, &given, &Default::default()), shown);
+        assert_eq!(super::masked_lines(said, &given, &Default::default()), shown);
     }
 
     #[test]

@@ -62,7 +62,7 @@ fn option_list(text: Result<String, String>) -> Vec<Parameter> {
 }
 
 /// Returns the arguments with which Pacemaker's tools validate an agent's parameters.
-fn validation_words(name: &AgentName, parameters: &[(String, String)]) -> Vec<String> {
+fn validation_args(name: &AgentName, parameters: &[(String, String)]) -> Vec<String> {
     let mut words = vec!["--validate", "--output-as", "xml"];
     if !name.is_stonith() {
         words.extend(["--class", &name.standard]);
@@ -80,7 +80,7 @@ fn validation_words(name: &AgentName, parameters: &[(String, String)]) -> Vec<St
 
 /// Validates parameters with a substitute program. Returns `None` if the agent class has no
 /// validation or the output cannot be parsed.
-fn asked_validation(
+fn validate_with_program(
     program: &Path,
     name: &AgentName,
     parameters: &[(String, String)],
@@ -88,7 +88,7 @@ fn asked_validation(
     if name.standard != "ocf" && !name.is_stonith() {
         return None;
     }
-    let words = validation_words(name, parameters);
+    let words = validation_args(name, parameters);
     let done = Command::new(program).args(words).stdin(Stdio::null()).output().ok()?;
     let answer = cib::parse(&String::from_utf8_lossy(&done.stdout)).ok()?;
     let said = answer.descendants().filter(|e| e.name() == "output");
@@ -189,7 +189,7 @@ impl AgentSource for Agents {
         }
         let stand_in = if name.is_stonith() { &self.stonith_admin } else { &self.crm_resource };
         match stand_in {
-            Some(program) => asked_validation(program, name, parameters),
+            Some(program) => validate_with_program(program, name, parameters),
             None => crate::agent_files::validate(name, parameters),
         }
     }

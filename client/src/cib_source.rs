@@ -304,9 +304,9 @@ pub fn read_stdin() -> std::io::Result<String> {
 /// Decompresses bzip2 or xz data if necessary, and decodes the text.
 fn text_of(mut bytes: Vec<u8>) -> std::io::Result<String> {
     if bytes.starts_with(b"BZh") {
-        bytes = unpacked(bzip2::read::MultiBzDecoder::new(bytes.as_slice()))?;
+        bytes = decompress(bzip2::read::MultiBzDecoder::new(bytes.as_slice()))?;
     } else if bytes.starts_with(b"\xfd7zXZ\0") {
-        bytes = unpacked(lzma_rust2::XzReader::new(bytes.as_slice(), true))?;
+        bytes = decompress(lzma_rust2::XzReader::new(bytes.as_slice(), true))?;
     } else if bytes.starts_with(b"\x1f\x8b") {
         let text = "it is packed with gzip; unpack it with `gunzip`";
         return Err(std::io::Error::new(std::io::ErrorKind::InvalidData, text));
@@ -314,7 +314,7 @@ fn text_of(mut bytes: Vec<u8>) -> std::io::Result<String> {
     cib::decode(bytes).map_err(|error| std::io::Error::new(std::io::ErrorKind::InvalidData, error))
 }
 
-fn unpacked(packed: impl std::io::Read) -> std::io::Result<Vec<u8>> {
+fn decompress(packed: impl std::io::Read) -> std::io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     read_all(packed, &mut bytes)?;
     Ok(bytes)

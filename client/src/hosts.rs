@@ -7,7 +7,7 @@ use model::Paths;
 use pcs::cluster::known_hosts::KnownHosts;
 
 /// The host name under which a user's `known-hosts` file stores the token for the local pcsd.
-pub const HERE: &str = "localhost";
+pub const LOCAL_HOST_NAME: &str = "localhost";
 
 /// Returns the paths of this host.
 pub fn paths() -> Paths {
@@ -66,7 +66,7 @@ pub fn own_tokens() -> Option<PathBuf> {
 /// Returns the token for this host's pcsd, if the user has one.
 pub fn token() -> Option<String> {
     let text = std::fs::read_to_string(own_tokens()?).ok()?;
-    Some(KnownHosts::parse(&text).ok()?.known_hosts.get(HERE)?.token.clone())
+    Some(KnownHosts::parse(&text).ok()?.known_hosts.get(LOCAL_HOST_NAME)?.token.clone())
 }
 
 /// Returns the message of an I/O error without the `(os error N)` suffix.

@@ -16,14 +16,14 @@ const SIGNALS: [Signal; 3] = [Signal::SIGINT, Signal::SIGTERM, Signal::SIGHUP];
 /// A guard that blocks SIGINT, SIGTERM and SIGHUP. A pending signal terminates the process when the
 /// guard is dropped.
 #[derive(Debug)]
-pub struct Held {
+pub struct SignalGuard {
     signals: SigSet,
-    told: String,
+    message: String,
 }
 
-impl Held {
+impl SignalGuard {
     /// Starts blocking the signals. If one arrives, `message` is printed when the guard is dropped.
-    pub fn new(told: String) -> Self {
+    pub fn new(message: String) -> Self {
         let ignored = ignored();
         let mut signals = SigSet::empty();
         // A signal that is ignored, for example because of `nohup` or `&`, must not end a wait.
@@ -32,22 +32,22 @@ impl Held {
             .filter(|signal| !ignored(*signal))
             .for_each(|signal| signals.add(signal));
         match signals.thread_block() {
-            Ok(()) => Self { signals, told },
-            Err(_) => Self { signals: SigSet::empty(), told },
+            Ok(()) => Self { signals, message },
+            Err(_) => Self { signals: SigSet::empty(), message },
         }
     }
 
     /// Returns `true` if one of the blocked signals is pending.
-    pub fn has_come(&self) -> bool {
-        has_come(&self.signals)
+    pub fn is_signal_pending(&self) -> bool {
+        is_signal_pending(&self.signals)
     }
 }
 
-impl Drop for Held {
+impl Drop for SignalGuard {
     fn drop(&mut self) {
-        if self.has_come() {
+        if self.is_signal_pending() {
             // The write fails if the terminal is gone.
-            let _gone = writeln!(io::stderr(), "Interrupted: {}", self.told);
+            let _gone = writeln!(io::stderr(), "Interrupted: {}", self.message);
         }
         // If unblocking fails, the signals stay blocked until the process exits.
         let _left = self.signals.thread_unblock();
@@ -63,7 +63,7 @@ fn ignored() -> impl Fn(Signal) -> bool {
 }
 
 /// The interval for polling for a pending signal.
-const LOOK_EVERY: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Completes when a blocked termination signal is pending, or never if none is blocked. The signal
 /// stays pending, so it still terminates the process later.
@@ -74,12 +74,12 @@ pub(crate) async fn interrupted() {
     if held == SigSet::empty() {
         return std::future::pending().await;
     }
-    while !has_come(&held) {
-        tokio::time::sleep(LOOK_EVERY).await;
+    while !is_signal_pending(&held) {
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
-fn has_come(signals: &SigSet) -> bool {
+fn is_signal_pending(signals: &SigSet) -> bool {
     SignalFd::with_flags(signals, SfdFlags::SFD_CLOEXEC).is_ok_and(|signals| {
         let mut looked_at = [PollFd::new(signals.as_fd(), PollFlags::POLLIN)];
         poll(&mut looked_at, PollTimeout::ZERO) == Ok(1)

@@ -2,11 +2,11 @@
 
 pub mod agent_files;
 pub mod agents;
-pub mod by_hand;
 pub mod cib_source;
 pub mod hosts;
 pub mod interrupts;
 pub mod live;
+pub mod manual_action;
 pub mod move_over;
 pub mod peers;
 pub mod replace;

@@ -24,7 +24,7 @@ use wire::tools::{
 
 /// The number of retries for a change while there is no DC. An election takes less than a second,
 /// or a few seconds on a busy host.
-const ELECTION_LOOKS: u32 = 15;
+const ELECTION_RETRIES: u32 = 15;
 const ELECTION_PAUSE: Duration = Duration::from_millis(200);
 
 /// The timeout for the probes at the end of a migration from Pacemaker.
@@ -41,7 +41,7 @@ pub enum LiveError {
         "{0} is set and names the cluster of another host, but this program reaches only the \
          cluster of its own host; run the command on that host, or unset {0}"
     )]
-    Elsewhere(&'static str),
+    RemoteCluster(&'static str),
     /// The connection succeeded, but the request failed.
     #[error("the cluster's daemon did not answer: {0}")]
     Failed(String),
@@ -53,7 +53,7 @@ pub enum LiveError {
     ReadOnly,
     /// The response could not be parsed.
     #[error("the cluster's daemon answered what makes no sense: {0}")]
-    Nonsense(String),
+    InvalidResponse(String),
     /// A signal interrupted the wait.
     #[error("interrupted")]
     Interrupted,
@@ -64,11 +64,11 @@ impl LiveError {
     pub fn code(&self) -> ExitCode {
         match self {
             Self::NotRunning => ExitCode::Disconnect,
-            Self::Elsewhere(_) => ExitCode::UnimplementFeature,
+            Self::RemoteCluster(_) => ExitCode::UnimplementFeature,
             Self::Failed(_) => ExitCode::Protocol,
             Self::Denied(_) => ExitCode::InsufficientPriv,
             Self::ReadOnly => ExitCode::Usage,
-            Self::Nonsense(_) => ExitCode::Software,
+            Self::InvalidResponse(_) => ExitCode::Software,
             Self::Interrupted => ExitCode::Error,
         }
     }
@@ -93,7 +93,7 @@ pub struct Live {
     /// `true` to finish a migration from Pacemaker even if the first plan would disrupt resources.
     force: bool,
     /// The background request started by `prefetch_info`.
-    ahead: Option<JoinHandle<Result<LiveInfo, LiveError>>>,
+    prefetched_info: Option<JoinHandle<Result<LiveInfo, LiveError>>>,
 }
 
 /// The address of a node daemon, and the identity that a client gives to it.
@@ -133,7 +133,7 @@ impl Endpoint {
     /// Returns an error if the cluster does not run here, or the environment selects another host.
     pub fn connect(&self) -> Result<Live, LiveError> {
         if let Some(variable) = self.remote_variable {
-            return Err(LiveError::Elsewhere(variable));
+            return Err(LiveError::RemoteCluster(variable));
         }
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
@@ -144,7 +144,7 @@ impl Endpoint {
             .map_err(|_unreachable| why_unreachable(&self.socket))?;
         let user = self.user.clone().unwrap_or_else(effective_user);
         let caller = Caller { user, client: self.tool.clone(), groups: Vec::new() };
-        Ok(Live { runtime, client, caller, read_only: false, force: false, ahead: None })
+        Ok(Live { runtime, client, caller, read_only: false, force: false, prefetched_info: None })
     }
 }
 
@@ -210,9 +210,9 @@ impl Live {
     }
 
     fn apply_when_elected(&mut self, change: Change) -> Result<Outcome, LiveError> {
-        for _ in 0..ELECTION_LOOKS {
+        for _ in 0..ELECTION_RETRIES {
             let outcome = self.apply(change.clone())?;
-            if !is_to_be_tried_again(ExitCode::from_code(outcome.code)) {
+            if !is_retryable(ExitCode::from_code(outcome.code)) {
                 return Ok(outcome);
             }
             self.pause(ELECTION_PAUSE);
@@ -251,18 +251,18 @@ impl Live {
     ///
     /// # Errors
     /// Returns an error if the request fails, there is no DC, or a signal interrupts the wait.
-    pub fn wait_idle(&mut self, patience: Duration) -> Result<bool, LiveError> {
+    pub fn wait_idle(&mut self, timeout: Duration) -> Result<bool, LiveError> {
         self.writable()?;
-        let timeout_ms = u64::try_from(patience.as_millis()).unwrap_or(u64::MAX);
+        let timeout_ms = u64::try_from(timeout.as_millis()).unwrap_or(u64::MAX);
         let kind = wire::tools::action::Kind::WaitIdle(WaitIdle { timeout_ms });
         let action = Action { caller: Some(self.caller.clone()), kind: Some(kind) };
-        let answer = async {
+        let response = async {
             tokio::select! {
-                answer = self.client.act(action) => Ok(answer.map_err(failed)?.into_inner()),
+                response = self.client.act(action) => Ok(response.map_err(failed)?.into_inner()),
                 () = interrupted() => Err(LiveError::Interrupted),
             }
         };
-        let outcome = self.runtime.block_on(answer)?;
+        let outcome = self.runtime.block_on(response)?;
         match ExitCode::from_code(outcome.code) {
             ExitCode::Ok => Ok(true),
             ExitCode::Timeout => Ok(false),
@@ -286,15 +286,15 @@ impl Live {
 
     /// Starts the request for [`Self::info_with_obstacles`] in the background, so that it overlaps
     /// with other requests.
-    pub fn ask_ahead(&mut self) {
+    pub fn prefetch_info(&mut self) {
         let asked = info_with_obstacles(self.client.clone(), self.caller.clone());
-        self.ahead = Some(self.runtime.spawn(asked));
+        self.prefetched_info = Some(self.runtime.spawn(asked));
     }
 
     /// Returns the runtime state that is not stored in the CIB, including the conditions that the
     /// DC is waiting for. If another node is the DC, those conditions are fetched from it.
     pub fn info_with_obstacles(&mut self) -> Result<LiveInfo, LiveError> {
-        match self.ahead.take() {
+        match self.prefetched_info.take() {
             Some(asked) => self
                 .runtime
                 .block_on(asked)
@@ -341,8 +341,10 @@ impl Live {
 }
 
 async fn info(client: &mut ClusterClient<Channel>, caller: &Caller) -> Result<LiveInfo, LiveError> {
-    let answer = client.info(InfoRequest { caller: Some(caller.clone()) }).await.map_err(failed)?;
-    serde_json::from_str(&answer.into_inner().text).map_err(|e| LiveError::Nonsense(e.to_string()))
+    let response =
+        client.info(InfoRequest { caller: Some(caller.clone()) }).await.map_err(failed)?;
+    serde_json::from_str(&response.into_inner().text)
+        .map_err(|e| LiveError::InvalidResponse(e.to_string()))
 }
 
 async fn info_with_obstacles(
@@ -360,8 +362,8 @@ async fn info_with_obstacles(
         return Ok(info);
     }
     // Show the status even if the DC does not respond. The membership layer detects that failure.
-    let Ok(Ok(answer)) = obstacles.await else { return Ok(info) };
-    if let Ok(all) = cib::parse(&answer.into_inner().xml) {
+    let Ok(Ok(response)) = obstacles.await else { return Ok(info) };
+    if let Ok(all) = cib::parse(&response.into_inner().xml) {
         let texts = all.children().filter_map(|one| one.get("text").map(str::to_owned));
         // The DC's list includes everything in the local list.
         info.waiting = texts.collect();
@@ -411,11 +413,11 @@ impl From<LiveError> for SourceError {
     fn from(error: LiveError) -> Self {
         match error {
             LiveError::NotRunning => Self::NotConnected,
-            LiveError::Elsewhere(_)
+            LiveError::RemoteCluster(_)
             | LiveError::Failed(_)
             | LiveError::Denied(_)
             | LiveError::ReadOnly
-            | LiveError::Nonsense(_)
+            | LiveError::InvalidResponse(_)
             | LiveError::Interrupted => {
                 Self::Cluster { code: error.code(), message: error.to_string() }
             }
@@ -429,13 +431,17 @@ impl Live {
     pub fn configuration(&mut self) -> Result<Element, SourceError> {
         let request = QueryRequest { without_status: true, ..QueryRequest::default() };
         // An older node daemon sends the status section anyway.
-        self.ask(request).map(with_empty_status)
+        self.query_document(request).map(with_empty_status)
     }
 
     /// Returns the status section with the operation histories of only these primitives.
     pub fn histories(&mut self, primitives: Vec<String>) -> Result<Element, SourceError> {
         let section = "status".to_owned();
-        self.ask(QueryRequest { section, histories_of: primitives, ..QueryRequest::default() })
+        self.query_document(QueryRequest {
+            section,
+            histories_of: primitives,
+            ..QueryRequest::default()
+        })
     }
 
     /// Returns the parts of the CIB needed to determine the state of nodes and resources.
@@ -449,16 +455,17 @@ impl Live {
         self.excerpt(QueryRequest { about_resource, ..QueryRequest::default() })
     }
 
-    fn ask(&mut self, request: QueryRequest) -> Result<Element, SourceError> {
+    fn query_document(&mut self, request: QueryRequest) -> Result<Element, SourceError> {
         Ok(self.excerpt(request)?.document)
     }
 
     fn excerpt(&mut self, request: QueryRequest) -> Result<Excerpt, SourceError> {
         let request = QueryRequest { caller: Some(self.caller.clone()), ..request };
-        let answer = self.runtime.block_on(self.client.query(request)).map_err(failed)?;
-        let wire::tools::Document { xml, is_excerpt } = answer.into_inner();
-        let text = std::str::from_utf8(&xml).map_err(|e| LiveError::Nonsense(e.to_string()))?;
-        let document = cib::parse(text).map_err(|e| LiveError::Nonsense(e.to_string()))?;
+        let response = self.runtime.block_on(self.client.query(request)).map_err(failed)?;
+        let wire::tools::Document { xml, is_excerpt } = response.into_inner();
+        let text =
+            std::str::from_utf8(&xml).map_err(|e| LiveError::InvalidResponse(e.to_string()))?;
+        let document = cib::parse(text).map_err(|e| LiveError::InvalidResponse(e.to_string()))?;
         Ok(Excerpt { document, is_whole: !is_excerpt })
     }
 }
@@ -472,11 +479,11 @@ pub fn with_empty_status(mut document: Element) -> Element {
 impl Cluster for Live {
     fn query(&mut self, section: Option<&str>) -> Result<Element, SourceError> {
         let section = section.unwrap_or_default().to_owned();
-        self.ask(QueryRequest { section, ..QueryRequest::default() })
+        self.query_document(QueryRequest { section, ..QueryRequest::default() })
     }
 
     fn query_at_once(&mut self) -> Result<Element, SourceError> {
-        self.ask(QueryRequest { at_once: true, ..QueryRequest::default() })
+        self.query_document(QueryRequest { at_once: true, ..QueryRequest::default() })
     }
 
     fn change(&mut self, request: &Request) -> Result<(), SourceError> {
@@ -520,7 +527,7 @@ fn to_wire(request: &Request) -> Change {
 }
 
 /// Returns `true` if the change was not applied and a retry may succeed.
-fn is_to_be_tried_again(code: ExitCode) -> bool {
+fn is_retryable(code: ExitCode) -> bool {
     matches!(code, ExitCode::NoDc | ExitCode::TempFail)
 }
 
@@ -531,14 +538,14 @@ mod tests {
 
     use model::ExitCode;
 
-    use super::{LiveError, is_to_be_tried_again, why_unreachable};
+    use super::{LiveError, is_retryable, why_unreachable};
 
     #[test]
     fn what_may_have_been_done_is_not_tried_again() {
         for code in [ExitCode::Ok, ExitCode::Indeterminate, ExitCode::Old, ExitCode::Quorum] {
-            assert!(!is_to_be_tried_again(code), "{code:?}");
+            assert!(!is_retryable(code), "{code:?}");
         }
-        assert!(is_to_be_tried_again(ExitCode::TempFail), "the DC hands over");
+        assert!(is_retryable(ExitCode::TempFail), "the DC hands over");
     }
 
     #[test]

@@ -5,7 +5,7 @@ use std::fmt;
 
 use cib::Element;
 use cib::move_over::without_maintenance;
-use pcs::plan::{Consequence, Outlook};
+use pcs::plan::{Baseline, Consequence};
 use status::clock;
 
 /// A reason to stay in maintenance mode.
@@ -44,7 +44,7 @@ pub fn state(document: &Element) -> pengine::status::Status {
 /// Returns the actions of the first plan after maintenance mode.
 pub fn first_plan(document: &Element) -> Vec<Consequence> {
     let (now, options) = clock::scheduler();
-    Outlook::of(&managed(document), now, &options).into_actions()
+    Baseline::of(&managed(document), now, &options).into_actions()
 }
 
 fn managed(document: &Element) -> Element {

@@ -39,7 +39,7 @@ pub struct RemoteHost {
 
 /// An error from a request to pcsd.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Trouble {
+pub enum PcsdError {
     /// The connection failed or was lost.
     Unreachable(String),
     /// The host did not respond within the given time.
@@ -54,7 +54,7 @@ pub enum Trouble {
     Refused(String),
 }
 
-impl Trouble {
+impl PcsdError {
     /// Returns the error message for the host `name`, with a suggested fix where possible.
     pub fn text(&self, name: &str) -> String {
         match self {
@@ -82,7 +82,7 @@ impl Trouble {
 
 /// A response from pcsd and the fingerprint of the server's certificate.
 #[derive(Debug)]
-pub struct Answer {
+pub struct PcsdResponse {
     /// The response body, as plain text or JSON.
     pub body: String,
     /// SHA-256 of the certificate in hex.
@@ -92,7 +92,7 @@ pub struct Answer {
 /// A certificate verifier that accepts only the pinned certificate, or any certificate if none is
 /// pinned. Handshake signatures are always verified.
 #[derive(Debug)]
-struct Pinned {
+struct PinnedVerifier {
     fingerprint: Option<String>,
     provider: Arc<CryptoProvider>,
 }
@@ -100,7 +100,7 @@ struct Pinned {
 /// The text that identifies a fingerprint mismatch in a rustls error.
 const OTHER_CERTIFICATE: &str = "not the pinned certificate";
 
-impl ServerCertVerifier for Pinned {
+impl ServerCertVerifier for PinnedVerifier {
     fn verify_server_cert(
         &self,
         end_entity: &CertificateDer<'_>,
@@ -157,62 +157,62 @@ pub fn block_on<T>(work: impl Future<Output = T>) -> Result<T, String> {
 }
 
 /// Sends a request to one host, trying its addresses in order.
-pub async fn ask(
+pub async fn send_request(
     peer: &RemoteHost,
     request: Request,
     fields: &Fields,
     limit: Duration,
-) -> Result<Answer, Trouble> {
+) -> Result<PcsdResponse, PcsdError> {
     let asked = async {
-        let mut last = Trouble::Unreachable("no address is known".to_owned());
+        let mut last = PcsdError::Unreachable("no address is known".to_owned());
         for destination in &peer.host.dest_list {
             match connect(destination, peer.host.fingerprint.clone()).await {
                 Ok((stream, fingerprint)) => {
                     let token = &peer.host.token;
                     let body = exchange(stream, &destination.addr, token, request, fields).await?;
-                    return Ok(Answer { body, fingerprint });
+                    return Ok(PcsdResponse { body, fingerprint });
                 }
-                Err(trouble) => last = trouble,
+                Err(error) => last = error,
             }
         }
         Err(last)
     };
-    tokio::time::timeout(limit, asked).await.unwrap_or(Err(Trouble::TimedOut(limit)))
+    tokio::time::timeout(limit, asked).await.unwrap_or(Err(PcsdError::TimedOut(limit)))
 }
 
 /// Sends a request to all hosts concurrently, and calls `arrived` with each result.
-pub async fn ask_all(
+pub async fn send_to_all(
     peers: &[RemoteHost],
     request: Request,
     fields: impl Fn(&RemoteHost) -> Fields,
     limit: Duration,
-    mut arrived: impl FnMut(&str, Result<Answer, Trouble>),
+    mut arrived: impl FnMut(&str, Result<PcsdResponse, PcsdError>),
 ) {
     let mut asked = JoinSet::new();
     for peer in peers {
         let (peer, fields) = (peer.clone(), fields(peer));
         asked.spawn(async move {
-            let answer = ask(&peer, request, &fields, limit).await;
-            (peer.name, answer)
+            let response = send_request(&peer, request, &fields, limit).await;
+            (peer.name, response)
         });
     }
     while let Some(done) = asked.join_next().await {
-        if let Ok((name, answer)) = done {
-            arrived(&name, answer);
+        if let Ok((name, response)) = done {
+            arrived(&name, response);
         }
     }
 }
 
 /// Sends a request to the local pcsd.
-pub async fn ask_local(
+pub async fn send_local(
     socket: &Path,
     request: Request,
     fields: &Fields,
     limit: Duration,
-) -> Result<String, Trouble> {
+) -> Result<String, PcsdError> {
     let asked = async {
         let stream = UnixStream::connect(socket).await.map_err(|error| {
-            Trouble::Refused(format!(
+            PcsdError::Refused(format!(
                 "pcsd does not run on this host ({}: {error}), start it with 'systemctl start \
                  pcsd' or 'systole pcsd'",
                 socket.display()
@@ -221,19 +221,19 @@ pub async fn ask_local(
         let token = crate::hosts::token().unwrap_or_default();
         exchange(stream, "localhost", &token, request, fields).await
     };
-    tokio::time::timeout(limit, asked).await.unwrap_or(Err(Trouble::TimedOut(limit)))
+    tokio::time::timeout(limit, asked).await.unwrap_or(Err(PcsdError::TimedOut(limit)))
 }
 
 async fn connect(
     destination: &Destination,
     pinned: Option<String>,
-) -> Result<(tokio_rustls::client::TlsStream<TcpStream>, String), Trouble> {
-    let unreachable = |error: std::io::Error| Trouble::Unreachable(reason(&error));
+) -> Result<(tokio_rustls::client::TlsStream<TcpStream>, String), PcsdError> {
+    let unreachable = |error: std::io::Error| PcsdError::Unreachable(reason(&error));
     let provider = Arc::new(rustls::crypto::ring::default_provider());
-    let verifier = Pinned { fingerprint: pinned, provider: Arc::clone(&provider) };
+    let verifier = PinnedVerifier { fingerprint: pinned, provider: Arc::clone(&provider) };
     let config = ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
-        .map_err(|error| Trouble::Unreachable(error.to_string()))?
+        .map_err(|error| PcsdError::Unreachable(error.to_string()))?
         .dangerous()
         .with_custom_certificate_verifier(Arc::new(verifier))
         .with_no_client_auth();
@@ -241,13 +241,13 @@ async fn connect(
         let address = (destination.addr.as_str(), destination.port);
         let stream = TcpStream::connect(address).await.map_err(unreachable)?;
         stream.set_nodelay(true).map_err(unreachable)?;
-        notice_its_loss(&stream).map_err(|error| unreachable(error.into()))?;
+        enable_keepalive(&stream).map_err(|error| unreachable(error.into()))?;
         // The server name is arbitrary, because only the certificate's fingerprint is checked.
         let name = ServerName::try_from("pcsd")
-            .map_err(|error| Trouble::Unreachable(error.to_string()))?;
+            .map_err(|error| PcsdError::Unreachable(error.to_string()))?;
         TlsConnector::from(Arc::new(config)).connect(name, stream).await.map_err(|error| {
             if error.to_string().contains(OTHER_CERTIFICATE) {
-                Trouble::OtherCertificate
+                PcsdError::OtherCertificate
             } else {
                 unreachable(error)
             }
@@ -255,7 +255,7 @@ async fn connect(
     };
     let stream = tokio::time::timeout(CONNECT_TIMEOUT, connected)
         .await
-        .unwrap_or_else(|_| Err(Trouble::Unreachable("Connection timed out".to_owned())))?;
+        .unwrap_or_else(|_| Err(PcsdError::Unreachable("Connection timed out".to_owned())))?;
     let shown = stream.get_ref().1.peer_certificates().and_then(|chain| chain.first());
     let shown = shown.map(fingerprint).unwrap_or_default();
     Ok((stream, shown))
@@ -263,7 +263,7 @@ async fn connect(
 
 /// Enables TCP keepalive. A request such as a cluster stop can take long, and a host that loses
 /// power in the meantime never responds.
-fn notice_its_loss(stream: &TcpStream) -> nix::Result<()> {
+fn enable_keepalive(stream: &TcpStream) -> nix::Result<()> {
     use nix::sys::socket::{setsockopt, sockopt};
     setsockopt(stream, sockopt::KeepAlive, &true)?;
     setsockopt(stream, sockopt::TcpKeepIdle, &5)?;
@@ -274,13 +274,13 @@ fn notice_its_loss(stream: &TcpStream) -> nix::Result<()> {
 }
 
 /// Converts an HTTP error, preferring the message of an underlying I/O error.
-fn lost(error: hyper::Error) -> Trouble {
+fn connection_error(error: hyper::Error) -> PcsdError {
     let mut cause: &dyn std::error::Error = &error;
     while let Some(deeper) = cause.source() {
         cause = deeper;
     }
     let of_the_wire = cause.downcast_ref::<std::io::Error>().map(reason);
-    Trouble::Unreachable(of_the_wire.unwrap_or_else(|| error.to_string()))
+    PcsdError::Unreachable(of_the_wire.unwrap_or_else(|| error.to_string()))
 }
 
 async fn exchange<S>(
@@ -289,12 +289,13 @@ async fn exchange<S>(
     token: &str,
     request: Request,
     fields: &Fields,
-) -> Result<String, Trouble>
+) -> Result<String, PcsdError>
 where
     S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
 {
-    let (mut sender, connection) =
-        hyper::client::conn::http1::handshake(TokioIo::new(stream)).await.map_err(lost)?;
+    let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream))
+        .await
+        .map_err(connection_error)?;
     // The connection task ends once the response has arrived or the request is dropped.
     tokio::spawn(async move { connection.await.ok() });
     let body = form_urlencoded::Serializer::new(String::new())
@@ -305,16 +306,16 @@ where
         .header(CONTENT_TYPE, "application/x-www-form-urlencoded")
         .header(COOKIE, format!("{TOKEN_COOKIE}={token}"))
         .body(Full::new(Bytes::from(body)))
-        .map_err(|error| Trouble::Unreachable(error.to_string()))?;
-    let answer = sender.send_request(message).await.map_err(lost)?;
-    let status = answer.status().as_u16();
-    let body = answer.into_body().collect().await.map_err(lost)?.to_bytes();
+        .map_err(|error| PcsdError::Unreachable(error.to_string()))?;
+    let response = sender.send_request(message).await.map_err(connection_error)?;
+    let status = response.status().as_u16();
+    let body = response.into_body().collect().await.map_err(connection_error)?.to_bytes();
     let body = String::from_utf8_lossy(&body).into_owned();
     match status {
         200 => Ok(body),
-        401 => Err(Trouble::NotAuthorized),
-        403 => Err(Trouble::Forbidden(body)),
-        _ => Err(Trouble::Refused(body)),
+        401 => Err(PcsdError::NotAuthorized),
+        403 => Err(PcsdError::Forbidden(body)),
+        _ => Err(PcsdError::Refused(body)),
     }
 }
 
@@ -325,10 +326,10 @@ mod tests {
     #[test]
     fn every_trouble_names_the_host_and_a_way_out() {
         assert_eq!(
-            Trouble::NotAuthorized.text("n1"),
+            PcsdError::NotAuthorized.text("n1"),
             "Unable to authenticate to n1 (HTTP error: 401), try running 'pcs host auth n1'"
         );
-        let text = Trouble::Unreachable("Connection refused".into()).text("n1");
+        let text = PcsdError::Unreachable("Connection refused".into()).text("n1");
         assert_eq!(text, "Unable to connect to n1 (Connection refused)");
     }
 
@@ -340,7 +341,11 @@ mod tests {
             fingerprint: None,
         };
         let peer = RemoteHost { name: "n1".into(), host };
-        let answer = block_on(ask(&peer, Request::CheckAuth, &Vec::new(), CONNECT_TIMEOUT));
-        assert_eq!(answer.unwrap().unwrap_err(), Trouble::Unreachable("Connection refused".into()));
+        let response =
+            block_on(send_request(&peer, Request::CheckAuth, &Vec::new(), CONNECT_TIMEOUT));
+        assert_eq!(
+            response.unwrap().unwrap_err(),
+            PcsdError::Unreachable("Connection refused".into())
+        );
     }
 }

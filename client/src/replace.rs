@@ -83,10 +83,11 @@ pub fn rewrite(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let mut too_large = SigSet::empty();
     too_large.add(Signal::SIGXFSZ);
     too_large.thread_block()?;
-    let written = reserve(&file, bytes.len()).and_then(|()| put(&file, bytes));
+    let written = reserve(&file, bytes.len()).and_then(|()| overwrite(&file, bytes));
     if written.is_err() {
         // Report the original error, not one from the rollback.
-        let _first_error_counts = if is_new { fs::remove_file(path) } else { put(&file, &old) };
+        let _first_error_counts =
+            if is_new { fs::remove_file(path) } else { overwrite(&file, &old) };
     }
     too_large.thread_unblock()?;
     written
@@ -96,7 +97,7 @@ pub fn rewrite(path: &Path, bytes: &[u8]) -> io::Result<()> {
 ///
 /// If the old content is longer, the same write pads the rest with newlines. A process that is
 /// killed before the truncation thus leaves no old data behind.
-fn put(file: &fs::File, bytes: &[u8]) -> io::Result<()> {
+fn overwrite(file: &fs::File, bytes: &[u8]) -> io::Result<()> {
     let length = bytes.len() as u64;
     let remains = file.metadata()?.len().saturating_sub(length);
     if remains == 0 {

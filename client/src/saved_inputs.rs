@@ -33,7 +33,7 @@ pub fn newest(directory: &Path, moment: i64) -> io::Result<Option<SavedInput>> {
     for (_, path) in found.into_iter().rev() {
         // The file may be damaged, or may have been overwritten by a newer input.
         let Ok(text) = read_text(&path) else { continue };
-        let Some(time) = made_at(&text).filter(|time| *time <= moment) else { continue };
+        let Some(time) = execution_date(&text).filter(|time| *time <= moment) else { continue };
         let file = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
         return Ok(Some(SavedInput { time, file, text }));
     }
@@ -41,7 +41,7 @@ pub fn newest(directory: &Path, moment: i64) -> io::Result<Option<SavedInput>> {
 }
 
 /// Returns the `execution-date` of a scheduler input.
-fn made_at(text: &str) -> Option<i64> {
+fn execution_date(text: &str) -> Option<i64> {
     let (_, rest) = text.split_once("execution-date=\"")?;
     rest.split('"').next()?.parse().ok()
 }

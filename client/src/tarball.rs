@@ -16,7 +16,7 @@ pub type Files = BTreeMap<String, Vec<u8>>;
 
 /// A file to add to an archive.
 #[derive(Clone, Debug)]
-pub struct Packed {
+pub struct ArchiveEntry {
     /// The path within the archive.
     pub name: String,
     /// The permission bits.
@@ -24,7 +24,7 @@ pub struct Packed {
     pub content: Vec<u8>,
 }
 
-impl Packed {
+impl ArchiveEntry {
     /// Creates a world-readable entry.
     pub fn public(name: &str, content: impl Into<Vec<u8>>) -> Self {
         Self { name: name.to_owned(), mode: 0o644, content: content.into() }
@@ -33,7 +33,7 @@ impl Packed {
 
 /// Creates an archive of `files` in the given order. `seconds` is the modification time of every
 /// entry.
-pub fn pack(files: &[Packed], seconds: u64) -> io::Result<Vec<u8>> {
+pub fn pack(files: &[ArchiveEntry], seconds: u64) -> io::Result<Vec<u8>> {
     let mut archive = tar::Builder::new(BzEncoder::new(Vec::new(), Compression::best()));
     for file in files {
         let mut header = tar::Header::new_gnu();
@@ -66,12 +66,13 @@ pub fn unpack(packed: &[u8]) -> io::Result<Files> {
 
 #[cfg(test)]
 mod tests {
-    use super::{Packed, pack, unpack};
+    use super::{ArchiveEntry, pack, unpack};
 
     #[test]
     fn what_was_packed_comes_out_again() {
         let long = format!("d/{}", "n".repeat(200));
-        let files = [Packed::public("a", "one"), Packed::public(&long, vec![0; 10_000])];
+        let files =
+            [ArchiveEntry::public("a", "one"), ArchiveEntry::public(&long, vec![0; 10_000])];
         let out = unpack(&pack(&files, 7).unwrap()).unwrap();
         assert_eq!(out["a"], b"one");
         assert_eq!(out[&long].len(), 10_000);
@@ -80,7 +81,7 @@ mod tests {
     #[test]
     fn what_is_no_archive_is_refused() {
         assert!(unpack(b"root:x:0:0").is_err());
-        let mut cut = pack(&[Packed::public("a", vec![7; 50_000])], 7).unwrap();
+        let mut cut = pack(&[ArchiveEntry::public("a", vec![7; 50_000])], 7).unwrap();
         cut.truncate(cut.len() / 2);
         assert!(unpack(&cut).is_err());
     }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use rustix::termios::{self, LocalModes, OptionalActions, Termios};
 
 /// The size assumed for a terminal that does not report one.
-const USUAL_SIZE: (usize, usize) = (80, 24);
+const DEFAULT_SIZE: (usize, usize) = (80, 24);
 
 /// Returns the terminal's columns and rows, or `None` if stdout is not a terminal.
 pub fn size() -> Option<(usize, usize)> {
@@ -16,7 +16,7 @@ pub fn size() -> Option<(usize, usize)> {
     }
     let size = termios::tcgetwinsize(&stdout).ok();
     let size = size.filter(|size| size.ws_col > 0 && size.ws_row > 0);
-    Some(size.map_or(USUAL_SIZE, |size| (size.ws_col.into(), size.ws_row.into())))
+    Some(size.map_or(DEFAULT_SIZE, |size| (size.ws_col.into(), size.ws_row.into())))
 }
 
 /// Wraps and truncates text to fit the screen.
@@ -36,7 +36,7 @@ pub fn fit(text: &str, (columns, rows): (usize, usize)) -> String {
 }
 
 /// Wraps lines at word boundaries to fit into `columns`.
-pub fn folded(text: &str, columns: usize) -> String {
+pub fn wrap_text(text: &str, columns: usize) -> String {
     let mut out = String::new();
     for line in text.lines() {
         for part in wrap(&without_tabs(line), columns) {
@@ -99,13 +99,13 @@ impl Keys {
     }
 
     /// Waits for a key press. Returns `None` on timeout, and Ctrl-C if stdin is closed.
-    pub fn wait(&self, patience: Duration) -> Option<char> {
+    pub fn wait(&self, timeout: Duration) -> Option<char> {
         const CTRL_C: char = '\u{3}';
         let stdin = std::io::stdin();
         let mut polled = [rustix::event::PollFd::new(&stdin, rustix::event::PollFlags::IN)];
         let time = rustix::event::Timespec {
-            tv_sec: i64::try_from(patience.as_secs()).unwrap_or(i64::MAX),
-            tv_nsec: patience.subsec_nanos().into(),
+            tv_sec: i64::try_from(timeout.as_secs()).unwrap_or(i64::MAX),
+            tv_nsec: timeout.subsec_nanos().into(),
         };
         if rustix::event::poll(&mut polled, Some(&time)).unwrap_or(0) == 0 {
             return None;
@@ -128,11 +128,11 @@ impl Drop for Keys {
 
 #[cfg(test)]
 mod tests {
-    use super::{fit, folded};
+    use super::{fit, wrap_text};
 
     #[test]
     fn a_text_is_folded_between_words_and_keeps_its_end() {
-        assert_eq!(folded("a b\n\n  ser3 is lost\n", 9), "a b\n\n  ser3 is\n    lost\n");
+        assert_eq!(wrap_text("a b\n\n  ser3 is lost\n", 9), "a b\n\n  ser3 is\n    lost\n");
     }
 
     #[test]

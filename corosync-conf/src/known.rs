@@ -11,7 +11,7 @@ pub(super) enum Kind {
     Text,
     /// Any value, because Systole ignores the key. Such keys, for example those that tune the totem
     /// protocol, are accepted so that existing files keep working.
-    Idle,
+    Ignored,
     /// An integer in the given inclusive range.
     Number(u64, u64),
     /// `yes` or `no`, `on` or `off`.
@@ -40,38 +40,38 @@ const TOTEM: &[(&str, Kind)] = &[
     ("keyfile", Kind::Text),
     ("key", Kind::Text),
     ("clear_node_high_bit", Kind::YesNo),
-    ("block_unlisted_ips", Kind::Idle),
-    ("cancel_token_hold_on_retransmit", Kind::Idle),
-    ("consensus", Kind::Idle),
-    ("crypto_hash", Kind::Idle),
-    ("crypto_model", Kind::Idle),
-    ("downcheck", Kind::Idle),
-    ("fail_recv_const", Kind::Idle),
-    ("heartbeat_failures_allowed", Kind::Idle),
-    ("hold", Kind::Idle),
-    ("join", Kind::Idle),
-    ("knet_compression_level", Kind::Idle),
-    ("knet_compression_model", Kind::Idle),
-    ("knet_compression_threshold", Kind::Idle),
-    ("knet_mtu", Kind::Idle),
-    ("knet_pmtud_interval", Kind::Idle),
-    ("link_mode", Kind::Idle),
-    ("max_messages", Kind::Idle),
-    ("max_network_delay", Kind::Idle),
-    ("merge", Kind::Idle),
-    ("miss_count_const", Kind::Idle),
-    ("netmtu", Kind::Idle),
-    ("nodeid", Kind::Idle),
-    ("rrp_mode", Kind::Idle),
-    ("secauth", Kind::Idle),
-    ("send_join", Kind::Idle),
-    ("seqno_unchanged_const", Kind::Idle),
-    ("threads", Kind::Idle),
-    ("token_retransmit", Kind::Idle),
-    ("token_retransmits_before_loss_const", Kind::Idle),
-    ("token_warning", Kind::Idle),
-    ("vsftype", Kind::Idle),
-    ("window_size", Kind::Idle),
+    ("block_unlisted_ips", Kind::Ignored),
+    ("cancel_token_hold_on_retransmit", Kind::Ignored),
+    ("consensus", Kind::Ignored),
+    ("crypto_hash", Kind::Ignored),
+    ("crypto_model", Kind::Ignored),
+    ("downcheck", Kind::Ignored),
+    ("fail_recv_const", Kind::Ignored),
+    ("heartbeat_failures_allowed", Kind::Ignored),
+    ("hold", Kind::Ignored),
+    ("join", Kind::Ignored),
+    ("knet_compression_level", Kind::Ignored),
+    ("knet_compression_model", Kind::Ignored),
+    ("knet_compression_threshold", Kind::Ignored),
+    ("knet_mtu", Kind::Ignored),
+    ("knet_pmtud_interval", Kind::Ignored),
+    ("link_mode", Kind::Ignored),
+    ("max_messages", Kind::Ignored),
+    ("max_network_delay", Kind::Ignored),
+    ("merge", Kind::Ignored),
+    ("miss_count_const", Kind::Ignored),
+    ("netmtu", Kind::Ignored),
+    ("nodeid", Kind::Ignored),
+    ("rrp_mode", Kind::Ignored),
+    ("secauth", Kind::Ignored),
+    ("send_join", Kind::Ignored),
+    ("seqno_unchanged_const", Kind::Ignored),
+    ("threads", Kind::Ignored),
+    ("token_retransmit", Kind::Ignored),
+    ("token_retransmits_before_loss_const", Kind::Ignored),
+    ("token_warning", Kind::Ignored),
+    ("vsftype", Kind::Ignored),
+    ("window_size", Kind::Ignored),
 ];
 
 const INTERFACE: &[(&str, Kind)] = &[
@@ -79,15 +79,15 @@ const INTERFACE: &[(&str, Kind)] = &[
     ("ringnumber", Kind::Number(0, 7)),
     ("mcastport", Kind::Number(1, 65_535)),
     ("knet_link_priority", Kind::Number(0, 255)),
-    ("bindnetaddr", Kind::Idle),
-    ("broadcast", Kind::Idle),
-    ("knet_ping_interval", Kind::Idle),
-    ("knet_ping_precision", Kind::Idle),
-    ("knet_ping_timeout", Kind::Idle),
-    ("knet_pong_count", Kind::Idle),
-    ("knet_transport", Kind::Idle),
-    ("mcastaddr", Kind::Idle),
-    ("ttl", Kind::Idle),
+    ("bindnetaddr", Kind::Ignored),
+    ("broadcast", Kind::Ignored),
+    ("knet_ping_interval", Kind::Ignored),
+    ("knet_ping_precision", Kind::Ignored),
+    ("knet_ping_timeout", Kind::Ignored),
+    ("knet_pong_count", Kind::Ignored),
+    ("knet_transport", Kind::Ignored),
+    ("mcastaddr", Kind::Ignored),
+    ("ttl", Kind::Ignored),
 ];
 
 const NODE: &[(&str, Kind)] = &[
@@ -119,34 +119,34 @@ const QUORUM: &[(&str, Kind)] = &[
 ];
 
 const LOGGING: &[(&str, Kind)] = &[
-    ("to_stderr", Kind::Idle),
-    ("to_logfile", Kind::Idle),
-    ("to_syslog", Kind::Idle),
-    ("logfile", Kind::Idle),
-    ("debug", Kind::Idle),
-    ("blackbox", Kind::Idle),
-    ("fileline", Kind::Idle),
-    ("function_name", Kind::Idle),
-    ("logfile_priority", Kind::Idle),
-    ("subsys", Kind::Idle),
-    ("syslog_facility", Kind::Idle),
-    ("syslog_priority", Kind::Idle),
-    ("tags", Kind::Idle),
-    ("timestamp", Kind::Idle),
+    ("to_stderr", Kind::Ignored),
+    ("to_logfile", Kind::Ignored),
+    ("to_syslog", Kind::Ignored),
+    ("logfile", Kind::Ignored),
+    ("debug", Kind::Ignored),
+    ("blackbox", Kind::Ignored),
+    ("fileline", Kind::Ignored),
+    ("function_name", Kind::Ignored),
+    ("logfile_priority", Kind::Ignored),
+    ("subsys", Kind::Ignored),
+    ("syslog_facility", Kind::Ignored),
+    ("syslog_priority", Kind::Ignored),
+    ("tags", Kind::Ignored),
+    ("timestamp", Kind::Ignored),
 ];
 
 const SYSTEM: &[(&str, Kind)] = &[
-    ("allow_knet_handle_fallback", Kind::Idle),
-    ("move_to_root_cgroup", Kind::Idle),
-    ("priority", Kind::Idle),
-    ("qb_ipc_type", Kind::Idle),
-    ("run_dir", Kind::Idle),
-    ("sched_rr", Kind::Idle),
-    ("state_dir", Kind::Idle),
+    ("allow_knet_handle_fallback", Kind::Ignored),
+    ("move_to_root_cgroup", Kind::Ignored),
+    ("priority", Kind::Ignored),
+    ("qb_ipc_type", Kind::Ignored),
+    ("run_dir", Kind::Ignored),
+    ("sched_rr", Kind::Ignored),
+    ("state_dir", Kind::Ignored),
 ];
 
 /// A top-level key from corosync 1 that no longer has any effect.
-const LEFTOVER: &str = "compatibility";
+const OBSOLETE_KEY: &str = "compatibility";
 
 /// The valid top-level sections.
 const TOP: &[&str] = &[
@@ -169,7 +169,7 @@ const TOP: &[&str] = &[
 /// warning otherwise.
 pub(super) fn check(root: &Section, problems: &mut Vec<Problem>) {
     for setting in root.settings() {
-        if setting.key.eq_ignore_ascii_case(LEFTOVER) {
+        if setting.key.eq_ignore_ascii_case(OBSOLETE_KEY) {
             let text = format!("'{}' has no effect; remove the line", setting.key);
             problems.push(Problem::warning(setting.line, text));
             continue;
@@ -204,7 +204,7 @@ pub(super) fn check(root: &Section, problems: &mut Vec<Problem>) {
             "system" => check_settings(section, SYSTEM, problems),
             other => {
                 if !TOP.contains(&other) {
-                    unknown(
+                    report_unknown(
                         "section",
                         other,
                         "this file",
@@ -226,7 +226,7 @@ fn check_children(
     for child in section.all_sections() {
         match kinds.iter().find(|(name, _)| child.name.eq_ignore_ascii_case(name)) {
             Some((_, keys)) => check_settings(child, keys, problems),
-            None => unknown(
+            None => report_unknown(
                 "section",
                 &child.name,
                 &format!("section '{}'", section.name),
@@ -246,13 +246,13 @@ fn check_settings(
     for setting in section.settings() {
         match keys.iter().find(|(key, _)| setting.key.eq_ignore_ascii_case(key)) {
             Some((_, kind)) => check_value(setting, *kind, problems),
-            None => unknown(
+            None => report_unknown(
                 "key",
                 &setting.key,
                 &format!("section '{}'", section.name),
                 setting.line,
                 // A typo in an ignored key is harmless.
-                keys.iter().filter(|(_, kind)| !matches!(kind, Kind::Idle)).map(|(key, _)| *key),
+                keys.iter().filter(|(_, kind)| !matches!(kind, Kind::Ignored)).map(|(key, _)| *key),
                 problems,
             ),
         }
@@ -260,7 +260,7 @@ fn check_settings(
 }
 
 /// Reports an unknown name, as an error if it resembles a known name and as a warning otherwise.
-fn unknown(
+fn report_unknown(
     what: &str,
     word: &str,
     place: &str,
@@ -280,7 +280,7 @@ fn unknown(
 fn check_value(setting: &Setting, kind: Kind, problems: &mut Vec<Problem>) {
     let Setting { key, value, line } = setting;
     let must_be = match kind {
-        Kind::Text | Kind::Idle => return,
+        Kind::Text | Kind::Ignored => return,
         Kind::Number(low, high) => match value.parse::<u64>() {
             Ok(number) if (low..=high).contains(&number) => return,
             Ok(_) | Err(_) if low == high => format!("{low}"),
@@ -303,8 +303,8 @@ fn check_value(setting: &Setting, kind: Kind, problems: &mut Vec<Problem>) {
                 return;
             }
             match model::nearest(value, words.iter().copied()) {
-                Some(near) => format!("{}; did you mean '{near}'?", listed(words)),
-                None => listed(words),
+                Some(near) => format!("{}; did you mean '{near}'?", format_choices(words)),
+                None => format_choices(words),
             }
         }
     };
@@ -312,7 +312,7 @@ fn check_value(setting: &Setting, kind: Kind, problems: &mut Vec<Problem>) {
     problems.push(Problem::error(*line, format!("{key} is {shown}, but must be {must_be}")));
 }
 
-fn listed(words: &[&str]) -> String {
+fn format_choices(words: &[&str]) -> String {
     match words {
         [only] => format!("'{only}'"),
         [first @ .., last] => {

@@ -20,4 +20,4 @@ pub use settings::{
 };
 pub use text::decode;
 pub use token::{ShortToken, TOKEN_MS_MIN, TOKEN_MS_SAFE};
-pub use users::admitted;
+pub use users::parse_uidgid;

@@ -465,7 +465,7 @@ fn read_nodes(
             line: section.line,
             addresses,
         };
-        clashes(&node, &nodes, problems);
+        report_duplicates(&node, &nodes, problems);
         nodes.insert(node.id, node);
     }
     if nodes.is_empty() && problems.iter().all(|p| p.severity == Severity::Warning) {
@@ -498,7 +498,11 @@ fn id_of_address(address: &str, clear_high_bit: bool) -> Option<u32> {
 }
 
 /// Reports node IDs, names and addresses that two nodes share.
-fn clashes(node: &NodeEntry, others: &BTreeMap<NodeId, NodeEntry>, problems: &mut Vec<Problem>) {
+fn report_duplicates(
+    node: &NodeEntry,
+    others: &BTreeMap<NodeId, NodeEntry>,
+    problems: &mut Vec<Problem>,
+) {
     for other in others.values() {
         let what = if other.id == node.id {
             format!("nodeid {}", node.id)

@@ -3,7 +3,7 @@
 use super::Document;
 
 /// Returns the user and group in a `uidgid` file. A missing value is returned as an empty string.
-pub fn admitted(text: &str) -> (String, String) {
+pub fn parse_uidgid(text: &str) -> (String, String) {
     let Ok(document) = Document::parse(text, "uidgid") else { return Default::default() };
     let section = document.section("uidgid");
     let value = |key| section.and_then(|s| s.get(key)).unwrap_or_default().to_owned();
@@ -12,13 +12,13 @@ pub fn admitted(text: &str) -> (String, String) {
 
 #[cfg(test)]
 mod tests {
-    use super::admitted;
+    use super::parse_uidgid;
 
     #[test]
     fn a_user_or_a_group_is_named() {
-        let both = admitted("uidgid {\n  uid: ops\ngid: 7\n}\n");
+        let both = parse_uidgid("uidgid {\n  uid: ops\ngid: 7\n}\n");
         assert_eq!(both, ("ops".to_owned(), "7".to_owned()));
-        assert_eq!(admitted("uidgid {\n  uid: ops\n gid: \n}\n").1, "");
-        assert_eq!(admitted("totem {\n}\n"), <(String, String)>::default());
+        assert_eq!(parse_uidgid("uidgid {\n  uid: ops\n gid: \n}\n").1, "");
+        assert_eq!(parse_uidgid("totem {\n}\n"), <(String, String)>::default());
     }
 }

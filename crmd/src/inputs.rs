@@ -13,7 +13,7 @@ use bzip2::read::BzDecoder;
 use bzip2::write::BzEncoder;
 
 use cib::Element;
-use exec::files::{self, Keeping, Owner};
+use exec::files::{self, FileOptions, Owner};
 use model::WallTime;
 
 use crate::core::interface::Severity;
@@ -120,7 +120,7 @@ impl Inputs {
         let path = self.directory.join(format!("{series}-{number}.bz2"));
         let mut dated = document.clone();
         dated.set("execution-date", now.secs().to_string());
-        let packed = pack(&dated.to_xml(), pause).map_err(|e| self.error("pack", &path, e))?;
+        let packed = compress(&dated.to_xml(), pause).map_err(|e| self.error("pack", &path, e))?;
         self.write(&path, &packed)?;
         self.write(&counter, number.to_string().as_bytes())?;
         self.last.insert(severity, (digest, path.clone()));
@@ -128,7 +128,7 @@ impl Inputs {
     }
 
     fn write(&self, path: &Path, bytes: &[u8]) -> Result<(), InputError> {
-        exec::group_access::create(path, Keeping::INPUT, |keeping| {
+        exec::group_access::create(path, FileOptions::INPUT, |keeping| {
             files::replace(path, bytes, keeping)
         })
         .map_err(|source| self.error("write", path, source))
@@ -150,11 +150,11 @@ fn next_number(counter: &Path, limit: Option<u64>) -> u64 {
 
 /// The number of bytes compressed at a time. It equals one bzip2 block, which the encoder sorts
 /// when it is full.
-const PIECE: usize = 100_000;
+const CHUNK_BYTES: usize = 100_000;
 
-fn pack(text: &str, mut pause: impl FnMut(Duration)) -> io::Result<Vec<u8>> {
+fn compress(text: &str, mut pause: impl FnMut(Duration)) -> io::Result<Vec<u8>> {
     let mut encoder = BzEncoder::new(Vec::new(), Compression::new(1));
-    for piece in text.as_bytes().chunks(PIECE) {
+    for piece in text.as_bytes().chunks(CHUNK_BYTES) {
         let began = Instant::now();
         encoder.write_all(piece)?;
         pause(began.elapsed());

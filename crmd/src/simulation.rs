@@ -6,7 +6,7 @@ mod histories;
 use std::collections::BTreeMap;
 
 use crate::core::graph::{ActionKind, GraphAction, TransitionGraph};
-use crate::core::runner::{Began, Limits, Runner};
+use crate::core::runner::{Limits, Runner, StartOutcome};
 use crate::core::task::Task;
 use cib::Element;
 use model::{AgentAction, WallTime};
@@ -63,7 +63,7 @@ pub enum Step {
     /// A node is fenced.
     Fencing { node: String, how: String },
     /// An injected failure of an operation.
-    Pretended { action: u64, rc: i32 },
+    InjectedFailure { action: u64, rc: i32 },
     /// A change of a node attribute, caused by an injected failure.
     Attribute { name: String, value: String, node_id: String },
 }
@@ -87,7 +87,7 @@ impl Step {
                 format!("  * Cluster action:  {task}{about} on {node}")
             }
             Self::Fencing { node, how } => format!("  * Fencing {node} ({how})"),
-            Self::Pretended { action, rc } => {
+            Self::InjectedFailure { action, rc } => {
                 format!("Pretending action {action} failed with rc={rc}")
             }
             Self::Attribute { name, value, node_id } => {
@@ -129,11 +129,11 @@ impl Agent {
 
 /// The agent of each resource, by resource id and by history id. Includes the implicit resources of
 /// bundles and guest nodes. Collective resources, such as groups, have no agent.
-pub type Known = BTreeMap<String, Option<Agent>>;
+pub type AgentsByResource = BTreeMap<String, Option<Agent>>;
 
 /// Returns the agents of all resources in a cluster, by resource name.
-pub fn known(status: &Status) -> Known {
-    fn collect(resources: &[ResourceStatus], known: &mut Known) {
+pub fn known(status: &Status) -> AgentsByResource {
+    fn collect(resources: &[ResourceStatus], known: &mut AgentsByResource) {
         for resource in resources {
             collect(&resource.children, known);
             if matches!(resource.kind, ResourceKind::Replica { .. }) {
@@ -145,7 +145,7 @@ pub fn known(status: &Status) -> Known {
             }
         }
     }
-    let mut known = Known::new();
+    let mut known = AgentsByResource::new();
     collect(&status.resources, &mut known);
     known
 }
@@ -156,7 +156,7 @@ pub fn execute(
     graph: TransitionGraph,
     document: &mut Element,
     failures: &[Spec],
-    known: &Known,
+    known: &AgentsByResource,
 ) -> Outcome {
     // Results carry the real time, even if another time is being simulated.
     let now = seconds_now();
@@ -168,7 +168,7 @@ pub fn execute(
         let (lines, done) = act(action, document, &mut histories, failures, known, now);
         steps.extend(lines);
         failed |= !done;
-        if done { Began::Done } else { Began::FailedLast }
+        if done { StartOutcome::Done } else { StartOutcome::FailedLast }
     });
     let (_, in_flight, waiting, _) = runner.counts();
     Outcome { steps, complete: in_flight == 0 && (failed || waiting == 0) }
@@ -179,7 +179,7 @@ fn act(
     document: &mut Element,
     histories: &mut Histories,
     failures: &[Spec],
-    known: &Known,
+    known: &AgentsByResource,
     now: i64,
 ) -> (Vec<Step>, bool) {
     let node = action.node.as_deref().unwrap_or_default();
@@ -210,7 +210,7 @@ fn act(
 
 /// Returns the name of an action's resource. An instance of an anonymous clone has its instance
 /// number only if `known` lacks the plain id.
-fn resource_name(action: &GraphAction, known: &Known) -> String {
+fn resource_name(action: &GraphAction, known: &AgentsByResource) -> String {
     let Some(resource) = &action.resource else { return String::new() };
     match &resource.long_id {
         Some(long) if !known.contains_key(&resource.id) && known.contains_key(long) => long.clone(),
@@ -223,7 +223,7 @@ fn operation(
     document: &mut Element,
     histories: &mut Histories,
     failures: &[Spec],
-    known: &Known,
+    known: &AgentsByResource,
     now: i64,
 ) -> (Vec<Step>, bool) {
     let node = action.node.as_deref().unwrap_or_default();
@@ -255,9 +255,9 @@ fn operation(
     let history = histories.find(document, action, &resource).element;
     let history = history.id().unwrap_or(&resource).to_owned();
     if spec.is_some() {
-        steps.push(Step::Pretended { action: action.id.0, rc });
+        steps.push(Step::InjectedFailure { action: action.id.0, rc });
     }
-    if spec.is_some() && is_counted(rc, interval) {
+    if spec.is_some() && counts_as_failure(rc, interval) {
         let operation = (history.as_str(), action.task.name(), interval);
         steps.extend(count_failure(document, node, action.node_uuid.as_deref(), operation, now));
     }
@@ -392,7 +392,11 @@ fn set_state(state: &mut Element, values: [&str; 4]) {
 
 /// Injects an operation result into a CIB, and updates the fail count if it is a failure. `known`
 /// resolves resource names.
-pub fn inject(document: &mut Element, spec: &Spec, known: &Known) -> Result<Vec<Step>, String> {
+pub fn inject(
+    document: &mut Element,
+    spec: &Spec,
+    known: &AgentsByResource,
+) -> Result<Vec<Step>, String> {
     let agent = match known.get(&spec.resource) {
         Some(Some(agent)) => agent.clone(),
         Some(None) => {
@@ -434,7 +438,7 @@ pub fn inject(document: &mut Element, spec: &Spec, known: &Known) -> Result<Vec<
     };
     let now = seconds_now();
     let mut steps = Vec::new();
-    if is_counted(spec.rc, spec.interval_ms) {
+    if counts_as_failure(spec.rc, spec.interval_ms) {
         let operation = (spec.resource.as_str(), spec.task.as_str(), spec.interval_ms);
         steps = count_failure(document, &spec.node, id.as_deref(), operation, now);
     }
@@ -451,7 +455,7 @@ pub fn inject(document: &mut Element, spec: &Spec, known: &Known) -> Result<Vec<
 
 /// Returns `true` if an injected result counts as a failure, regardless of the expected result.
 /// Success does not count, nor does "not running" from a non-recurring operation.
-fn is_counted(rc: i32, interval_ms: u64) -> bool {
+fn counts_as_failure(rc: i32, interval_ms: u64) -> bool {
     rc != 0 && (rc != 7 || interval_ms > 0)
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::{fs, io};
 
-use crate::core::{Balancer, Forward, Place, Rates, Settings, Table};
+use crate::core::{Balancer, Forward, Rates, ServerAddress, Settings, Table};
 use crate::ipvs::{self, Ipvs};
 use crate::nftables::{self, Nftables};
 
@@ -14,17 +14,17 @@ pub(crate) struct Kernel {
     id: String,
     /// The balancer that the current settings select.
     balancer: Balancer,
-    made: Made,
+    active: ActiveBalancer,
 }
 
 /// The balancer in use, with the state that was applied to it.
 #[derive(Debug)]
-enum Made {
+enum ActiveBalancer {
     Ipvs(Ipvs),
     Nftables(Nftables),
 }
 
-impl Made {
+impl ActiveBalancer {
     fn new(balancer: Balancer, id: &str) -> Self {
         match balancer {
             Balancer::Ipvs => Self::Ipvs(Ipvs::new(id)),
@@ -56,40 +56,40 @@ impl Kernel {
     /// Selects a balancer and enables IP forwarding if needed. Does not install any rules yet.
     pub(crate) fn new(id: &str, settings: &Settings) -> Result<Self, String> {
         let balancer = balancer(settings)?;
-        prepare(settings, balancer)?;
-        Ok(Self { id: id.to_owned(), balancer, made: Made::new(balancer, id) })
+        enable_forwarding(settings, balancer)?;
+        Ok(Self { id: id.to_owned(), balancer, active: ActiveBalancer::new(balancer, id) })
     }
 
     /// Selects the balancer for new settings. They take effect with the next [`Kernel::apply`].
     pub(crate) fn change(&mut self, settings: &Settings) -> Result<(), String> {
         self.balancer = balancer(settings)?;
-        prepare(settings, self.balancer)
+        enable_forwarding(settings, self.balancer)
     }
 
     /// Updates the kernel to match `table`, switching balancers if necessary.
     pub(crate) async fn apply(&mut self, settings: &Settings, table: &Table) -> Result<(), String> {
-        if self.made.balancer() == self.balancer {
-            return self.made.apply(settings, table).await;
+        if self.active.balancer() == self.balancer {
+            return self.active.apply(settings, table).await;
         }
-        let mut next = Made::new(self.balancer, &self.id);
+        let mut next = ActiveBalancer::new(self.balancer, &self.id);
         next.apply(settings, table).await?;
-        match std::mem::replace(&mut self.made, next) {
-            Made::Ipvs(_) => ipvs::remove(&self.id),
-            Made::Nftables(_) => nftables::remove(&self.id).await,
+        match std::mem::replace(&mut self.active, next) {
+            ActiveBalancer::Ipvs(_) => ipvs::remove(&self.id),
+            ActiveBalancer::Nftables(_) => nftables::remove(&self.id).await,
         }
     }
 
     /// Returns `true` if the applied state is still in the kernel. Otherwise forgets that state, so
     /// that the next [`Kernel::apply`] recreates it.
-    pub(crate) async fn is_there(&mut self) -> bool {
-        let is_there = match &self.made {
-            Made::Ipvs(tables) => tables.is_there(),
-            Made::Nftables(rules) => rules.is_there().await,
+    pub(crate) async fn verify(&mut self) -> bool {
+        let verify = match &self.active {
+            ActiveBalancer::Ipvs(tables) => tables.is_intact(),
+            ActiveBalancer::Nftables(rules) => rules.is_intact().await,
         };
-        if !is_there {
-            self.made = Made::new(self.balancer, &self.id);
+        if !verify {
+            self.active = ActiveBalancer::new(self.balancer, &self.id);
         }
-        is_there
+        verify
     }
 
     /// Returns a description of a firewall chain that drops the connections that this director
@@ -114,29 +114,33 @@ impl Kernel {
     }
 
     /// Counts the open connections of each server.
-    pub(crate) fn count(&self, settings: &Settings) -> io::Result<BTreeMap<Place, u64>> {
-        match self.made {
-            Made::Ipvs(_) => {
+    pub(crate) fn count(&self, settings: &Settings) -> io::Result<BTreeMap<ServerAddress, u64>> {
+        match self.active {
+            ActiveBalancer::Ipvs(_) => {
                 let loads = ipvs::loads(settings)?.into_iter();
                 Ok(loads.map(|(place, load)| (place, load.connections)).collect())
             }
-            Made::Nftables(_) => nftables::count(settings),
+            ActiveBalancer::Nftables(_) => nftables::count(settings),
         }
     }
 
     /// Returns the traffic rates of each server, or `None` unless IPVS is in use.
-    pub(crate) fn rates(&self, settings: &Settings) -> Option<BTreeMap<Place, Rates>> {
-        let Made::Ipvs(_) = self.made else { return None };
+    pub(crate) fn rates(&self, settings: &Settings) -> Option<BTreeMap<ServerAddress, Rates>> {
+        let ActiveBalancer::Ipvs(_) = self.active else { return None };
         let loads = ipvs::loads(settings).ok()?.into_iter();
         Some(loads.map(|(place, load)| (place, load.rates)).collect())
     }
 
     /// Terminates the connections to removed servers.
-    pub(crate) fn end(&self, settings: &Settings, gone: &[Place]) -> io::Result<()> {
-        match self.made {
+    pub(crate) fn close_connections(
+        &self,
+        settings: &Settings,
+        gone: &[ServerAddress],
+    ) -> io::Result<()> {
+        match self.active {
             // IPVS does this by itself, see `ipvs::EXPIRE_NODEST_CONN`.
-            Made::Ipvs(_) => Ok(()),
-            Made::Nftables(_) => nftables::end(settings, gone),
+            ActiveBalancer::Ipvs(_) => Ok(()),
+            ActiveBalancer::Nftables(_) => nftables::close_connections(settings, gone),
         }
     }
 }
@@ -148,7 +152,7 @@ pub(crate) async fn remove(id: &str) -> Result<(), String> {
 }
 
 /// Enables IP forwarding if the settings require it.
-fn prepare(settings: &Settings, balancer: Balancer) -> Result<(), String> {
+fn enable_forwarding(settings: &Settings, balancer: Balancer) -> Result<(), String> {
     if balancer == Balancer::Ipvs && settings.forward != Forward::Nat {
         return Ok(());
     }

@@ -4,12 +4,12 @@
 //! runs the health checks. `service` is the director process, which the resource agent
 //! `ocf:systole:director` starts, monitors and stops.
 
-mod asking;
+mod checks;
 pub mod core;
 mod ipvs;
 mod kernel;
 mod nftables;
 pub mod service;
 
-pub use asking::{HttpRequest, replies};
+pub use checks::{HttpRequest, replies};
 pub use ipvs::Synchronisation;

@@ -9,7 +9,7 @@ use model::fence_agent::{SBD_PLUGIN, WATCHDOG};
 use model::secret::Scrubber;
 
 use crate::environment::agent_environment;
-use crate::program::{Ending, Finished, Program};
+use crate::program::{Finished, Program, Termination};
 use crate::secrets::{MARK, SecretError, Secrets};
 
 /// The directories in which fence agents are installed.
@@ -178,18 +178,20 @@ pub fn program(agent: Agent, parameters: &Parameters) -> Result<Program, String>
 
 /// Describes an agent's failure, quoting its last output line with secrets removed.
 pub fn failure(finished: &Finished, parameters: &Parameters) -> String {
-    let said = [finished.stderr.text(), finished.stdout.text()];
+    let outputs = [finished.stderr.text(), finished.stdout.text()];
     // Many agents print a usage hint after the actual error.
     let is_reason = |line: &&str| !line.is_empty() && !line.ends_with("for usage");
-    let last = said.iter().find_map(|text| text.lines().map(str::trim).rfind(is_reason));
+    let last = outputs.iter().find_map(|text| text.lines().map(str::trim).rfind(is_reason));
     let ended = match &finished.ending {
-        Ending::Exited(code) => format!("the agent ended with status {code}"),
-        Ending::Signalled(signal) => format!("the agent was ended by signal {signal}"),
-        Ending::TimedOut => {
+        Termination::Exited(code) => format!("the agent ended with status {code}"),
+        Termination::Signalled(signal) => format!("the agent was ended by signal {signal}"),
+        Termination::TimedOut => {
             format!("the agent was ended after {} s", finished.elapsed_ms.div_ceil(1000))
         }
-        Ending::Stopped => "the agent was ended".to_owned(),
-        Ending::NotStarted { reason, .. } => format!("the agent could not be started: {reason}"),
+        Termination::Stopped => "the agent was ended".to_owned(),
+        Termination::NotStarted { reason, .. } => {
+            format!("the agent could not be started: {reason}")
+        }
     };
     match last {
         Some(words) => format!("{ended} and said: {}", parameters.quote(words)),
@@ -201,7 +203,7 @@ pub fn failure(finished: &Finished, parameters: &Parameters) -> String {
 mod tests {
     use super::{Parameters, failure, find};
     use crate::capture::Captured;
-    use crate::program::{Ending, Finished};
+    use crate::program::{Finished, Termination};
     use crate::secrets::{MARK, Secrets};
 
     #[test]
@@ -210,10 +212,10 @@ mod tests {
         let secrets = Secrets::below(directory.path());
         secrets.write("f", "community", "s3cret-too").unwrap();
         let mut stderr = Captured::default();
-        let said = b"INFO: hello\nFailed: admin, s3cret, s3cret-too refused\n\nERROR: Please use '-h' for usage\n\n";
-        stderr.add(said, 1_000);
+        let outputs = b"INFO: hello\nFailed: admin, s3cret, s3cret-too refused\n\nERROR: Please use '-h' for usage\n\n";
+        stderr.add(outputs, 1_000);
         let stdout = Captured::default();
-        let finished = Finished { ending: Ending::Exited(1), stdout, stderr, elapsed_ms: 5 };
+        let finished = Finished { ending: Termination::Exited(1), stdout, stderr, elapsed_ms: 5 };
         let given = [("username", "admin"), ("password", "s3cret"), ("community", MARK)];
         let given = given.map(|(name, value)| (name.to_owned(), value.to_owned()));
         let parameters = Parameters::fill(given.to_vec(), "f", &secrets).unwrap();

@@ -14,7 +14,7 @@ const USER: &str = "hacluster";
 const GROUP: &str = "haclient";
 
 /// The prefix and suffix of a temporary file's name.
-const DRAFT: (&str, &str) = (".", ".new");
+const TEMP_AFFIXES: (&str, &str) = (".", ".new");
 
 /// The owner of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,7 +28,7 @@ pub enum Owner {
 
 /// The permissions, owner and durability of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Keeping {
+pub struct FileOptions {
     /// The permission bits. The umask does not apply.
     pub mode: u32,
     pub owner: Owner,
@@ -39,7 +39,7 @@ pub struct Keeping {
     pub synced: bool,
 }
 
-impl Keeping {
+impl FileOptions {
     /// The options for keys, passwords and tokens, which only root may read.
     pub const SECRET: Self = Self::with_mode(0o600);
     /// The options for the CIB, whose resource parameters can contain passwords.
@@ -61,28 +61,28 @@ impl Keeping {
 ///
 /// # Errors
 /// Returns any I/O error. The old file is kept if the new one cannot be written.
-pub fn replace(path: &Path, bytes: &[u8], keeping: Keeping) -> io::Result<()> {
+pub fn replace(path: &Path, bytes: &[u8], file_options: FileOptions) -> io::Result<()> {
     let directory = directory_of(path);
     make_directory(directory, 0o755, Owner::Writer)?;
-    let draft = draft_of(path);
+    let temp = temp_path(path);
     let written = (|| {
         let mut options = OpenOptions::new();
-        let mut file = options.write(true).create_new(true).mode(0o600).open(&draft)?;
-        give(&draft, keeping.owner)?;
-        file.set_permissions(fs::Permissions::from_mode(keeping.mode))?;
+        let mut file = options.write(true).create_new(true).mode(0o600).open(&temp)?;
+        set_owner(&temp, file_options.owner)?;
+        file.set_permissions(fs::Permissions::from_mode(file_options.mode))?;
         file.write_all(bytes)?;
-        if keeping.synced {
+        if file_options.synced {
             file.sync_all()?;
         }
-        fs::rename(&draft, path)
+        fs::rename(&temp, path)
     })();
     if let Err(error) = written {
         // The original error is the one to report. If the removal fails too, `restrict` cleans up
         // later.
-        let _left_behind = fs::remove_file(&draft);
+        let _left_behind = fs::remove_file(&temp);
         return Err(error);
     }
-    if keeping.synced { sync_directory(directory) } else { Ok(()) }
+    if file_options.synced { sync_directory(directory) } else { Ok(()) }
 }
 
 /// Creates a directory and its missing parents, and syncs them to disk. An existing directory is
@@ -97,7 +97,7 @@ pub fn make_directory(path: &Path, mode: u32, owner: Owner) -> io::Result<()> {
     match DirBuilder::new().mode(mode).create(path) {
         Ok(()) => {
             fs::set_permissions(path, fs::Permissions::from_mode(mode))?;
-            give(path, owner)?;
+            set_owner(path, owner)?;
             sync_directory(parent)
         }
         // Another process has created the directory in the meantime.
@@ -117,12 +117,12 @@ pub fn sync_directory(path: &Path) -> io::Result<()> {
 ///
 /// # Errors
 /// Returns the first I/O error, after processing the remaining files.
-pub fn restrict(directory: &Path, directory_mode: u32, files: Keeping) -> io::Result<()> {
+pub fn restrict(directory: &Path, directory_mode: u32, files: FileOptions) -> io::Result<()> {
     let entries = match fs::read_dir(directory) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
         entries => entries?,
     };
-    let mut outcome = correct(directory, directory_mode, files.owner);
+    let mut outcome = set_owner_and_mode(directory, directory_mode, files.owner);
     for entry in entries {
         let corrected = entry.and_then(|entry| {
             if !entry.file_type()?.is_file() {
@@ -130,31 +130,31 @@ pub fn restrict(directory: &Path, directory_mode: u32, files: Keeping) -> io::Re
             }
             let name = entry.file_name();
             if let Some(writer) = writer_of(&name.to_string_lossy()) {
-                let writes = crate::keep::start_ticks(writer).is_some();
+                let writes = crate::supervise::start_ticks(writer).is_some();
                 return if writes { Ok(()) } else { fs::remove_file(entry.path()) };
             }
-            correct(&entry.path(), files.mode, files.owner)
+            set_owner_and_mode(&entry.path(), files.mode, files.owner)
         });
         outcome = outcome.and(corrected);
     }
     outcome
 }
 
-pub(crate) fn correct(path: &Path, mode: u32, owner: Owner) -> io::Result<()> {
+pub(crate) fn set_owner_and_mode(path: &Path, mode: u32, owner: Owner) -> io::Result<()> {
     let found = fs::symlink_metadata(path)?;
     if found.permissions().mode() & 0o7777 != mode {
         fs::set_permissions(path, fs::Permissions::from_mode(mode))?;
     }
     let wanted = ids(owner);
     if wanted.is_some_and(|(user, group)| (found.uid(), found.gid()) != (user, group)) {
-        give(path, owner)?;
+        set_owner(path, owner)?;
     }
     Ok(())
 }
 
 /// Changes the owner of a file. If that is not permitted (not root, or in a single-user namespace),
 /// the file stays with the writing user, which grants no other user access.
-fn give(path: &Path, owner: Owner) -> io::Result<()> {
+fn set_owner(path: &Path, owner: Owner) -> io::Result<()> {
     let Some((user, group)) = ids(owner) else { return Ok(()) };
     match std::os::unix::fs::lchown(path, Some(user), Some(group)) {
         Err(error) if error.kind() == io::ErrorKind::PermissionDenied => Ok(()),
@@ -180,18 +180,19 @@ fn directory_of(path: &Path) -> &Path {
     path.parent().unwrap_or(Path::new("/"))
 }
 
-pub(crate) fn draft_of(path: &Path) -> PathBuf {
+pub(crate) fn temp_path(path: &Path) -> PathBuf {
     // The counter keeps names unique when two threads replace the same file.
     static NUMBER: AtomicU64 = AtomicU64::new(0);
     let number = NUMBER.fetch_add(1, Ordering::Relaxed);
     let name = path.file_name().unwrap_or_default().to_string_lossy();
-    let (begin, end) = DRAFT;
+    let (begin, end) = TEMP_AFFIXES;
     path.with_file_name(format!("{begin}{name}.{}-{number}{end}", std::process::id()))
 }
 
 /// Returns the process id in a temporary file's name, or `None` for any other name.
 fn writer_of(name: &str) -> Option<u32> {
-    let (_, writer) = name.strip_prefix(DRAFT.0)?.strip_suffix(DRAFT.1)?.rsplit_once('.')?;
+    let (_, writer) =
+        name.strip_prefix(TEMP_AFFIXES.0)?.strip_suffix(TEMP_AFFIXES.1)?.rsplit_once('.')?;
     writer.split_once('-')?.0.parse().ok()
 }
 
@@ -207,13 +208,13 @@ mod tests {
     fn a_file_is_replaced_whole_with_its_mode_and_nothing_is_left_beside_it() {
         let root = tempfile::tempdir().unwrap();
         let path = root.path().join("deep/er/key");
-        replace(&path, b"one", Keeping::with_mode(0o644)).unwrap();
-        replace(&path, b"two", Keeping::CONFIGURATION).unwrap();
+        replace(&path, b"one", FileOptions::with_mode(0o644)).unwrap();
+        replace(&path, b"two", FileOptions::CONFIGURATION).unwrap();
         assert_eq!(fs::read(&path).unwrap(), b"two");
         assert_eq!(mode(&path), 0o600);
         assert_eq!(fs::read_dir(path.parent().unwrap()).unwrap().count(), 1);
         fs::create_dir(root.path().join("taken")).unwrap();
-        replace(&root.path().join("taken"), b"three", Keeping::SECRET).unwrap_err();
+        replace(&root.path().join("taken"), b"three", FileOptions::SECRET).unwrap_err();
         assert_eq!(fs::read_dir(root.path()).unwrap().count(), 2);
     }
 
@@ -225,7 +226,7 @@ mod tests {
             for number in 0..8 {
                 let path = &path;
                 let text = number.to_string().repeat(1000);
-                scope.spawn(move || replace(path, text.as_bytes(), Keeping::RUNTIME).unwrap());
+                scope.spawn(move || replace(path, text.as_bytes(), FileOptions::RUNTIME).unwrap());
             }
         });
         let text = fs::read_to_string(&path).unwrap();
@@ -240,18 +241,18 @@ mod tests {
         fs::create_dir_all(directory.join("below")).unwrap();
         fs::set_permissions(&directory, fs::Permissions::from_mode(0o755)).unwrap();
         let elsewhere = root.path().join("elsewhere");
-        let (left, begun) = (".cib.xml.4294967295-0.new", draft_of(&directory.join("cib.xml")));
+        let (left, begun) = (".cib.xml.4294967295-0.new", temp_path(&directory.join("cib.xml")));
         fs::write(&begun, "").unwrap();
         for path in [directory.join("cib.xml"), directory.join(left), elsewhere] {
             fs::write(&path, "password").unwrap();
             fs::set_permissions(&path, fs::Permissions::from_mode(0o644)).unwrap();
         }
         std::os::unix::fs::symlink("../elsewhere", directory.join("link")).unwrap();
-        restrict(&directory, 0o750, Keeping::CONFIGURATION).unwrap();
+        restrict(&directory, 0o750, FileOptions::CONFIGURATION).unwrap();
         assert_eq!((mode(&directory), mode(&directory.join("cib.xml"))), (0o750, 0o600));
         assert_eq!(mode(&root.path().join("elsewhere")), 0o644);
         assert!(!directory.join(left).exists() && begun.exists(), "one is still being written");
         assert!(directory.join("below").exists());
-        restrict(&root.path().join("nowhere"), 0o750, Keeping::SECRET).unwrap();
+        restrict(&root.path().join("nowhere"), 0o750, FileOptions::SECRET).unwrap();
     }
 }

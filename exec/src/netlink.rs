@@ -118,12 +118,12 @@ pub fn decode<T: NetlinkDeserializable>(
             NetlinkBuffer::new_checked(rest).map_or(rest.len(), |header| header.length() as usize);
         // Messages are aligned to four bytes.
         datagram = rest.get(length.next_multiple_of(4)..).unwrap_or_default();
-        Some(NetlinkMessage::deserialize(rest).map(|message| message.payload).map_err(unreadable))
+        Some(NetlinkMessage::deserialize(rest).map(|message| message.payload).map_err(decode_error))
     })
 }
 
 /// Converts a decoding error to an I/O error.
-pub fn unreadable(error: DecodeError) -> io::Error {
+pub fn decode_error(error: DecodeError) -> io::Error {
     io::Error::new(
         io::ErrorKind::InvalidData,
         format!("the kernel's answer cannot be read: {error}"),

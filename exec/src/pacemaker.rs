@@ -51,14 +51,14 @@ pub struct Settings {
     /// The Pacemaker names of the daemons with debug logging, or `None` for all daemons.
     debug: Option<Vec<String>>,
     /// The names of the `PCMK_*` variables that are set but not supported.
-    pub without_effect: Vec<String>,
+    pub unsupported: Vec<String>,
     /// A warning for each setting with an invalid value. Such settings are ignored.
-    pub complaints: Vec<String>,
+    pub warnings: Vec<String>,
 }
 
 impl Settings {
     /// Reads the settings from this process's environment.
-    pub fn of_this_process(paths: &Paths) -> Self {
+    pub fn from_env(paths: &Paths) -> Self {
         let text = |text: std::ffi::OsString| text.to_string_lossy().into_owned();
         Self::read(paths, std::env::vars_os().map(|(name, value)| (text(name), text(value))))
     }
@@ -71,7 +71,7 @@ impl Settings {
             .filter(|(_, value)| !value.trim().is_empty())
             .map(|(name, value)| (name, value.trim().to_owned()))
             .collect();
-        let mut complaints = Vec::new();
+        let mut warnings = Vec::new();
         let mut take = |name: &str| given.remove(name);
         let mut settings = Self {
             log_file: match take(LOG_FILE).as_deref() {
@@ -89,8 +89,8 @@ impl Settings {
                 Some(value) => Some(value.split(',').map(|name| name.trim().to_owned()).collect()),
                 None => Some(Vec::new()),
             },
-            without_effect: Vec::new(),
-            complaints: Vec::new(),
+            unsupported: Vec::new(),
+            warnings: Vec::new(),
         };
         // Only the default log directory is closed to the group while ACLs are enabled, so a log
         // elsewhere must be private.
@@ -102,7 +102,7 @@ impl Settings {
             settings.log_mode = 0o600;
         }
         let mut wrong = |name: &str, value: &str, right: &str| {
-            complaints.push(format!("{name}={value} has no effect: use {right}"));
+            warnings.push(format!("{name}={value} has no effect: use {right}"));
         };
         if let Some(value) = take(LOG_MODE) {
             match u32::from_str_radix(&value, 8) {
@@ -140,8 +140,8 @@ impl Settings {
                 None => wrong(QUICK_MONITORS, &value, "yes or no"),
             }
         }
-        settings.without_effect = given.into_keys().collect();
-        settings.complaints = complaints;
+        settings.unsupported = given.into_keys().collect();
+        settings.warnings = warnings;
         settings
     }
 
@@ -220,7 +220,7 @@ mod tests {
         let settings = read("# PCMK_logfile=/elsewhere\nPCMK_logfile=\nSYSTOLE_LOG=debug\n");
         assert_eq!(settings, read(""));
         assert_eq!(settings.log_file, Some("/var/log/pacemaker/pacemaker.log".into()));
-        assert!(!settings.debug(&["pacemakerd"]) && settings.complaints.is_empty());
+        assert!(!settings.debug(&["pacemakerd"]) && settings.warnings.is_empty());
     }
 
     #[test]
@@ -234,7 +234,7 @@ mod tests {
         assert_eq!(settings.start_state, StartState::Standby);
         assert_eq!(settings.action_limit, Some(3));
         assert!(settings.debug(&["lrmd", "pacemaker-execd"]) && !settings.debug(&["corosync"]));
-        assert_eq!(settings.without_effect, ["PCMK_ipc_buffer"]);
+        assert_eq!(settings.unsupported, ["PCMK_ipc_buffer"]);
         assert!(settings.quick_monitors && !read("SYSTOLE_QUICK_MONITORS=no").quick_monitors);
         let none = read("PCMK_logfile=none\nPCMK_logfacility=none\nPCMK_debug=yes");
         assert_eq!((none.log_file.clone(), none.to_system), (None, None));
@@ -246,7 +246,7 @@ mod tests {
         let settings = read("PCMK_node_start_state=stanby\nPCMK_node_action_limit=many");
         assert_eq!(settings.start_state, StartState::AsBefore);
         let expected = "PCMK_node_start_state=stanby has no effect: use default, online or standby";
-        assert_eq!(settings.complaints[0], expected);
-        assert_eq!(settings.complaints.len(), 2);
+        assert_eq!(settings.warnings[0], expected);
+        assert_eq!(settings.warnings.len(), 2);
     }
 }

@@ -47,7 +47,7 @@ impl Limits {
 
 /// The way in which a child process terminated.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Ending {
+pub enum Termination {
     /// The process exited with this status.
     Exited(i32),
     /// The process was terminated by this signal, which the caller did not send.
@@ -64,7 +64,7 @@ pub enum Ending {
     },
 }
 
-impl Ending {
+impl Termination {
     /// Returns the exit status if the process exited normally.
     pub fn code(&self) -> Option<i32> {
         match self {
@@ -89,7 +89,7 @@ impl Ending {
 /// The result of running a child process.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Finished {
-    pub ending: Ending,
+    pub ending: Termination,
     pub stdout: Captured,
     pub stderr: Captured,
     /// The run time in milliseconds.
@@ -99,7 +99,7 @@ pub struct Finished {
 impl Finished {
     pub(crate) fn not_started(error: &std::io::Error) -> Self {
         Self {
-            ending: Ending::not_started(error),
+            ending: Termination::not_started(error),
             stdout: Captured::default(),
             stderr: Captured::default(),
             elapsed_ms: 0,

@@ -16,7 +16,7 @@ use tokio::time::Instant;
 
 use crate::capture::Captured;
 use crate::group;
-use crate::program::{Ending, Finished, Limits, Program};
+use crate::program::{Finished, Limits, Program, Termination};
 
 /// Runs a program until it exits, times out, or `stop` completes.
 ///
@@ -123,8 +123,8 @@ impl Watch {
         limits: &Limits,
         started: Instant,
         stop: impl Future<Output = ()>,
-    ) -> Ending {
-        let Some(leader) = child.id() else { return Ending::Signalled(0) };
+    ) -> Termination {
+        let Some(leader) = child.id() else { return Termination::Signalled(0) };
         tokio::pin!(stop);
         let mut why = None;
         let mut kill_at = started + limits.bounded_timeout();
@@ -146,13 +146,13 @@ impl Watch {
                         return why;
                     }
                     return match status {
-                        Ok(status) => Ending::from_status(status),
-                        Err(error) => Ending::not_started(&error),
+                        Ok(status) => Termination::from_status(status),
+                        Err(error) => Termination::not_started(&error),
                     };
                 }
                 () = tokio::time::sleep_until(kill_at) => {
                     if why.is_none() {
-                        why = Some(Ending::TimedOut);
+                        why = Some(Termination::TimedOut);
                         group::signal(leader, Signal::SIGTERM);
                         kill_at = Instant::now() + limits.grace;
                     } else {
@@ -161,7 +161,7 @@ impl Watch {
                     }
                 }
                 () = &mut stop, if why.is_none() => {
-                    why = Some(Ending::Stopped);
+                    why = Some(Termination::Stopped);
                     group::signal(leader, Signal::SIGTERM);
                     kill_at = Instant::now() + limits.grace;
                 }
@@ -214,7 +214,7 @@ mod tests {
     async fn status_and_output_are_captured() {
         let finished =
             run_script("echo out; echo ocf-exit-reason:because >&2; exit 7", 60_000).await;
-        assert_eq!(finished.ending, Ending::Exited(7));
+        assert_eq!(finished.ending, Termination::Exited(7));
         assert_eq!(finished.stdout.text(), "out\n");
         assert_eq!(finished.exit_reason().as_deref(), Some("because"));
     }
@@ -235,14 +235,14 @@ mod tests {
         let mut program = shell("exit 3");
         program.stdin = vec![b'x'; 1_000_000];
         let finished = run(&program, &limits(60_000), std::future::pending()).await;
-        assert_eq!(finished.ending, Ending::Exited(3));
+        assert_eq!(finished.ending, Termination::Exited(3));
     }
 
     #[tokio::test]
     async fn at_the_deadline_the_whole_group_dies_also_what_ignores_term() {
         let script = "trap '' TERM; sh -c 'trap \"\" TERM; sleep 600 & echo $!; wait' & wait";
         let finished = run_script(script, 300).await;
-        assert_eq!(finished.ending, Ending::TimedOut);
+        assert_eq!(finished.ending, Termination::TimedOut);
         assert!(finished.elapsed_ms >= 500, "{}", finished.elapsed_ms);
         let sleeper = finished.stdout.text().trim().to_owned();
         let lives = || {
@@ -262,7 +262,7 @@ mod tests {
     #[tokio::test]
     async fn a_daemon_left_behind_is_neither_waited_for_nor_killed() {
         let finished = run_script("sleep 600 & echo $!", 60_000).await;
-        assert_eq!(finished.ending, Ending::Exited(0));
+        assert_eq!(finished.ending, Termination::Exited(0));
         end_of(finished.stdout.text().trim());
     }
 
@@ -287,7 +287,7 @@ mod tests {
     async fn a_caller_can_stop_it() {
         let stop = tokio::time::sleep(Duration::from_millis(100));
         let finished = run(&shell("sleep 600"), &limits(60_000), stop).await;
-        assert_eq!(finished.ending, Ending::Stopped);
+        assert_eq!(finished.ending, Termination::Stopped);
     }
 
     #[tokio::test]
@@ -295,7 +295,7 @@ mod tests {
         let program = Program { path: "/no/such/agent".into(), ..Program::default() };
         let finished = run(&program, &limits(1_000), std::future::pending()).await;
         assert!(
-            matches!(finished.ending, Ending::NotStarted { errno: 2, .. }),
+            matches!(finished.ending, Termination::NotStarted { errno: 2, .. }),
             "{:?}",
             finished.ending
         );
@@ -305,12 +305,12 @@ mod tests {
     async fn a_timeout_beyond_all_clocks_is_fine() {
         let limits = Limits::within(Duration::from_millis(u64::MAX));
         let finished = run(&shell("exit 0"), &limits, std::future::pending()).await;
-        assert_eq!(finished.ending, Ending::Exited(0));
+        assert_eq!(finished.ending, Termination::Exited(0));
     }
 
     #[tokio::test]
     async fn death_by_a_signal_is_told() {
         let finished = run_script("kill -SEGV $$", 60_000).await;
-        assert_eq!(finished.ending, Ending::Signalled(11));
+        assert_eq!(finished.ending, Termination::Signalled(11));
     }
 }

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 
 use md5::{Digest as _, Md5};
 
-use crate::files::{self, Keeping, Owner};
+use crate::files::{self, FileOptions, Owner};
 
 /// The placeholder in the CIB for a secret value.
 pub const MARK: &str = "lrm://";
@@ -20,7 +20,7 @@ pub const SIGNATURE: &str = ".sign";
 
 /// The number of retries when a value does not match its checksum. The value may have been replaced
 /// between reading the two files.
-const READ_AGAIN: usize = 3;
+const READ_RETRIES: usize = 3;
 
 /// An error while reading or storing a secret.
 #[derive(Debug, thiserror::Error)]
@@ -75,7 +75,7 @@ impl Secrets {
     /// Returns an error if `resource` or `parameter` is not a safe file name.
     pub fn path(&self, resource: &str, parameter: &str) -> Result<PathBuf, SecretError> {
         for name in [resource, parameter] {
-            if !is_name(name) {
+            if !is_valid_name(name) {
                 return Err(SecretError::Name(name.to_owned()));
             }
         }
@@ -89,7 +89,7 @@ impl Secrets {
     /// Returns an error if the secret is missing, unreadable, or does not match its checksum.
     pub fn read(&self, resource: &str, parameter: &str) -> Result<String, SecretError> {
         let mut own = self.read_own(resource, parameter);
-        for _again in 0..READ_AGAIN {
+        for _again in 0..READ_RETRIES {
             if !matches!(own, Err(SecretError::Mismatch { .. })) {
                 break;
             }
@@ -112,7 +112,7 @@ impl Secrets {
         // only the new one afterwards.
         let signature = text(&signature_of(&path))?.unwrap_or_default();
         let value = text(&path)?.ok_or_else(|| missing(path.clone()))?;
-        let is_signed = |value: &str| signature.split_whitespace().any(|one| one == sum(value));
+        let is_signed = |value: &str| signature.split_whitespace().any(|one| one == md5_hex(value));
         // An editor or `echo` may have appended a newline.
         let bare = value.trim_end();
         match (is_signed(&value), is_signed(bare)) {
@@ -131,7 +131,7 @@ impl Secrets {
         files::make_directory(&directory, 0o700, Owner::Writer).map_err(failed)?;
         // An operation may read the secret at any time and would fail on a mismatch, so both sums
         // are listed while the value is replaced.
-        let (signature, new) = (signature_of(&path), sum(value));
+        let (signature, new) = (signature_of(&path), md5_hex(value));
         let former = text(&signature)?.unwrap_or_default();
         put(&signature, format!("{new} {former}").trim_end()).map_err(failed)?;
         put(&path, value).map_err(failed)?;
@@ -158,12 +158,12 @@ impl Secrets {
     ///
     /// # Errors
     /// Returns the first I/O error, after processing the remaining files.
-    pub fn close(&self) -> io::Result<()> {
-        let mut outcome = files::restrict(&self.directory, 0o700, Keeping::SECRET);
+    pub fn restrict_to_root(&self) -> io::Result<()> {
+        let mut outcome = files::restrict(&self.directory, 0o700, FileOptions::SECRET);
         for resource in names(&self.directory) {
             let directory = self.directory.join(resource);
             if fs::symlink_metadata(&directory).is_ok_and(|found| found.is_dir()) {
-                outcome = outcome.and(files::restrict(&directory, 0o700, Keeping::SECRET));
+                outcome = outcome.and(files::restrict(&directory, 0o700, FileOptions::SECRET));
             }
         }
         outcome
@@ -174,7 +174,7 @@ impl Secrets {
         let mut found = Vec::new();
         for resource in names(&self.directory) {
             let parameters = names(&self.directory.join(&resource));
-            let own = parameters.into_iter().filter(|name| is_name(name));
+            let own = parameters.into_iter().filter(|name| is_valid_name(name));
             found.extend(own.map(|parameter| (resource.clone(), parameter)));
         }
         found
@@ -204,7 +204,7 @@ impl Secrets {
 }
 
 /// Returns `true` if a resource or parameter name is safe to use as a file name.
-pub fn is_name(name: &str) -> bool {
+pub fn is_valid_name(name: &str) -> bool {
     !name.is_empty()
         && !name.starts_with('.')
         && !name.contains(['/', '\0'])
@@ -218,7 +218,7 @@ fn signature_of(path: &Path) -> PathBuf {
 }
 
 /// Returns the MD5 sum of a value in hexadecimal.
-fn sum(value: &str) -> String {
+fn md5_hex(value: &str) -> String {
     Md5::digest(value.as_bytes()).iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
@@ -232,7 +232,7 @@ fn text(path: &Path) -> Result<Option<String>, SecretError> {
 }
 
 fn put(path: &Path, text: &str) -> io::Result<()> {
-    files::replace(path, text.as_bytes(), Keeping::SECRET)
+    files::replace(path, text.as_bytes(), FileOptions::SECRET)
 }
 
 fn names(directory: &Path) -> Vec<String> {
@@ -274,7 +274,7 @@ mod tests {
         let path = secrets.path("db", "passwd").unwrap();
         secrets.write("db", "passwd", "x").unwrap();
         std::fs::write(&path, "x\n").unwrap();
-        std::fs::write(path.with_file_name("passwd.sign"), format!("{}\n", super::sum("x")))
+        std::fs::write(path.with_file_name("passwd.sign"), format!("{}\n", super::md5_hex("x")))
             .unwrap();
         assert_eq!(secrets.read("db", "passwd").unwrap(), "x");
     }
@@ -295,20 +295,20 @@ mod tests {
         }
         writing.join().unwrap();
         let signature = directory.path().join("db/passwd.sign");
-        assert_eq!(std::fs::read_to_string(signature).unwrap(), super::sum("50"));
+        assert_eq!(std::fs::read_to_string(signature).unwrap(), super::md5_hex("50"));
     }
 
     #[test]
     fn values_that_others_could_read_are_closed() {
         let directory = tempfile::tempdir().unwrap();
         let secrets = Secrets::below(directory.path().join("secrets"));
-        secrets.close().unwrap();
+        secrets.restrict_to_root().unwrap();
         secrets.write("db", "passwd", "x").unwrap();
         let value = secrets.path("db", "passwd").unwrap();
         for path in [value.parent().unwrap(), &value] {
             std::fs::set_permissions(path, std::fs::Permissions::from_mode(0o755)).unwrap();
         }
-        secrets.close().unwrap();
+        secrets.restrict_to_root().unwrap();
         let mode =
             |path: &std::path::Path| std::fs::metadata(path).unwrap().permissions().mode() & 0o777;
         assert_eq!((mode(value.parent().unwrap()), mode(&value)), (0o700, 0o600));
@@ -320,14 +320,14 @@ mod tests {
         let secrets = Secrets::below(directory.path());
         secrets.write("db", "passwd", "old").unwrap();
         let signature = directory.path().join("db/passwd.sign");
-        let both = format!("{} {}", super::sum("new"), super::sum("old"));
+        let both = format!("{} {}", super::md5_hex("new"), super::md5_hex("old"));
         std::fs::write(&signature, &both).unwrap();
         assert_eq!(secrets.read("db", "passwd").unwrap(), "old");
         std::fs::write(directory.path().join("db/passwd"), "new").unwrap();
         assert_eq!(secrets.read("db", "passwd").unwrap(), "new");
         secrets.write("db", "passwd", "newer").unwrap();
         assert_eq!(secrets.read("db", "passwd").unwrap(), "newer");
-        assert_eq!(std::fs::read_to_string(&signature).unwrap(), super::sum("newer"));
+        assert_eq!(std::fs::read_to_string(&signature).unwrap(), super::md5_hex("newer"));
     }
 
     #[test]

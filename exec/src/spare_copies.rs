@@ -18,7 +18,7 @@ const IN_MEMORY_MAX: u64 = 64 << 10;
 /// be missing in two consecutive checks, which gives an editor or `rm -r` time to finish.
 #[derive(Debug)]
 pub struct SpareCopies {
-    files: BTreeMap<PathBuf, Option<Copy>>,
+    files: BTreeMap<PathBuf, Option<FileCopy>>,
     trees: Vec<Tree>,
 }
 
@@ -32,7 +32,7 @@ pub struct Report {
 }
 
 #[derive(Debug)]
-struct Copy {
+struct FileCopy {
     metadata: Metadata,
     content: Content,
     /// The metadata of the file's ancestor directories, nearest first.
@@ -51,7 +51,7 @@ struct Tree {
     path: PathBuf,
     /// The directory, held open so that a new directory cannot reuse its inode number.
     directory: Option<File>,
-    files: BTreeMap<PathBuf, Copy>,
+    files: BTreeMap<PathBuf, FileCopy>,
     was_missing: bool,
 }
 
@@ -73,7 +73,7 @@ impl SpareCopies {
         for (path, copy) in &mut self.files {
             match (fs::metadata(path), copy.as_mut()) {
                 (Ok(now), Some(copy)) if copy.is_current(&now) => copy.was_missing = false,
-                (Ok(_), _) => *copy = Copy::of(path).ok().or(copy.take()),
+                (Ok(_), _) => *copy = FileCopy::of(path).ok().or(copy.take()),
                 (Err(error), Some(copy)) if error.kind() == io::ErrorKind::NotFound => {
                     if std::mem::replace(&mut copy.was_missing, true) {
                         report.note(path, copy.restore(path));
@@ -135,7 +135,7 @@ impl Tree {
         });
         for (path, now) in present {
             if !self.files.get(&path).is_some_and(|copy| copy.is_current(&now))
-                && let Ok(copy) = Copy::of(&path)
+                && let Ok(copy) = FileCopy::of(&path)
             {
                 self.files.insert(path, copy);
             }
@@ -154,7 +154,7 @@ fn list(directory: &Path, found: &mut BTreeMap<PathBuf, Metadata>) {
     }
 }
 
-impl Copy {
+impl FileCopy {
     fn of(path: &Path) -> io::Result<Self> {
         let mut file = File::open(path)?;
         let metadata = file.metadata()?;
@@ -180,7 +180,7 @@ impl Copy {
             files::make_directory(parent, 0o700, Owner::Writer)?;
             set_owner_and_mode(parent, was)?;
         }
-        let draft = files::draft_of(path);
+        let draft = files::temp_path(path);
         // Unlike a rename, a link does not replace a file that was written in the meantime.
         let written = self.write(&draft).and_then(|()| match fs::hard_link(&draft, path) {
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Ok(()),

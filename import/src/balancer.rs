@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, Ipv6Addr};
 
-use crate::plan::{Command, Kind, Place, Plan, quote};
+use crate::plan::{Command, Plan, RemarkKind, SourceLocation, quote};
 use crate::service::is_ip;
 
 /// The health check of a real server.
@@ -70,7 +70,7 @@ const SCHEDULERS: [&str; 11] =
     ["rr", "wrr", "lc", "wlc", "sh", "dh", "lblc", "lblcr", "sed", "nq", "mh"];
 
 /// The options that constrain a check's response, each with the kinds of check that it applies to.
-const ANSWERS: [(&str, &[&str]); 4] = [
+const RESPONSE_OPTIONS: [(&str, &[&str]); 4] = [
     ("virtualhost", &["http", "https"]),
     ("status", &["http", "https"]),
     ("digest", &["http", "https"]),
@@ -83,7 +83,7 @@ const PORTS: [(&str, &str); 4] = [("http", "80"), ("https", "443"), ("smtp", "25
 /// A virtual server with its real servers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct VirtualServer {
-    pub(crate) place: Place,
+    pub(crate) place: SourceLocation,
     /// The preferred id of the resource.
     pub(crate) name: String,
     /// `IP:PORT`, or `fwmark:N`.
@@ -104,7 +104,7 @@ pub(crate) fn copy_connections(interface: Option<&str>, id: Option<&str>, plan: 
     let command = Command::new("resource create").words([&name, AGENT]);
     let command = command.option("interface", interface);
     let id = id.filter(|id| !matches!(*id, "" | "0" | "1"));
-    plan.run(command.options(id.map(|id| ("id", id))).word("clone"));
+    plan.push(command.options(id.map(|id| ("id", id))).word("clone"));
 }
 
 impl VirtualServer {
@@ -131,7 +131,7 @@ impl VirtualServer {
         plan.at(&self.place);
         if self.servers.is_empty() {
             let text = format!("{} has no real server: it is left out", self.address);
-            plan.say(Kind::Todo, &self.place, text);
+            plan.remark(RemarkKind::Todo, &self.place, text);
             return false;
         }
         if self.ip().is_some_and(|ip| !is_ip(ip)) {
@@ -139,12 +139,12 @@ impl VirtualServer {
                 "'{}' does not begin with an IP address: replace the host name with one",
                 self.address
             );
-            plan.say(Kind::Unread, &self.place, text);
+            plan.remark(RemarkKind::NotUnderstood, &self.place, text);
             return false;
         }
         let mut whole = self.clone();
         let common = whole.common_check(plan);
-        whole.fit(plan);
+        whole.adapt_options(plan);
         whole.options.sort_by_key(|(name, _)| ORDER.iter().position(|known| known == name));
         let id = plan.id(&self.name);
         let mut command = Command::new("director create").words([&id, &self.address]);
@@ -154,9 +154,9 @@ impl VirtualServer {
         if let Some(check) = common {
             command = command.option("check", check);
         }
-        plan.run(command.options(whole.options));
+        plan.push(command.options(whole.options));
         if let Some(group) = group.filter(|_| self.ip().is_none()) {
-            plan.run(Command::new("resource group add").words([group, &id]));
+            plan.push(Command::new("resource group add").words([group, &id]));
         }
         true
     }
@@ -181,7 +181,7 @@ impl VirtualServer {
                         "{}: a firewall mark has no port to check: the server is pinged; a port behind it changes that, as {}:80",
                         server.ip, server.ip
                     );
-                    plan.say(Kind::Differs, &self.place, text);
+                    plan.remark(RemarkKind::Differs, &self.place, text);
                     server.check.what = "ping".to_owned();
                 }
             } else {
@@ -189,11 +189,11 @@ impl VirtualServer {
                 server.check.port.take_if(|port| port.as_str() == own);
             }
         }
-        self.agree_on_answers(plan);
+        self.merge_response_options(plan);
         let first = self.servers.first().map(|server| server.check.clone()).unwrap_or_default();
         if self.servers.iter().any(|server| server.check.options != first.options) {
             let text = "the servers were checked with different times: those of the first count";
-            plan.say(Kind::Differs, &self.place, text);
+            plan.remark(RemarkKind::Differs, &self.place, text);
         }
         let all: Vec<_> = self.servers.iter().flat_map(|s| s.check.options.clone()).collect();
         for (name, value) in all {
@@ -208,8 +208,8 @@ impl VirtualServer {
 
     /// Moves each response requirement that all servers share to the director's options. If a
     /// requirement differs between servers, each HTTP check keeps its own.
-    fn agree_on_answers(&mut self, plan: &mut Plan) {
-        for (name, kinds) in ANSWERS {
+    fn merge_response_options(&mut self, plan: &mut Plan) {
+        for (name, kinds) in RESPONSE_OPTIONS {
             let place = self.place.clone();
             let asked = |check: &Check| {
                 kinds.iter().any(|kind| check.what.split(':').next() == Some(*kind))
@@ -241,7 +241,7 @@ impl VirtualServer {
                 let text = format!(
                     "{name}: it was not the same for all servers, as it must be here: it is left out; for such a check use check=command:LINE"
                 );
-                plan.say(Kind::Differs, &place, text);
+                plan.remark(RemarkKind::Differs, &place, text);
             }
         }
     }
@@ -256,7 +256,7 @@ impl VirtualServer {
                     "{} would get connections at one port more than once: only its first entry, with that weight and check, is used",
                     server.ip
                 );
-                plan.say(Kind::Differs, &self.place, text);
+                plan.remark(RemarkKind::Differs, &self.place, text);
             }
             is_first
         });
@@ -264,12 +264,12 @@ impl VirtualServer {
 
     /// Replaces the servers' ports with the virtual port, because direct routing and tunnelling do
     /// not translate ports.
-    fn keep_port(&mut self, plan: &mut Plan) {
+    fn use_virtual_port(&mut self, plan: &mut Plan) {
         let port = self.address.rsplit(':').next().unwrap_or_default().to_owned();
         let mut differs = |who: &str| {
             let text =
                 format!("{who} gets connections at port {port}: they are forwarded unchanged");
-            plan.say(Kind::Differs, &self.place, text);
+            plan.remark(RemarkKind::Differs, &self.place, text);
         };
         for server in &mut self.servers {
             if let Some(own) = server.port.take_if(|own| *own != port) {
@@ -289,10 +289,10 @@ impl VirtualServer {
     }
 
     /// Drops or adjusts the options that a director does not support.
-    fn fit(&mut self, plan: &mut Plan) {
+    fn adapt_options(&mut self, plan: &mut Plan) {
         let place = self.place.clone();
         let mut left = |name: &str, why: &str| {
-            plan.say(Kind::Left, &place, format!("{name}: {why}"));
+            plan.remark(RemarkKind::Skipped, &place, format!("{name}: {why}"));
         };
         self.options.retain(|(name, _)| match *name {
             "hysteresis" => {
@@ -313,11 +313,11 @@ impl VirtualServer {
         if let Some(scheduler) = self.get("scheduler").filter(|word| !SCHEDULERS.contains(word)) {
             let text =
                 format!("scheduler '{scheduler}': there is {}; wlc is used", SCHEDULERS.join(", "));
-            plan.say(Kind::Unread, &self.place, text);
+            plan.remark(RemarkKind::NotUnderstood, &self.place, text);
             self.set("scheduler", "wlc");
         }
         if matches!(self.get("forward"), Some("dr" | "tun")) && self.ip().is_some() {
-            self.keep_port(plan);
+            self.use_virtual_port(plan);
         }
         self.remove_repeated_servers(plan);
         if self.get("persistence").is_none() {

@@ -154,7 +154,11 @@ impl Format {
 }
 
 /// Splits a file that concatenates ha.cf, haresources and authkeys, as published examples often do.
-pub(crate) fn apart(name: &str, format: Format, lines: Vec<Line>) -> Vec<(Format, Vec<Line>)> {
+pub(crate) fn split_combined(
+    name: &str,
+    format: Format,
+    lines: Vec<Line>,
+) -> Vec<(Format, Vec<Line>)> {
     const PARTS: [Format; 3] = [Format::HaCf, Format::HaResources, Format::AuthKeys];
     if Format::by_name(name).is_some() || !PARTS.contains(&format) {
         return vec![(format, lines)];
@@ -163,7 +167,7 @@ pub(crate) fn apart(name: &str, format: Format, lines: Vec<Line>) -> Vec<(Format
     let mut current = format;
     let mut continues = false;
     let own_part = |at: usize| {
-        let claims = formats_of(&continued(&lines[at..]));
+        let claims = formats_of(&join_continued(&lines[at..]));
         // ha.cf is tried first, because a directive followed by an address also resembles a
         // haresources line.
         PARTS.into_iter().find(|part| claims.contains(part))
@@ -186,7 +190,7 @@ pub(crate) fn apart(name: &str, format: Format, lines: Vec<Line>) -> Vec<(Format
 }
 
 /// Joins the first line with its continuation lines.
-fn continued(lines: &[Line]) -> String {
+fn join_continued(lines: &[Line]) -> String {
     let mut text = String::new();
     for line in lines {
         let part = line.text.trim_end();

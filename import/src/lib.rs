@@ -19,7 +19,7 @@ mod text;
 
 pub use format::Format;
 pub use limits::{BYTES_MAX, FILES_MAX};
-pub use plan::{Command, Facts, Kind, Place, Plan, Remark, Scope};
+pub use plan::{Command, Facts, Plan, Remark, RemarkKind, Scope, SourceLocation};
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -45,8 +45,8 @@ pub(crate) struct File {
 }
 
 impl File {
-    fn place(&self, line: usize) -> Place {
-        Place { file: self.name.clone(), line }
+    fn place(&self, line: usize) -> SourceLocation {
+        SourceLocation { file: self.name.clone(), line }
     }
 
     /// Returns the file name without its directory.
@@ -93,15 +93,15 @@ pub fn scripts_of(source: &Source) -> Vec<String> {
 pub fn included_by(source: &Source) -> Vec<String> {
     let lines = lines_within_limits(source).unwrap_or_default();
     match Format::of(&source.name, &lines) {
-        Some(Format::Keepalived) => {
-            keepalived::includes(&lines).map(|written| beside(&source.name, written)).collect()
-        }
+        Some(Format::Keepalived) => keepalived::includes(&lines)
+            .map(|written| resolve_relative(&source.name, written))
+            .collect(),
         _ => Vec::new(),
     }
 }
 
 /// Resolves the path `written` relative to the directory of `file`.
-pub(crate) fn beside(file: &str, written: &str) -> String {
+pub(crate) fn resolve_relative(file: &str, written: &str) -> String {
     match file.rsplit_once('/').filter(|_| !written.starts_with('/')) {
         Some((folder, _)) => format!("{folder}/{written}"),
         None => written.to_owned(),
@@ -109,7 +109,7 @@ pub(crate) fn beside(file: &str, written: &str) -> String {
 }
 
 /// Returns `true` if `name` matches `pattern`, which may contain one `*`.
-pub fn is_meant(pattern: &str, name: &str) -> bool {
+pub fn matches_pattern(pattern: &str, name: &str) -> bool {
     match pattern.split_once('*') {
         Some((start, end)) => {
             name.len() >= start.len() + end.len() && name.starts_with(start) && name.ends_with(end)
@@ -120,11 +120,14 @@ pub fn is_meant(pattern: &str, name: &str) -> bool {
 
 /// Splits the files into lines. If a limit is exceeded, returns the location and reason as an
 /// error.
-fn read_lines(sources: &[Source], plan: &mut Plan) -> Result<Vec<Vec<Line>>, (Place, String)> {
+fn read_lines(
+    sources: &[Source],
+    plan: &mut Plan,
+) -> Result<Vec<Vec<Line>>, (SourceLocation, String)> {
     let (mut bytes, mut lines_left) = (0, limits::LINES_MAX);
     let mut all = Vec::new();
     for source in sources {
-        let refusal = |(line, text)| (Place { file: source.name.clone(), line }, text);
+        let refusal = |(line, text)| (SourceLocation { file: source.name.clone(), line }, text);
         bytes += source.bytes.len();
         if bytes > BYTES_MAX {
             let text = format!("the files exceed the limit of {} MiB", BYTES_MAX >> 20);
@@ -134,7 +137,7 @@ fn read_lines(sources: &[Source], plan: &mut Plan) -> Result<Vec<Vec<Line>>, (Pl
             return Err(refusal((0, format!("exceeds the limit of {FILES_MAX} files"))));
         }
         limits::check_text(&text::decode(&source.bytes).0, &mut lines_left).map_err(refusal)?;
-        plan.at(&Place { file: source.name.clone(), line: 0 });
+        plan.at(&SourceLocation { file: source.name.clone(), line: 0 });
         all.push(text::lines(&source.name, &source.bytes, plan));
     }
     Ok(all)
@@ -142,45 +145,45 @@ fn read_lines(sources: &[Source], plan: &mut Plan) -> Result<Vec<Vec<Line>>, (Pl
 
 /// Splits the files into lines and detects their formats. If a limit is exceeded, returns the
 /// location and reason as an error.
-fn read_files(sources: &[Source], plan: &mut Plan) -> Result<Vec<File>, (Place, String)> {
+fn read_files(sources: &[Source], plan: &mut Plan) -> Result<Vec<File>, (SourceLocation, String)> {
     let all = sources.iter().zip(read_lines(sources, plan)?);
     let all: Vec<_> =
         all.map(|(source, lines)| (source, Format::of(&source.name, &lines), lines)).collect();
     let keepalived = all.iter().filter(|(_, format, _)| *format == Some(Format::Keepalived));
     let includes: BTreeSet<String> = keepalived
         .flat_map(|(source, _, lines)| {
-            keepalived::includes(lines).map(|written| beside(&source.name, written))
+            keepalived::includes(lines).map(|written| resolve_relative(&source.name, written))
         })
         .collect();
     let (mut files, mut depth, mut seen) = (Vec::new(), 0, BTreeSet::new());
     for (source, format, lines) in all {
-        let place = Place { file: source.name.clone(), line: 0 };
+        let place = SourceLocation { file: source.name.clone(), line: 0 };
         if lines.iter().all(|line| line.text.trim().is_empty()) {
-            plan.say(Kind::Unread, &place, "is empty");
+            plan.remark(RemarkKind::NotUnderstood, &place, "is empty");
             continue;
         }
         let is_included = format != Some(Format::Script)
-            && includes.iter().any(|pattern| is_meant(pattern, &source.name));
+            && includes.iter().any(|pattern| matches_pattern(pattern, &source.name));
         let Some(format) = is_included.then_some(Format::Keepalived).or(format) else {
             let text = "is none of ha.cf, haresources, authkeys, ldirectord.cf, keepalived.conf, lvs.cf and the text of 'crm configure show'";
-            plan.say(Kind::Unread, &place, text);
+            plan.remark(RemarkKind::NotUnderstood, &place, text);
             continue;
         };
         if format == Format::Keepalived {
             limits::check_nesting(&lines, &mut depth)
-                .map_err(|(line, text)| (Place { line, ..place.clone() }, text))?;
+                .map_err(|(line, text)| (SourceLocation { line, ..place.clone() }, text))?;
         }
-        for (format, lines) in format::apart(&source.name, format, lines) {
+        for (format, lines) in format::split_combined(&source.name, format, lines) {
             if !is_included
                 && format != Format::Script
                 && Format::by_name(&source.name) != Some(format)
             {
-                plan.say(Kind::Guessed, &place, format!("read as {}", format.title()));
+                plan.remark(RemarkKind::Guessed, &place, format!("read as {}", format.title()));
             }
             // These files are identical on all nodes, so copies are skipped.
             let is_shared = matches!(format, Format::HaResources | Format::Piranha | Format::Crmsh);
             if is_shared && !seen.insert(text::without_layout(&lines)) {
-                plan.say(Kind::Left, &place, "is a copy of an earlier file");
+                plan.remark(RemarkKind::Skipped, &place, "is a copy of an earlier file");
                 continue;
             }
             files.push(File {
@@ -208,10 +211,10 @@ pub fn import(sources: &[Source], facts: &Facts) -> Plan {
     let directors = files.iter().filter(|file| file.format == Format::Ldirectord);
     for (at, file) in directors.filter(|file| !used.contains(&file.name)).enumerate() {
         if is_alone && at == 0 {
-            plan.has_no_fencing(&file.place(0));
+            plan.note_no_fencing(&file.place(0));
             if !plan.facts.has_cluster {
                 let text = "form the cluster first: pcs cluster setup NAME NODE NODE";
-                plan.say(Kind::Todo, &file.place(0), text);
+                plan.remark(RemarkKind::Todo, &file.place(0), text);
             }
         }
         plan.at(&file.place(0));
@@ -224,7 +227,7 @@ pub fn import(sources: &[Source], facts: &Facts) -> Plan {
     piranha::import(&files, names, &mut plan);
     crmsh::import(&files, &mut plan);
     if let Some(first) = files.first() {
-        shared::share(&first.place(0), &mut plan);
+        shared::merge_shared_services(&first.place(0), &mut plan);
     }
     plan.finish();
     plan

@@ -20,10 +20,10 @@ pub(crate) const COMMANDS_MAX: usize = 100_000;
 pub(crate) const RESULT_BYTES_MAX: usize = 256 << 20;
 
 /// A line number (0 for the whole file) and the reason why the file is rejected.
-pub(crate) type Excess = (usize, String);
+pub(crate) type LimitError = (usize, String);
 
 /// Checks the text of a file, and subtracts its lines from `lines_left`.
-pub(crate) fn check_text(text: &str, lines_left: &mut usize) -> Result<(), Excess> {
+pub(crate) fn check_text(text: &str, lines_left: &mut usize) -> Result<(), LimitError> {
     let (mut first, mut bytes) = (1, 0);
     let lines = text.lines().flat_map(|line| line.split('\r'));
     for (number, line) in (1..).zip(lines) {
@@ -41,7 +41,7 @@ pub(crate) fn check_text(text: &str, lines_left: &mut usize) -> Result<(), Exces
             ));
         }
         if bytes > LINE_BYTES_MAX {
-            return Err((first, long_line()));
+            return Err((first, long_line_message()));
         }
         if !line.trim_end().ends_with('\\') {
             (first, bytes) = (number + 1, 0);
@@ -51,14 +51,14 @@ pub(crate) fn check_text(text: &str, lines_left: &mut usize) -> Result<(), Exces
 }
 
 /// Returns the error message for a line that is longer than [`LINE_BYTES_MAX`].
-pub(crate) fn long_line() -> String {
+pub(crate) fn long_line_message() -> String {
     let kibibytes = LINE_BYTES_MAX >> 10;
     format!("exceeds the limit of {kibibytes} KiB for a line with the lines that continue it")
 }
 
 /// Checks the nesting depth of blocks. `depth` counts the open blocks, including those of earlier
 /// files.
-pub(crate) fn check_nesting(lines: &[Line], depth: &mut usize) -> Result<(), Excess> {
+pub(crate) fn check_nesting(lines: &[Line], depth: &mut usize) -> Result<(), LimitError> {
     for line in lines {
         for c in without_comment(&line.text, &['#', '!']).chars() {
             match c {

@@ -8,14 +8,14 @@ use crate::limits::{COMMANDS_MAX, RESULT_BYTES_MAX};
 
 /// A location in an input file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Place {
+pub struct SourceLocation {
     /// The file name as given by the caller.
     pub file: String,
     /// The line number, starting at 1, or 0 for the whole file.
     pub line: usize,
 }
 
-impl fmt::Display for Place {
+impl fmt::Display for SourceLocation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.line {
             0 => f.write_str(&self.file),
@@ -26,13 +26,13 @@ impl fmt::Display for Place {
 
 /// The category of a remark, in descending order of importance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Kind {
+pub enum RemarkKind {
     /// A setting that may matter was not understood.
-    Unread,
+    NotUnderstood,
     /// The user must do or decide something.
     Todo,
     /// A setting was skipped because it has no equivalent or the cluster handles it automatically.
-    Left,
+    Skipped,
     /// A mistake in the input was corrected.
     Corrected,
     /// A setting was imported but behaves differently.
@@ -41,17 +41,23 @@ pub enum Kind {
     Guessed,
 }
 
-impl Kind {
+impl RemarkKind {
     /// All kinds, in display order.
-    pub const ALL: [Self; 6] =
-        [Self::Unread, Self::Todo, Self::Left, Self::Corrected, Self::Differs, Self::Guessed];
+    pub const ALL: [Self; 6] = [
+        Self::NotUnderstood,
+        Self::Todo,
+        Self::Skipped,
+        Self::Corrected,
+        Self::Differs,
+        Self::Guessed,
+    ];
 
     /// Returns the machine-readable name.
     pub fn name(self) -> &'static str {
         match self {
-            Self::Unread => "unread",
+            Self::NotUnderstood => "unread",
             Self::Todo => "todo",
-            Self::Left => "not-taken-over",
+            Self::Skipped => "not-taken-over",
             Self::Corrected => "corrected",
             Self::Differs => "differs",
             Self::Guessed => "guessed-format",
@@ -60,9 +66,9 @@ impl Kind {
 
     fn title(self) -> &'static str {
         match self {
-            Self::Unread => "Not understood:",
+            Self::NotUnderstood => "Not understood:",
             Self::Todo => "To do by hand:",
-            Self::Left => "Not taken over:",
+            Self::Skipped => "Not taken over:",
             Self::Corrected => "Mistakes in the files, and how they were read:",
             Self::Differs => "Different from before:",
             Self::Guessed => "Formats guessed from the content:",
@@ -73,8 +79,8 @@ impl Kind {
 /// A message for the user about a line of an input file.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Remark {
-    pub kind: Kind,
-    pub place: Place,
+    pub kind: RemarkKind,
+    pub place: SourceLocation,
     /// The message, which contains no secrets.
     pub text: String,
 }
@@ -117,13 +123,13 @@ pub struct Command {
     pub scope: Scope,
     program: &'static str,
     /// The input line from which the command was generated.
-    place: Place,
+    place: SourceLocation,
 }
 
 impl Command {
     /// Creates a `pcs` command from the whitespace-separated words of `text`.
     pub(crate) fn new(text: &str) -> Self {
-        let (words, place) = (Vec::new(), Place::default());
+        let (words, place) = (Vec::new(), SourceLocation::default());
         Self { words, scope: Scope::Service, program: "pcs", place }.words(text.split_whitespace())
     }
 
@@ -264,7 +270,7 @@ impl Command {
     }
 
     /// Formats the command as a shell line, with a variable in place of each secret.
-    pub fn shown(&self) -> String {
+    pub fn to_shell(&self) -> String {
         let mut line = self.program.to_owned();
         for word in &self.words {
             line.push(' ');
@@ -352,19 +358,19 @@ pub struct Plan {
     /// The groups that have at least one member.
     groups: BTreeSet<String>,
     /// The input line to which new commands are attributed.
-    place: Place,
+    place: SourceLocation,
     /// The memory size of the commands and remarks, in bytes.
     bytes: usize,
     /// The input line at which the result exceeded its limits.
-    overflow: Option<Place>,
+    overflow: Option<SourceLocation>,
     /// `true` if the whole input was rejected.
     is_refused: bool,
     /// The number of nodes, and the location that defines them.
-    nodes: Option<(usize, Place)>,
+    nodes: Option<(usize, SourceLocation)>,
     /// The resources that could not be created, with their input lines.
-    missing: BTreeMap<String, Place>,
+    missing: BTreeMap<String, SourceLocation>,
     /// The location to report if the old cluster had no fence device.
-    without_fencing: Option<Place>,
+    without_fencing: Option<SourceLocation>,
 }
 
 impl Plan {
@@ -374,8 +380,8 @@ impl Plan {
     }
 
     /// Creates the result for input that is rejected as a whole.
-    pub(crate) fn refusal(place: Place, text: String) -> Self {
-        let remarks = vec![Remark { kind: Kind::Unread, place, text }];
+    pub(crate) fn refusal(place: SourceLocation, text: String) -> Self {
+        let remarks = vec![Remark { kind: RemarkKind::NotUnderstood, place, text }];
         Self { remarks, is_refused: true, ..Self::default() }
     }
 
@@ -387,13 +393,13 @@ impl Plan {
 
     /// Sets the input line to which the following commands are attributed. If `pcs` rejects a
     /// command, it is reported with this line.
-    pub(crate) fn at(&mut self, place: &Place) {
+    pub(crate) fn at(&mut self, place: &SourceLocation) {
         self.place.clone_from(place);
     }
 
     /// Adds a remark about the line last passed to [`Self::at`].
-    pub(crate) fn say_here(&mut self, kind: Kind, text: impl Into<String>) {
-        self.say(kind, &self.place.clone(), text);
+    pub(crate) fn remark_here(&mut self, kind: RemarkKind, text: impl Into<String>) {
+        self.remark(kind, &self.place.clone(), text);
     }
 
     /// Returns `true` if the result has exceeded its limits. Loops that multiply the input must
@@ -403,7 +409,7 @@ impl Plan {
     }
 
     /// Adds `bytes` to the size of the result. Returns `true` if it is still within the limits.
-    fn has_room(&mut self, bytes: usize) -> bool {
+    fn reserve(&mut self, bytes: usize) -> bool {
         self.bytes += bytes;
         if self.bytes > RESULT_BYTES_MAX || self.commands.len() >= COMMANDS_MAX {
             self.overflow.get_or_insert_with(|| self.place.clone());
@@ -412,9 +418,9 @@ impl Plan {
     }
 
     /// Appends a command, unless the result has exceeded its limits.
-    pub(crate) fn run(&mut self, mut command: Command) {
+    pub(crate) fn push(&mut self, mut command: Command) {
         let words = command.words.iter().map(|word| size_of::<Word>() + word.text.len());
-        if !self.has_room(words.sum::<usize>() + self.place.file.len()) {
+        if !self.reserve(words.sum::<usize>() + self.place.file.len()) {
             return;
         }
         self.groups.extend(command.group().map(str::to_owned));
@@ -446,21 +452,30 @@ impl Plan {
 
     /// Replaces the commands that `pcs` rejected with remarks. `reasons` maps each such command's
     /// index to its error message.
-    pub fn set_aside(&mut self, reasons: &BTreeMap<usize, String>) {
+    pub fn remove_rejected(&mut self, reasons: &BTreeMap<usize, String>) {
         for (at, reason) in reasons {
             let Some(command) = self.commands.get(*at) else { continue };
             let reason = command.without_secrets(reason);
-            let text = format!("this command is refused ({reason}): {}", command.shown());
-            self.remarks.push(Remark { kind: Kind::Unread, place: command.place.clone(), text });
+            let text = format!("this command is refused ({reason}): {}", command.to_shell());
+            self.remarks.push(Remark {
+                kind: RemarkKind::NotUnderstood,
+                place: command.place.clone(),
+                text,
+            });
         }
         self.retain(|at, _| !reasons.contains_key(&at));
         self.remarks.sort();
     }
 
     /// Adds a remark, unless the result has exceeded its limits.
-    pub(crate) fn say(&mut self, kind: Kind, place: &Place, text: impl Into<String>) {
+    pub(crate) fn remark(
+        &mut self,
+        kind: RemarkKind,
+        place: &SourceLocation,
+        text: impl Into<String>,
+    ) {
         let text = text.into();
-        if self.has_room(size_of::<Remark>() + place.file.len() + text.len()) {
+        if self.reserve(size_of::<Remark>() + place.file.len() + text.len()) {
             self.remarks.push(Remark { kind, place: place.clone(), text });
         }
     }
@@ -490,23 +505,23 @@ impl Plan {
 
     /// Returns `true` if part of the input that may matter was not understood.
     pub fn is_incomplete(&self) -> bool {
-        self.remarks.iter().any(|remark| remark.kind == Kind::Unread)
+        self.remarks.iter().any(|remark| remark.kind == RemarkKind::NotUnderstood)
     }
 
     /// Records that the old cluster had no fence device. If any service is imported, fencing will
     /// be disabled.
-    pub(crate) fn has_no_fencing(&mut self, place: &Place) {
+    pub(crate) fn note_no_fencing(&mut self, place: &SourceLocation) {
         self.without_fencing.get_or_insert_with(|| place.clone());
     }
 
     /// Records the number of nodes in the old cluster.
-    pub(crate) fn has_nodes(&mut self, count: usize, place: &Place) {
+    pub(crate) fn note_node_count(&mut self, count: usize, place: &SourceLocation) {
         self.nodes.get_or_insert_with(|| (count, place.clone()));
     }
 
     /// Records a resource that the user must create manually. Commands that depend on it are
     /// postponed.
-    pub(crate) fn lacks(&mut self, id: &str, place: &Place) {
+    pub(crate) fn note_missing(&mut self, id: &str, place: &SourceLocation) {
         self.missing.insert(id.to_owned(), place.clone());
     }
 
@@ -521,7 +536,7 @@ impl Plan {
         // This maps each missing id to the root cause, which is the resource that the user must
         // create.
         let missing = std::mem::take(&mut self.missing).into_iter();
-        let mut causes: BTreeMap<String, (String, Place)> =
+        let mut causes: BTreeMap<String, (String, SourceLocation)> =
             missing.map(|(id, place)| (id.clone(), (id, place))).collect();
         let mut groups = BTreeSet::new();
         for command in std::mem::take(&mut self.commands) {
@@ -533,7 +548,11 @@ impl Plan {
                 continue;
             };
             let (id, place) = &cause;
-            self.say(Kind::Todo, place, format!("when '{id}' exists, run: {}", command.shown()));
+            self.remark(
+                RemarkKind::Todo,
+                place,
+                format!("when '{id}' exists, run: {}", command.to_shell()),
+            );
             let group = group.filter(|group| !groups.contains(group));
             for id in command.created_id().map(str::to_owned).into_iter().chain(group) {
                 causes.entry(id).or_insert_with(|| cause.clone());
@@ -558,7 +577,7 @@ impl Plan {
         let text = format!(
             "{rule}; before, a lone node started the service. After you have made sure that every missing node is off, type: pcs quorum unblock"
         );
-        self.say(Kind::Differs, &place, text);
+        self.remark(RemarkKind::Differs, &place, text);
     }
 
     /// Finalizes the result, then sorts and deduplicates the remarks.
@@ -575,7 +594,7 @@ impl Plan {
             let command = Command::for_cluster("property set stonith-enabled=false");
             self.commands.insert(0, Command { place: place.clone(), ..command });
             let text = "no fence device was configured: add one, then set stonith-enabled=true";
-            self.say(Kind::Todo, &place, text);
+            self.remark(RemarkKind::Todo, &place, text);
         }
         self.remarks.sort();
         self.remarks.dedup();
@@ -603,7 +622,7 @@ impl Plan {
                 .commands
                 .iter()
                 .filter(|command| command.scope == scope)
-                .map(Command::shown)
+                .map(Command::to_shell)
                 .collect();
             if !lines.is_empty() {
                 text.push_str(&format!("{title}\n{}\n", lines.join("\n")));
@@ -621,7 +640,7 @@ impl Plan {
     /// Formats the remarks, with a heading for each kind.
     pub fn remarks_text(&self) -> String {
         let mut text = String::new();
-        for kind in Kind::ALL {
+        for kind in RemarkKind::ALL {
             let of_kind: Vec<&Remark> = self.remarks.iter().filter(|r| r.kind == kind).collect();
             if !of_kind.is_empty() {
                 let gap = if text.is_empty() { "" } else { "\n" };

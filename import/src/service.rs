@@ -5,7 +5,7 @@ use std::net::IpAddr;
 
 use corosync_conf::{ShortToken, TOKEN_MS_SAFE};
 
-use crate::plan::{Command, Kind, Place, Plan};
+use crate::plan::{Command, Plan, RemarkKind, SourceLocation};
 
 /// The monitor interval for resources that the old software did not monitor.
 pub(crate) const MONITOR: &str = "interval=10s";
@@ -43,7 +43,7 @@ impl Address {
                 "{}: the netmask 0 is read as that of the network that the address is in",
                 self.ip
             );
-            plan.say_here(Kind::Corrected, text);
+            plan.remark_here(RemarkKind::Corrected, text);
         }
         let mut label = self.label.clone();
         // If the interface is not specified, assume the shortest possible name.
@@ -53,7 +53,7 @@ impl Address {
                 "{}: the label '{label}' is left out: with its interface it has more than {LABEL_BYTES_MAX} characters, which Linux refuses",
                 self.ip
             );
-            plan.say_here(Kind::Left, text);
+            plan.remark_here(RemarkKind::Skipped, text);
         }
         let options = [
             ("cidr_netmask", &prefix),
@@ -62,7 +62,7 @@ impl Address {
             ("iflabel", &label),
         ];
         let given = options.iter().filter_map(|(name, value)| Some((*name, (*value).clone()?)));
-        plan.run(
+        plan.push(
             Command::new("resource create")
                 .word(&id)
                 .word("ocf:heartbeat:IPaddr2")
@@ -77,10 +77,10 @@ impl Address {
 }
 
 /// Adds a system service to a group. Returns `true` if it is an existing systemd unit.
-pub(crate) fn create(name: &str, group: &str, place: &Place, plan: &mut Plan) -> bool {
+pub(crate) fn create(name: &str, group: &str, place: &SourceLocation, plan: &mut Plan) -> bool {
     let agent = agent(name, place, plan);
     let id = plan.id(name);
-    plan.run(
+    plan.push(
         Command::new("resource create")
             .words([&id, &agent])
             .words(["op", "monitor", MONITOR])
@@ -101,7 +101,7 @@ fn has_unit(name: &str, plan: &Plan) -> bool {
 
 /// Returns the agent for a service: the systemd unit, or the `/etc/init.d` script if only that
 /// exists.
-pub(crate) fn agent(name: &str, place: &Place, plan: &mut Plan) -> String {
+pub(crate) fn agent(name: &str, place: &SourceLocation, plan: &mut Plan) -> String {
     let unit = format!("systemd:{name}");
     let script = format!("lsb:{name}");
     let known = &plan.facts.services;
@@ -120,7 +120,7 @@ pub(crate) fn agent(name: &str, place: &Place, plan: &mut Plan) -> String {
         None => "Write the name that it has here in the old file and repeat the import".to_owned(),
     };
     let text = format!("this host has no service '{name}'. {advice}");
-    plan.say(Kind::Todo, place, text);
+    plan.remark(RemarkKind::Todo, place, text);
     unit
 }
 
@@ -212,31 +212,35 @@ impl Mail {
         for (name, value) in options {
             command = command.options(value.iter().map(|value| (name, value.clone())));
         }
-        plan.run(command);
+        plan.push(command);
         for address in &self.to {
-            plan.run(Command::new("alert recipient add").word(&id).option("value", address));
+            plan.push(Command::new("alert recipient add").word(&id).option("value", address));
         }
     }
 }
 
 /// Sets the stickiness of one resource. The cluster default is left alone, so that other resources
 /// are unaffected.
-pub(crate) fn stays(id: &str, stickiness: u32, plan: &mut Plan) {
+pub(crate) fn set_stickiness(id: &str, stickiness: u32, plan: &mut Plan) {
     let command = Command::new("resource meta").word(id);
-    plan.run(command.option("resource-stickiness", stickiness.to_string()));
+    plan.push(command.option("resource-stickiness", stickiness.to_string()));
 }
 
 /// Returns the token for a timeout from the old configuration. A short one is reported, and
 /// replaced if it cannot work.
-fn usable_token(ms: u64, place: &Place, plan: &mut Plan) -> u64 {
+fn usable_token(ms: u64, place: &SourceLocation, plan: &mut Plan) -> u64 {
     match ShortToken::of(ms) {
         None => ms,
         Some(token @ ShortToken::Risky(_)) => {
-            plan.say(Kind::Differs, place, token.to_string());
+            plan.remark(RemarkKind::Differs, place, token.to_string());
             ms
         }
         Some(token @ ShortToken::Unusable(_)) => {
-            plan.say(Kind::Differs, place, format!("{token}. The cluster gets {TOKEN_MS_SAFE} ms"));
+            plan.remark(
+                RemarkKind::Differs,
+                place,
+                format!("{token}. The cluster gets {TOKEN_MS_SAFE} ms"),
+            );
             TOKEN_MS_SAFE
         }
     }
@@ -261,7 +265,7 @@ impl Links {
     pub(crate) fn of(
         members: &[String],
         names: &std::collections::BTreeMap<String, String>,
-        place: &Place,
+        place: &SourceLocation,
         plan: &mut Plan,
     ) -> Self {
         let mut nodes: Vec<(String, Vec<String>)> = Vec::new();
@@ -282,7 +286,7 @@ impl Links {
             for address in addresses.split_off(named) {
                 let text =
                     format!("{node}={address} is not used: name as many addresses for each node");
-                plan.say(Kind::Unread, place, text);
+                plan.remark(RemarkKind::NotUnderstood, place, text);
             }
             if named > 0 && names_are_link {
                 addresses.insert(0, node.clone());
@@ -297,18 +301,18 @@ pub(crate) fn form_cluster(
     name: &str,
     nodes: &[(String, Vec<String>)],
     token_ms: Option<u64>,
-    place: &Place,
+    place: &SourceLocation,
     plan: &mut Plan,
 ) {
     plan.at(place);
-    plan.has_nodes(nodes.len(), place);
+    plan.note_node_count(nodes.len(), place);
     let mut auth = Command::for_hosts("host auth");
     for (node, addresses) in nodes {
         // The address is passed because the name may not resolve.
         let address = addresses.first().filter(|address| *address != node);
         auth = auth.word(node).options(address.map(|address| ("addr", address)));
     }
-    plan.run(auth.words(["-u", "hacluster"]));
+    plan.push(auth.words(["-u", "hacluster"]));
     let mut setup = Command::for_hosts("cluster setup").word(name);
     for (node, addresses) in nodes {
         setup = setup.word(node);
@@ -319,9 +323,9 @@ pub(crate) fn form_cluster(
     if let Some(token) = token_ms.map(|ms| usable_token(ms, place, plan)) {
         setup = setup.word("totem").option("token", token.to_string());
     }
-    plan.run(setup);
-    plan.run(Command::for_hosts("cluster start --all --wait"));
-    plan.run(Command::for_hosts("cluster enable --all"));
+    plan.push(setup);
+    plan.push(Command::for_hosts("cluster start --all --wait"));
+    plan.push(Command::for_hosts("cluster enable --all"));
 }
 
 /// Parses a duration with an optional fraction and unit into milliseconds. A number without a unit
@@ -354,12 +358,13 @@ pub(crate) fn duration(ms: u64) -> String {
 #[cfg(test)]
 mod tests {
     use super::{agent, milliseconds, prefix, usable_token};
-    use crate::plan::{Facts, Place, Plan};
+    use crate::plan::{Facts, Plan, SourceLocation};
 
     #[test]
     fn a_short_token_is_reported_and_one_that_cannot_work_is_replaced() {
         let mut plan = Plan::new(&Facts::default());
-        let tokens = [100, 300, 1_000].map(|ms| usable_token(ms, &Place::default(), &mut plan));
+        let tokens =
+            [100, 300, 1_000].map(|ms| usable_token(ms, &SourceLocation::default(), &mut plan));
         assert_eq!(tokens, [1_000, 300, 1_000]);
         assert_eq!(plan.remarks.len(), 2);
     }
@@ -370,7 +375,7 @@ mod tests {
             ["systemd:apache-htcacheclean", "systemd:apache2", "systemd:openvpn@", "lsb:own"];
         let services = services.into_iter().map(str::to_owned).collect();
         let mut plan = Plan::new(&Facts { services, ..Facts::default() });
-        let mut agent = |name: &str| agent(name, &Place::default(), &mut plan);
+        let mut agent = |name: &str| agent(name, &SourceLocation::default(), &mut plan);
         assert_eq!(agent("openvpn@server"), "systemd:openvpn@server");
         assert_eq!(agent("own"), "lsb:own");
         assert_eq!(agent("apache"), "systemd:apache");

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::plan::{Command, Kind, Place, Plan};
+use crate::plan::{Command, Plan, RemarkKind, SourceLocation};
 
 /// The agents for which resources with equal parameters control the same service.
 const SERVICES: [&str; 4] = ["systemd:", "lsb:", "ocf:heartbeat:apache", "ocf:heartbeat:Xinetd"];
@@ -49,7 +49,7 @@ fn new_member(command: &Command) -> Option<(String, String)> {
 }
 
 /// Formats names as `a, b and c`.
-fn listed(names: &[String]) -> String {
+fn join_names(names: &[String]) -> String {
     match names {
         [before @ .., last] if !before.is_empty() => format!("{} and {last}", before.join(", ")),
         _ => names.concat(),
@@ -57,7 +57,7 @@ fn listed(names: &[String]) -> String {
 }
 
 /// Merges the resources that control the same service. Remarks are attributed to `place`.
-pub(crate) fn share(place: &Place, plan: &mut Plan) {
+pub(crate) fn merge_shared_services(place: &SourceLocation, plan: &mut Plan) {
     let mut services: BTreeMap<String, Vec<Member>> = BTreeMap::new();
     for (at, command) in plan.commands.iter().enumerate() {
         if let Some((service, member)) = Member::read(at, command) {
@@ -90,10 +90,10 @@ pub(crate) fn share(place: &Place, plan: &mut Plan) {
             let id = &first.id;
             let text = format!(
                 "{} {} had {service}: it now runs on all nodes, and each group runs only where {id} runs",
-                listed(&Vec::from_iter(groups.clone())),
+                join_names(&Vec::from_iter(groups.clone())),
                 if groups.len() == 2 { "both" } else { "all" }
             );
-            plan.say(Kind::Differs, place, text);
+            plan.remark(RemarkKind::Differs, place, text);
             let last: BTreeMap<&String, usize> =
                 members.iter().map(|member| (&member.group, member.at)).collect();
             let earlier = last.into_iter().flat_map(|(group, last)| {
@@ -105,9 +105,9 @@ pub(crate) fn share(place: &Place, plan: &mut Plan) {
             if !earlier.is_empty() {
                 let text = format!(
                     "{id} now starts before {}, which stood before it: let it listen on all addresses, and have its files on each node",
-                    listed(&earlier)
+                    join_names(&earlier)
                 );
-                plan.say(Kind::Todo, place, text);
+                plan.remark(RemarkKind::Todo, place, text);
             }
             shared.push((format!("{}-clone", first.id), groups));
         }
@@ -118,11 +118,11 @@ pub(crate) fn share(place: &Place, plan: &mut Plan) {
     for (clone, group) in shared.iter().flat_map(|(c, groups)| groups.iter().map(move |g| (c, g))) {
         if plan.has_members(group) {
             let with = Command::new("constraint colocation add");
-            plan.run(with.words([group, "with", clone, "score=INFINITY"]));
+            plan.push(with.words([group, "with", clone, "score=INFINITY"]));
             let after = Command::new("constraint order start");
             // The order is optional, because a restart of the clone on another node must not stop
             // this group.
-            plan.run(after.words([clone, "then", "start", group, "kind=Optional"]));
+            plan.push(after.words([clone, "then", "start", group, "kind=Optional"]));
         } else if !plan.is_missing(group) {
             // The shared service was the group's only member.
             emptied.insert(group);

@@ -2,7 +2,7 @@
 
 use encoding_rs::{Encoding, UTF_16BE, UTF_16LE, WINDOWS_1252};
 
-use crate::plan::{Kind, Place, Plan};
+use crate::plan::{Plan, RemarkKind, SourceLocation};
 
 /// A line with its number in the file.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -34,9 +34,9 @@ pub(crate) fn decode(bytes: &[u8]) -> (String, bool) {
 /// Splits a file into lines, removing artifacts of word processors, web pages and terminals.
 pub(crate) fn lines(file: &str, bytes: &[u8], plan: &mut Plan) -> Vec<Line> {
     let (text, is_certain) = decode(bytes);
-    let place = |line| Place { file: file.to_owned(), line };
+    let place = |line| SourceLocation { file: file.to_owned(), line };
     if !is_certain {
-        plan.say(Kind::Corrected, &place(0), "is not UTF-8: read as Latin-1");
+        plan.remark(RemarkKind::Corrected, &place(0), "is not UTF-8: read as Latin-1");
     }
     let text = text.replace("\r\n", "\n").replace('\r', "\n");
     let mut lines: Vec<Line> = text
@@ -44,16 +44,24 @@ pub(crate) fn lines(file: &str, bytes: &[u8], plan: &mut Plan) -> Vec<Line> {
         .enumerate()
         .map(|(at, text)| Line { number: at + 1, text: text.to_owned() })
         .collect();
-    if without_numbers(&mut lines) {
-        plan.say(Kind::Corrected, &place(0), "line numbers in front of the lines are left out");
+    if strip_line_numbers(&mut lines) {
+        plan.remark(
+            RemarkKind::Corrected,
+            &place(0),
+            "line numbers in front of the lines are left out",
+        );
     }
     let mut folded = Vec::new();
     for line in &mut lines {
         if is_prompt(&line.text) {
-            plan.say(Kind::Corrected, &place(line.number), "a prompt of a shell is left out");
+            plan.remark(
+                RemarkKind::Corrected,
+                &place(line.number),
+                "a prompt of a shell is left out",
+            );
             line.text.clear();
         }
-        let plain = fold(&line.text);
+        let plain = normalize_characters(&line.text);
         if plain != line.text {
             folded.push(line.number);
             line.text = plain;
@@ -66,7 +74,7 @@ pub(crate) fn lines(file: &str, bytes: &[u8], plan: &mut Plan) -> Vec<Line> {
             [.., last] => format!(", also in {} more lines up to line {last}", others.len()),
         };
         let text = format!("typographic or full-width characters are read as plain ones{others}");
-        plan.say(Kind::Corrected, &place(*first), text);
+        plan.remark(RemarkKind::Corrected, &place(*first), text);
     }
     lines
 }
@@ -79,7 +87,7 @@ pub(crate) fn without_layout(lines: &[Line]) -> String {
 
 /// Strips consecutive line numbers that were copied with the text. Returns `true` if there were
 /// any.
-fn without_numbers(lines: &mut [Line]) -> bool {
+fn strip_line_numbers(lines: &mut [Line]) -> bool {
     let number_of = |text: &str| -> Option<(usize, usize)> {
         let start = text.len() - text.trim_start().len();
         let digits = text[start..].bytes().take_while(u8::is_ascii_digit).count();
@@ -124,7 +132,7 @@ fn is_prompt(line: &str) -> bool {
 
 /// Replaces HTML entities, and replaces typographic and full-width characters outside quotes and
 /// comments, with their ASCII equivalents.
-fn fold(line: &str) -> String {
+fn normalize_characters(line: &str) -> String {
     if line.is_ascii() && !line.contains("&") {
         return line.to_owned();
     }
@@ -234,7 +242,7 @@ pub(crate) fn without_comment<'a>(line: &'a str, marks: &[char]) -> &'a str {
 
 #[cfg(test)]
 mod tests {
-    use super::{decode, fold, is_prompt, lines, shell_words, without_comment};
+    use super::{decode, is_prompt, lines, normalize_characters, shell_words, without_comment};
     use crate::plan::Plan;
 
     #[test]
@@ -272,9 +280,9 @@ mod tests {
 
     #[test]
     fn typographic_characters_are_folded_outside_quotes_and_comments() {
-        assert_eq!(fold("weight\u{3000}–２０ ｛"), "weight -20 {");
-        assert_eq!(fold("script “/bin/a – b”"), "script \"/bin/a – b\"");
-        assert_eq!(fold("a # “b”"), "a # “b”");
+        assert_eq!(normalize_characters("weight\u{3000}–２０ ｛"), "weight -20 {");
+        assert_eq!(normalize_characters("script “/bin/a – b”"), "script \"/bin/a – b\"");
+        assert_eq!(normalize_characters("a # “b”"), "a # “b”");
     }
 
     #[test]

@@ -6,17 +6,17 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use crate::cluster::{Cluster, ClusterPlan, PASSWORD};
+use crate::console::{out, pause};
 use crate::enter::find_program;
-use crate::face::{out, pause};
 use crate::hosts::LabError;
-use crate::web_client::{Seen, WebClient, ask};
+use crate::web_client::{RequestStats, WebClient, fetch_page};
 
 /// The virtual address to which the client connects.
 const ADDRESS: SocketAddr =
     SocketAddr::new(std::net::IpAddr::V4(Ipv4Addr::new(172, 25, 0, 100)), 80);
 
 /// The timeout of each step, after which the demo fails.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The programs that the hosts need, each with its package.
 const PROGRAMS: [(&str, &str); 3] =
@@ -55,8 +55,8 @@ pub(crate) fn run(
         show(&cluster, 0, &line)?;
     }
     // The configuration can only be changed once there is a DC.
-    let has_dc = |said: &crate::Said| said.stdout.contains(": ser");
-    cluster.wait(0, PATIENCE, "a DC", has_dc, "crmadmin -D")?;
+    let has_dc = |output: &crate::CommandOutput| output.stdout.contains(": ser");
+    cluster.wait(0, TIMEOUT, "a DC", has_dc, "crmadmin -D")?;
     for line in [
         "pcs property set stonith-enabled=false".to_owned(),
         "pcs director create web 172.25.0.100:80 server=172.25.0.3 server=172.25.0.4 check=http:/ \
@@ -65,8 +65,8 @@ pub(crate) fn run(
     ] {
         show(&cluster, 0, &line)?;
     }
-    let deadline = Instant::now() + PATIENCE;
-    while ask(ADDRESS).is_err() {
+    let deadline = Instant::now() + TIMEOUT;
+    while fetch_page(ADDRESS).is_err() {
         if Instant::now() > deadline {
             out("The address does not answer: the demo has FAILED.");
             return Ok(false);
@@ -74,40 +74,43 @@ pub(crate) fn run(
         pause(Duration::from_millis(20));
     }
     show(&cluster, 0, "pcs director status")?;
-    let home = cluster.home_of(0, "web")?.unwrap_or(0);
+    let home = cluster.host_of(0, "web")?.unwrap_or(0);
     let other = 1 - home;
     let name = cluster.lab.hosts()[home].name().to_owned();
     let client = WebClient::start(ADDRESS);
     let began = Instant::now();
     pause(Duration::from_secs(1));
-    told("A client asks all the time. Both servers answer", &client.seen(began));
+    print_summary("A client asks all the time. Both servers answer", &client.stats(began));
 
     let mut since = Instant::now();
     // SIGKILL is needed because processes started by the demo inherit blocked SIGINT and SIGTERM.
     cluster.must(2, "kill -9 $(cat /run/www.pid)")?;
-    until(&cluster, home, "  down")?;
+    wait_for_status(&cluster, home, "  down")?;
     pause(Duration::from_secs(1));
-    told("The web server of ser3 has ended and is taken out", &client.seen(since));
+    print_summary("The web server of ser3 has ended and is taken out", &client.stats(since));
     show(&cluster, other, "pcs director status")?;
 
     since = Instant::now();
     serve(&cluster, 2)?;
-    until(&cluster, home, "answers again")?;
+    wait_for_status(&cluster, home, "answers again")?;
     pause(Duration::from_secs(1));
-    told("It is back", &client.seen(since));
+    print_summary("It is back", &client.stats(since));
 
     since = Instant::now();
     cluster.lab.host(&name)?.crash()?;
-    let deadline = Instant::now() + PATIENCE;
-    while client.seen(since).answers.values().sum::<usize>() < 50 && Instant::now() < deadline {
+    let deadline = Instant::now() + TIMEOUT;
+    while client.stats(since).answers.values().sum::<usize>() < 50 && Instant::now() < deadline {
         pause(Duration::from_millis(20));
     }
-    told(&format!("{name}, the active director, has lost its power"), &client.seen(since));
+    print_summary(
+        &format!("{name}, the active director, has lost its power"),
+        &client.stats(since),
+    );
     show(&cluster, other, "pcs director status")?;
 
-    let seen = client.seen(began);
+    let seen = client.stats(began);
     let answered: usize = seen.answers.values().sum();
-    let is_good = seen.answers.len() == 2 && ask(ADDRESS).is_ok();
+    let is_good = seen.answers.len() == 2 && fetch_page(ADDRESS).is_ok();
     if !is_good {
         out("The client did not go on: the demo has FAILED.");
     }
@@ -128,27 +131,27 @@ fn serve(cluster: &Cluster, host: usize) -> Result<(), LabError> {
     let line = "cd /tmp/www && (setsid python3 -m http.server 80 >/dev/null 2>&1 </dev/null & \
                 echo $! > /run/www.pid)";
     cluster.must(host, line)?;
-    let is_listening = |said: &crate::Said| said.stdout.contains("LISTEN");
-    cluster.wait(host, PATIENCE, "the web server", is_listening, "ss -Hltn sport = :80")
+    let is_listening = |output: &crate::CommandOutput| output.stdout.contains("LISTEN");
+    cluster.wait(host, TIMEOUT, "the web server", is_listening, "ss -Hltn sport = :80")
 }
 
-fn until(cluster: &Cluster, host: usize, word: &str) -> Result<(), LabError> {
-    let is_told = |said: &crate::Said| said.stdout.contains(word);
-    cluster.wait(host, PATIENCE, word.trim(), is_told, "pcs director status")
+fn wait_for_status(cluster: &Cluster, host: usize, word: &str) -> Result<(), LabError> {
+    let is_told = |output: &crate::CommandOutput| output.stdout.contains(word);
+    cluster.wait(host, TIMEOUT, word.trim(), is_told, "pcs director status")
 }
 
 fn show(cluster: &Cluster, host: usize, line: &str) -> Result<(), LabError> {
     let name = cluster.lab.hosts()[host].name();
     out(&format!("\n{name}# {}", line.replace(PASSWORD, "***")));
-    let said = cluster.must(host, line)?;
-    let text = said.both();
+    let output = cluster.must(host, line)?;
+    let text = output.combined();
     if !text.trim().is_empty() {
         out(text.trim_end());
     }
     Ok(())
 }
 
-fn told(what: &str, seen: &Seen) {
+fn print_summary(what: &str, seen: &RequestStats) {
     let answers = seen.answers.iter().map(|(server, count)| format!("{count} by {server}"));
     let answers = answers.collect::<Vec<_>>().join(", ");
     out(&format!("\n{what}: answers {answers}; {} requests failed.", seen.failed));

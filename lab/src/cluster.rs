@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output};
 use std::time::{Duration, Instant};
 
-use crate::face::pause;
+use crate::console::pause;
 use crate::hosts::{Host, HostPlan, Lab, LabError};
 
 /// The password of `hacluster` on all lab hosts. It need not be secret, because the hosts are
@@ -45,7 +45,7 @@ pub struct Cluster {
 
 /// The output, exit status and duration of a command.
 #[derive(Clone, Debug)]
-pub struct Said {
+pub struct CommandOutput {
     pub stdout: String,
     pub stderr: String,
     /// The exit status, or -1 if a signal terminated the command.
@@ -54,7 +54,7 @@ pub struct Said {
     pub took: Duration,
 }
 
-impl Said {
+impl CommandOutput {
     fn of(output: &Output, took: Duration) -> Self {
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
         Self {
@@ -66,7 +66,7 @@ impl Said {
     }
 
     /// Returns stdout followed by stderr.
-    pub fn both(&self) -> String {
+    pub fn combined(&self) -> String {
         format!("{}{}", self.stdout, self.stderr)
     }
 }
@@ -101,8 +101,8 @@ impl Cluster {
         let host = &self.lab.hosts()[number];
         let hidden = INSTALLED_AGENTS.iter().filter(|_| self.plan.own_agents);
         for directory in hidden.filter(|directory| Path::new(directory).exists()) {
-            let said = host.run(&["mount", "-t", "tmpfs", "none", directory])?;
-            expect(&Said::of(&said, Duration::ZERO), "hide the installed agents")?;
+            let output = host.run(&["mount", "-t", "tmpfs", "none", directory])?;
+            expect(&CommandOutput::of(&output, Duration::ZERO), "hide the installed agents")?;
         }
         let mut words: Vec<&OsStr> = vec![OsStr::new("env")];
         let path = self.path();
@@ -114,7 +114,7 @@ impl Cluster {
             number,
             Duration::from_secs(60),
             "pcsd to listen",
-            |said| said.stdout.contains("LISTEN"),
+            |output| output.stdout.contains("LISTEN"),
             "ss -Hltn sport = :2224 || true",
         )
     }
@@ -129,12 +129,12 @@ impl Cluster {
     /// # Errors
     /// Returns an error if the command cannot be started, for example because the host is down. A
     /// non-zero exit status is not an error.
-    pub fn run(&self, number: usize, line: &str) -> Result<Said, LabError> {
+    pub fn run(&self, number: usize, line: &str) -> Result<CommandOutput, LabError> {
         let host = &self.lab.hosts()[number];
         let path = self.path();
         let began = Instant::now();
         let output = host.run(&["env", &path, "sh", "-c", line])?;
-        Ok(Said::of(&output, began.elapsed()))
+        Ok(CommandOutput::of(&output, began.elapsed()))
     }
 
     /// Builds a command that runs a shell command line on a host.
@@ -150,10 +150,10 @@ impl Cluster {
     ///
     /// # Errors
     /// Returns an error with the command's output if it fails.
-    pub fn must(&self, number: usize, line: &str) -> Result<Said, LabError> {
-        let said = self.run(number, line)?;
-        expect(&said, line)?;
-        Ok(said)
+    pub fn must(&self, number: usize, line: &str) -> Result<CommandOutput, LabError> {
+        let output = self.run(number, line)?;
+        expect(&output, line)?;
+        Ok(output)
     }
 
     /// Returns the names of all hosts, separated by spaces.
@@ -203,10 +203,16 @@ impl Cluster {
         &self,
         number: usize,
         count: usize,
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<(), LabError> {
         let what = format!("{count} nodes to be online");
-        self.wait(number, patience, &what, |said| online(&said.stdout) == count, "pcs status nodes")
+        self.wait(
+            number,
+            timeout,
+            &what,
+            |output| online(&output.stdout) == count,
+            "pcs status nodes",
+        )
     }
 
     /// Repeats a command until its output satisfies `condition`.
@@ -216,26 +222,26 @@ impl Cluster {
     pub fn wait(
         &self,
         number: usize,
-        patience: Duration,
+        timeout: Duration,
         what: &str,
-        mut is_it: impl FnMut(&Said) -> bool,
+        mut condition: impl FnMut(&CommandOutput) -> bool,
         line: &str,
     ) -> Result<(), LabError> {
-        let deadline = Instant::now() + patience;
+        let deadline = Instant::now() + timeout;
         loop {
-            let said = self.run(number, line)?;
-            if is_it(&said) {
+            let output = self.run(number, line)?;
+            if condition(&output) {
                 return Ok(());
             }
             let why = if Instant::now() > deadline {
-                format!("waited {} s for {what}", patience.as_secs())
+                format!("waited {} s for {what}", timeout.as_secs())
             } else if !self.lab.hosts()[number].is_up() {
                 format!("waited for {what} until the host lost its power")
             } else {
                 pause(Duration::from_millis(10));
                 continue;
             };
-            let reason = format!("{why}; it said at last:\n{}", said.both());
+            let reason = format!("{why}; it said at last:\n{}", output.combined());
             return Err(LabError::Command { command: line.to_owned(), reason });
         }
     }
@@ -262,9 +268,9 @@ impl Cluster {
     }
 
     /// Returns the index of the host that runs a resource, as reported by host `number`.
-    pub fn home_of(&self, number: usize, resource: &str) -> Result<Option<usize>, LabError> {
-        let said = self.run(number, &format!("crm_resource -W -r {resource}"))?;
-        let name = said
+    pub fn host_of(&self, number: usize, resource: &str) -> Result<Option<usize>, LabError> {
+        let output = self.run(number, &format!("crm_resource -W -r {resource}"))?;
+        let name = output
             .stdout
             .split("is running on: ")
             .nth(1)
@@ -274,8 +280,8 @@ impl Cluster {
 
     /// Returns the index of the DC, as reported by host `number`.
     pub fn dc(&self, number: usize) -> Result<Option<usize>, LabError> {
-        let said = self.run(number, "crmadmin -D")?;
-        let name = said.stdout.rsplit(':').next().map(str::trim).unwrap_or_default().to_owned();
+        let output = self.run(number, "crmadmin -D")?;
+        let name = output.stdout.rsplit(':').next().map(str::trim).unwrap_or_default().to_owned();
         Ok(self.lab.hosts().iter().position(|host| host.name() == name))
     }
 
@@ -301,13 +307,13 @@ impl Drop for Cluster {
     }
 }
 
-fn expect(said: &Said, line: &str) -> Result<(), LabError> {
-    if said.code == 0 {
+fn expect(output: &CommandOutput, line: &str) -> Result<(), LabError> {
+    if output.code == 0 {
         return Ok(());
     }
     Err(LabError::Command {
         command: line.to_owned(),
-        reason: format!("exit status {}\n{}", said.code, said.both().trim()),
+        reason: format!("exit status {}\n{}", output.code, output.combined().trim()),
     })
 }
 

@@ -5,10 +5,10 @@ use std::path::Path;
 use std::process::{ExitCode, Stdio};
 use std::time::{Duration, Instant};
 
-use crate::cluster::{Cluster, ClusterPlan, PASSWORD, Said};
+use crate::cluster::{Cluster, ClusterPlan, CommandOutput, PASSWORD};
+use crate::console::{out, own_arguments, pause, run_in_lab};
 use crate::demo_events::Watchers;
 use crate::enter;
-use crate::face::{out, own_arguments, pause, run_in_lab};
 use crate::hosts::{LabError, io_error};
 use crate::power::PowerSwitch;
 use crate::probe::{Outage, Prober};
@@ -18,11 +18,11 @@ const ADDRESS: Ipv4Addr = Ipv4Addr::new(172, 25, 0, 100);
 
 /// The timeout of each step, after which the demo fails. It is generous because a busy machine is
 /// slow.
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// A script that runs a command on a lab host. The host's init process has a different id outside
 /// the lab, so the script finds it by host name and lab directory.
-const ON: &str = r#"#!/bin/sh
+const ENTER_SCRIPT: &str = r#"#!/bin/sh
 # on HOST [COMMAND]: runs a command on a host of the demo, or a shell
 host=$1
 shift
@@ -105,19 +105,19 @@ struct Show {
 
 impl Show {
     /// Runs a command on a host, prints it with its output, and records whether it failed.
-    fn type_on(&mut self, number: usize, line: &str) -> Result<Said, LabError> {
+    fn type_on(&mut self, number: usize, line: &str) -> Result<CommandOutput, LabError> {
         let host = self.cluster.lab.hosts()[number].name().to_owned();
         out(&format!("\n{host}# {}", line.replace(PASSWORD, "***")));
-        let said = self.cluster.run(number, line)?;
-        let text = said.both();
+        let output = self.cluster.run(number, line)?;
+        let text = output.combined();
         if !text.trim().is_empty() {
             out(text.trim_end());
         }
-        if said.code != 0 {
-            out(&format!("(exit status {})", said.code));
+        if output.code != 0 {
+            out(&format!("(exit status {})", output.code));
             self.failed = true;
         }
-        Ok(said)
+        Ok(output)
     }
 }
 
@@ -130,7 +130,7 @@ fn tutorial(show: &mut Show, token_ms: Option<u64>) -> Result<(), LabError> {
     let began = Instant::now();
     show.type_on(0, "pcs cluster start --all")?;
     let count = show.cluster.lab.hosts().len();
-    show.cluster.wait_online(0, count, PATIENCE)?;
+    show.cluster.wait_online(0, count, TIMEOUT)?;
     out(&format!("All {count} nodes are online after {:.2} s.", began.elapsed().as_secs_f64()));
     show.type_on(0, "pcs cluster enable --all")?;
     // `fence_lab` is the lab's fence device, which cuts a host's power.
@@ -172,7 +172,7 @@ fn can_run_anything() -> bool {
 }
 
 fn fault(show: &mut Show, options: &Options, program: &Path) -> Result<bool, LabError> {
-    let holder = show.cluster.home_of(0, "ClusterIP")?.ok_or_else(|| LabError::Command {
+    let holder = show.cluster.host_of(0, "ClusterIP")?.ok_or_else(|| LabError::Command {
         command: "crm_resource -W -r ClusterIP".to_owned(),
         reason: "the address runs nowhere".to_owned(),
     })?;
@@ -219,16 +219,16 @@ fn fault(show: &mut Show, options: &Options, program: &Path) -> Result<bool, Lab
     if options.fault == Fault::Daemon {
         return daemon_fault(show, &prober, &watchers, fault, holder);
     }
-    let answered = prober.wait_for_answer(fault + Duration::from_millis(100), PATIENCE);
+    let answered = prober.wait_for_answer(fault + Duration::from_millis(100), TIMEOUT);
     let Some(answered) = answered else {
-        out(&format!("No answer within {} s: the demo has FAILED.", PATIENCE.as_secs()));
+        out(&format!("No answer within {} s: the demo has FAILED.", TIMEOUT.as_secs()));
         return Ok(false);
     };
     watchers.note(answered, "client", &format!("{ADDRESS} answers again"));
     pause(Duration::from_millis(700));
     let outage = prober.outage(fault);
     bring_back(show, options.fault, holder, fault)?;
-    let home = show.cluster.home_of(observer, "ClusterIP")?;
+    let home = show.cluster.host_of(observer, "ClusterIP")?;
     let new_dc = show.cluster.dc(observer)?;
     watchers.stop();
     show.type_on(observer, "pcs resource explain ClusterIP")?;
@@ -257,7 +257,7 @@ fn bring_back(
         show.cluster.reboot(holder)?;
     } else if fault == Fault::Cut {
         out(&format!("\nThe cable of {name} is back."));
-        show.cluster.lab.host(&name)?.mend(0)?;
+        show.cluster.lab.host(&name)?.reconnect(0)?;
     } else if fault == Fault::Pause {
         pause(Duration::from_secs(10).saturating_sub(began.elapsed()));
         out(&format!("\n{name} goes on."));
@@ -282,7 +282,7 @@ fn daemon_fault(
     let count = show.cluster.lab.hosts().len();
     let observer = (holder + 1) % count;
     show.cluster.wait_online(observer, count, Duration::from_secs(10))?;
-    let home = show.cluster.home_of(observer, "ClusterIP")?;
+    let home = show.cluster.host_of(observer, "ClusterIP")?;
     let gap = prober.outage(fault).map_or(Duration::ZERO, |outage| outage.length);
     let name = show.cluster.lab.hosts()[holder].name();
     out(&format!("\nSummary\n  longest time between two answers   {} ms", gap.as_millis()));
@@ -314,7 +314,7 @@ pub(crate) fn keep(cluster: &mut Cluster) -> Result<(), LabError> {
     use std::os::unix::fs::PermissionsExt as _;
     let lab = cluster.lab.directory().to_owned();
     let user = if enter::is_inside_as_root() { "" } else { "-U --preserve-credentials " };
-    let script = ON.replace("@LAB@", &lab.display().to_string()).replace("@USER@", user);
+    let script = ENTER_SCRIPT.replace("@LAB@", &lab.display().to_string()).replace("@USER@", user);
     let on = lab.join("on");
     std::fs::write(&on, script).map_err(io_error("write the script that enters hosts"))?;
     std::fs::set_permissions(&on, std::fs::Permissions::from_mode(0o755))

@@ -9,11 +9,11 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use crate::cluster::Cluster;
-use crate::face::out;
+use crate::console::out;
 use crate::hosts::LabError;
 
 /// The time within which identical events from different nodes count as one.
-const TOGETHER: Duration = Duration::from_secs(1);
+const DEDUP_WINDOW: Duration = Duration::from_secs(1);
 
 /// Follows the events of all nodes except the one that will fail.
 pub(crate) struct Watchers {
@@ -25,7 +25,7 @@ pub(crate) struct Watchers {
 struct WatchState {
     began: Option<Instant>,
     /// The time at which each event text was last received.
-    told: BTreeMap<String, Instant>,
+    last_seen: BTreeMap<String, Instant>,
     stopped: bool,
 }
 
@@ -99,8 +99,8 @@ impl WatchState {
     fn line(&mut self, at: Instant, host: &str, line: &str) {
         let Ok(event) = serde_json::from_str::<serde_json::Value>(line) else { return };
         let text = event.get("text").and_then(serde_json::Value::as_str).unwrap_or_default();
-        let before = self.told.insert(text.to_owned(), at);
-        if before.is_none_or(|before| at.saturating_duration_since(before) > TOGETHER) {
+        let before = self.last_seen.insert(text.to_owned(), at);
+        if before.is_none_or(|before| at.saturating_duration_since(before) > DEDUP_WINDOW) {
             self.print(at, host, text);
         }
     }

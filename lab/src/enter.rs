@@ -141,7 +141,7 @@ fn run_in(program: &Path, arguments: &[OsString], directory: &Path) -> std::io::
     // waits.
     let mut child = command.process_group(0).spawn()?;
     let group = nix::unistd::Pid::from_raw(i32::try_from(child.id()).unwrap_or(0));
-    let forward = signals_to(group)?;
+    let forward = forward_signals(group)?;
     let status = child.wait();
     drop(forward);
     status
@@ -150,7 +150,7 @@ fn run_in(program: &Path, arguments: &[OsString], directory: &Path) -> std::io::
 /// A guard that forwards SIGINT and SIGTERM to a process group as SIGINT, so that Ctrl-C shuts a
 /// lab down cleanly.
 #[derive(Debug)]
-struct Forward {
+struct SignalForwarder {
     /// The previous signal mask. It is restored on drop, because the next lab would inherit the
     /// blocked signals.
     former: nix::sys::signal::SigSet,
@@ -158,7 +158,7 @@ struct Forward {
     thread: Option<std::thread::JoinHandle<()>>,
 }
 
-impl Drop for Forward {
+impl Drop for SignalForwarder {
     fn drop(&mut self) {
         self.stop.take();
         if let Some(thread) = self.thread.take() {
@@ -169,7 +169,7 @@ impl Drop for Forward {
     }
 }
 
-fn signals_to(group: nix::unistd::Pid) -> std::io::Result<Forward> {
+fn forward_signals(group: nix::unistd::Pid) -> std::io::Result<SignalForwarder> {
     use nix::sys::signal::{SigSet, Signal, killpg};
     use nix::sys::signalfd::{SfdFlags, SignalFd};
     let mut set = SigSet::empty();
@@ -191,5 +191,5 @@ fn signals_to(group: nix::unistd::Pid) -> std::io::Result<Forward> {
             }
         }
     });
-    Ok(Forward { former, stop: Some(stop), thread: Some(thread) })
+    Ok(SignalForwarder { former, stop: Some(stop), thread: Some(thread) })
 }

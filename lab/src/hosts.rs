@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 
-use crate::face::pause;
+use crate::console::pause;
 
 /// The boot timeout. A host normally boots within 100 ms.
 const BOOT_TIME_MAX: Duration = Duration::from_secs(10);
@@ -188,7 +188,7 @@ impl Lab {
 ///
 /// `nsenter` stops itself when its child is stopped and then cannot reap it. The kernel destroys a
 /// host only after all its processes have been reaped.
-fn continue_enterers(init: Pid) {
+fn resume_nsenter(init: Pid) {
     let target = init.to_string();
     let all = fs::read_dir("/proc").into_iter().flatten().flatten();
     for process in all {
@@ -341,7 +341,7 @@ impl Host {
     ///
     /// # Errors
     /// Returns an error if the host is down or `ip` fails.
-    pub fn mend(&self, link: usize) -> Result<(), LabError> {
+    pub fn reconnect(&self, link: usize) -> Result<(), LabError> {
         ip(&format!("link set {} up", self.device('p', link))).map(drop)
     }
 
@@ -382,7 +382,7 @@ impl Host {
         self.kill_all();
         if let Some(mut running) = self.running.take() {
             crate::power::disconnect(self.lab(), &self.plan.name);
-            continue_enterers(running.init);
+            resume_nsenter(running.init);
             let _reaped = running.unshare.wait();
         }
     }
@@ -406,10 +406,10 @@ impl Host {
     pub fn resume(&self) -> Result<(), LabError> {
         self.signal_all(Signal::SIGCONT)?;
         if let Some(running) = &self.running {
-            continue_enterers(running.init);
+            resume_nsenter(running.init);
         }
         for link in 0..self.plan.addresses.len() {
-            self.mend(link)?;
+            self.reconnect(link)?;
         }
         Ok(())
     }

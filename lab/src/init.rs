@@ -69,14 +69,14 @@ pub fn run(name: &str, disk: &Path, ready: &Path) -> Result<std::convert::Infall
         overlay(directory, &disk)?;
     }
     for directory in HIDDEN {
-        own(directory, &disk)?;
+        bind_private(directory, &disk)?;
     }
     for directory in HOMES {
-        own(directory, &disk)?;
+        bind_private(directory, &disk)?;
     }
     fresh("tmpfs", "/tmp")?;
     for needed in &needed {
-        needed.show_again()?;
+        needed.remount()?;
     }
     fresh("tmpfs", "/dev/shm")?;
     fresh("tmpfs", "/run")?;
@@ -113,14 +113,14 @@ fn hold(directory: &Path) -> Result<PathBuf, InitError> {
 }
 
 /// A directory of the outer machine that must stay visible on the host.
-struct Needed {
+struct PreservedDirectory {
     path: PathBuf,
     held: PathBuf,
 }
 
 /// Opens the program's directory, the lab directory and the disks' directory if they are under a
 /// home directory or `/tmp`, which the host mounts over.
-fn needed_directories(disk: &Path) -> Result<Vec<Needed>, InitError> {
+fn needed_directories(disk: &Path) -> Result<Vec<PreservedDirectory>, InitError> {
     let program = step("find the program", std::env::current_exe())?;
     let program = program.parent().unwrap_or(Path::new("/")).to_owned();
     let lab = crate::enter::directory();
@@ -135,13 +135,13 @@ fn needed_directories(disk: &Path) -> Result<Vec<Needed>, InitError> {
     BTreeSet::from([program, lab, disks])
         .into_iter()
         .filter(|path| covered(path))
-        .map(|path| Ok(Needed { held: hold(&path)?, path }))
+        .map(|path| Ok(PreservedDirectory { held: hold(&path)?, path }))
         .collect()
 }
 
-impl Needed {
+impl PreservedDirectory {
     /// Bind-mounts the directory at its original path, on top of the mount that hides it.
-    fn show_again(&self) -> Result<(), InitError> {
+    fn remount(&self) -> Result<(), InitError> {
         let shown = self.path.display();
         step(&format!("make {shown}"), fs::create_dir_all(&self.path))?;
         let none: Option<&str> = None;
@@ -178,7 +178,7 @@ fn overlay(directory: &str, disk: &Path) -> Result<(), InitError> {
 }
 
 /// Bind-mounts a directory of the host's disk over the outer machine's `directory`.
-fn own(directory: &str, disk: &Path) -> Result<(), InitError> {
+fn bind_private(directory: &str, disk: &Path) -> Result<(), InitError> {
     let mine = disk.join(format!("own{}", directory.replace('/', "-")));
     step(&format!("make {}", mine.display()), fs::create_dir_all(&mine))?;
     step(&format!("make {directory}"), fs::create_dir_all(directory))?;

@@ -110,7 +110,7 @@ impl Journal {
     }
 
     /// Records that a host lost power, which ends all resources on that host.
-    pub fn lost(&self, host: &str) -> Result<(), LabError> {
+    pub fn record_host_lost(&self, host: &str) -> Result<(), LabError> {
         use std::io::Write as _;
         let file = fs::OpenOptions::new().append(true).open(&self.path);
         // Use a single write so that concurrent lines do not interleave.
@@ -151,7 +151,7 @@ impl Journal {
     }
 
     /// Returns the entries of a resource, formatted as `HOST: ACTION begin|end`.
-    pub fn of(&self, resource: &str) -> Result<Vec<String>, LabError> {
+    pub fn entries_of(&self, resource: &str) -> Result<Vec<String>, LabError> {
         let entries = self.entries()?.into_iter();
         let mine = entries.filter(|entry| entry.resource == resource);
         Ok(mine.map(|entry| format!("{}: {}", entry.host, entry.what)).collect())
@@ -210,16 +210,16 @@ fn check_never_twice(entries: &[Entry]) -> Result<(), LabError> {
 }
 
 /// Verifies that `check_never_twice` accepts valid sample journals and rejects invalid ones.
-pub fn check_the_check() -> Result<(), LabError> {
+pub fn self_test() -> Result<(), LabError> {
     let entries =
         |lines: &[&str]| lines.iter().copied().filter_map(Entry::parse).collect::<Vec<_>>();
     let began = ["ser1 a start begin", "ser1 a start end"];
     let elsewhere = ["ser2 a start begin"];
     let stopped = ["ser1 a stop begin", "ser1 a stop end"];
     let half_stopped = ["ser1 a stop begin"];
-    let lost = ["ser1 * lost end"];
+    let record_host_lost = ["ser1 * lost end"];
     for (between, fine) in
-        [(&[][..], false), (&half_stopped, false), (&stopped, true), (&lost, true)]
+        [(&[][..], false), (&half_stopped, false), (&stopped, true), (&record_host_lost, true)]
     {
         let lines = [&began[..], between, &elsewhere].concat();
         if check_never_twice(&entries(&lines)).is_ok() != fine {

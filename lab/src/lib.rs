@@ -8,10 +8,10 @@
 mod balancer_demo;
 pub mod bench;
 pub mod cluster;
+pub mod console;
 pub mod demo;
 mod demo_events;
 pub mod enter;
-pub mod face;
 pub mod hosts;
 pub mod init;
 pub mod journal;
@@ -21,7 +21,7 @@ pub mod probe;
 pub mod web_client;
 pub mod web_server;
 
-pub use cluster::{Cluster, ClusterPlan, Said};
+pub use cluster::{Cluster, ClusterPlan, CommandOutput};
 pub use hosts::{Host, HostPlan, Lab, LabError};
 pub use journal::Journal;
 pub use power::PowerSwitch;

@@ -16,7 +16,7 @@ use std::time::Duration;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 
-use crate::face::pause;
+use crate::console::pause;
 use crate::hosts::{LabError, io_error};
 use crate::overlay;
 
@@ -115,7 +115,7 @@ impl PowerSwitch {
     }
 
     /// Makes the switch fail all requests, or work again if `broken` is `false`.
-    pub fn break_down(&self, broken: bool) -> std::io::Result<()> {
+    pub fn set_broken(&self, broken: bool) -> std::io::Result<()> {
         let file = self.directory.join("broken");
         if broken { fs::write(file, "") } else { fs::remove_file(file) }
     }

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use socket2::{Domain, Protocol, Socket, Type};
 
-use crate::face::pause;
+use crate::console::pause;
 
 /// A prober that sends an ICMP echo request every 10 ms and records the time of each reply.
 #[derive(Debug)]
@@ -21,7 +21,7 @@ pub struct Prober {
 }
 
 /// The interval between echo requests.
-pub const PROBE_EVERY: Duration = Duration::from_millis(10);
+pub const PROBE_INTERVAL: Duration = Duration::from_millis(10);
 
 /// A period without replies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -51,7 +51,7 @@ impl Prober {
                     sequence = sequence.wrapping_add(1);
                     // Send errors are expected during an outage.
                     let _sent = socket.send_to(&echo_request(sequence), &target);
-                    pause(PROBE_EVERY);
+                    pause(PROBE_INTERVAL);
                 }
             })
         };
@@ -78,12 +78,12 @@ impl Prober {
 
     /// Returns `true` if a reply arrived within the last 100 ms.
     pub fn is_answering(&self) -> bool {
-        self.last_answer().is_some_and(|at| at.elapsed() < PROBE_EVERY * 10)
+        self.last_answer().is_some_and(|at| at.elapsed() < PROBE_INTERVAL * 10)
     }
 
     /// Waits up to `timeout` for a reply later than `after`, and returns the time of that reply.
-    pub fn wait_for_answer(&self, after: Instant, patience: Duration) -> Option<Instant> {
-        let deadline = Instant::now() + patience;
+    pub fn wait_for_answer(&self, after: Instant, timeout: Duration) -> Option<Instant> {
+        let deadline = Instant::now() + timeout;
         while Instant::now() < deadline {
             let found = {
                 let answers = self.answers.lock().unwrap_or_else(PoisonError::into_inner);

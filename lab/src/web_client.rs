@@ -8,13 +8,13 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-use crate::face::pause;
+use crate::console::pause;
 
 /// The connect and read timeout, chosen as the longest time that a user would wait.
-const PATIENCE: Duration = Duration::from_secs(1);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The pause between requests.
-const EVERY: Duration = Duration::from_millis(20);
+const REQUEST_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The completion time of a request and its response body, or `None` if the request failed.
 type Request = (Instant, Option<String>);
@@ -29,7 +29,7 @@ pub struct WebClient {
 
 /// Statistics about a client's requests.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Seen {
+pub struct RequestStats {
     /// The number of responses for each response body.
     pub answers: BTreeMap<String, usize>,
     /// The number of failed requests.
@@ -42,9 +42,9 @@ pub struct Seen {
 ///
 /// # Errors
 /// Returns an error unless a response with status 200 arrives.
-pub fn ask(address: SocketAddr) -> io::Result<String> {
-    let mut stream = TcpStream::connect_timeout(&address, PATIENCE)?;
-    stream.set_read_timeout(Some(PATIENCE))?;
+pub fn fetch_page(address: SocketAddr) -> io::Result<String> {
+    let mut stream = TcpStream::connect_timeout(&address, REQUEST_TIMEOUT)?;
+    stream.set_read_timeout(Some(REQUEST_TIMEOUT))?;
     stream.write_all(b"GET / HTTP/1.0\r\n\r\n")?;
     let mut text = String::new();
     stream.read_to_string(&mut text)?;
@@ -61,11 +61,11 @@ impl WebClient {
             let (requests, stop) = (Arc::clone(&requests), Arc::clone(&stop));
             std::thread::spawn(move || {
                 while !stop.load(Ordering::Relaxed) {
-                    let answer = ask(address).ok();
+                    let answer = fetch_page(address).ok();
                     let mut all = requests.lock().unwrap_or_else(PoisonError::into_inner);
                     all.push((Instant::now(), answer));
                     drop(all);
-                    pause(EVERY);
+                    pause(REQUEST_INTERVAL);
                 }
             })
         };
@@ -73,7 +73,7 @@ impl WebClient {
     }
 
     /// Returns statistics about the requests that completed at or after `since`.
-    pub fn seen(&self, since: Instant) -> Seen {
+    pub fn stats(&self, since: Instant) -> RequestStats {
         let all = self.requests.lock().unwrap_or_else(PoisonError::into_inner);
         sum_up(all.iter().filter(|(at, _)| *at >= since))
     }
@@ -86,19 +86,20 @@ impl WebClient {
     }
 }
 
-fn sum_up<'a>(requests: impl Iterator<Item = &'a Request>) -> Seen {
-    let mut seen = Seen::default();
+fn sum_up<'a>(requests: impl Iterator<Item = &'a Request>) -> RequestStats {
+    let mut stats = RequestStats::default();
     let mut last: Option<Instant> = None;
     for (at, answer) in requests {
         let Some(text) = answer else {
-            seen.failed += 1;
+            stats.failed += 1;
             continue;
         };
-        *seen.answers.entry(text.clone()).or_default() += 1;
-        seen.longest_gap = last.map_or(seen.longest_gap, |last| seen.longest_gap.max(*at - last));
+        *stats.answers.entry(text.clone()).or_default() += 1;
+        stats.longest_gap =
+            last.map_or(stats.longest_gap, |last| stats.longest_gap.max(*at - last));
         last = Some(*at);
     }
-    seen
+    stats
 }
 
 impl Drop for WebClient {
@@ -122,8 +123,8 @@ mod tests {
             (began + Duration::from_millis(ms), answer.map(str::to_owned))
         };
         let all = [at(0, Some("a")), at(20, Some("b")), at(40, None), at(320, Some("a"))];
-        let seen = sum_up(all.iter());
-        assert_eq!((seen.failed, seen.longest_gap), (1, Duration::from_millis(300)));
-        assert_eq!(seen.answers, [("a".to_owned(), 2), ("b".to_owned(), 1)].into());
+        let stats = sum_up(all.iter());
+        assert_eq!((stats.failed, stats.longest_gap), (1, Duration::from_millis(300)));
+        assert_eq!(stats.answers, [("a".to_owned(), 2), ("b".to_owned(), 1)].into());
     }
 }

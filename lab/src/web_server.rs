@@ -8,10 +8,10 @@ use std::time::Duration;
 use socket2::{Domain, Socket, Type};
 
 /// The maximum number of connections waiting to be accepted.
-const WAITING_MAX: i32 = 4096;
+const LISTEN_BACKLOG: i32 = 4096;
 
 /// The read timeout. It is short because clients send their request immediately.
-const PATIENCE: Duration = Duration::from_millis(100);
+const READ_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// A server that responds to every request with the same page. After it is dropped, connections are
 /// refused.
@@ -27,7 +27,7 @@ impl WebServer {
         let socket = Socket::new(Domain::IPV4, Type::STREAM, None)?;
         socket.set_reuse_address(true)?;
         socket.bind(&address.into())?;
-        socket.listen(WAITING_MAX)?;
+        socket.listen(LISTEN_BACKLOG)?;
         let listener = TcpListener::from(socket.try_clone()?);
         let answer = format!("HTTP/1.0 200 OK\r\nContent-Length: {}\r\n\r\n{page}", page.len());
         let thread = std::thread::spawn(move || {
@@ -41,7 +41,7 @@ impl WebServer {
 }
 
 fn serve(mut client: TcpStream, answer: &str) -> io::Result<()> {
-    client.set_read_timeout(Some(PATIENCE))?;
+    client.set_read_timeout(Some(READ_TIMEOUT))?;
     if client.read(&mut [0; 1024])? > 0 {
         client.write_all(answer.as_bytes())?;
     }
@@ -63,15 +63,15 @@ mod tests {
     use std::net::Ipv4Addr;
 
     use super::*;
-    use crate::web_client::ask;
+    use crate::web_client::fetch_page;
 
     #[test]
     fn it_answers_until_it_is_dropped() {
         let server = WebServer::start(SocketAddrV4::new(Ipv4Addr::LOCALHOST, 0), "one").unwrap();
         let address = server.socket.local_addr().unwrap().as_socket().unwrap();
         drop(TcpStream::connect(address).unwrap());
-        assert_eq!(ask(address).unwrap(), "one");
+        assert_eq!(fetch_page(address).unwrap(), "one");
         drop(server);
-        assert_eq!(ask(address).unwrap_err().kind(), io::ErrorKind::ConnectionRefused);
+        assert_eq!(fetch_page(address).unwrap_err().kind(), io::ErrorKind::ConnectionRefused);
     }
 }

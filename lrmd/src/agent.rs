@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use exec::{Ending, Finished, Program};
+use exec::{Finished, Program, Termination};
 use model::{AgentAction, AgentSpec, ExecStatus, OcfCode, Operation};
 
 use crate::core::{Outcome, timed_out};
@@ -14,7 +14,7 @@ const FEATURE_SET: &str = "3.20.5";
 
 /// The location of a resource agent.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Located {
+pub(crate) enum AgentLocation {
     /// A file in the OCF directory tree.
     Ocf(PathBuf),
     /// An init script.
@@ -22,11 +22,11 @@ pub(crate) enum Located {
     /// A systemd unit, named as in the configuration.
     Unit(String),
     /// A built-in agent, used because no file of that name is installed.
-    Ours,
+    BuiltIn,
 }
 
 /// Locates an agent. An installed file takes precedence over a built-in agent.
-pub(crate) fn locate(paths: &Paths, agent: &AgentSpec) -> Result<Located, String> {
+pub(crate) fn locate(paths: &Paths, agent: &AgentSpec) -> Result<AgentLocation, String> {
     let class = agent.class.as_str();
     let plain = |name: &str| !name.is_empty() && !name.starts_with('.') && !name.contains('/');
     if !plain(&agent.kind) || !agent.provider.as_deref().is_none_or(plain) {
@@ -37,9 +37,9 @@ pub(crate) fn locate(paths: &Paths, agent: &AgentSpec) -> Result<Located, String
             let provider = agent.provider.as_deref().unwrap_or("heartbeat");
             let file = paths.ocf_root.join("resource.d").join(provider).join(&agent.kind);
             if file.is_file() {
-                Ok(Located::Ocf(file))
+                Ok(AgentLocation::Ocf(file))
             } else if agents::metadata(provider, &agent.kind).is_some() {
-                Ok(Located::Ours)
+                Ok(AgentLocation::BuiltIn)
             } else {
                 Err(format!(
                     "agent {agent} is not installed on this node: there is no {} and Systole \
@@ -51,14 +51,14 @@ pub(crate) fn locate(paths: &Paths, agent: &AgentSpec) -> Result<Located, String
         "lsb" | "service" => {
             let file = paths.init_d.join(&agent.kind);
             if file.is_file() {
-                Ok(Located::Lsb(file))
+                Ok(AgentLocation::Lsb(file))
             } else if class == "service" && paths.systemd.has_systemd() {
-                Ok(Located::Unit(agent.kind.clone()))
+                Ok(AgentLocation::Unit(agent.kind.clone()))
             } else {
                 Err(format!("init script {} is not installed on this node", file.display()))
             }
         }
-        "systemd" if paths.systemd.has_systemd() => Ok(Located::Unit(agent.kind.clone())),
+        "systemd" if paths.systemd.has_systemd() => Ok(AgentLocation::Unit(agent.kind.clone())),
         "systemd" => Err(format!(
             "{agent} needs systemd, which does not run on this node; use an ocf: or lsb: agent"
         )),
@@ -74,27 +74,27 @@ pub(crate) fn locate(paths: &Paths, agent: &AgentSpec) -> Result<Located, String
 pub(crate) fn program(
     paths: &Paths,
     inherited: BTreeMap<String, String>,
-    located: &Located,
+    located: &AgentLocation,
     operation: &Operation,
 ) -> Program {
     let ocf = |inherited| ocf_environment(paths, inherited, operation);
     match located {
-        Located::Ocf(file) => Program {
+        AgentLocation::Ocf(file) => Program {
             path: file.clone(),
             arguments: vec![operation.action.to_string()],
             environment: ocf(inherited),
             stdin: Vec::new(),
         },
-        Located::Ours => own_program(
+        AgentLocation::BuiltIn => own_program(
             paths,
             &operation.agent.to_string(),
             operation.action.name(),
             ocf(inherited),
         ),
-        Located::Unit(name) => {
+        AgentLocation::Unit(name) => {
             own_program(paths, &format!("systemd:{name}"), operation.action.name(), ocf(inherited))
         }
-        Located::Lsb(file) => {
+        AgentLocation::Lsb(file) => {
             let action = match operation.action {
                 AgentAction::Monitor => "status",
                 ref other => other.name(),
@@ -206,7 +206,11 @@ pub(crate) fn scrubber(
 }
 
 /// Converts the exit of an agent process into an operation result.
-pub(crate) fn outcome(located: &Located, operation: &Operation, finished: &Finished) -> Outcome {
+pub(crate) fn outcome(
+    located: &AgentLocation,
+    operation: &Operation,
+    finished: &Finished,
+) -> Outcome {
     const EACCES: i32 = 13;
     const ENOENT: i32 = 2;
     const ENOEXEC: i32 = 8;
@@ -214,48 +218,50 @@ pub(crate) fn outcome(located: &Located, operation: &Operation, finished: &Finis
     let exec_time_ms = finished.elapsed_ms;
     let reason = finished.exit_reason().unwrap_or_default();
     let (status, rc, exit_reason) = match &finished.ending {
-        Ending::Exited(code) => {
+        Termination::Exited(code) => {
             let rc = match located {
-                Located::Lsb(_) => lsb_code(operation.action.name(), *code),
-                Located::Ocf(_) | Located::Ours | Located::Unit(_) => *code,
+                AgentLocation::Lsb(_) => lsb_code(operation.action.name(), *code),
+                AgentLocation::Ocf(_) | AgentLocation::BuiltIn | AgentLocation::Unit(_) => *code,
             };
             let status = match located {
-                Located::Unit(_) if rc == OcfCode::NotInstalled.code() => ExecStatus::NotInstalled,
+                AgentLocation::Unit(_) if rc == OcfCode::NotInstalled.code() => {
+                    ExecStatus::NotInstalled
+                }
                 _ => ExecStatus::Done,
             };
             (status, rc, reason)
         }
-        Ending::Signalled(signal) => (
+        Termination::Signalled(signal) => (
             ExecStatus::Error,
             OcfCode::UnknownError.code(),
             format!("Resource agent was ended by signal {signal}"),
         ),
-        Ending::TimedOut => return timed_out(operation.timeout_ms, exec_time_ms),
-        Ending::Stopped => (
+        Termination::TimedOut => return timed_out(operation.timeout_ms, exec_time_ms),
+        Termination::Stopped => (
             ExecStatus::Cancelled,
             OcfCode::UnknownError.code(),
             "Resource agent was ended because its operation was cancelled".to_owned(),
         ),
-        Ending::NotStarted { errno: EACCES, .. } => (
+        Termination::NotStarted { errno: EACCES, .. } => (
             ExecStatus::Error,
             OcfCode::InsufficientPriv.code(),
             format!("{agent} may not be executed: is its file marked executable?"),
         ),
-        Ending::NotStarted { errno: ENOENT, .. } => (
+        Termination::NotStarted { errno: ENOENT, .. } => (
             ExecStatus::NotInstalled,
             OcfCode::NotInstalled.code(),
             format!("{agent} cannot run: the interpreter in its first line is not installed"),
         ),
-        Ending::NotStarted { errno: ENOEXEC, .. } => (
+        Termination::NotStarted { errno: ENOEXEC, .. } => (
             ExecStatus::NotInstalled,
             OcfCode::NotInstalled.code(),
             format!("{agent} cannot run: its first line names no interpreter (`#!/bin/sh`)"),
         ),
         // An `errno` of 0 means that the error came from the runner process, not from the OS.
-        Ending::NotStarted { errno: 0, reason } => {
+        Termination::NotStarted { errno: 0, reason } => {
             (ExecStatus::Error, OcfCode::UnknownError.code(), format!("{agent}: {reason}"))
         }
-        Ending::NotStarted { reason, .. } => (
+        Termination::NotStarted { reason, .. } => (
             ExecStatus::Error,
             OcfCode::UnknownError.code(),
             format!("{agent} could not be started: {reason}"),
@@ -315,7 +321,7 @@ mod tests {
     fn the_environment_is_ocfs() {
         let paths = Paths::default();
         let operation = operation("ocf:heartbeat:IPaddr2", "monitor");
-        let file = Located::Ocf("/usr/lib/ocf/resource.d/heartbeat/IPaddr2".into());
+        let file = AgentLocation::Ocf("/usr/lib/ocf/resource.d/heartbeat/IPaddr2".into());
         let program = program(&paths, exec::agent_environment(), &file, &operation);
         assert_eq!(program.arguments, ["monitor"]);
         let environment: BTreeMap<_, _> = program.environment.into_iter().collect();
@@ -387,9 +393,9 @@ mod tests {
         let systemd = agents::systemd::Host::below(root.path());
         let paths = Paths { init_d: init_d.clone(), systemd, ..Paths::default() };
         let service = operation("service:web", "start").agent;
-        assert_eq!(locate(&paths, &service), Ok(Located::Unit("web".to_owned())));
+        assert_eq!(locate(&paths, &service), Ok(AgentLocation::Unit("web".to_owned())));
         std::fs::write(init_d.join("web"), "").unwrap();
-        assert_eq!(locate(&paths, &service), Ok(Located::Lsb(init_d.join("web"))));
+        assert_eq!(locate(&paths, &service), Ok(AgentLocation::Lsb(init_d.join("web"))));
     }
 
     #[test]
@@ -397,10 +403,10 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let paths = Paths { ocf_root: root.path().to_owned(), ..Paths::default() };
         let dummy = operation("ocf:heartbeat:Dummy", "start").agent;
-        assert_eq!(locate(&paths, &dummy), Ok(Located::Ours));
+        assert_eq!(locate(&paths, &dummy), Ok(AgentLocation::BuiltIn));
         let file = root.path().join("resource.d/heartbeat/Dummy");
         std::fs::create_dir_all(file.parent().unwrap()).unwrap();
         std::fs::write(&file, "").unwrap();
-        assert_eq!(locate(&paths, &dummy), Ok(Located::Ocf(file)));
+        assert_eq!(locate(&paths, &dummy), Ok(AgentLocation::Ocf(file)));
     }
 }

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use exec::fence_agent::Parameters;
 use exec::secrets::Secrets;
-use exec::{Ending, Limits, fence_agent};
+use exec::{Limits, Termination, fence_agent};
 use model::{AgentAction, ExecStatus, OcfCode, Operation, ResourceId};
 use tokio::time::{Instant, sleep, timeout_at};
 
@@ -112,7 +112,8 @@ async fn check(operation: &Operation, paths: &Paths, stop: impl Future<Output = 
                 () = login.preempted(), if is_limited => is_preempted = true,
             }
         };
-        let outcome = ask(operation, &secrets, limit.saturating_sub(began.elapsed()), end).await;
+        let outcome =
+            run_monitor(operation, &secrets, limit.saturating_sub(began.elapsed()), end).await;
         if outcome.status == ExecStatus::Cancelled && is_preempted {
             if began.elapsed() > limit / 2 {
                 break failure.unwrap_or_else(Outcome::ok);
@@ -134,7 +135,7 @@ async fn check(operation: &Operation, paths: &Paths, stop: impl Future<Output = 
 }
 
 /// Runs the monitor action of a device once.
-async fn ask(
+async fn run_monitor(
     operation: &Operation,
     secrets: &Secrets,
     limit: Duration,
@@ -145,7 +146,7 @@ async fn ask(
         Err(why) => return agent::not_installed(why),
     };
     let given = |name: &str| operation.parameters.get(name).filter(|value| !value.is_empty());
-    let mut parameters = model::fence_agent::own_parameters(&operation.parameters);
+    let mut parameters = model::fence_agent::agent_parameters(&operation.parameters);
     let action = given("pcmk_monitor_action").map_or("monitor", String::as_str);
     parameters.push(("action".to_owned(), action.to_owned()));
     let mut parameters = match Parameters::fill(parameters, operation.resource.as_str(), secrets) {
@@ -159,12 +160,12 @@ async fn ask(
     let finished = exec::run(&program, &Limits::within(limit), stop).await;
     let exec_time_ms = finished.elapsed_ms;
     match &finished.ending {
-        Ending::Exited(0) => Outcome { exec_time_ms, ..done(OcfCode::Ok) },
-        Ending::TimedOut => timed_out(operation.timeout_ms, exec_time_ms),
-        Ending::Stopped => {
+        Termination::Exited(0) => Outcome { exec_time_ms, ..done(OcfCode::Ok) },
+        Termination::TimedOut => timed_out(operation.timeout_ms, exec_time_ms),
+        Termination::Stopped => {
             Outcome { status: ExecStatus::Cancelled, exec_time_ms, ..done(OcfCode::UnknownError) }
         }
-        Ending::Exited(_) | Ending::Signalled(_) | Ending::NotStarted { .. } => {
+        Termination::Exited(_) | Termination::Signalled(_) | Termination::NotStarted { .. } => {
             let private = private_parameters(&operation.agent.kind).await.unwrap_or_default();
             parameters.hide(|name| private.contains(name));
             let exit_reason = fence_agent::failure(&finished, &parameters);

@@ -54,25 +54,25 @@ impl Forker {
     }
 
     /// Requests a runner for the operation in `directory`.
-    pub(crate) fn fork(&mut self, directory: &Path) -> io::Result<Line> {
+    pub(crate) fn fork(&mut self, directory: &Path) -> io::Result<RunnerPipe> {
         let (reader, writer) = io::pipe()?;
         let writer = OwnedFd::from(writer);
         let pipe = pipe::Receiver::from_owned_fd(reader.into())?;
         if let Some((_, socket)) = &self.process
-            && ask(socket, directory, &writer).is_ok()
+            && send_request(socket, directory, &writer).is_ok()
         {
-            return Ok(Line { pipe, forker: self.started });
+            return Ok(RunnerPipe { pipe, forker: self.started });
         }
         // The forker has not been started yet, or has exited.
         let (_, socket) = self.process.insert(start(&self.program)?);
         self.started += 1;
-        ask(socket, directory, &writer)?;
-        Ok(Line { pipe, forker: self.started })
+        send_request(socket, directory, &writer)?;
+        Ok(RunnerPipe { pipe, forker: self.started })
     }
 
     /// Kills the forker that failed to fork this runner. The next request starts a new forker.
     /// Existing runners are not affected.
-    pub(crate) fn give_up(&mut self, line: &Line) {
+    pub(crate) fn kill_hung(&mut self, line: &RunnerPipe) {
         if self.started == line.forker
             && let Some((kill, _)) = self.process.take()
         {
@@ -85,13 +85,13 @@ impl Forker {
 
 /// A pipe from a runner, which delivers the runner's PID and closes when the runner exits.
 #[derive(Debug)]
-pub(crate) struct Line {
+pub(crate) struct RunnerPipe {
     pipe: pipe::Receiver,
     /// The sequence number of the forker that received the request.
     forker: u64,
 }
 
-impl Line {
+impl RunnerPipe {
     /// Returns the runner's PID, or `None` if the fork failed.
     pub(crate) async fn pid(&mut self) -> Option<u32> {
         let mut pid = [0; 4];
@@ -134,7 +134,7 @@ fn start(program: &[OsString]) -> io::Result<(Kill, OwnedFd)> {
     Ok((kill, ours))
 }
 
-fn ask(socket: &OwnedFd, directory: &Path, line: &OwnedFd) -> io::Result<()> {
+fn send_request(socket: &OwnedFd, directory: &Path, line: &OwnedFd) -> io::Result<()> {
     let words = [IoSlice::new(directory.as_os_str().as_bytes())];
     let descriptors = [line.as_raw_fd()];
     let line = [ControlMessage::ScmRights(&descriptors)];
@@ -146,7 +146,7 @@ fn ask(socket: &OwnedFd, directory: &Path, line: &OwnedFd) -> io::Result<()> {
 /// Forks runners until the forker is idle or the executor exits. Also returns in each forked
 /// runner, after its operation completes.
 pub(crate) fn serve() -> ExitCode {
-    match take_requests().and_then(|socket| answer(&socket)) {
+    match take_socket_from_stdin().and_then(|socket| fork_on_request(&socket)) {
         Ok(None) => ExitCode::SUCCESS,
         Ok(Some(request)) => request.run(),
         Err(_) => ExitCode::FAILURE,
@@ -165,12 +165,12 @@ impl Request {
         // The write fails if the executor has exited. The next executor reads the PID from the
         // operation's directory.
         let _told = self.line.write_all(&std::process::id().to_ne_bytes());
-        runner::keep(self.directory)
+        runner::run_request(self.directory)
     }
 }
 
 /// Moves the request socket off stdin so that agents do not inherit it.
-fn take_requests() -> io::Result<OwnedFd> {
+fn take_socket_from_stdin() -> io::Result<OwnedFd> {
     let socket = io::stdin().as_fd().try_clone_to_owned()?;
     dup2_stdin(File::open("/dev/null")?)?;
     Ok(socket)
@@ -178,7 +178,7 @@ fn take_requests() -> io::Result<OwnedFd> {
 
 /// Forks a runner for each request. Returns `Some` in a forked runner, and `None` in the forker
 /// when it should exit.
-fn answer(socket: &OwnedFd) -> io::Result<Option<Request>> {
+fn fork_on_request(socket: &OwnedFd) -> io::Result<Option<Request>> {
     // Ignore SIGCHLD so that exited runners do not become zombies.
     #[allow(unsafe_code, reason = "a handler could be unsound; to ignore a signal is not")]
     // SAFETY: `SigIgn` installs no handler, so no code runs in signal context.

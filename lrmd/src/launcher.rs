@@ -6,31 +6,31 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agents::Addresses;
+use agents::AddressCache;
 use agents::systemd::Units;
-use exec::{Captured, Ending, Finished, Limits, Program};
+use exec::{Captured, Finished, Limits, Program, Termination};
 use model::{AgentAction, Operation};
 use tokio::sync::{Notify, mpsc};
 
 use exec::secrets::Secrets;
 
-use crate::agent::{self, Located};
+use crate::agent::{self, AgentLocation};
 use crate::core::{Event, Outcome, Reload, Token};
 use crate::fence_device::FenceDevices;
 use crate::forker::Forker;
-use crate::kept::{Call, Request, Runner, monotonic_ms};
 use crate::metadata::Cache;
 use crate::paths::Paths;
+use crate::state_files::{OperationDir, Request, Runner, monotonic_ms};
 use crate::unit_monitor;
 
 /// The maximum time that a result waits for its agent's metadata.
 ///
 /// Without metadata, the result has no restart digest, so a parameter change causes a restart
 /// instead of a reload.
-const METADATA_PATIENCE: Duration = Duration::from_secs(2);
+const METADATA_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The timeout for forking a runner, long enough for a busy host.
-const FORK_TIME_MAX: Duration = Duration::from_secs(5);
+const FORK_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The interval for polling a previous executor's runner, which this process cannot wait for
 /// directly.
@@ -48,7 +48,7 @@ pub(crate) struct Launcher {
     units: Arc<Units>,
     forker: Arc<Mutex<Forker>>,
     /// The host's IP addresses for quick monitors, or `None` if every monitor must run its agent.
-    addresses: Option<Arc<Mutex<Addresses>>>,
+    addresses: Option<Arc<Mutex<AddressCache>>>,
     events: mpsc::Sender<Event>,
     kills: BTreeMap<Token, Arc<Notify>>,
 }
@@ -77,7 +77,7 @@ impl Launcher {
     /// `Event::Exited`.
     pub(crate) fn watch(&mut self, token: Token, call_id: i64, operation: Arc<Operation>) {
         let task = self.task(token, call_id, operation);
-        tokio::spawn(async move { task.take_up().await });
+        tokio::spawn(async move { task.recover().await });
     }
 
     /// Ends an execution early.
@@ -127,7 +127,7 @@ struct Task {
     fence_devices: Arc<FenceDevices>,
     units: Arc<Units>,
     forker: Arc<Mutex<Forker>>,
-    addresses: Option<Arc<Mutex<Addresses>>>,
+    addresses: Option<Arc<Mutex<AddressCache>>>,
     events: mpsc::Sender<Event>,
     kill: Arc<Notify>,
     token: Token,
@@ -140,37 +140,37 @@ impl Task {
         if self.operation.agent.class == "stonith" {
             let stop = self.kill.notified();
             let outcome = self.fence_devices.execute(&self.operation, &self.paths, stop).await;
-            return self.tell(outcome).await;
+            return self.report_outcome(outcome).await;
         }
         let located = match agent::locate(&self.paths, &self.operation.agent) {
             Ok(located) => located,
-            Err(reason) => return self.tell(agent::not_installed(reason)).await,
+            Err(reason) => return self.report_outcome(agent::not_installed(reason)).await,
         };
-        if let Located::Unit(unit) = &located
+        if let AgentLocation::Unit(unit) = &located
             && !needs_runner(&self.operation.action)
         {
             let stop = self.kill.notified();
-            let outcome = unit_monitor::ask(&self.units, unit, &self.operation, stop).await;
-            return self.tell(outcome).await;
+            let outcome = unit_monitor::query(&self.units, unit, &self.operation, stop).await;
+            return self.report_outcome(outcome).await;
         }
-        if located == Located::Ours {
+        if located == AgentLocation::BuiltIn {
             tracing::debug!(
                 resource = %self.operation.resource,
                 agent = %self.operation.agent,
                 "not installed here; running Systole's own"
             );
         }
-        if self.is_seen_to_run() {
-            return self.tell(Outcome::ok()).await;
+        if self.quick_monitor_passes() {
+            return self.report_outcome(Outcome::ok()).await;
         }
-        let traits = self.ask_for_traits(&located);
+        let traits = self.fetch_traits(&located);
         let mut operation = self.operation.as_ref().clone();
         let secrets = Secrets::below(&self.paths.secrets);
         let resource = operation.resource.as_str().to_owned();
         if let Err(error) = secrets.fill(&resource, operation.parameters.iter_mut()) {
             // A stop must be attempted even if a secret is missing.
             if operation.action != AgentAction::Stop {
-                return self.tell(agent::no_secrets(error.to_string())).await;
+                return self.report_outcome(agent::no_secrets(error.to_string())).await;
             }
             tracing::warn!(%resource, %error, "stopping without it");
         }
@@ -188,7 +188,7 @@ impl Task {
 
     /// Returns `true` if this is a recurring `IPaddr2` monitor and the address is present, so the
     /// agent need not run.
-    fn is_seen_to_run(&self) -> bool {
+    fn quick_monitor_passes(&self) -> bool {
         let Some(addresses) = &self.addresses else { return false };
         let agent = &self.operation.agent;
         let is_address = agent.class == "ocf"
@@ -202,12 +202,12 @@ impl Task {
 
     /// Returns the reload action that the agent implements. The scheduler always requests
     /// `reload-agent`, which OCF 1.0 agents lack.
-    async fn reload_action(&self, located: &Located) -> Option<AgentAction> {
+    async fn reload_action(&self, located: &AgentLocation) -> Option<AgentAction> {
         if !matches!(self.operation.action, AgentAction::Reload | AgentAction::ReloadAgent) {
             return None;
         }
-        let traits = self.ask_for_traits(located);
-        let traits = tokio::time::timeout(METADATA_PATIENCE, traits).await.ok()?.ok()??;
+        let traits = self.fetch_traits(located);
+        let traits = tokio::time::timeout(METADATA_TIMEOUT, traits).await.ok()?.ok()??;
         match traits.reload {
             Reload::Agent => Some(AgentAction::ReloadAgent),
             Reload::Legacy => Some(AgentAction::Reload),
@@ -215,17 +215,17 @@ impl Task {
         }
     }
 
-    async fn take_up(self) {
-        let call = Call::of(&self.paths, self.call_id);
+    async fn recover(self) {
+        let call = OperationDir::of(&self.paths, self.call_id);
         let located = agent::locate(&self.paths, &self.operation.agent);
         // The agent may have been uninstalled after it ran. Its class still determines how to read
         // the exit code.
         let located = located.unwrap_or_else(|_| match self.operation.agent.class.as_str() {
-            "ocf" => Located::Ours,
-            "systemd" => Located::Unit(self.operation.agent.kind.clone()),
-            _ => Located::Lsb(self.paths.init_d.join(&self.operation.agent.kind)),
+            "ocf" => AgentLocation::BuiltIn,
+            "systemd" => AgentLocation::Unit(self.operation.agent.kind.clone()),
+            _ => AgentLocation::Lsb(self.paths.init_d.join(&self.operation.agent.kind)),
         });
-        let traits = self.ask_for_traits(&located);
+        let traits = self.fetch_traits(&located);
         let finished = match call.runner() {
             // No runner has claimed the request yet. The first runner to claim it runs it.
             Ok(None) => self.await_runner(&call).await,
@@ -234,9 +234,9 @@ impl Task {
         self.finish(&located, &finished, traits).await;
     }
 
-    fn ask_for_traits(
+    fn fetch_traits(
         &self,
-        located: &Located,
+        located: &AgentLocation,
     ) -> tokio::task::JoinHandle<Option<Arc<crate::core::AgentTraits>>> {
         let (paths, cache) = (Arc::clone(&self.paths), Arc::clone(&self.cache));
         let (agent, located) = (self.operation.agent.clone(), located.clone());
@@ -245,11 +245,11 @@ impl Task {
 
     async fn finish(
         self,
-        located: &Located,
+        located: &AgentLocation,
         finished: &Finished,
         traits: tokio::task::JoinHandle<Option<Arc<crate::core::AgentTraits>>>,
     ) {
-        let traits = tokio::time::timeout(METADATA_PATIENCE, traits).await;
+        let traits = tokio::time::timeout(METADATA_TIMEOUT, traits).await;
         let traits = traits.ok().and_then(Result::ok).flatten();
         let finished =
             finished.scrubbed(&agent::scrubber(&self.paths, &self.operation, traits.as_deref()));
@@ -259,10 +259,10 @@ impl Task {
             let agent = self.operation.agent.clone();
             self.send(Event::Described { agent, traits }).await;
         }
-        self.tell(outcome).await;
+        self.report_outcome(outcome).await;
     }
 
-    async fn tell(&self, outcome: Outcome) {
+    async fn report_outcome(&self, outcome: Outcome) {
         self.send(Event::Exited { token: self.token, outcome }).await;
     }
 
@@ -278,7 +278,7 @@ impl Task {
     }
 
     async fn under_runner(&self, program: Program) -> Finished {
-        let call = Call::of(&self.paths, self.call_id);
+        let call = OperationDir::of(&self.paths, self.call_id);
         let request = Request {
             call_id: self.call_id,
             operation: (*self.operation).clone(),
@@ -311,14 +311,14 @@ impl Task {
 
     /// Starts a runner and waits for it. Returns `false` if no runner has claimed the request or
     /// ever will, so the caller may safely run it.
-    async fn run_runner(&self, call: &Call) -> bool {
+    async fn run_runner(&self, call: &OperationDir) -> bool {
         // Claim the request to lock out a late runner. If the claim cannot be written, a late
         // runner cannot write one either.
         self.fork_runner(call).await || matches!(call.claim(Runner::own()), Ok(false))
     }
 
     /// Forks a runner and waits for it to exit. Returns `false` if the request is still unclaimed.
-    async fn fork_runner(&self, call: &Call) -> bool {
+    async fn fork_runner(&self, call: &OperationDir) -> bool {
         /// The number of attempts. A forker may be killed or hang before it forks, in which case a
         /// new one is started.
         const ATTEMPTS: usize = 2;
@@ -334,12 +334,12 @@ impl Task {
                     return false;
                 }
             };
-            let pid = match tokio::time::timeout(FORK_TIME_MAX, line.pid()).await {
+            let pid = match tokio::time::timeout(FORK_TIMEOUT, line.pid()).await {
                 Ok(Some(pid)) => pid,
                 Ok(None) => continue,
                 Err(_) => {
                     if let Ok(mut forker) = self.forker.lock() {
-                        forker.give_up(&line);
+                        forker.kill_hung(&line);
                     }
                     continue;
                 }
@@ -350,7 +350,7 @@ impl Task {
                     () = line.ended() => break,
                     () = self.kill.notified() => {
                         is_killed = true;
-                        exec::keep::terminate(pid);
+                        exec::supervise::terminate(pid);
                     }
                 }
             }
@@ -369,18 +369,22 @@ impl Task {
     ///
     /// If that executor's runner is still starting, both runners race for the claim and only one
     /// runs the request.
-    async fn await_runner(&self, call: &Call) -> Finished {
-        if self.run_runner(call).await { self.watch_runner(call).await } else { lost(call) }
+    async fn await_runner(&self, call: &OperationDir) -> Finished {
+        if self.run_runner(call).await {
+            self.watch_runner(call).await
+        } else {
+            handle_lost_runner(call)
+        }
     }
 
-    async fn watch_runner(&self, call: &Call) -> Finished {
+    async fn watch_runner(&self, call: &OperationDir) -> Finished {
         loop {
             // Check liveness before the result, because a runner writes its result before it exits.
             let alive = matches!(call.runner(), Ok(Some(runner)) if runner.is_alive());
             match call.result() {
                 Ok(Some(finished)) => return finished,
                 Ok(None) if alive => {}
-                Ok(None) | Err(_) => return lost(call),
+                Ok(None) | Err(_) => return handle_lost_runner(call),
             }
             tokio::select! {
                 () = tokio::time::sleep(WATCH_INTERVAL) => {}
@@ -388,7 +392,7 @@ impl Task {
                     if let Ok(Some(runner)) = call.runner()
                         && runner.is_alive()
                     {
-                        exec::keep::terminate(runner.pid);
+                        exec::supervise::terminate(runner.pid);
                     }
                 }
             }
@@ -398,13 +402,13 @@ impl Task {
 
 /// Returns the failure for a runner that died without writing a result, and kills its orphaned
 /// agent.
-fn lost(call: &Call) -> Finished {
+fn handle_lost_runner(call: &OperationDir) -> Finished {
     let agent = call.agent().ok().flatten().filter(|agent| agent.is_alive());
     if let Some(agent) = agent {
-        exec::keep::kill_group(agent.pid);
+        exec::supervise::kill_group(agent.pid);
     }
     Finished {
-        ending: Ending::NotStarted {
+        ending: Termination::NotStarted {
             errno: 0,
             reason: "its runner was killed, so that nobody knows how it ended".to_owned(),
         },
@@ -436,7 +440,7 @@ fn log_output(operation: &Operation, finished: &Finished, outcome: &Outcome) {
 
 /// Removes an operation's directory and logs any failure.
 pub(crate) fn discard(paths: &Paths, call_id: i64) {
-    let call = Call::of(paths, call_id);
+    let call = OperationDir::of(paths, call_id);
     if let Err(error) = call.discard() {
         let directory: &Path = call.directory();
         tracing::warn!(directory = %directory.display(), %error, "could not be removed");

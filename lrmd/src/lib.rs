@@ -6,19 +6,19 @@
 //! is in the `node` crate.
 
 mod agent;
-pub mod by_hand;
 pub mod core;
 pub mod device_login;
 mod fence_device;
 mod forker;
-mod kept;
 mod launcher;
 mod load;
+pub mod manual_run;
 pub mod metadata;
 mod paths;
 pub mod runner;
 mod server;
 pub mod shell;
+mod state_files;
 mod unit_monitor;
 pub mod wire;
 
@@ -32,7 +32,7 @@ pub fn main(options: &Options) -> ExitCode {
     // Use a process name that existing monitoring tools look for.
     exec::daemon::begin(c"pacemakerd");
     let paths = model::Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE));
-    let settings = exec::pacemaker::Settings::of_this_process(&paths);
+    let settings = exec::pacemaker::Settings::from_env(&paths);
     let setup = exec::log::Setup::shared("systole-lrmd", &NAMES, &settings, &paths);
     let _log = exec::log::start(&setup);
     let config = configure(options, &settings);

@@ -5,7 +5,7 @@ use std::path::Path;
 use model::Monotonic;
 
 /// The interval between reads. The kernel updates the load average every five seconds.
-const READ_EVERY_MS: u64 = 5_000;
+const READ_INTERVAL_MS: u64 = 5_000;
 
 /// A rate-limited reader of the load average.
 #[derive(Debug)]
@@ -27,7 +27,7 @@ impl Load {
         if now < self.due {
             return None;
         }
-        self.due = now + READ_EVERY_MS;
+        self.due = now + READ_INTERVAL_MS;
         percent(&std::fs::read_to_string(Path::new("/proc/loadavg")).ok()?, self.cores)
     }
 }

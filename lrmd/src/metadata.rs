@@ -8,7 +8,7 @@ use std::time::{Duration, SystemTime};
 use exec::{Limits, Program};
 use model::{AgentAction, AgentSpec, Operation};
 
-use crate::agent::{self, Located};
+use crate::agent::{self, AgentLocation};
 use crate::core::{AgentTraits, ParameterTraits, Reload};
 use crate::paths::Paths;
 
@@ -37,12 +37,12 @@ pub enum MetadataError {
 pub async fn fetch(paths: &Paths, agent: &AgentSpec) -> Result<String, MetadataError> {
     let located = agent::locate(paths, agent).map_err(MetadataError::NotInstalled)?;
     match &located {
-        Located::Ours => {
+        AgentLocation::BuiltIn => {
             let provider = agent.provider.as_deref().unwrap_or("heartbeat");
             Ok(agents::metadata(provider, &agent.kind).unwrap_or_default().to_owned())
         }
-        Located::Lsb(_) | Located::Unit(_) => Ok(service_metadata(&agent.kind)),
-        Located::Ocf(_) => {
+        AgentLocation::Lsb(_) | AgentLocation::Unit(_) => Ok(service_metadata(&agent.kind)),
+        AgentLocation::Ocf(_) => {
             let program = agent::program(paths, exec::agent_environment(), &located, &query(agent));
             run(agent, &program).await
         }
@@ -55,7 +55,8 @@ async fn run(agent: &AgentSpec, program: &Program) -> Result<String, MetadataErr
     if finished.ending.code() == Some(0) {
         return Ok(finished.stdout.text());
     }
-    let outcome = agent::outcome(&Located::Ocf(program.path.clone()), &query(agent), &finished);
+    let outcome =
+        agent::outcome(&AgentLocation::Ocf(program.path.clone()), &query(agent), &finished);
     let reason = if outcome.exit_reason.is_empty() {
         format!("it ends with status {}", outcome.rc)
     } else {
@@ -134,7 +135,7 @@ fn is_true(value: Option<&str>) -> bool {
 
 /// An agent's cached traits, valid until the agent file changes.
 #[derive(Clone, Debug)]
-struct Known {
+struct CachedTraits {
     file: Option<(PathBuf, SystemTime)>,
     traits: Arc<AgentTraits>,
 }
@@ -142,7 +143,7 @@ struct Known {
 /// A cache of agent traits.
 #[derive(Debug, Default)]
 pub(crate) struct Cache {
-    known: Mutex<BTreeMap<AgentSpec, Known>>,
+    known: Mutex<BTreeMap<AgentSpec, CachedTraits>>,
 }
 
 impl Cache {
@@ -153,11 +154,11 @@ impl Cache {
         &self,
         paths: &Paths,
         agent: &AgentSpec,
-        located: &Located,
+        located: &AgentLocation,
     ) -> Option<Arc<AgentTraits>> {
         let file = match located {
-            Located::Ocf(path) => Some((path.clone(), modified(path)?)),
-            Located::Lsb(_) | Located::Unit(_) | Located::Ours => None,
+            AgentLocation::Ocf(path) => Some((path.clone(), modified(path)?)),
+            AgentLocation::Lsb(_) | AgentLocation::Unit(_) | AgentLocation::BuiltIn => None,
         };
         {
             let known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
@@ -177,7 +178,7 @@ impl Cache {
                 Arc::default()
             }
         };
-        let known = Known { file, traits: Arc::clone(&traits) };
+        let known = CachedTraits { file, traits: Arc::clone(&traits) };
         let mut all = self.known.lock().unwrap_or_else(PoisonError::into_inner);
         all.insert(agent.clone(), known);
         Some(traits)

@@ -13,7 +13,7 @@ use std::time::Duration;
 use exec::Limits;
 
 use crate::forker;
-use crate::kept::{Call, Runner, monotonic_ms};
+use crate::state_files::{OperationDir, Runner, monotonic_ms};
 
 /// Runs the request in `directory`. If `directory` is `None`, forks runners on request from the
 /// executor.
@@ -21,13 +21,13 @@ pub fn main(directory: Option<PathBuf>) -> ExitCode {
     exec::daemon::reset_signals();
     match directory {
         None => forker::serve(),
-        Some(directory) => keep(directory),
+        Some(directory) => run_request(directory),
     }
 }
 
 /// Runs the request in a directory.
-pub(crate) fn keep(directory: PathBuf) -> ExitCode {
-    match run(&Call::at(directory)) {
+pub(crate) fn run_request(directory: PathBuf) -> ExitCode {
+    match run(&OperationDir::at(directory)) {
         Ok(()) => ExitCode::SUCCESS,
         // The output of this process is discarded. The executor detects the failure by the missing
         // result.
@@ -35,7 +35,7 @@ pub(crate) fn keep(directory: PathBuf) -> ExitCode {
     }
 }
 
-fn run(call: &Call) -> io::Result<()> {
+fn run(call: &OperationDir) -> io::Result<()> {
     if !call.claim(Runner::own())? {
         return Ok(());
     }
@@ -43,9 +43,9 @@ fn run(call: &Call) -> io::Result<()> {
     let waited_ms = monotonic_ms().saturating_sub(request.began_ms);
     let left_ms = request.operation.timeout_ms.saturating_sub(waited_ms).max(1);
     let limits = Limits::within(Duration::from_millis(left_ms));
-    let finished = exec::keep::keep(&request.program, &limits, |pid| {
+    let finished = exec::supervise::run_blocking(&request.program, &limits, |pid| {
         // The agent's PID is needed only if this runner dies, so a write error is ignored.
-        let _known = call.agent_began(pid);
+        let _known = call.record_agent_pid(pid);
     });
     // If `/run` is full, drop the output and save at least the exit status.
     call.finish(&finished).or_else(|_| call.finish(&finished.without_output()))

@@ -26,7 +26,7 @@ const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Serves the socket and forwards requests to the executor's main loop.
 pub(crate) async fn run(listener: UnixListener, inputs: mpsc::Sender<Input>) {
-    let service = HandsServer::new(Door { inputs, daemons: AtomicU64::new(0) })
+    let service = HandsServer::new(ExecutorService { inputs, daemons: AtomicU64::new(0) })
         .max_decoding_message_size(MESSAGE_MAX)
         .max_encoding_message_size(MESSAGE_MAX);
     let served = tonic::transport::Server::builder()
@@ -39,13 +39,13 @@ pub(crate) async fn run(listener: UnixListener, inputs: mpsc::Sender<Input>) {
     }
 }
 
-struct Door {
+struct ExecutorService {
     inputs: mpsc::Sender<Input>,
     daemons: AtomicU64,
 }
 
 #[tonic::async_trait]
-impl Hands for Door {
+impl Hands for ExecutorService {
     type LinkStream = Pin<Box<dyn Stream<Item = Result<Report, Status>> + Send>>;
 
     async fn link(
@@ -53,12 +53,12 @@ impl Hands for Door {
         request: Request<Streaming<Command>>,
     ) -> Result<Response<Self::LinkStream>, Status> {
         let daemon = self.daemons.fetch_add(1, Ordering::Relaxed) + 1;
-        let (reports, told) = mpsc::channel(reports_max());
+        let (reports, receiver) = mpsc::channel(reports_max());
         let inputs = self.inputs.clone();
         let gone = || Status::unavailable("the executor is going down");
         // Register the connection before responding, so that the main loop knows the daemon when
         // its first command arrives.
-        inputs.send(Input::Came { daemon, reports }).await.map_err(|_| gone())?;
+        inputs.send(Input::DaemonConnected { daemon, reports }).await.map_err(|_| gone())?;
         let mut commands = request.into_inner();
         tokio::spawn(async move {
             while let Some(command) = commands.next().await {
@@ -66,7 +66,7 @@ impl Hands for Door {
                 match to_command(command) {
                     Ok(command) => {
                         if inputs
-                            .send(Input::Said { daemon, command: Box::new(command) })
+                            .send(Input::DaemonCommand { daemon, command: Box::new(command) })
                             .await
                             .is_err()
                         {
@@ -76,11 +76,11 @@ impl Hands for Door {
                     Err(error) => tracing::error!(daemon, %error, "a command was not understood"),
                 }
             }
-            if inputs.send(Input::Went { daemon }).await.is_err() {
+            if inputs.send(Input::DaemonDisconnected { daemon }).await.is_err() {
                 tracing::debug!("the executor is going down");
             }
         });
-        let reports = ReceiverStream::new(told).map(|report| Ok(from_report(report)));
+        let reports = ReceiverStream::new(receiver).map(|report| Ok(from_report(report)));
         Ok(Response::new(Box::pin(reports)))
     }
 
@@ -89,11 +89,11 @@ impl Hands for Door {
         request: Request<RepetitionsRequest>,
     ) -> Result<Response<RepetitionsReply>, Status> {
         let gone = || Status::unavailable("the executor is going down");
-        let (answer, told) = oneshot::channel();
-        let asked = Input::Asked { resource: request.into_inner().resource, answer };
+        let (answer, receiver) = oneshot::channel();
+        let asked = Input::RepetitionsQuery { resource: request.into_inner().resource, answer };
         self.inputs.send(asked).await.map_err(|_| gone())?;
-        let told = told.await.map_err(|_| gone())?;
-        let repetitions = told.into_iter().map(from_repetition).collect();
+        let receiver = receiver.await.map_err(|_| gone())?;
+        let repetitions = receiver.into_iter().map(from_repetition).collect();
         Ok(Response::new(RepetitionsReply { repetitions }))
     }
 }

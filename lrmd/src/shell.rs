@@ -13,11 +13,11 @@ use tokio::net::UnixListener;
 use tokio::sync::{mpsc, oneshot};
 
 use crate::core::{Effect, Event, Executor, Level, Repetition, Settings};
-use crate::kept::{self, monotonic_ms};
 use crate::launcher::{self, Launcher};
 use crate::load::Load;
 use crate::paths::Paths;
 use crate::server;
+use crate::state_files::{self, monotonic_ms};
 
 /// The capacity of the event channels. Each running process sends at most two events, so a channel
 /// is never full for long.
@@ -75,13 +75,13 @@ fn at(path: &Path) -> impl FnOnce(io::Error) -> LrmdError {
 #[derive(Debug)]
 pub(crate) enum Input {
     /// A node daemon has connected, replacing any previous one.
-    Came { daemon: u64, reports: mpsc::Sender<ExecutorReport> },
+    DaemonConnected { daemon: u64, reports: mpsc::Sender<ExecutorReport> },
     /// A node daemon has sent a command.
-    Said { daemon: u64, command: Box<ExecutorCommand> },
+    DaemonCommand { daemon: u64, command: Box<ExecutorCommand> },
     /// A node daemon has disconnected.
-    Went { daemon: u64 },
+    DaemonDisconnected { daemon: u64 },
     /// A client requests the timing statistics of a resource's recurring operations.
-    Asked { resource: String, answer: oneshot::Sender<Vec<Repetition>> },
+    RepetitionsQuery { resource: String, answer: oneshot::Sender<Vec<Repetition>> },
 }
 
 /// Runs the executor until it receives SIGTERM or SIGINT.
@@ -101,8 +101,8 @@ pub async fn serve(config: Config) -> Result<(), LrmdError> {
         next_call: 1,
         repeat_failures: false,
     };
-    let (events, mut heard) = mpsc::channel(EVENTS_MAX);
-    let (inputs, mut said) = mpsc::channel(EVENTS_MAX);
+    let (events, mut event_rx) = mpsc::channel(EVENTS_MAX);
+    let (inputs, mut input_rx) = mpsc::channel(EVENTS_MAX);
     let mut shell = Shell {
         executor: Executor::new(settings),
         launcher: Launcher::new(Arc::clone(&paths), config.quick_monitors, events),
@@ -116,14 +116,14 @@ pub async fn serve(config: Config) -> Result<(), LrmdError> {
     let mut server = tokio::spawn(server::run(listener, inputs));
     tracing::info!(%boot, %executor, "the executor is ready");
     exec::notify::ready("running agents");
-    let mut end = Box::pin(asked_to_end());
+    let mut end = Box::pin(shutdown_signal());
     loop {
         let wake = shell.executor.next_wake();
         tokio::select! {
             biased;
             () = &mut end => break,
-            Some(event) = heard.recv() => shell.event(event),
-            Some(input) = said.recv() => shell.input(input),
+            Some(event) = event_rx.recv() => shell.event(event),
+            Some(input) = input_rx.recv() => shell.input(input),
             () = sleep_until(wake) => shell.event(Event::Tick),
             _ = &mut server => break,
         }
@@ -145,7 +145,7 @@ fn prepare(paths: &Paths) -> Result<File, LrmdError> {
         Err(TryLockError::WouldBlock) => return Err(LrmdError::Running { path }),
         Err(TryLockError::Error(source)) => return Err(LrmdError::File { path, source }),
     }
-    if let Err(error) = exec::secrets::Secrets::below(&paths.secrets).close() {
+    if let Err(error) = exec::secrets::Secrets::below(&paths.secrets).restrict_to_root() {
         let directory = paths.secrets.display();
         tracing::warn!(%error, "others may be able to read what is in {directory}");
     }
@@ -189,7 +189,7 @@ async fn sleep_until(wake: Option<Monotonic>) {
     }
 }
 
-async fn asked_to_end() {
+async fn shutdown_signal() {
     use tokio::signal::unix::{SignalKind, signal};
     let (Ok(mut terminate), Ok(mut interrupt)) =
         (signal(SignalKind::terminate()), signal(SignalKind::interrupt()))
@@ -218,16 +218,18 @@ struct Shell {
 impl Shell {
     /// Recovers the start parameters and operations left by a previous executor.
     fn resume(&mut self) -> Result<(), LrmdError> {
-        for (resource, started) in kept::remembered(&self.paths) {
+        for (resource, started) in state_files::stored_start_parameters(&self.paths) {
             self.event(Event::Remembered { resource, started });
         }
         let directory = self.paths.operations();
-        for (call_id, call) in kept::left_behind(&self.paths).map_err(at(&directory))? {
+        for (call_id, call) in
+            state_files::leftover_operations(&self.paths).map_err(at(&directory))?
+        {
             match call.request() {
                 Ok(Some(request)) => {
                     let ran_ms = monotonic_ms().saturating_sub(request.began_ms);
                     let operation = Arc::new(request.operation);
-                    self.event(Event::TakenUp { call_id, operation, ran_ms });
+                    self.event(Event::Recovered { call_id, operation, ran_ms });
                 }
                 // The request was never written, so the operation never started.
                 Ok(None) => launcher::discard(&self.paths, call_id),
@@ -245,30 +247,30 @@ impl Shell {
 
     fn input(&mut self, input: Input) {
         match input {
-            Input::Came { daemon, reports } => {
+            Input::DaemonConnected { daemon, reports } => {
                 tracing::info!(daemon, "a node daemon has come");
                 self.daemon = Some((daemon, reports));
                 // Read the file only now, because a node daemon with an empty replicated log
                 // removes it before connecting.
-                match kept::stored_authority(&self.paths) {
+                match state_files::stored_authority(&self.paths) {
                     Ok(Some(authority)) => self.event(Event::StoredAuthority(authority)),
                     Ok(None) => {}
                     Err(error) => tracing::warn!(%error, "cannot read the stored authority"),
                 }
                 self.event(Event::Connected);
             }
-            Input::Said { daemon, command } if self.is_current(daemon) => {
+            Input::DaemonCommand { daemon, command } if self.is_current(daemon) => {
                 self.event(Event::Command(*command));
             }
-            Input::Said { .. } => {}
-            Input::Went { daemon } if self.is_current(daemon) => {
+            Input::DaemonCommand { .. } => {}
+            Input::DaemonDisconnected { daemon } if self.is_current(daemon) => {
                 // The exit reason is logged by pcsd, which started the node daemon.
                 tracing::info!(daemon, "the node daemon is gone; going on without it");
                 self.daemon = None;
                 self.event(Event::Disconnected);
             }
-            Input::Went { .. } => {}
-            Input::Asked { resource, answer } => {
+            Input::DaemonDisconnected { .. } => {}
+            Input::RepetitionsQuery { resource, answer } => {
                 let (now, wall) = (Monotonic(monotonic_ms()), wall_time());
                 // The client may have disconnected.
                 let _told = answer.send(self.executor.repetitions(now, wall, &resource));
@@ -285,7 +287,7 @@ impl Shell {
             self.launcher.ended(*token);
         }
         let operation = match &event {
-            Event::TakenUp { operation, .. } => Some(Arc::clone(operation)),
+            Event::Recovered { operation, .. } => Some(Arc::clone(operation)),
             _ => None,
         };
         let mut effects = Vec::new();
@@ -309,12 +311,16 @@ impl Shell {
                 Effect::Report(report) => cut_off |= !self.report(report),
                 Effect::Discard { call_id } => launcher::discard(&self.paths, call_id),
                 Effect::Remember { resource, started } => {
-                    if let Err(error) = kept::remember(&self.paths, &resource, started.as_ref()) {
+                    if let Err(error) = state_files::store_start_parameters(
+                        &self.paths,
+                        &resource,
+                        started.as_ref(),
+                    ) {
                         tracing::warn!(%resource, %error, "its parameters are not remembered");
                     }
                 }
                 Effect::StoreAuthority(authority) => {
-                    if let Err(error) = kept::store_authority(&self.paths, authority) {
+                    if let Err(error) = state_files::store_authority(&self.paths, authority) {
                         tracing::warn!(%error, "cannot store the authority of the DC");
                     }
                 }

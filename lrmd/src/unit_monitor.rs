@@ -9,7 +9,7 @@ use model::{ExecStatus, OcfCode, Operation};
 use crate::core::{Outcome, timed_out};
 
 /// Queries systemd for the state of a unit.
-pub(crate) async fn ask(
+pub(crate) async fn query(
     units: &Units,
     unit: &str,
     operation: &Operation,

@@ -14,7 +14,7 @@ use crate::core::Repetition;
 /// bug.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("a message without `{0}`")]
-pub struct Incomplete(pub &'static str);
+pub struct MissingField(pub &'static str);
 
 /// Converts a command to its protobuf message.
 pub fn from_command(command: ExecutorCommand) -> proto::Command {
@@ -81,13 +81,13 @@ pub(crate) fn from_repetition(one: Repetition) -> proto::repetitions_reply::Repe
 }
 
 /// Converts a protobuf message to a command.
-pub fn to_command(command: proto::Command) -> Result<ExecutorCommand, Incomplete> {
+pub fn to_command(command: proto::Command) -> Result<ExecutorCommand, MissingField> {
     use proto::command::Kind;
-    Ok(match command.kind.ok_or(Incomplete("command.kind"))? {
+    Ok(match command.kind.ok_or(MissingField("command.kind"))? {
         Kind::Join(join) => ExecutorCommand::Join { authority: to_authority(join.authority)? },
         Kind::Execute(execute) => ExecutorCommand::Execute {
             authority: to_authority(execute.authority)?,
-            operation: to_operation(execute.operation.ok_or(Incomplete("execute.operation"))?)?,
+            operation: to_operation(execute.operation.ok_or(MissingField("execute.operation"))?)?,
         },
         Kind::Cancel(cancel) => ExecutorCommand::Cancel {
             authority: to_authority(cancel.authority)?,
@@ -143,18 +143,18 @@ pub fn from_report(report: ExecutorReport) -> proto::Report {
 }
 
 /// Converts a protobuf message to a report.
-pub fn to_report(report: proto::Report) -> Result<ExecutorReport, Incomplete> {
+pub fn to_report(report: proto::Report) -> Result<ExecutorReport, MissingField> {
     use proto::report::Kind;
-    Ok(match report.kind.ok_or(Incomplete("report.kind"))? {
+    Ok(match report.kind.ok_or(MissingField("report.kind"))? {
         Kind::History(history) => ExecutorReport::History {
             authority: to_authority(history.authority)?,
-            boot: BootId(to_id(&history.boot).ok_or(Incomplete("history.boot"))?),
-            executor: ExecutorId(to_id(&history.executor).ok_or(Incomplete("history.executor"))?),
+            boot: BootId(to_id(&history.boot).ok_or(MissingField("history.boot"))?),
+            executor: ExecutorId(to_id(&history.executor).ok_or(MissingField("history.executor"))?),
             records: history.records.into_iter().map(to_record).collect::<Result<_, _>>()?,
         },
         Kind::Result(result) => ExecutorReport::Result {
             report: result.report,
-            record: to_record(result.record.ok_or(Incomplete("result.record"))?)?,
+            record: to_record(result.record.ok_or(MissingField("result.record"))?)?,
         },
         Kind::Refused(refused) => ExecutorReport::Refused {
             authority: to_authority(refused.authority)?,
@@ -172,8 +172,8 @@ fn from_authority(authority: Authority) -> proto::Authority {
     }
 }
 
-fn to_authority(authority: Option<proto::Authority>) -> Result<Authority, Incomplete> {
-    let authority = authority.ok_or(Incomplete("authority"))?;
+fn to_authority(authority: Option<proto::Authority>) -> Result<Authority, MissingField> {
+    let authority = authority.ok_or(MissingField("authority"))?;
     Ok(Authority {
         generation: Generation(authority.generation),
         term: Term(authority.term),
@@ -189,8 +189,8 @@ fn from_agent(agent: AgentSpec) -> proto::AgentSpec {
     proto::AgentSpec { class: agent.class, provider: agent.provider, kind: agent.kind }
 }
 
-fn to_agent(agent: Option<proto::AgentSpec>) -> Result<AgentSpec, Incomplete> {
-    let agent = agent.ok_or(Incomplete("agent"))?;
+fn to_agent(agent: Option<proto::AgentSpec>) -> Result<AgentSpec, MissingField> {
+    let agent = agent.ok_or(MissingField("agent"))?;
     Ok(AgentSpec { class: agent.class, provider: agent.provider, kind: agent.kind })
 }
 
@@ -212,7 +212,7 @@ fn from_operation(operation: Operation) -> proto::Operation {
     }
 }
 
-fn to_operation(operation: proto::Operation) -> Result<Operation, Incomplete> {
+fn to_operation(operation: proto::Operation) -> Result<Operation, MissingField> {
     let parameters: BTreeMap<String, String> = operation
         .parameters
         .into_iter()
@@ -253,7 +253,7 @@ fn from_record(record: OpRecord) -> proto::OpRecord {
     }
 }
 
-fn to_record(record: proto::OpRecord) -> Result<OpRecord, Incomplete> {
+fn to_record(record: proto::OpRecord) -> Result<OpRecord, MissingField> {
     let pair = |pair: proto::DigestPair| (pair.names, pair.digest);
     Ok(OpRecord {
         resource: record.resource.into(),
@@ -373,9 +373,9 @@ mod tests {
 
     #[test]
     fn a_message_that_lacks_something_is_refused() {
-        assert_eq!(to_command(proto::Command { kind: None }), Err(Incomplete("command.kind")));
+        assert_eq!(to_command(proto::Command { kind: None }), Err(MissingField("command.kind")));
         let execute = proto::command::Execute { authority: None, operation: None };
         let kind = Some(proto::command::Kind::Execute(execute));
-        assert_eq!(to_command(proto::Command { kind }), Err(Incomplete("authority")));
+        assert_eq!(to_command(proto::Command { kind }), Err(MissingField("authority")));
     }
 }

@@ -28,7 +28,7 @@ pub const SEAL_BYTES: usize = HEADER_BYTES + 16;
 pub const KEY_BYTES_MIN: usize = 16;
 
 /// The number of incarnations remembered per sender: the current one, the previous one and a spare.
-const LIVES_MAX: usize = 3;
+const INCARNATIONS_MAX: usize = 3;
 
 /// The AEAD cipher used to seal packets.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -106,10 +106,15 @@ impl AuthKey {
         Ok(Self { prk, id })
     }
 
-    fn of_life(&self, cipher: Cipher, sender: NodeId, life: Incarnation) -> LessSafeKey {
+    fn derive_sender_key(
+        &self,
+        cipher: Cipher,
+        sender: NodeId,
+        incarnation: Incarnation,
+    ) -> LessSafeKey {
         let mut bytes = [0; 32];
         let info: [&[u8]; 4] =
-            [b"life", &[cipher.id()], &sender.0.to_be_bytes(), &life.0.to_be_bytes()];
+            [b"life", &[cipher.id()], &sender.0.to_be_bytes(), &incarnation.0.to_be_bytes()];
         derive(&self.prk, &info, &mut bytes);
         match UnboundKey::new(cipher.algorithm(), &bytes) {
             Ok(key) => LessSafeKey::new(key),
@@ -175,21 +180,21 @@ impl Keyring {
 pub struct Sealer {
     header: [u8; HEADER_BYTES],
     sender: NodeId,
-    life: Incarnation,
+    incarnation: Incarnation,
     key: LessSafeKey,
     counter: u64,
 }
 
 impl Sealer {
     /// Creates a sealer. Create only one per incarnation, or nonces would be reused.
-    pub fn new(keyring: &Keyring, sender: NodeId, life: Incarnation) -> Self {
+    pub fn new(keyring: &Keyring, sender: NodeId, incarnation: Incarnation) -> Self {
         let mut header = [0; HEADER_BYTES];
         header[..4].copy_from_slice(&MAGIC);
         header[6..14].copy_from_slice(&keyring.cluster);
         header[18..22].copy_from_slice(&sender.0.to_be_bytes());
-        header[22..30].copy_from_slice(&life.0.to_be_bytes());
-        let key = keyring.current.of_life(keyring.cipher, sender, life);
-        let mut sealer = Self { header, sender, life, key, counter: 0 };
+        header[22..30].copy_from_slice(&incarnation.0.to_be_bytes());
+        let key = keyring.current.derive_sender_key(keyring.cipher, sender, incarnation);
+        let mut sealer = Self { header, sender, incarnation, key, counter: 0 };
         sealer.rekey(keyring);
         sealer
     }
@@ -199,7 +204,7 @@ impl Sealer {
     pub fn rekey(&mut self, keyring: &Keyring) {
         self.header[4] = keyring.cipher.id();
         self.header[14..18].copy_from_slice(&keyring.current.id);
-        self.key = keyring.current.of_life(keyring.cipher, self.sender, self.life);
+        self.key = keyring.current.derive_sender_key(keyring.cipher, self.sender, self.incarnation);
     }
 
     /// Seals a payload for a link.
@@ -235,7 +240,7 @@ fn nonce(counter: u64) -> Nonce {
 pub struct Opened<'a> {
     pub sender: NodeId,
     /// The sender's incarnation.
-    pub life: Incarnation,
+    pub incarnation: Incarnation,
     /// The link that the packet was sealed for.
     pub link: LinkId,
     pub payload: &'a [u8],
@@ -247,7 +252,7 @@ pub enum Refused {
     /// The packet does not belong to this protocol and should be ignored.
     Foreign,
     /// The packet is a duplicate or is older than the replay window, and should be ignored.
-    Repeated,
+    Replayed,
     /// The packet looks like a heartbeat but cannot be authenticated.
     Unreadable {
         /// The unverified sender from the header.
@@ -260,12 +265,12 @@ pub enum Refused {
 #[derive(Debug)]
 pub struct Opener {
     keyring: Keyring,
-    senders: BTreeMap<NodeId, Vec<Life>>,
+    senders: BTreeMap<NodeId, Vec<SenderState>>,
 }
 
 #[derive(Debug)]
-struct Life {
-    life: Incarnation,
+struct SenderState {
+    incarnation: Incarnation,
     key_id: [u8; 4],
     cipher: Cipher,
     key: LessSafeKey,
@@ -281,7 +286,7 @@ impl Opener {
     /// Replaces the keys. Packets sealed with a removed key are rejected from now on.
     pub fn set_keyring(&mut self, keyring: Keyring) {
         for lives in self.senders.values_mut() {
-            lives.retain(|life| keyring.find(life.key_id).is_some());
+            lives.retain(|incarnation| keyring.find(incarnation.key_id).is_some());
         }
         self.keyring = keyring;
     }
@@ -304,7 +309,7 @@ impl Opener {
         let cipher = cipher.ok_or(unreadable(Unreadable::OtherVersion))?;
         let key_id = part(&header, 14);
         let key = self.keyring.find(key_id).ok_or(unreadable(Unreadable::WrongKey))?;
-        let life = Incarnation(u64::from_be_bytes(part(&header, 22)));
+        let incarnation = Incarnation(u64::from_be_bytes(part(&header, 22)));
         let counter = u64::from_be_bytes(part(&header, 30));
         let link = header[5];
 
@@ -312,20 +317,20 @@ impl Opener {
         let lives = self.senders.get_mut(&sender);
         let mut none = Vec::new();
         let lives = lives.unwrap_or(&mut none);
-        let known = lives
-            .iter()
-            .position(|known| (known.life, known.key_id, known.cipher) == (life, key_id, cipher));
+        let known = lives.iter().position(|known| {
+            (known.incarnation, known.key_id, known.cipher) == (incarnation, key_id, cipher)
+        });
         let fresh;
         let aead = match known {
             Some(index) => {
                 let window = lives[index].windows.get(&link);
                 if window.is_some_and(|window| !window.is_new(counter)) {
-                    return Err(Refused::Repeated);
+                    return Err(Refused::Replayed);
                 }
                 &lives[index].key
             }
             None => {
-                fresh = key.of_life(cipher, sender, life);
+                fresh = key.derive_sender_key(cipher, sender, incarnation);
                 &fresh
             }
         };
@@ -334,13 +339,19 @@ impl Opener {
         };
         let mut entry = match known {
             Some(index) => lives.remove(index),
-            None => Life { life, key_id, cipher, key: aead.clone(), windows: BTreeMap::new() },
+            None => SenderState {
+                incarnation,
+                key_id,
+                cipher,
+                key: aead.clone(),
+                windows: BTreeMap::new(),
+            },
         };
         entry.windows.entry(link).or_default().note(counter);
         let lives = self.senders.entry(sender).or_default();
         lives.insert(0, entry);
-        lives.truncate(LIVES_MAX);
-        Ok(Opened { sender, life, link: LinkId(link), payload })
+        lives.truncate(INCARNATIONS_MAX);
+        Ok(Opened { sender, incarnation, link: LinkId(link), payload })
     }
 }
 
@@ -393,8 +404,8 @@ mod tests {
         Keyring::new(cluster, cipher, AuthKey::new(&[key; 128], cluster).unwrap())
     }
 
-    fn sealer(keyring: &Keyring, life: u64) -> Sealer {
-        Sealer::new(keyring, NodeId(7), Incarnation(life))
+    fn sealer(keyring: &Keyring, incarnation: u64) -> Sealer {
+        Sealer::new(keyring, NodeId(7), Incarnation(incarnation))
     }
 
     fn open(opener: &mut Opener, packet: &[u8]) -> Result<Vec<u8>, Refused> {
@@ -416,7 +427,7 @@ mod tests {
             assert!(!packet.windows(5).any(|part| part == b"hello"));
             let mut opener = Opener::new(ring);
             assert_eq!(open(&mut opener, &packet), Ok(b"hello".to_vec()));
-            assert_eq!(open(&mut opener, &packet), Err(Refused::Repeated));
+            assert_eq!(open(&mut opener, &packet), Err(Refused::Replayed));
         }
     }
 
@@ -470,10 +481,10 @@ mod tests {
         let mut opener = Opener::new(ring);
         assert!(open(&mut opener, &packets[100]).is_ok());
         assert!(open(&mut opener, &packets[40]).is_ok());
-        assert_eq!(open(&mut opener, &packets[40]), Err(Refused::Repeated));
-        assert_eq!(open(&mut opener, &packets[36]), Err(Refused::Repeated), "too old to tell");
+        assert_eq!(open(&mut opener, &packets[40]), Err(Refused::Replayed));
+        assert_eq!(open(&mut opener, &packets[36]), Err(Refused::Replayed), "too old to tell");
         assert!(open(&mut opener, &packets[199]).is_ok());
-        assert_eq!(open(&mut opener, &packets[100]), Err(Refused::Repeated));
+        assert_eq!(open(&mut opener, &packets[100]), Err(Refused::Replayed));
         assert!(open(&mut opener, &packets[150]).is_ok());
     }
 

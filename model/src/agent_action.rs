@@ -111,7 +111,7 @@ impl OperationName {
 
     /// Returns `true` if the operation cancels the resource's recurring operations, which would
     /// otherwise check for an outdated state.
-    pub fn ends_repeated(&self) -> bool {
+    pub fn cancels_recurring(&self) -> bool {
         self.interval_ms == 0 && !matches!(self.action, AgentAction::Monitor | AgentAction::Notify)
     }
 }
@@ -148,7 +148,7 @@ mod tests {
             ("notify", false, false),
             ("backup", true, true),
         ] {
-            let told = |name: OperationName| (name.may_activate(), name.ends_repeated());
+            let told = |name: OperationName| (name.may_activate(), name.cancels_recurring());
             assert_eq!(told(OperationName::new(action, 0)), (activates, ends), "{action}");
             assert_eq!(told(OperationName::new(action, 10_000)), (false, false), "{action}");
         }

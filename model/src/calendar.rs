@@ -132,7 +132,7 @@ impl Moment {
             None => (text, ""),
         };
         let days = match date {
-            "" => now.own_seconds().div_euclid(DAY),
+            "" => now.local_seconds().div_euclid(DAY),
             _ => since_epoch(parse_date(date)?),
         };
         if rest.is_empty() {
@@ -145,13 +145,13 @@ impl Moment {
     }
 
     /// Returns the seconds since 1970 in local time.
-    fn own_seconds(self) -> i64 {
+    fn local_seconds(self) -> i64 {
         self.seconds.saturating_add(self.offset)
     }
 
     /// Returns the calendar fields in this moment's own UTC offset.
     pub fn civil(self) -> Civil {
-        let own = self.own_seconds();
+        let own = self.local_seconds();
         let (days, of_day) = (own.div_euclid(DAY), own.rem_euclid(DAY));
         let day = Day::after_epoch(days);
         let week = day.date.iso_week_date();
@@ -175,7 +175,7 @@ impl Moment {
     }
 
     fn shifted(self, duration: Duration, sign: i64) -> Self {
-        let own = self.own_seconds();
+        let own = self.local_seconds();
         let months = sign * (duration.years * 12 + duration.months);
         let days =
             Day::after_epoch(own.div_euclid(DAY)).months_later(months) + sign * duration.days;

@@ -12,7 +12,7 @@ pub const SBD_PLUGIN: &str = "external/sbd";
 
 /// Returns the device parameters to pass to the agent. Omits the action, which the fencer chooses,
 /// and cluster parameters such as `pcmk_…`.
-pub fn own_parameters(device: &BTreeMap<String, String>) -> Vec<(String, String)> {
+pub fn agent_parameters(device: &BTreeMap<String, String>) -> Vec<(String, String)> {
     let is_own = |name: &str| {
         !matches!(name, "action" | "option")
             && !["pcmk_", "CRM_meta_", "crm_"].iter().any(|prefix| name.starts_with(prefix))
@@ -39,7 +39,7 @@ pub fn input(parameters: &[(String, String)]) -> Result<String, String> {
 
 #[cfg(test)]
 mod tests {
-    use super::{input, own_parameters};
+    use super::{agent_parameters, input};
 
     #[test]
     fn an_agent_sees_its_own_parameters_and_no_second_line() {
@@ -50,7 +50,7 @@ mod tests {
             ("crm_feature_set", "3"),
         ];
         let device = all.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
-        let own = own_parameters(&device);
+        let own = agent_parameters(&device);
         assert_eq!(input(&own).as_deref(), Ok("ip=10.0.0.9\n"));
         let broken = [("ip".to_owned(), "10.0.0.9\naction=on".to_owned())];
         assert!(input(&broken).unwrap_err().contains("\"ip\""));

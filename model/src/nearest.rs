@@ -8,17 +8,17 @@ const LETTERS_MAX: usize = 64;
 /// One edit (insertion, deletion, substitution or transposition) is allowed per three characters,
 /// up to three edits. Case is ignored, and `-` equals `_`.
 pub fn nearest<'a>(written: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
-    let written = plain(written);
+    let written = normalize(written);
     let allowed = (written.chars().count() / 3).clamp(1, 3);
     known
         .into_iter()
-        .map(|candidate| (strsim::osa_distance(&written, &plain(candidate)), candidate))
+        .map(|candidate| (strsim::osa_distance(&written, &normalize(candidate)), candidate))
         .filter(|(distance, _)| *distance <= allowed)
         .min_by_key(|(distance, _)| *distance)
         .map(|(_, candidate)| candidate)
 }
 
-fn plain(word: &str) -> String {
+fn normalize(word: &str) -> String {
     let letters = word.chars().take(LETTERS_MAX).flat_map(char::to_lowercase);
     letters.map(|letter| if letter == '-' { '_' } else { letter }).collect()
 }

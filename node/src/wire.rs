@@ -8,13 +8,15 @@ use model::{ExitCode, NodeId, ResourceId};
 use wire::{peer, tools};
 
 use crate::core::decisions::Subject;
-use crate::core::message::{Action, Ask, Caller, Change, FenceWish, Outcome, PeerMessage, Target};
+use crate::core::message::{
+    Action, Ask, Caller, Change, FenceParams, Outcome, PeerMessage, Target,
+};
 
 /// The error for a peer message that cannot be decoded, because it is corrupt or from another
 /// version.
 #[derive(Debug, thiserror::Error)]
 #[error("a message of this kind is unknown here: {0}")]
-pub struct Unknown(String);
+pub struct UnknownMessage(String);
 
 pub(crate) fn change_from_wire(change: tools::Change) -> Change {
     Change {
@@ -26,7 +28,7 @@ pub(crate) fn change_from_wire(change: tools::Change) -> Change {
         allow_create: change.allow_create,
         no_children: change.no_children,
         base: change.base,
-        ends_move: change.ends_move,
+        ends_migration: change.ends_move,
     }
 }
 
@@ -40,7 +42,7 @@ fn change_to_wire(change: Change) -> tools::Change {
         allow_create: change.allow_create,
         no_children: change.no_children,
         base: change.base,
-        ends_move: change.ends_move,
+        ends_move: change.ends_migration,
     }
 }
 
@@ -91,12 +93,12 @@ pub(crate) fn action_from_wire(action: tools::Action) -> Option<(Caller, Action)
             };
             Action::Decide(wanted.map(of).collect())
         }
-        Kind::Fence(wish) => Action::Fence(FenceWish {
-            target: wish.target,
-            action: stonithd::core::Action::parse(&wish.action)?,
-            timeout_ms: wish.timeout_ms,
-            delay_ms: wish.delay_ms,
-            tolerance_ms: wish.tolerance_ms,
+        Kind::Fence(params) => Action::Fence(FenceParams {
+            target: params.target,
+            action: stonithd::core::Action::parse(&params.action)?,
+            timeout_ms: params.timeout_ms,
+            delay_ms: params.delay_ms,
+            tolerance_ms: params.tolerance_ms,
         }),
         Kind::ConfirmOff(confirmed) => Action::ConfirmOff { target: confirmed.target },
         Kind::ForgetFencings(forget) => {
@@ -131,12 +133,12 @@ fn action_to_wire(action: Action) -> tools::Action {
                 };
             Kind::Decide(Decide { decisions: wanted.into_iter().map(of).collect() })
         }
-        Action::Fence(wish) => Kind::Fence(Fence {
-            target: wish.target,
-            action: wish.action.to_string(),
-            timeout_ms: wish.timeout_ms,
-            delay_ms: wish.delay_ms,
-            tolerance_ms: wish.tolerance_ms,
+        Action::Fence(params) => Kind::Fence(Fence {
+            target: params.target,
+            action: params.action.to_string(),
+            timeout_ms: params.timeout_ms,
+            delay_ms: params.delay_ms,
+            tolerance_ms: params.tolerance_ms,
         }),
         Action::ConfirmOff { target } => Kind::ConfirmOff(ConfirmOff { target }),
         Action::ForgetFencings { target } => {
@@ -251,11 +253,11 @@ fn json<T: serde::Serialize>(value: &T) -> Vec<u8> {
 }
 
 /// Converts a protobuf message to a `PeerMessage`.
-pub fn message_from_wire(kind: peer::message::Kind) -> Result<PeerMessage, Unknown> {
+pub fn message_from_wire(kind: peer::message::Kind) -> Result<PeerMessage, UnknownMessage> {
     use peer::message::Kind;
-    let unknown = |e: &dyn std::fmt::Display| Unknown(e.to_string());
+    let unknown = |e: &dyn std::fmt::Display| UnknownMessage(e.to_string());
     Ok(match kind {
-        Kind::Hello(_) => return Err(Unknown("a hello in the middle of a link".to_owned())),
+        Kind::Hello(_) => return Err(UnknownMessage("a hello in the middle of a link".to_owned())),
         Kind::Raft(bytes) => PeerMessage::Raft(bytes),
         Kind::Command(command) => {
             PeerMessage::Command(lrmd::wire::to_command(command).map_err(|e| unknown(&e))?)
@@ -280,9 +282,9 @@ pub fn message_from_wire(kind: peer::message::Kind) -> Result<PeerMessage, Unkno
                 Some(peer::message::ask::What::Action(action)) => Ask::Act(
                     action_from_wire(action)
                         .map(|(_, action)| action)
-                        .ok_or_else(|| Unknown("an action".to_owned()))?,
+                        .ok_or_else(|| UnknownMessage("an action".to_owned()))?,
                 ),
-                None => return Err(Unknown("an empty question".to_owned())),
+                None => return Err(UnknownMessage("an empty question".to_owned())),
             };
             PeerMessage::Ask { id: ask.id, what }
         }

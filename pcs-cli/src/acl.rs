@@ -1,6 +1,6 @@
 //! The `pcs acl` commands.
 
-use pcs::acl::{self, AclView, Holder, Permission};
+use pcs::acl::{self, AclView, Permission, SubjectKind};
 use pcs::property;
 
 use crate::context::{Cli, Context, Failure};
@@ -25,8 +25,8 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
         "enable" => switch(context, rest, true),
         "disable" => switch(context, rest, false),
         "role" => role(context, rest),
-        "user" | "target" => holder(context, rest, Holder::User),
-        "group" => holder(context, rest, Holder::Group),
+        "user" | "target" => holder(context, rest, SubjectKind::User),
+        "group" => holder(context, rest, SubjectKind::Group),
         "permission" => permission(context, rest),
         _ => Err(usage("")),
     }
@@ -182,25 +182,25 @@ fn assignment(
     words: &[String],
     particle: &str,
     command: &'static str,
-) -> Cli<(String, String, Holder)> {
+) -> Cli<(String, String, SubjectKind)> {
     let [role, rest @ ..] = words else { return Err(usage(command)) };
     let rest = match rest.split_first() {
         Some((word, more)) if word == particle && !more.is_empty() => more,
         _ => rest,
     };
     match rest {
-        [kind, who] if kind == "user" => Ok((role.clone(), who.clone(), Holder::User)),
-        [kind, who] if kind == "group" => Ok((role.clone(), who.clone(), Holder::Group)),
+        [kind, who] if kind == "user" => Ok((role.clone(), who.clone(), SubjectKind::User)),
+        [kind, who] if kind == "group" => Ok((role.clone(), who.clone(), SubjectKind::Group)),
         [who] => {
             context.deprecated("Assigning / unassigning a role to a user / group without specifying 'user' or 'group' keyword is deprecated and might be removed in a future release.");
-            Ok((role.clone(), who.clone(), Holder::Either))
+            Ok((role.clone(), who.clone(), SubjectKind::Either))
         }
         _ => Err(usage(command)),
     }
 }
 
-fn holder(context: &mut Context, words: &[String], holder: Holder) -> Cli {
-    let user = holder == Holder::User;
+fn holder(context: &mut Context, words: &[String], holder: SubjectKind) -> Cli {
+    let user = holder == SubjectKind::User;
     let pick =
         |of_user: &'static str, of_group: &'static str| if user { of_user } else { of_group };
     let Some((command, rest)) = words.split_first() else {

@@ -1,6 +1,6 @@
 //! The `pcs alert` commands.
 
-use pcs::alert::{self, Alert, Select, Values};
+use pcs::alert::{self, Alert, AlertSettings, Select};
 use pcs::nvset::SetView;
 
 use crate::context::{Cli, Context, Failure};
@@ -79,11 +79,11 @@ fn recipient(context: &mut Context, words: &[String]) -> Cli {
     }
 }
 
-fn values(words: &[String], allowed: &[&str]) -> Cli<Values> {
+fn values(words: &[String], allowed: &[&str]) -> Cli<AlertSettings> {
     let sections = Sections::split(words, &["options", "meta"]);
     let options: Pairs = words::pairs(&sections.first)?;
-    words::only_known(&options, allowed)?;
-    Ok(Values {
+    words::reject_unknown(&options, allowed)?;
+    Ok(AlertSettings {
         options,
         parameters: words::pairs(&sections.flat("options"))?,
         meta: words::pairs(&sections.flat("meta"))?,

@@ -123,7 +123,7 @@ pub(crate) fn with_promoted(argv: &[String]) -> Option<Vec<String>> {
 
 /// An error in the command line.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum NoArguments {
+pub(crate) enum ArgumentError {
     /// An unknown or misused option, with the error message.
     Unknown(String),
     /// An option that is given more than once.
@@ -138,15 +138,15 @@ fn is_number(word: &str) -> bool {
 
 impl Arguments {
     /// Parses a command line.
-    pub(crate) fn parse(argv: &[String]) -> Result<Self, NoArguments> {
-        let parsed = Self::taken_apart(argv).map_err(NoArguments::Unknown)?;
+    pub(crate) fn parse(argv: &[String]) -> Result<Self, ArgumentError> {
+        let parsed = Self::parse_allowing_repeats(argv).map_err(ArgumentError::Unknown)?;
         match parsed.repeated {
-            Some(option) => Err(NoArguments::Repeated(option)),
+            Some(option) => Err(ArgumentError::Repeated(option)),
             None => Ok(parsed),
         }
     }
 
-    fn taken_apart(argv: &[String]) -> Result<Self, String> {
+    fn parse_allowing_repeats(argv: &[String]) -> Result<Self, String> {
         let mut parsed = Self::default();
         let mut rest = argv.iter();
         while let Some(word) = rest.next() {
@@ -200,11 +200,11 @@ impl Arguments {
             },
             None => None,
         };
-        self.give(option, value);
+        self.insert_option(option, value);
         Ok(())
     }
 
-    fn give(&mut self, option: &'static str, value: Option<String>) {
+    fn insert_option(&mut self, option: &'static str, value: Option<String>) {
         if self.options.insert(option, value).is_some() && self.repeated.is_none() {
             self.repeated = Some(option);
         }
@@ -217,7 +217,7 @@ impl Arguments {
     ) -> Result<(), String> {
         for (at, letter) in letters.char_indices() {
             if letter == 'h' {
-                self.give("--help", None);
+                self.insert_option("--help", None);
                 continue;
             }
             let Some((_, option)) = SHORT_VALUED.iter().find(|(c, _)| *c == letter) else {
@@ -233,7 +233,7 @@ impl Arguments {
                 self.assigned.push(value);
                 self.options.insert(option, None);
             } else {
-                self.give(option, Some(value));
+                self.insert_option(option, Some(value));
             }
             break;
         }
@@ -273,10 +273,10 @@ impl Arguments {
 
 #[cfg(test)]
 mod tests {
-    use super::{Arguments, NoArguments};
+    use super::{ArgumentError, Arguments};
 
     fn parse(line: &str) -> Result<Arguments, String> {
-        Arguments::taken_apart(&line.split(' ').map(str::to_owned).collect::<Vec<_>>())
+        Arguments::parse_allowing_repeats(&line.split(' ').map(str::to_owned).collect::<Vec<_>>())
     }
 
     #[test]
@@ -284,8 +284,8 @@ mod tests {
         let twice = |line: &str| {
             Arguments::parse(&line.split(' ').map(str::to_owned).collect::<Vec<_>>()).unwrap_err()
         };
-        assert_eq!(twice("-f a resource --force -f b"), NoArguments::Repeated("-f"));
-        assert_eq!(twice("node --name=a --name b"), NoArguments::Repeated("--name"));
+        assert_eq!(twice("-f a resource --force -f b"), ArgumentError::Repeated("-f"));
+        assert_eq!(twice("node --name=a --name b"), ArgumentError::Repeated("--name"));
     }
 
     #[test]

@@ -10,12 +10,12 @@ use pcs::booth::{self, Config};
 use pcs::cluster::protocol::{BoothFiles, Request};
 use pcs::text::quoted;
 
-use crate::cluster::each;
+use crate::cluster::request_on_all;
 use crate::cluster::steps::{pairs, random};
 use crate::context::{Cli, Context, Failure, fail, print_error};
 use crate::hosts::{self, progress};
 use crate::json;
-use client::peers::{Fields, ask};
+use client::peers::{Fields, send_request};
 use client::replace::replace_with_mode;
 
 /// The key length, which is the maximum that booth allows.
@@ -105,7 +105,7 @@ impl Instance {
     }
 
     /// Returns the configuration path as it appears in the instance's cluster resources.
-    fn named(&self) -> String {
+    fn resource_config_path(&self) -> String {
         format!("/etc/booth/{}.conf", self.name)
     }
 }
@@ -209,7 +209,7 @@ fn destroy(context: &mut Context, words: &[String]) -> Cli {
         return usage("destroy");
     }
     let instance = Instance::of(context)?;
-    let config = instance.named();
+    let config = instance.resource_config_path();
     if context.is_running()? {
         let cib = context.configuration()?;
         if booth::address(&cib, &config).is_some() {
@@ -249,19 +249,19 @@ fn ticket(context: &mut Context, words: &[String]) -> Cli {
             context.with_reports(|reports| config.remove_ticket(name, reports))?;
             instance.write(&config)
         }
-        Some((verb @ ("grant" | "revoke"), rest)) => hand_over(context, verb, rest),
+        Some((verb @ ("grant" | "revoke"), rest)) => grant_or_revoke(context, verb, rest),
         _ => usage("ticket"),
     }
 }
 
 /// Runs `booth grant` or `booth revoke` for a ticket.
-fn hand_over(context: &mut Context, verb: &str, words: &[String]) -> Cli {
+fn grant_or_revoke(context: &mut Context, verb: &str, words: &[String]) -> Cli {
     context.supports(&["--name"])?;
     let instance = Instance::of(context)?;
     let (ticket, site) = match words {
         [ticket] => {
             let cib = context.configuration()?;
-            match booth::address(&cib, &instance.named()) {
+            match booth::address(&cib, &instance.resource_config_path()) {
                 Some(site) => (ticket, site),
                 None => {
                     return fail("cannot determine local site ip, please specify site parameter");
@@ -273,23 +273,29 @@ fn hand_over(context: &mut Context, verb: &str, words: &[String]) -> Cli {
     };
     let mut command = Command::new("booth");
     command.args([verb, "-s", &site, ticket]);
-    outside(&mut command, &format!("unable to {verb} booth ticket '{ticket}' for site '{site}'"))
-        .map(drop)
+    run_external(
+        &mut command,
+        &format!("unable to {verb} booth ticket '{ticket}' for site '{site}'"),
+    )
+    .map(drop)
 }
 
 /// Runs an external command and returns its standard output. `failure` is the prefix of the error
 /// message.
-fn outside(command: &mut Command, failure: &str) -> Cli<String> {
+fn run_external(command: &mut Command, failure: &str) -> Cli<String> {
     let program = command.get_program().to_string_lossy().into_owned();
     match command.output() {
         Ok(output) if output.status.success() => {
             Ok(String::from_utf8_lossy(&output.stdout).into_owned())
         }
         Ok(output) => {
-            let said = String::from_utf8_lossy(&output.stderr);
-            let said =
-                if said.trim().is_empty() { String::from_utf8_lossy(&output.stdout) } else { said };
-            fail(format!("{failure}, reason: {}", said.trim()))
+            let printed = String::from_utf8_lossy(&output.stderr);
+            let printed = if printed.trim().is_empty() {
+                String::from_utf8_lossy(&output.stdout)
+            } else {
+                printed
+            };
+            fail(format!("{failure}, reason: {}", printed.trim()))
         }
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => fail(format!(
             "{failure}: '{program}' is not installed on this host; it comes with the package of \
@@ -306,7 +312,7 @@ fn create(context: &mut Context, words: &[String]) -> Cli {
         return usage("create");
     }
     let instance = Instance::of(context)?;
-    let (config, force) = (instance.named(), context.force());
+    let (config, force) = (instance.resource_config_path(), context.force());
     context.change(|env| booth::create(env, &instance.name, &config, address, force))
 }
 
@@ -316,7 +322,7 @@ fn remove(context: &mut Context, words: &[String]) -> Cli {
         return usage("remove");
     }
     let instance = Instance::of(context)?;
-    let (config, force) = (instance.named(), context.force());
+    let (config, force) = (instance.resource_config_path(), context.force());
     let ids = context.read(|env| booth::resources(env, &instance.name, &config, force))?;
     context.stop_before_delete(&ids)?;
     context.change(|env| booth::remove(env, &instance.name, &config, force))
@@ -328,7 +334,7 @@ fn restart(context: &mut Context, words: &[String]) -> Cli {
         return usage("restart");
     }
     let instance = Instance::of(context)?;
-    let (config, force) = (instance.named(), context.force());
+    let (config, force) = (instance.resource_config_path(), context.force());
     let mut ids = context.read(|env| booth::resources(env, &instance.name, &config, force))?;
     ids.truncate(1);
     crate::resource::live::run(context, "restart", &ids)
@@ -343,7 +349,7 @@ fn fetch(context: &Context, node: &str, name: &str) -> Cli<BoothFiles> {
     };
     let fields = vec![("name", name.to_owned())];
     let limit = hosts::request_timeout(context);
-    let answer = hosts::run(ask(peer, Request::GetBoothConfig, &fields, limit))?;
+    let answer = hosts::run(send_request(peer, Request::GetBoothConfig, &fields, limit))?;
     let answer = answer.or_else(|trouble| fail(trouble.text(node)))?;
     let files: BoothFiles = serde_json::from_str(&answer.body)
         .or_else(|error| fail(format!("{node}: the answer of its pcsd cannot be read: {error}")))?;
@@ -403,7 +409,7 @@ fn sync(context: &mut Context, words: &[String]) -> Cli {
     let limit = hosts::request_timeout(context);
     let names = quoted(peers.iter().map(|peer| &peer.name));
     let failure = format!("Unable to save the booth configuration on all of {names}");
-    each(&peers, Request::SetBoothConfig, &fields, limit, "Booth config saved", &failure)
+    request_on_all(&peers, Request::SetBoothConfig, &fields, limit, "Booth config saved", &failure)
 }
 
 /// Prints booth's tickets, peers and daemon status.
@@ -420,8 +426,8 @@ pub(crate) fn status(context: &mut Context, words: &[String]) -> Cli {
     {
         let mut program = Command::new("booth");
         program.args([command, "-c", &instance.name]);
-        let said = outside(&mut program, failure)?;
-        text.push_str(&format!("{title}\n{}\n\n", said.trim_end()));
+        let printed = run_external(&mut program, failure)?;
+        text.push_str(&format!("{title}\n{}\n\n", printed.trim_end()));
     }
     context.print(text.trim_end());
     Ok(())
@@ -442,7 +448,7 @@ fn service(context: &mut Context, verb: &str, words: &[String]) -> Cli {
     let unit = format!("booth@{}", instance.name);
     let mut command = Command::new("systemctl");
     command.args([verb, &unit]);
-    outside(&mut command, &format!("Unable to {verb} {unit}"))?;
+    run_external(&mut command, &format!("Unable to {verb} {unit}"))?;
     let done = match verb {
         "enable" => "enabled",
         "disable" => "disabled",

@@ -10,7 +10,7 @@ const BOLD: &str = "\u{1b}[1m";
 const PLAIN: &str = "\u{1b}[0m";
 
 /// Returns `true` if `stream` is a terminal that supports colour and `NO_COLOR` is not set.
-pub(crate) fn wanted(stream: &impl IsTerminal) -> bool {
+pub(crate) fn is_enabled(stream: &impl IsTerminal) -> bool {
     let set = |name| std::env::var_os(name).is_some_and(|value| !value.is_empty());
     let dumb = std::env::var_os("TERM").is_none_or(|term| term.is_empty() || term == "dumb");
     stream.is_terminal() && !set("NO_COLOR") && !dumb

@@ -64,7 +64,7 @@ complete -c pcs -n '__fish_seen_subcommand_from import' -F
 "#;
 
 /// The completion candidates, each with its description.
-type Words = BTreeMap<String, String>;
+type Candidates = BTreeMap<String, String>;
 
 /// Runs `pcs completion …`.
 pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
@@ -74,7 +74,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
         ["zsh"] => ZSH,
         ["fish"] => FISH,
         ["answer", ref typed @ ..] => {
-            for (word, about) in answer(context, typed) {
+            for (word, about) in complete(context, typed) {
                 context.print(format!("{word}\t{about}").trim_end());
             }
             return Ok(());
@@ -86,8 +86,8 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
 }
 
 /// Returns the completions for the last word in `typed`.
-fn answer(context: &mut Context, typed: &[&str]) -> Words {
-    let Some((current, before)) = typed.split_last() else { return Words::new() };
+fn complete(context: &mut Context, typed: &[&str]) -> Candidates {
+    let Some((current, before)) = typed.split_last() else { return Candidates::new() };
     // Skip options and their values.
     let mut words: Vec<&str> = Vec::new();
     let mut file = None;
@@ -134,18 +134,18 @@ fn words_of(text: &str) -> impl Iterator<Item = &str> {
 
 /// Returns `true` if `typed` and the command `name` match as far as both go. A placeholder such as
 /// `<id>` matches any word.
-fn begins(typed: &[&str], name: &[&str]) -> bool {
+fn matches_command(typed: &[&str], name: &[&str]) -> bool {
     typed.iter().zip(name).all(|(typed, word)| typed == word || word.starts_with('<'))
 }
 
-fn in_area(context: &mut Context, area: &str, rest: &[&str], current: &str) -> Words {
+fn in_area(context: &mut Context, area: &str, rest: &[&str], current: &str) -> Candidates {
     let rows: Vec<&Row> = usage::commands().filter(|row| row.0 == area).collect();
-    let mut found = Words::new();
+    let mut found = Candidates::new();
     // Offer the next word of each command that matches so far.
     let mut places = Vec::new();
     for (_, command, _, about) in &rows {
         let name: Vec<&str> = words_of(command).collect();
-        if name.len() > rest.len() && begins(rest, &name) {
+        if name.len() > rest.len() && matches_command(rest, &name) {
             if name[rest.len()].starts_with('<') {
                 places.push((*command, name[rest.len()]));
                 continue;
@@ -166,7 +166,7 @@ fn in_area(context: &mut Context, area: &str, rest: &[&str], current: &str) -> W
     // Offer the arguments of the longest command that has been typed completely.
     let taken = |row: &&&Row| {
         let name: Vec<&str> = words_of(row.1).collect();
-        (rest.len() >= name.len() && begins(rest, &name)).then_some(name.len())
+        (rest.len() >= name.len() && matches_command(rest, &name)).then_some(name.len())
     };
     let longest = rows.iter().filter_map(|row| taken(&row)).max();
     for row in rows.iter().filter(|row| longest.is_some() && taken(row) == longest) {
@@ -177,7 +177,13 @@ fn in_area(context: &mut Context, area: &str, rest: &[&str], current: &str) -> W
 }
 
 /// Adds the completions for a command's arguments to `found`.
-fn arguments(context: &mut Context, row: &Row, given: &[&str], current: &str, found: &mut Words) {
+fn arguments(
+    context: &mut Context,
+    row: &Row,
+    given: &[&str],
+    current: &str,
+    found: &mut Candidates,
+) {
     let (area, name, arguments, _) = *row;
     let mut add = |word: &str, about: &str| {
         found.entry(word.to_owned()).or_insert_with(|| about.to_owned());
@@ -225,7 +231,7 @@ fn arguments(context: &mut Context, row: &Row, given: &[&str], current: &str, fo
         && let Some(primitive) = given.first().and_then(|id| pcs::resource::find(&cib, id))
         && primitive.name() == "primitive"
     {
-        let agent = AgentName::of(&pcs::resource::whole(&cib, primitive)).to_string();
+        let agent = AgentName::of(&pcs::resource::expanded(&cib, primitive)).to_string();
         let agent = agent.strip_prefix("stonith:").unwrap_or(&agent).to_owned();
         found.extend(parameters(context.agents(), &agent, area == "stonith"));
     }
@@ -257,7 +263,7 @@ fn from_document(
     name: &str,
     arguments: &str,
     current: &str,
-    found: &mut Words,
+    found: &mut Candidates,
 ) {
     let wants = |place: &str| arguments.contains(place);
     let below = |section: &'static str| {
@@ -319,12 +325,12 @@ fn from_document(
 
 /// Returns the installed agents. Non-OCF resource agents are listed only if `current` starts with
 /// their standard.
-fn agents(agents: &Agents, stonith: bool, current: &str) -> Words {
+fn agents(agents: &Agents, stonith: bool, current: &str) -> Candidates {
     let none = String::new;
     if stonith {
         return agents.agents("stonith").into_iter().map(|name| (name, none())).collect();
     }
-    let mut found = Words::new();
+    let mut found = Candidates::new();
     for standard in agents.standards().into_iter().filter(|s| s != "stonith") {
         // There can be hundreds of systemd units, so list them only after the standard is typed.
         if standard != "ocf" && !current.starts_with(&format!("{standard}:")) {
@@ -346,7 +352,7 @@ fn agents(agents: &Agents, stonith: bool, current: &str) -> Words {
 }
 
 /// Returns an agent's parameter names, each followed by `=`.
-fn parameters(agents: &Agents, agent: &str, stonith: bool) -> Words {
+fn parameters(agents: &Agents, agent: &str, stonith: bool) -> Candidates {
     let name = if stonith { Some(AgentName::stonith(agent)) } else { AgentName::parse(agent) };
     // `resource create` accepts an agent name without standard and provider.
     let name = name.or_else(|| {

@@ -259,10 +259,10 @@ impl Context {
             && !text.starts_with(['{', '[', '<'])
             && let Some((columns, _)) = terminal::size()
         {
-            text = terminal::folded(&text, columns);
+            text = terminal::wrap_text(&text, columns);
         }
         let mut stdout = std::io::stdout().lock();
-        let painted = self.shows_status && colour::wanted(&stdout);
+        let painted = self.shows_status && colour::is_enabled(&stdout);
         let text = if painted { colour::status(&text) } else { text };
         let written = stdout.write_all(text.as_bytes()).and_then(|()| stdout.flush());
         if let Err(error) = &written
@@ -295,7 +295,7 @@ impl Context {
                 let words = self.arguments.words.get(1..).unwrap_or_default();
                 print_error(usage::of_words(area, command, words).trim_end());
                 // The hint comes after the usage text so that it does not scroll out of sight.
-                if let Some(command) = usage::meant(&self.arguments.words) {
+                if let Some(command) = usage::suggest(&self.arguments.words) {
                     self.remark(&format!("did you mean '{command}'?"));
                 }
                 1

@@ -125,10 +125,10 @@ fn config(context: &mut Context, words: &[String], kind: Kind) -> Cli {
     }
     let mut all = Defaults::of(&context.configuration()?, kind);
     if !context.has("--no-expire-check") {
-        all.evaluate(::status::clock::here());
+        all.evaluate(::status::clock::local_now());
     }
     if !context.has("--all") {
-        all.without_expired();
+        all.remove_expired();
     }
     match format.as_str() {
         "json" => context.print(&json::line(&all)),

@@ -5,12 +5,12 @@
 use pcs::cluster::protocol::{FileKind, Request};
 use serde::{Deserialize, Serialize};
 
-use crate::cluster::named;
+use crate::cluster::host_error;
 use crate::cluster::steps::Steps;
 use crate::context::{Cli, Context, Failure, fail, print_error};
 use crate::hosts;
 use crate::json;
-use client::peers::{Fields, RemoteHost, ask};
+use client::peers::{Fields, RemoteHost, send_request};
 
 fn usage<T>(command: &'static str) -> Cli<T> {
     Err(Failure::Usage { area: "dr", command })
@@ -75,7 +75,7 @@ impl Sites {
         }
     }
 
-    fn needed() -> Cli<Self> {
+    fn load_required() -> Cli<Self> {
         if let Some(sites) = Self::load()? {
             return Ok(sites);
         }
@@ -107,7 +107,7 @@ fn config(context: &mut Context, words: &[String]) -> Cli {
         return usage("config");
     }
     let format = context.output_format(&["json", "text"])?;
-    let sites = Sites::needed()?;
+    let sites = Sites::load_required()?;
     if format == "json" {
         context.print(&json::pretty(&sites));
         return Ok(());
@@ -132,14 +132,14 @@ fn first(
     context: &Context,
 ) -> Cli<String> {
     let limit = hosts::request_timeout(context);
-    let mut troubles = Vec::new();
+    let mut errors = Vec::new();
     for peer in peers {
-        match hosts::run(ask(peer, request, fields, limit))? {
+        match hosts::run(send_request(peer, request, fields, limit))? {
             Ok(answer) => return Ok(answer.body),
-            Err(trouble) => troubles.push(named(&peer.name, &trouble)),
+            Err(error) => errors.push(host_error(&peer.name, &error)),
         }
     }
-    fail(troubles.join("; "))
+    fail(errors.join("; "))
 }
 
 fn set(context: &mut Context, words: &[String]) -> Cli {
@@ -162,8 +162,8 @@ fn set(context: &mut Context, words: &[String]) -> Cli {
     let there = hosts::node_names(&other);
     let (local, remote) = (hosts::peers(&known, &here)?, hosts::peers(&known, &there)?);
     // Check that all nodes are reachable first, because a partial configuration is worse than none.
-    let everybody = [local.clone(), remote.clone()].concat();
-    crate::cluster::steps::reachable(context, everybody)?;
+    let all_hosts = [local.clone(), remote.clone()].concat();
+    crate::cluster::steps::reachable(context, all_hosts)?;
     let limit = hosts::request_timeout(context);
     // Configure the remote site first, so that the local site is unchanged if that fails.
     let steps = [
@@ -181,7 +181,7 @@ fn status(context: &mut Context, words: &[String]) -> Cli {
     if !words.is_empty() {
         return usage("status");
     }
-    let sites = Sites::needed()?;
+    let sites = Sites::load_required()?;
     let here = hosts::node_names(&hosts::local_conf(context)?);
     let known = hosts::known_hosts()?;
     let mut fields = Fields::new();
@@ -232,12 +232,12 @@ fn destroy(context: &mut Context, words: &[String]) -> Cli {
     if !words.is_empty() {
         return usage("destroy");
     }
-    let sites = Sites::needed()?;
+    let sites = Sites::load_required()?;
     let mut names = hosts::node_names(&hosts::local_conf(context)?);
     let remote = sites.remote_sites.into_iter().flat_map(|site| site.nodes);
     names.extend(remote.map(|node| node.name));
     let peers = hosts::peers(&hosts::known_hosts()?, &names)?;
     let peers = crate::cluster::steps::reachable(context, peers)?;
     let limit = hosts::request_timeout(context);
-    Steps { peers: &peers, limit }.take(FileKind::DisasterRecovery)
+    Steps { peers: &peers, limit }.remove_file(FileKind::DisasterRecovery)
 }

@@ -8,7 +8,7 @@ use pcs::cluster::protocol::{KnownHostsChange, Request, SUPERUSER};
 
 use crate::context::{Cli, Context, Failure, fail, print_error};
 use crate::hosts;
-use client::peers::{RemoteHost, Trouble, ask_all};
+use client::peers::{PcsdError, RemoteHost, send_to_all};
 
 /// The timeout for authentication. It is long because the password check may query a directory
 /// service, and a rejection is deliberately delayed.
@@ -97,11 +97,11 @@ fn destination(text: &str) -> Cli<Destination> {
 fn authorize(context: &Context, hosts: BTreeMap<String, Vec<Destination>>) -> Cli {
     let user = match context.arguments.value("-u") {
         Some(user) => user.to_owned(),
-        None => hosts::question("Username", false)?,
+        None => hosts::prompt_line("Username", false)?,
     };
     let password = match context.arguments.value("-p") {
         Some(password) => password.to_owned(),
-        None => hosts::question("Password", true)?,
+        None => hosts::prompt_line("Password", true)?,
     };
     let former = hosts::known_hosts()?;
     let peers: Vec<RemoteHost> = hosts
@@ -118,7 +118,7 @@ fn authorize(context: &Context, hosts: BTreeMap<String, Vec<Destination>>) -> Cl
     let fields = |_: &RemoteHost| vec![("username", user.clone()), ("password", password.clone())];
     let mut authorized: BTreeMap<String, KnownHost> = BTreeMap::new();
     let mut failed = false;
-    hosts::run(ask_all(&peers, Request::Auth, fields, limit, |name, answer| {
+    hosts::run(send_to_all(&peers, Request::Auth, fields, limit, |name, answer| {
         let peer = peers.iter().find(|peer| peer.name == name);
         match (answer, peer) {
             (Ok(answer), Some(peer)) if !answer.body.trim().is_empty() => {
@@ -138,24 +138,24 @@ fn authorize(context: &Context, hosts: BTreeMap<String, Vec<Destination>>) -> Cl
                     ));
                 }
             }
-            (Err(trouble), _) => {
+            (Err(error), _) => {
                 failed = true;
-                let reason = reason(name, &trouble);
+                let reason = reason(name, &error);
                 print_error(&format!("Error: Unable to communicate with {name}{reason}"));
             }
         }
     }))?;
     if !authorized.is_empty() {
-        hosts::remember(authorized.clone(), Vec::new())?;
-        tell_cluster(&former, &authorized)?;
+        hosts::update_known_hosts(authorized.clone(), Vec::new())?;
+        share_with_cluster(&former, &authorized)?;
     }
     if failed { Err(Failure::Reported) } else { Ok(()) }
 }
 
 /// Formats the reason why a request to a host failed, with advice on what to check.
-fn reason(name: &str, trouble: &Trouble) -> String {
-    match trouble {
-        Trouble::Unreachable(reason) => format!(
+fn reason(name: &str, error: &PcsdError) -> String {
+    match error {
+        PcsdError::Unreachable(reason) => format!(
             " ({reason}), check that the host is up, that pcsd runs there and that its TCP port \
              {DEFAULT_PORT} can be reached"
         ),
@@ -165,7 +165,7 @@ fn reason(name: &str, trouble: &Trouble) -> String {
 
 /// Sends the tokens of newly authenticated hosts to all cluster members, if this host is in a
 /// cluster.
-pub(crate) fn tell_cluster(
+pub(crate) fn share_with_cluster(
     former: &pcs::cluster::known_hosts::KnownHosts,
     authorized: &BTreeMap<String, KnownHost>,
 ) -> Cli {
@@ -173,11 +173,14 @@ pub(crate) fn tell_cluster(
     known.change(authorized.clone(), &[]);
     let change =
         KnownHostsChange { known_hosts_add: authorized.clone(), known_hosts_remove: Vec::new() };
-    spread(&known, &change)
+    send_to_members(&known, &change)
 }
 
 /// Sends a change of the known hosts to all cluster members, if this host is in a cluster.
-fn spread(known: &pcs::cluster::known_hosts::KnownHosts, change: &KnownHostsChange) -> Cli {
+fn send_to_members(
+    known: &pcs::cluster::known_hosts::KnownHosts,
+    change: &KnownHostsChange,
+) -> Cli {
     let Ok(bytes) = std::fs::read(hosts::paths().corosync_conf()) else { return Ok(()) };
     let Ok(conf) = corosync_conf::load(&bytes, "corosync.conf") else { return Ok(()) };
     let members: Vec<RemoteHost> = hosts::node_names(&conf)
@@ -189,11 +192,11 @@ fn spread(known: &pcs::cluster::known_hosts::KnownHosts, change: &KnownHostsChan
     let data = hosts::json(change)?;
     let fields = |_: &RemoteHost| vec![("data_json", data.clone())];
     let limit = hosts::LOCAL_TIMEOUT;
-    hosts::run(ask_all(&members, Request::KnownHostsChange, fields, limit, |name, answer| {
-        if let Err(trouble) = answer {
+    hosts::run(send_to_all(&members, Request::KnownHostsChange, fields, limit, |name, answer| {
+        if let Err(error) = answer {
             print_error(&format!(
                 "Warning: {name} was not told about the hosts: {}",
-                trouble.text(name)
+                error.text(name)
             ));
         }
     }))
@@ -218,8 +221,8 @@ fn deauth(context: &mut Context, words: &[String]) -> Cli {
     let change =
         KnownHostsChange { known_hosts_add: BTreeMap::new(), known_hosts_remove: names.clone() };
     // Update the members first, because the requests need the tokens that are being removed.
-    spread(&known, &change)?;
-    hosts::remember(BTreeMap::new(), names)
+    send_to_members(&known, &change)?;
+    hosts::update_known_hosts(BTreeMap::new(), names)
 }
 
 #[cfg(test)]

@@ -14,7 +14,7 @@ use rustix::termios::{LocalModes, OptionalActions, tcgetattr, tcsetattr};
 pub(crate) use client::hosts::{known_hosts, node_names, paths};
 
 use crate::context::{Cli, Context, Failure, fail, print_error, reason};
-use client::peers::{RemoteHost, ask_local, block_on};
+use client::peers::{RemoteHost, block_on, send_local};
 
 /// The timeout for requests to the local pcsd, except for starting and stopping the cluster.
 pub(crate) const LOCAL_TIMEOUT: Duration = Duration::from_secs(30);
@@ -60,7 +60,7 @@ pub(crate) fn local_conf(context: &Context) -> Cli<Conf> {
 /// Reads the corosync.conf that belongs to the command's CIB.
 ///
 /// With `-f` but without `--corosync_conf`, returns `None` if this host's file cannot be read.
-pub(crate) fn conf_beside_document(context: &Context) -> Cli<Option<Conf>> {
+pub(crate) fn conf_for_cib(context: &Context) -> Cli<Option<Conf>> {
     match local_conf(context) {
         Ok(conf) => Ok(Some(conf)),
         Err(failure) if context.is_live() || context.has("--corosync_conf") => Err(failure),
@@ -97,7 +97,7 @@ fn unknown_hosts(names: &[String]) -> String {
 }
 
 /// Requests the local pcsd to add and remove known hosts.
-pub(crate) fn remember(add: BTreeMap<String, KnownHost>, remove: Vec<String>) -> Cli {
+pub(crate) fn update_known_hosts(add: BTreeMap<String, KnownHost>, remove: Vec<String>) -> Cli {
     let change = KnownHostsChange { known_hosts_add: add, known_hosts_remove: remove };
     let data = json(&change)?;
     local(Request::KnownHostsChange, vec![("data_json", data)], LOCAL_TIMEOUT).map(drop)
@@ -115,8 +115,8 @@ pub(crate) fn local(
     limit: Duration,
 ) -> Cli<String> {
     let socket = paths().pcsd_socket();
-    let answer = run(ask_local(&socket, request, &fields, limit))?;
-    answer.or_else(|trouble| fail(trouble.text("this host")))
+    let answer = run(send_local(&socket, request, &fields, limit))?;
+    answer.or_else(|error| fail(error.text("this host")))
 }
 
 /// Blocks until a future completes.
@@ -131,7 +131,7 @@ pub(crate) fn progress(text: &str) {
 
 /// Reads a line from stdin. On a terminal, prints `prompt` first and disables echo if `secret` is
 /// set.
-pub(crate) fn question(prompt: &str, secret: bool) -> Cli<String> {
+pub(crate) fn prompt_line(prompt: &str, secret: bool) -> Cli<String> {
     let input = std::io::stdin();
     let terminal = input.is_terminal();
     if terminal {
@@ -139,7 +139,7 @@ pub(crate) fn question(prompt: &str, secret: bool) -> Cli<String> {
         // The input is valid even if the prompt cannot be written.
         drop(write!(stderr, "{prompt}: ").and_then(|()| stderr.flush()));
     }
-    let former = if secret && terminal { hide_typing() } else { None };
+    let former = if secret && terminal { disable_echo() } else { None };
     let mut line = String::new();
     let read = input.lock().read_line(&mut line);
     if let Some(former) = former {
@@ -156,7 +156,7 @@ pub(crate) fn question(prompt: &str, secret: bool) -> Cli<String> {
 }
 
 /// Disables terminal echo and returns the previous terminal settings.
-fn hide_typing() -> Option<rustix::termios::Termios> {
+fn disable_echo() -> Option<rustix::termios::Termios> {
     let input = std::io::stdin();
     let former = tcgetattr(&input).ok()?;
     let mut hidden = former.clone();

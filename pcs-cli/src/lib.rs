@@ -39,7 +39,7 @@ mod tests;
 mod usage;
 mod words;
 
-use arguments::{Arguments, NoArguments};
+use arguments::{ArgumentError, Arguments};
 pub use capabilities::CAPABILITIES;
 use context::{Cli, Context, Failure};
 
@@ -55,11 +55,11 @@ pub fn run(argv: &[String]) -> i32 {
     let modern = arguments::with_promoted(argv);
     let arguments = match Arguments::parse(modern.as_deref().unwrap_or(argv)) {
         Ok(arguments) => arguments,
-        Err(NoArguments::Unknown(error)) => {
+        Err(ArgumentError::Unknown(error)) => {
             context::print_error(&format!("Error: {error}\n{}", usage::main()));
             return 1;
         }
-        Err(NoArguments::Repeated(option)) => {
+        Err(ArgumentError::Repeated(option)) => {
             context::print_error(&format!("Error: {option} can only be used once"));
             return 1;
         }

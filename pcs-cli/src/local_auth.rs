@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use pcs::cluster::known_hosts::{Destination, KnownHost, KnownHosts};
 use pcs::cluster::protocol::{Request, SUPERUSER};
 
-use client::hosts::{HERE, own_tokens};
+use client::hosts::{LOCAL_HOST_NAME, own_tokens};
 use client::replace::replace_with_mode;
 
 use crate::context::{Cli, Context, Failure, fail, print_error};
@@ -33,40 +33,40 @@ fn local_auth(context: &mut Context, words: &[String]) -> Cli {
     let given = |option| context.arguments.value(option).map(str::to_owned);
     let user = match given("-u") {
         Some(user) => user,
-        None => hosts::question("Username", false)?,
+        None => hosts::prompt_line("Username", false)?,
     };
     let password = match given("-p") {
         Some(password) => password,
-        None => hosts::question("Password", true)?,
+        None => hosts::prompt_line("Password", true)?,
     };
     let limit = hosts::request_timeout(context);
     let fields = vec![("username", user.clone()), ("password", password)];
     let token = hosts::local(Request::Auth, fields, limit)?;
     if token.trim().is_empty() {
-        print_error(&format!("Error: {HERE}: Username and/or password is incorrect"));
+        print_error(&format!("Error: {LOCAL_HOST_NAME}: Username and/or password is incorrect"));
         if user == SUPERUSER {
             context.remark("the password can be set by root with 'pcs pcsd passwd'");
         }
         return Err(Failure::Reported);
     }
     if let Some(path) = own_tokens() {
-        keep(&path, token.trim(), port)?;
+        save_token(&path, token.trim(), port)?;
     }
-    hosts::progress(&format!("{HERE}: Authorized"));
+    hosts::progress(&format!("{LOCAL_HOST_NAME}: Authorized"));
     Ok(())
 }
 
-fn keep(path: &PathBuf, token: &str, port: Option<u16>) -> Cli {
+fn save_token(path: &PathBuf, token: &str, port: Option<u16>) -> Cli {
     let text = std::fs::read_to_string(path).unwrap_or_default();
     let mut known =
         KnownHosts::parse(&text).or_else(|error| fail(format!("'{}': {error}", path.display())))?;
     let port = port.unwrap_or(pcs::cluster::known_hosts::DEFAULT_PORT);
     let host = KnownHost {
-        dest_list: vec![Destination { addr: HERE.to_owned(), port }],
+        dest_list: vec![Destination { addr: LOCAL_HOST_NAME.to_owned(), port }],
         token: token.to_owned(),
         fingerprint: None,
     };
-    known.change([(HERE.to_owned(), host)].into(), &[]);
+    known.change([(LOCAL_HOST_NAME.to_owned(), host)].into(), &[]);
     let written = (|| {
         if let Some(directory) = path.parent() {
             std::fs::DirBuilder::new().recursive(true).mode(0o700).create(directory)?;

@@ -12,7 +12,7 @@ const VALUES: [(&str, &str); 4] = [
 ];
 
 /// Escapes text for roff.
-pub fn plain(text: &str) -> String {
+pub fn escape_roff(text: &str) -> String {
     let escaped = text.replace('\\', "\\e").replace('-', "\\-").replace('\'', "\\(aq");
     if escaped.starts_with(['.', '\'']) { format!("\\&{escaped}") } else { escaped }
 }
@@ -30,27 +30,35 @@ pub fn page() -> String {
     for (name, about) in GLOBAL {
         let value =
             VALUES.iter().find(|(option, _)| *option == name).map_or("", |(_, value)| value);
-        page.push_str(&format!(".TP\n\\fB{}\\fR{value}\n{}\n", plain(name), plain(about)));
+        page.push_str(&format!(
+            ".TP\n\\fB{}\\fR{value}\n{}\n",
+            escape_roff(name),
+            escape_roff(about)
+        ));
     }
     for (area, about) in AREAS {
         let rows: Vec<_> = usage::commands().filter(|row| row.0 == area).collect();
         if rows.is_empty() {
             continue;
         }
-        page.push_str(&format!(".SH {}\n{}\n", plain(&area.to_uppercase()), plain(about)));
+        page.push_str(&format!(
+            ".SH {}\n{}\n",
+            escape_roff(&area.to_uppercase()),
+            escape_roff(about)
+        ));
         for (_, name, arguments, about) in rows {
             let words = [area, name].into_iter().filter(|word| !word.is_empty());
-            let words = plain(&words.collect::<Vec<_>>().join(" "));
-            let arguments = plain(arguments);
-            page.push_str(&format!(".TP\n\\fB{words}\\fR {arguments}\n{}\n", plain(about)));
+            let words = escape_roff(&words.collect::<Vec<_>>().join(" "));
+            let arguments = escape_roff(arguments);
+            page.push_str(&format!(".TP\n\\fB{words}\\fR {arguments}\n{}\n", escape_roff(about)));
         }
     }
     page.push_str(".SH EXAMPLES\n");
     for (.., about, examples) in usage::examples::ROWS {
-        let lines: Vec<String> = examples.iter().map(|line| plain(line)).collect();
+        let lines: Vec<String> = examples.iter().map(|line| escape_roff(line)).collect();
         page.push_str(&format!(
             ".PP\n{}\n.RS\n.nf\n{}\n.fi\n.RE\n",
-            plain(about),
+            escape_roff(about),
             lines.join("\n")
         ));
     }
@@ -62,19 +70,19 @@ pub fn page() -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::{page, plain};
+    use super::{escape_roff, page};
 
     #[test]
     fn text_is_text_to_roff() {
-        assert_eq!(plain(".TH a-b \\n"), "\\&.TH a\\-b \\en");
-        assert_eq!(plain("'x'"), "\\(aqx\\(aq");
+        assert_eq!(escape_roff(".TH a-b \\n"), "\\&.TH a\\-b \\en");
+        assert_eq!(escape_roff("'x'"), "\\(aqx\\(aq");
     }
 
     #[test]
     fn every_command_is_in_the_manual() {
         let page = page();
         for (area, name, ..) in crate::usage::commands() {
-            let words = plain(format!("{area} {name}").trim());
+            let words = escape_roff(format!("{area} {name}").trim());
             assert!(page.contains(&format!("\\fB{words}\\fR")), "{words}");
         }
         for line in page.lines().filter(|line| line.starts_with('.')) {

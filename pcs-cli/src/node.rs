@@ -64,7 +64,7 @@ fn attribute(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--force", "--name", "--output-format", "-f"])?;
     match words {
         [] | [_] => show(context, words, "attribute"),
-        _ if shows_only(context) => Err(USAGE),
+        _ if has_display_option(context) => Err(USAGE),
         [name, rest @ ..] => {
             let pairs = words::pairs(rest)?;
             let force = context.force();
@@ -83,7 +83,7 @@ fn attribute(context: &mut Context, words: &[String]) -> Cli {
 }
 
 /// Returns `true` if an option is given that is valid only for showing values.
-fn shows_only(context: &Context) -> bool {
+fn has_display_option(context: &Context) -> bool {
     context.has("--name") || context.has("--output-format")
 }
 
@@ -99,7 +99,7 @@ fn utilization(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--name", "--output-format", "-f"])?;
     match words {
         [] | [_] => show(context, words, "utilization"),
-        _ if shows_only(context) => Err(USAGE),
+        _ if has_display_option(context) => Err(USAGE),
         [name, rest @ ..] => {
             warn_of_utilization(context)?;
             let pairs = words::pairs(rest)?;

@@ -32,7 +32,7 @@ pub(crate) fn owner(cib: &Element, ip: IpAddr) -> Option<String> {
 }
 
 /// Warns if `parameters` give an IP address resource the address of a node.
-pub(crate) fn warn_of(context: &mut Context, id: &str, parameters: &Pairs) -> Cli {
+pub(crate) fn warn_if_node_address(context: &mut Context, id: &str, parameters: &Pairs) -> Cli {
     let ip = parameters.iter().find(|(name, _)| name == "ip");
     let Some(ip) = ip.and_then(|(_, ip)| ip.parse().ok()) else { return Ok(()) };
     let cib = context.configuration()?;

@@ -5,7 +5,7 @@ use std::io::Write as _;
 
 use admin::progress::{InterruptGuard, TemporaryChange};
 use admin::{Observer, Progress};
-use client::interrupts::Held;
+use client::interrupts::SignalGuard;
 
 use crate::colour;
 
@@ -31,7 +31,7 @@ pub(crate) fn print_error(text: &str) {
         return;
     }
     let mut stderr = std::io::stderr().lock();
-    let text = if colour::wanted(&stderr) { colour::message(text) } else { text.to_owned() };
+    let text = if colour::is_enabled(&stderr) { colour::message(text) } else { text.to_owned() };
     // An error of stderr cannot be reported anywhere.
     let _ignored = writeln!(stderr, "{text}");
 }
@@ -53,6 +53,6 @@ impl Observer for Printer {
     }
 
     fn temporary_change(&self, change: &TemporaryChange) -> Option<Box<dyn InterruptGuard>> {
-        Some(Box::new(Held::new(change.to_string())))
+        Some(Box::new(SignalGuard::new(change.to_string())))
     }
 }

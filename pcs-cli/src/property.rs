@@ -54,7 +54,7 @@ fn unset(context: &mut Context, words: &[String]) -> Cli {
         return Err(Failure::Usage { area: AREA, command: "unset" });
     }
     if !context.force() {
-        words::only_once(words)?;
+        words::reject_duplicates(words)?;
     }
     let names: std::collections::BTreeSet<&String> = words.iter().collect();
     let pairs: words::Pairs = names.into_iter().map(|name| (name.clone(), String::new())).collect();
@@ -64,7 +64,7 @@ fn unset(context: &mut Context, words: &[String]) -> Cli {
 fn change(context: &mut Context, pairs: &words::Pairs) -> Cli {
     let force = context.force();
     let sbd = match pairs.iter().any(|(name, _)| name == "stonith-watchdog-timeout") {
-        true => sbd_here(context),
+        true => local_sbd_mode(context),
         false => Sbd::Off,
     };
     context.change(|env| property::set(env, pairs, force, sbd))
@@ -72,7 +72,7 @@ fn change(context: &mut Context, pairs: &words::Pairs) -> Cli {
 
 /// Returns the SBD mode of this host. With `-f` the mode is unknown, so SBD is assumed to be
 /// enabled.
-fn sbd_here(context: &Context) -> Sbd {
+fn local_sbd_mode(context: &Context) -> Sbd {
     if context.is_live() && !sbd_service::is_enabled_here() {
         return Sbd::Off;
     }

@@ -27,8 +27,8 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
         ["destroy", ..] => usage("destroy"),
         [verb @ ("start" | "stop" | "kill" | "enable" | "disable"), model] => {
             context.supports(&["--force"])?;
-            net(model)?;
-            unit(verb)
+            check_model(model)?;
+            control_unit(verb)
         }
         ["start", ..] => usage("start"),
         ["stop", ..] => usage("stop"),
@@ -39,7 +39,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     }
 }
 
-fn net(model: &str) -> Cli {
+fn check_model(model: &str) -> Cli {
     if model == "net" {
         return Ok(());
     }
@@ -47,7 +47,7 @@ fn net(model: &str) -> Cli {
 }
 
 /// Runs an external program and returns its stdout.
-fn provider(program: &str, arguments: &[&str]) -> Cli<String> {
+fn run_program(program: &str, arguments: &[&str]) -> Cli<String> {
     let line = format!("{program} {}", arguments.join(" "));
     match Command::new(program).args(arguments).output() {
         Ok(output) if output.status.success() => {
@@ -64,12 +64,12 @@ fn provider(program: &str, arguments: &[&str]) -> Cli<String> {
     }
 }
 
-fn unit(verb: &str) -> Cli {
+fn control_unit(verb: &str) -> Cli {
     let arguments: &[&str] = match verb {
         "kill" => &["kill", "--signal=SIGKILL", UNIT],
         _ => &[verb, UNIT],
     };
-    provider("systemctl", arguments)?;
+    run_program("systemctl", arguments)?;
     progress(match verb {
         "start" => "quorum device started",
         "stop" => "quorum device stopped",
@@ -88,7 +88,7 @@ pub(crate) fn status(context: &mut Context, words: &[String]) -> Cli {
         [model, cluster] => (model, Some(cluster)),
         _ => return usage("status"),
     };
-    net(model)?;
+    check_model(model)?;
     let mut list = vec!["-l"];
     if context.has("--full") {
         list.push("-v");
@@ -97,19 +97,20 @@ pub(crate) fn status(context: &mut Context, words: &[String]) -> Cli {
         list.extend(["-c", cluster]);
     }
     let own = if context.has("--full") { &["-s", "-v"][..] } else { &["-s"] };
-    let text = provider("corosync-qnetd-tool", own)? + &provider("corosync-qnetd-tool", &list)?;
+    let text =
+        run_program("corosync-qnetd-tool", own)? + &run_program("corosync-qnetd-tool", &list)?;
     context.print(text.trim_end());
     Ok(())
 }
 
 fn setup(context: &mut Context, model: &str) -> Cli {
     context.supports(&["--enable", "--start"])?;
-    net(model)?;
-    provider("corosync-qnetd-certutil", &["-i"])?;
+    check_model(model)?;
+    run_program("corosync-qnetd-certutil", &["-i"])?;
     progress("Quorum device 'net' initialized");
     for (option, verb) in [("--enable", "enable"), ("--start", "start")] {
         if context.has(option) {
-            unit(verb)?;
+            control_unit(verb)?;
         }
     }
     Ok(())
@@ -117,9 +118,9 @@ fn setup(context: &mut Context, model: &str) -> Cli {
 
 fn destroy(context: &mut Context, model: &str) -> Cli {
     context.supports(&["--force"])?;
-    net(model)?;
+    check_model(model)?;
     for verb in ["stop", "disable"] {
-        unit(verb)?;
+        control_unit(verb)?;
     }
     let directory = crate::hosts::paths().at("/etc/corosync/qnetd/nssdb");
     match std::fs::remove_dir_all(&directory) {

@@ -87,7 +87,7 @@ fn unblock(context: &mut Context) -> Cli {
     if others_decide || missing.is_empty() {
         return fail("cluster is not waiting for nodes to establish quorum");
     }
-    if let Some(why) = cut_off(&info) {
+    if let Some(why) = unblock_refusal(&info) {
         return fail(format!("Unable to cancel waiting for nodes: {why}"));
     }
     if !context.force() && !context.has("--yes") && fence(context, &missing)? {
@@ -95,7 +95,7 @@ fn unblock(context: &mut Context) -> Cli {
         crate::hosts::progress("Waiting for nodes canceled");
         return Ok(());
     }
-    say_age(context)?;
+    warn_of_config_age(context)?;
     let names = pcs::text::quoted(&missing);
     let node = pcs::text::plural(missing.len(), "node", "nodes");
     context.warn(&format!(
@@ -104,7 +104,7 @@ fn unblock(context: &mut Context) -> Cli {
         pcs::text::plural(missing.len(), "is", "are"),
         pcs::text::plural(missing.len(), "does have", "do have"),
     ));
-    if !confirmed(context)? {
+    if !confirm(context)? {
         return Ok(());
     }
     act(context, Kind::Unblock(Unblock {}), "Unable to cancel waiting for nodes")?;
@@ -114,7 +114,7 @@ fn unblock(context: &mut Context) -> Cli {
 
 /// Returns the reason to refuse `unblock` if at least half of the voters are missing, because those
 /// may still be running the cluster.
-fn cut_off(info: &LiveInfo) -> Option<String> {
+fn unblock_refusal(info: &LiveInfo) -> Option<String> {
     let is_here = |name: &&String| info.nodes.iter().any(|n| n.name == **name && n.member);
     let voters = &info.log.voters;
     let missing: Vec<&str> =
@@ -145,9 +145,10 @@ fn fence(context: &mut Context, missing: &[&str]) -> Cli<bool> {
     }
     for node in missing {
         crate::hosts::progress(&format!("Fencing {node}..."));
-        let wish =
+        let fence_request =
             Fence { target: (*node).to_owned(), action: "off".to_owned(), ..Fence::default() };
-        let outcome = context.live()?.act(Kind::Fence(wish)).or_else(|e| fail(e.to_string()))?;
+        let outcome =
+            context.live()?.act(Kind::Fence(fence_request)).or_else(|e| fail(e.to_string()))?;
         if outcome.code != model::ExitCode::Ok.code() {
             context.warn(&format!("Unable to fence '{node}': {}", outcome.message));
             return Ok(false);
@@ -158,7 +159,7 @@ fn fence(context: &mut Context, missing: &[&str]) -> Cli<bool> {
 
 /// Warns that the missing nodes may have a newer configuration, and shows when the local one last
 /// changed.
-fn say_age(context: &mut Context) -> Cli {
+fn warn_of_config_age(context: &mut Context) -> Cli {
     let cib = context.cib()?;
     if let Some(at) = cib.get("cib-last-written") {
         context.warn(&format!(
@@ -172,12 +173,12 @@ fn say_age(context: &mut Context) -> Cli {
 /// lost.
 fn recover(context: &mut Context, lost: &[String]) -> Cli {
     context.supports(&["--force", "--yes"])?;
-    say_age(context)?;
+    warn_of_config_age(context)?;
     context.warn(&format!(
         "If one of {} still runs or comes back with access to shared resources, data corruption may occur",
         pcs::text::quoted(lost)
     ));
-    if !confirmed(context)? {
+    if !confirm(context)? {
         return Ok(());
     }
     let kind = Kind::Recover(Recover { lost: lost.to_vec() });
@@ -190,7 +191,7 @@ fn recover(context: &mut Context, lost: &[String]) -> Cli {
 }
 
 /// Prompts for confirmation. Without a terminal, `--yes` or `--force` is required.
-fn confirmed(context: &Context) -> Cli<bool> {
+fn confirm(context: &Context) -> Cli<bool> {
     use std::io::IsTerminal as _;
     if context.force() || context.has("--yes") {
         return Ok(true);
@@ -199,7 +200,7 @@ fn confirmed(context: &Context) -> Cli<bool> {
         return fail("This is not done without a confirmation, use --force to override");
     }
     let answer =
-        crate::hosts::question("Type 'yes' or 'y' to proceed, anything else to cancel", false)?;
+        crate::hosts::prompt_line("Type 'yes' or 'y' to proceed, anything else to cancel", false)?;
     let yes = matches!(answer.trim(), "yes" | "y");
     if !yes {
         crate::hosts::progress("Canceled");
@@ -262,7 +263,7 @@ fn run_device(context: &mut Context, words: &[String]) -> Cli {
     match words.split_first().map(|(first, rest)| (first.as_str(), rest)) {
         Some(("add", rest)) if !rest.is_empty() => {
             device_options(context, &["--force"])?;
-            file_only(context)?;
+            require_conf_file(context)?;
             let request = request(context, rest, true)?;
             change(context, |document, context| {
                 context.with_reports(|reports| device::add(document, &request, reports))
@@ -312,7 +313,7 @@ fn device_options(context: &Context, besides: &[&str]) -> Cli {
 
 /// Fails unless `--corosync_conf` is given. The cluster never contacts a quorum device, so the
 /// device's votes would always be missing.
-fn file_only(context: &Context) -> Cli {
+fn require_conf_file(context: &Context) -> Cli {
     if context.has("--corosync_conf") {
         return Ok(());
     }

@@ -1,6 +1,6 @@
 //! `pcs tag`.
 
-use pcs::resource::group::Place;
+use pcs::resource::group::InsertPosition;
 use pcs::tag;
 
 use crate::context::{Cli, Context, Failure, fail, print_error};
@@ -95,9 +95,9 @@ fn update(context: &mut Context, words: &[String]) -> Cli {
     }
     let place = match (context.arguments.value("--before"), context.arguments.value("--after")) {
         (Some(_), Some(_)) => return fail("Cannot specify both --before and --after"),
-        (Some(id), None) => Place::Before(id.to_owned()),
-        (None, Some(id)) => Place::After(id.to_owned()),
-        (None, None) => Place::End,
+        (Some(id), None) => InsertPosition::Before(id.to_owned()),
+        (None, Some(id)) => InsertPosition::After(id.to_owned()),
+        (None, None) => InsertPosition::End,
     };
     context.change(|env| tag::update(env, id, &add, &remove, &place))
 }

@@ -14,10 +14,11 @@ const DOCUMENTS: [&str; 3] = [
 ];
 
 /// Top-level commands that tests must not run, because they change this machine, block or prompt.
-const ELSEWHERE: [&str; 7] = ["host", "client", "pcsd", "booth", "qdevice", "dr", "completion"];
+const EXCLUDED_AREAS: [&str; 7] =
+    ["host", "client", "pcsd", "booth", "qdevice", "dr", "completion"];
 
 /// Subcommands that tests must not run, because they change this machine, block or prompt.
-const COMMANDS_ELSEWHERE: [&[&str]; 10] = [
+const EXCLUDED_COMMANDS: [&[&str]; 10] = [
     &["config", "backup"],
     &["config", "restore"],
     &["export"],
@@ -32,7 +33,7 @@ const COMMANDS_ELSEWHERE: [&[&str]; 10] = [
 
 /// The subcommands of `pcs cluster` that tests may run. They only touch the CIB or the
 /// `--corosync_conf` file.
-const OF_CLUSTER: [&[&str]; 9] = [
+const ALLOWED_CLUSTER_COMMANDS: [&[&str]; 9] = [
     &["cib-push"],
     &["cib-upgrade"],
     &["verify"],
@@ -52,14 +53,14 @@ fn is_harmless(words: &[String]) -> bool {
             && words.iter().zip(*command).all(|(word, name)| word.starts_with(name))
     };
     if area == "cluster" {
-        return OF_CLUSTER.iter().any(|command| starts(rest, command));
+        return ALLOWED_CLUSTER_COMMANDS.iter().any(|command| starts(rest, command));
     }
-    !ELSEWHERE.contains(&area.as_str())
-        && !COMMANDS_ELSEWHERE.iter().any(|command| starts(words, command))
+    !EXCLUDED_AREAS.contains(&area.as_str())
+        && !EXCLUDED_COMMANDS.iter().any(|command| starts(words, command))
 }
 
 /// Options that tests must not use, because they affect this machine or block.
-const OPTIONS_ELSEWHERE: [&str; 5] =
+const EXCLUDED_OPTIONS: [&str; 5] =
     ["--watch", "--agent-validation", "--file", "--booth-conf", "--booth-key"];
 
 /// Words that are meaningful to at least one command.
@@ -137,7 +138,7 @@ fn word() -> impl Strategy<Value = String> {
         .iter()
         .chain(VALUED)
         .copied()
-        .filter(|option| !OPTIONS_ELSEWHERE.contains(option) && *option != "--corosync_conf")
+        .filter(|option| !EXCLUDED_OPTIONS.contains(option) && *option != "--corosync_conf")
         .collect();
     prop_oneof![
         5 => proptest::sample::select(&WORDS[..]).prop_map(str::to_owned),
@@ -184,7 +185,7 @@ fn damaged() -> impl Strategy<Value = String> {
 }
 
 /// Generates a well-formed CIB in which some attribute values are random.
-fn strange() -> impl Strategy<Value = String> {
+fn with_random_values() -> impl Strategy<Value = String> {
     let value = prop_oneof![Just(String::new()), Just("-1".to_owned()), "[A-Za-z0-9:%,#. -]{0,9}"];
     let change = (any::<prop::sample::Index>(), value);
     proptest::collection::vec(change, 1..6).prop_map(|changes| {
@@ -200,7 +201,7 @@ fn strange() -> impl Strategy<Value = String> {
 
 /// The result of a command.
 #[derive(Debug, PartialEq, Eq)]
-enum Ending {
+enum RunResult {
     /// The command was skipped, because it could affect more than the test's files.
     NotRun,
     Refused,
@@ -209,12 +210,12 @@ enum Ending {
 
 /// Runs a command line on a CIB file in a temporary directory. Asserts that the file stays
 /// well-formed and that a failure has a reason.
-fn run(words: &[String], document: &str) -> Ending {
+fn run(words: &[String], document: &str) -> RunResult {
     let mut all: Vec<String> = words.to_vec();
-    all.retain(|word| !OPTIONS_ELSEWHERE.iter().any(|option| word.starts_with(option)));
-    let Ok(parsed) = Arguments::parse(&all) else { return Ending::Refused };
+    all.retain(|word| !EXCLUDED_OPTIONS.iter().any(|option| word.starts_with(option)));
+    let Ok(parsed) = Arguments::parse(&all) else { return RunResult::Refused };
     if parsed.has("-f") || !is_harmless(&parsed.words) {
-        return Ending::NotRun;
+        return RunResult::NotRun;
     }
     let directory = tempfile::tempdir().expect("a directory");
     let file = directory.path().join("cib.xml");
@@ -235,13 +236,13 @@ fn run(words: &[String], document: &str) -> Ending {
         "{words:?} has damaged the file: {after}"
     );
     match result {
-        Ok(()) => Ending::Done,
+        Ok(()) => RunResult::Done,
         Err(failure) => {
             assert!(
                 !matches!(&failure, Failure::Text(text) if text.is_empty()),
                 "{words:?} gives no reason"
             );
-            Ending::Refused
+            RunResult::Refused
         }
     }
 }
@@ -265,7 +266,7 @@ proptest! {
     }
 
     #[test]
-    fn strange_values_get_an_answer(words in line(), document in strange()) {
+    fn strange_values_get_an_answer(words in line(), document in with_random_values()) {
         run(&words, &document);
     }
 }
@@ -276,7 +277,7 @@ fn a_document_without_any_xml_is_refused_by_every_command_that_reads_one() {
         let words: Vec<String> = line.split(' ').map(str::to_owned).collect();
         assert_eq!(
             (run(&words, DOCUMENTS[0]), run(&words, "no xml")),
-            (Ending::Done, Ending::Refused),
+            (RunResult::Done, RunResult::Refused),
             "{line}"
         );
     }

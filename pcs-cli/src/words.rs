@@ -32,7 +32,7 @@ pub(crate) fn pairs(words: &[String]) -> Cli<Pairs> {
 }
 
 /// Rejects options that are not in `known`.
-pub(crate) fn only_known(options: &Pairs, known: &[&str]) -> Cli {
+pub(crate) fn reject_unknown(options: &Pairs, known: &[&str]) -> Cli {
     let names = options.iter().map(|(name, _)| name);
     let unknown: Vec<&String> = names.filter(|name| !known.contains(&name.as_str())).collect();
     if unknown.is_empty() {
@@ -86,7 +86,7 @@ pub(crate) fn modern_pairs(words: &[String]) -> Cli<Pairs> {
 }
 
 /// Rejects duplicate words.
-pub(crate) fn only_once(words: &[String]) -> Cli {
+pub(crate) fn reject_duplicates(words: &[String]) -> Cli {
     let twice: Vec<&String> = words
         .iter()
         .enumerate()
@@ -162,9 +162,9 @@ impl Sections {
 /// Parses the `op` sections. Each operation is a name followed by options, such as
 /// `monitor interval=10s timeout=5s`.
 pub(crate) fn operations(sections: &[Vec<String>]) -> Cli<Vec<Pairs>> {
-    let complaint = "When using 'op' you must specify an operation name and at least one option";
+    let message = "When using 'op' you must specify an operation name and at least one option";
     if sections.iter().any(Vec::is_empty) {
-        return fail(complaint);
+        return fail(message);
     }
     if sections.iter().filter_map(|words| words.first()).any(|word| word.contains('=')) {
         return fail("When using 'op' you must specify an operation name after 'op'");
@@ -181,7 +181,7 @@ pub(crate) fn operations(sections: &[Vec<String>]) -> Cli<Vec<Pairs>> {
         }
     }
     if groups.iter().any(|group| group.len() < 2) {
-        return fail(complaint);
+        return fail(message);
     }
     groups.iter().map(|group| modern_pairs(group)).collect()
 }

@@ -6,7 +6,7 @@ use serde::Serialize;
 use crate::environment::Environment;
 use crate::ids;
 use crate::message::Message;
-use crate::options::Wanted;
+use crate::options::ValidValues;
 use crate::report::{Failed, Outcome};
 
 /// An unvalidated permission from the command line.
@@ -24,14 +24,14 @@ const KINDS: [&str; 3] = ["deny", "read", "write"];
 
 /// The kind of ACL subject that a role is assigned to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Holder {
+pub enum SubjectKind {
     User,
     Group,
     /// A user or, if no such user exists, a group.
     Either,
 }
 
-impl Holder {
+impl SubjectKind {
     fn element(self) -> &'static str {
         if self == Self::Group { "acl_group" } else { "acl_target" }
     }
@@ -66,14 +66,14 @@ fn not_found(cib: &Element, id: &str, kind: &str) -> Message {
 pub struct AclView {
     /// `true` if the `enable-acl` property is set.
     pub enabled: bool,
-    pub users: Vec<HolderView>,
-    pub groups: Vec<HolderView>,
+    pub users: Vec<SubjectView>,
+    pub groups: Vec<SubjectView>,
     pub roles: Vec<RoleView>,
 }
 
 /// A user or group and its roles.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct HolderView {
+pub struct SubjectView {
     /// The name of the user or group.
     pub id: String,
     /// The ids of the assigned roles.
@@ -106,7 +106,7 @@ pub fn view(cib: &Element) -> AclView {
     let holders = |name| {
         let named = acls(cib).filter(|e| e.name() == name);
         named
-            .map(|e| HolderView { id: id(e), roles: e.children_named("role").map(id).collect() })
+            .map(|e| SubjectView { id: id(e), roles: e.children_named("role").map(id).collect() })
             .collect()
     };
     let permission = |e: &Element| {
@@ -143,20 +143,25 @@ fn check_targets(env: &mut Environment<'_>, permissions: &[Permission]) -> Outco
             env.error(Message::IdNotFound { id, kinds, near: None });
         }
     }
-    if env.has_errors() { Err(Failed::Said) } else { Ok(()) }
+    if env.has_errors() { Err(Failed::ReportedWithoutSummary) } else { Ok(()) }
 }
 
 fn check_permissions(env: &mut Environment<'_>, permissions: &[Permission]) {
     for permission in permissions {
         let kind = &permission.kind;
-        env.check_value("permission", kind, KINDS.contains(&kind.as_str()), Wanted::Choice(&KINDS));
+        env.check_value(
+            "permission",
+            kind,
+            KINDS.contains(&kind.as_str()),
+            ValidValues::Choice(&KINDS),
+        );
         let scopes = ["id", "xpath"];
         let scope = &permission.scope;
         env.check_value(
             "scope type",
             scope,
             scopes.contains(&scope.as_str()),
-            Wanted::Choice(&scopes),
+            ValidValues::Choice(&scopes),
         );
     }
 }
@@ -223,11 +228,11 @@ pub fn delete_role(env: &mut Environment<'_>, id: &str, with_empty_holders: bool
     Ok(())
 }
 
-fn find_holder(env: &Environment<'_>, who: &str, holder: Holder) -> Outcome<&'static str> {
+fn find_holder(env: &Environment<'_>, who: &str, holder: SubjectKind) -> Outcome<&'static str> {
     if find(&env.cib, holder.element(), who).is_some() {
         return Ok(holder.element());
     }
-    if holder == Holder::Either {
+    if holder == SubjectKind::Either {
         if find(&env.cib, "acl_group", who).is_some() {
             return Ok("acl_group");
         }
@@ -239,7 +244,7 @@ fn find_holder(env: &Environment<'_>, who: &str, holder: Holder) -> Outcome<&'st
 }
 
 /// Assigns a role to a user or group.
-pub fn assign(env: &mut Environment<'_>, role: &str, who: &str, holder: Holder) -> Outcome {
+pub fn assign(env: &mut Environment<'_>, role: &str, who: &str, holder: SubjectKind) -> Outcome {
     let name = find_holder(env, who, holder)?;
     if find(&env.cib, "acl_role", role).is_none() {
         return Err(Failed::because(not_found(&env.cib, role, "ACL role")));
@@ -263,7 +268,7 @@ pub fn unassign(
     env: &mut Environment<'_>,
     role: &str,
     who: &str,
-    holder: Holder,
+    holder: SubjectKind,
     with_empty_holders: bool,
 ) -> Outcome {
     let name = find_holder(env, who, holder)?;
@@ -286,17 +291,17 @@ pub fn unassign(
 pub fn create_holder(
     env: &mut Environment<'_>,
     who: &str,
-    holder: Holder,
+    holder: SubjectKind,
     roles: &[String],
 ) -> Outcome {
     let name = holder.element();
-    if holder == Holder::Group
+    if holder == SubjectKind::Group
         && let Some(message) = ids::check(who, "ACL group")
     {
         return Err(Failed::because(message));
     }
     if find(&env.cib, name, who).is_some()
-        || (holder == Holder::Group && ids::exists(&env.cib, who))
+        || (holder == SubjectKind::Group && ids::exists(&env.cib, who))
     {
         return Err(Failed::because(Message::IdAlreadyExists { id: who.into() }));
     }
@@ -307,7 +312,7 @@ pub fn create_holder(
         }
     }
     if env.has_errors() {
-        return Err(Failed::Said);
+        return Err(Failed::ReportedWithoutSummary);
     }
     let mut element = Element::new(name).with("id", who);
     for (n, role) in roles.iter().enumerate() {
@@ -324,7 +329,7 @@ pub fn create_holder(
 }
 
 /// Deletes a user or group.
-pub fn delete_holder(env: &mut Environment<'_>, who: &str, holder: Holder) -> Outcome {
+pub fn delete_holder(env: &mut Environment<'_>, who: &str, holder: SubjectKind) -> Outcome {
     let name = holder.element();
     if find(&env.cib, name, who).is_none() {
         return Err(Failed::because(not_found(&env.cib, who, holder.kind())));

@@ -87,7 +87,7 @@ pub fn alerts(cib: &Element) -> Vec<Alert> {
 
 /// The settings for creating or updating an alert or a recipient.
 #[derive(Clone, Debug, Default)]
-pub struct Values {
+pub struct AlertSettings {
     /// The options `id`, `description`, and either `path` or `value`.
     pub options: Pairs,
     /// The instance attributes.
@@ -95,14 +95,14 @@ pub struct Values {
     pub meta: Pairs,
 }
 
-impl Values {
+impl AlertSettings {
     fn get(&self, name: &str) -> Option<&str> {
         nvset::get(&self.options, name).filter(|value| !value.is_empty())
     }
 }
 
 /// Adds the attribute sets to a new element, omitting empty values.
-fn push_sets(element: &mut Element, id: &str, values: &Values) {
+fn push_sets(element: &mut Element, id: &str, values: &AlertSettings) {
     for (kind, pairs) in [
         ("meta_attributes", &nvset::sorted(&values.meta)),
         ("instance_attributes", &nvset::sorted(&values.parameters)),
@@ -115,7 +115,7 @@ fn push_sets(element: &mut Element, id: &str, values: &Values) {
 }
 
 /// Updates an alert or a recipient. `main` is its required attribute, `path` or `value`.
-fn change(env: &mut Environment<'_>, id: &str, values: &Values, main: &str) {
+fn change(env: &mut Environment<'_>, id: &str, values: &AlertSettings, main: &str) {
     if let Some(element) = env.cib.find_id_mut(id) {
         for name in [main, "description"] {
             match nvset::get(&values.options, name) {
@@ -193,7 +193,7 @@ fn stored_values(cib: &Element, alert: &str) -> Vec<(Option<String>, Pairs)> {
 }
 
 /// Creates an alert.
-pub fn create(env: &mut Environment<'_>, values: &Values) -> Outcome {
+pub fn create(env: &mut Environment<'_>, values: &AlertSettings) -> Outcome {
     let path = values.get("path").map(str::to_owned);
     if path.is_none() {
         env.check_required(vec!["path".into()], "", None);
@@ -233,7 +233,7 @@ fn missing(env: &Environment<'_>, id: &str, name: &str, kind: &str) -> Option<Me
 }
 
 /// Updates an alert.
-pub fn update(env: &mut Environment<'_>, id: &str, values: &Values) -> Outcome {
+pub fn update(env: &mut Environment<'_>, id: &str, values: &AlertSettings) -> Outcome {
     if let Some(message) = missing(env, id, "alert", "alert") {
         return Err(Failed::because(message));
     }
@@ -265,22 +265,22 @@ fn remove_named(env: &mut Environment<'_>, ids: &[String], name: &str, kind: &st
         }
     }
     env.checked()?;
-    let goes =
+    let is_removed =
         |e: &Element| e.name() == name && e.id().is_some_and(|id| ids.iter().any(|i| i == id));
     let alerts = env.section("alerts");
-    alerts.retain_children(|e| !goes(e));
+    alerts.retain_children(|e| !is_removed(e));
     for alert in alerts.children_mut() {
-        alert.retain_children(|e| !goes(e));
+        alert.retain_children(|e| !is_removed(e));
     }
     Ok(())
 }
 
 fn check_value(env: &mut Environment<'_>, alert: &str, value: &str, besides: &str, force: bool) {
-    let twin = find(&env.cib, alert, "alert").is_some_and(|a| {
+    let is_duplicate = find(&env.cib, alert, "alert").is_some_and(|a| {
         a.children_named("recipient")
             .any(|r| r.get("value") == Some(value) && r.id() != Some(besides))
     });
-    if twin {
+    if is_duplicate {
         env.forceable(Message::RecipientExists { value: value.into(), alert: alert.into() }, force);
     }
 }
@@ -289,7 +289,7 @@ fn check_value(env: &mut Environment<'_>, alert: &str, value: &str, besides: &st
 pub fn add_recipient(
     env: &mut Environment<'_>,
     alert: &str,
-    values: &Values,
+    values: &AlertSettings,
     force: bool,
 ) -> Outcome {
     if let Some(message) = missing(env, alert, "alert", "alert") {
@@ -325,7 +325,7 @@ pub fn add_recipient(
 pub fn update_recipient(
     env: &mut Environment<'_>,
     id: &str,
-    values: &Values,
+    values: &AlertSettings,
     force: bool,
 ) -> Outcome {
     if let Some(message) = missing(env, id, "recipient", "alert recipient") {

@@ -10,7 +10,7 @@ use crate::nvset::Pairs;
 use crate::removal::Removal;
 use crate::report::{Failed, Outcome, Report, Severity};
 use crate::resource::create::{self, Target};
-use crate::resource::group::Place;
+use crate::resource::group::InsertPosition;
 use crate::text::{plural, quoted};
 
 /// The valid options of a ticket.
@@ -316,7 +316,7 @@ pub fn create(
             id: format!("booth-{name}-{part}"),
             agent: agent.to_owned(),
             parameters: vec![(option.to_owned(), value.to_owned())],
-            target: Target::Group { group: group.clone(), place: Place::End },
+            target: Target::Group { group: group.clone(), place: InsertPosition::End },
             force,
             ..create::Request::default()
         };

@@ -67,7 +67,7 @@ impl Defaults {
     }
 
     /// Removes the sets whose rules have expired.
-    pub fn without_expired(&mut self) {
+    pub fn remove_expired(&mut self) {
         for sets in self.sets() {
             sets.retain(|set| !set.rule.as_ref().is_some_and(RuleView::is_expired));
         }
@@ -127,7 +127,7 @@ pub struct NewSet {
 /// Creates a set of defaults.
 pub fn create(env: &mut Environment<'_>, kind: Kind, new: &NewSet, force: bool) -> Outcome {
     if new.rule.is_some() {
-        env.require_schema(schema::OF_RULES);
+        env.require_schema(schema::MIN_FOR_RULES);
     }
     env.check_names(
         new.options.iter().map(|(name, _)| name.as_str()),
@@ -206,9 +206,9 @@ fn warn_meta(env: &mut Environment<'_>, meta: &Pairs, rule: Option<&Expression>)
     }
 }
 
-fn missing_sets(env: &mut Environment<'_>, kind: Kind, ids: &[String]) -> Outcome {
+fn check_sets_exist(env: &mut Environment<'_>, kind: Kind, ids: &[String]) -> Outcome {
     let there: Vec<String> = env
-        .peek(kind.section())
+        .find_section(kind.section())
         .into_iter()
         .flat_map(Element::children)
         .filter_map(|set| set.id().map(str::to_owned))
@@ -230,7 +230,7 @@ fn missing_sets(env: &mut Environment<'_>, kind: Kind, ids: &[String]) -> Outcom
 
 /// Deletes sets of defaults.
 pub fn delete(env: &mut Environment<'_>, kind: Kind, ids: &[String]) -> Outcome {
-    missing_sets(env, kind, ids)?;
+    check_sets_exist(env, kind, ids)?;
     env.section(kind.section())
         .retain_children(|set| !set.id().is_some_and(|id| ids.iter().any(|i| i == id)));
     Ok(())
@@ -238,7 +238,7 @@ pub fn delete(env: &mut Environment<'_>, kind: Kind, ids: &[String]) -> Outcome 
 
 /// Updates the values in a set of defaults.
 pub fn update_set(env: &mut Environment<'_>, kind: Kind, id: &str, meta: &Pairs) -> Outcome {
-    missing_sets(env, kind, &[id.to_owned()])?;
+    check_sets_exist(env, kind, &[id.to_owned()])?;
     if kind == Kind::Resources {
         warn_meta(env, meta, None);
     }

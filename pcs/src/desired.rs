@@ -27,7 +27,7 @@ const SECTIONS: [&str; 10] = [
 ];
 
 /// The sections that must exist even if they are empty.
-const NEEDED: [&str; 4] = ["crm_config", "nodes", "resources", "constraints"];
+const REQUIRED_SECTIONS: [&str; 4] = ["crm_config", "nodes", "resources", "constraints"];
 
 /// Properties that the cluster writes itself.
 const OWN_PROPERTIES: [&str; 5] =
@@ -37,7 +37,7 @@ const OWN_PROPERTIES: [&str; 5] =
 const OWN_SET: &str = "cib-bootstrap-options";
 
 /// The attributes of the `cib` element that are counters or runtime state, and are not exported.
-const FACTS: [&str; 11] = [
+const RUNTIME_ATTRIBUTES: [&str; 11] = [
     "admin_epoch",
     "epoch",
     "num_updates",
@@ -60,7 +60,7 @@ fn is_own_property(pair: &Element) -> bool {
 pub fn export(cib: &Element) -> Element {
     let mut exported = Element::new("cib");
     for (name, value) in cib.attributes() {
-        if !FACTS.contains(&name) && !name.starts_with("update-") {
+        if !RUNTIME_ATTRIBUTES.contains(&name) && !name.starts_with("update-") {
             exported.set(name, value);
         }
     }
@@ -125,7 +125,7 @@ pub fn apply(env: &mut Environment<'_>, desired: &Element) -> Outcome {
             // An empty section is equivalent to a missing one, so nothing changes.
             continue;
         }
-        if is_empty && !NEEDED.contains(&section.name()) {
+        if is_empty && !REQUIRED_SECTIONS.contains(&section.name()) {
             env.cib
                 .child_or_insert("configuration")
                 .retain_children(|other| other.name() != section.name());
@@ -211,19 +211,21 @@ fn merged_nodes(
     }
     env.checked()?;
     for node in merged.children_mut() {
-        let Some(wish) = node.get("uname").and_then(|name| wanted.get(name)) else { continue };
+        let Some(desired_node) = node.get("uname").and_then(|name| wanted.get(name)) else {
+            continue;
+        };
         let gone: Vec<String> = node
             .attributes()
             .map(|(name, _)| name.to_owned())
-            .filter(|name| name != "id" && wish.get(name).is_none())
+            .filter(|name| name != "id" && desired_node.get(name).is_none())
             .collect();
         for name in gone {
             node.unset(&name);
         }
-        for (name, value) in wish.attributes().filter(|(name, _)| *name != "id") {
+        for (name, value) in desired_node.attributes().filter(|(name, _)| *name != "id") {
             node.set(name, value);
         }
-        *node.content_mut() = wish.content().to_vec();
+        *node.content_mut() = desired_node.content().to_vec();
     }
     Ok(merged)
 }

@@ -9,7 +9,7 @@ use crate::environment::Environment;
 use crate::nvset::{self, Pairs};
 use crate::report::Outcome;
 use crate::resource::create::{self, Target};
-use crate::resource::group::{self, Place};
+use crate::resource::group::{self, InsertPosition};
 use crate::resource::{delete, parent, primitives, update};
 
 /// The resource agent of a director.
@@ -73,7 +73,7 @@ pub fn create(env: &mut Environment<'_>, request: &Request) -> Outcome {
     let group = known.iter().find_map(group_of).unwrap_or_else(|| format!("{}-group", request.id));
     let alone: Vec<String> = known.iter().filter(|id| group_of(id).is_none()).cloned().collect();
     if !alone.is_empty() {
-        group::add(env, &group, &Place::End, &alone)?;
+        group::add(env, &group, &InsertPosition::End, &alone)?;
     }
     let mut first = known.into_iter().next();
     for ip in &request.addresses {
@@ -87,14 +87,22 @@ pub fn create(env: &mut Environment<'_>, request: &Request) -> Outcome {
         let id = names.find(|id| !crate::ids::exists(&env.cib, id)).unwrap_or_default();
         let mut parameters = vec![("ip".to_owned(), ip.to_string())];
         parameters.extend(request.address_parameters.clone());
-        resource(env, request, &id, ADDRESS_AGENT, parameters, in_group(&group, Place::End))?;
+        resource(
+            env,
+            request,
+            &id,
+            ADDRESS_AGENT,
+            parameters,
+            in_group(&group, InsertPosition::End),
+        )?;
         first.get_or_insert(id);
     }
-    let target = first.map_or(Target::Alone, |first| in_group(&group, Place::Before(first)));
+    let target =
+        first.map_or(Target::Alone, |first| in_group(&group, InsertPosition::Before(first)));
     resource(env, request, &request.id, AGENT, request.parameters.clone(), target)
 }
 
-fn in_group(group: &str, place: Place) -> Target {
+fn in_group(group: &str, place: InsertPosition) -> Target {
     Target::Group { group: group.to_owned(), place }
 }
 

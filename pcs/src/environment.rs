@@ -66,7 +66,7 @@ impl<'a> Environment<'a> {
     }
 
     /// Returns a section of the configuration, if it exists.
-    pub fn peek(&self, name: &str) -> Option<&Element> {
+    pub fn find_section(&self, name: &str) -> Option<&Element> {
         self.cib.at(&["configuration", name])
     }
 }

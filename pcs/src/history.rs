@@ -15,7 +15,7 @@ pub fn forget(cib: &mut Element, resource: Option<&str>, node: Option<&str>, onl
             .filter_map(|e| e.id().map(str::to_owned))
             .collect()
     });
-    let is_meant = |id: &str| {
+    let is_selected = |id: &str| {
         let base = id.split(':').next().unwrap_or(id);
         primitives.as_ref().is_none_or(|all| all.iter().any(|primitive| primitive == base))
     };
@@ -35,7 +35,7 @@ pub fn forget(cib: &mut Element, resource: Option<&str>, node: Option<&str>, onl
                     .or_else(|| name.strip_prefix("last-failure-"))
                     .map(|rest| rest.split('#').next().unwrap_or(rest));
                 match of {
-                    Some(of) if is_meant(of) => {
+                    Some(of) if is_selected(of) => {
                         counted.push(of.to_owned());
                         false
                     }
@@ -50,7 +50,7 @@ pub fn forget(cib: &mut Element, resource: Option<&str>, node: Option<&str>, onl
                 || resource
                     .children()
                     .any(|entry| entry.id().is_some_and(|id| id.ends_with("_last_failure_0")));
-            !is_meant(id) || (only_failed && !failed)
+            !is_selected(id) || (only_failed && !failed)
         });
     }
 }

@@ -8,11 +8,11 @@ use crate::environment::Environment;
 use crate::message::Message;
 
 fn may_begin(c: char) -> bool {
-    may_begin_made(c) || (!c.is_ascii() && c.is_alphabetic())
+    may_begin_generated(c) || (!c.is_ascii() && c.is_alphabetic())
 }
 
 /// Returns `true` if a generated id may start with `c`. Generated ids are ASCII only.
-fn may_begin_made(c: char) -> bool {
+fn may_begin_generated(c: char) -> bool {
     c.is_ascii_alphabetic() || c == '_'
 }
 
@@ -51,7 +51,7 @@ fn problems(id: &str, what: &str) -> Vec<Message> {
 pub fn sanitize(text: &str) -> String {
     let mut out = String::new();
     for c in text.chars() {
-        if may_begin_made(c) || (!out.is_empty() && may_follow_only(c)) {
+        if may_begin_generated(c) || (!out.is_empty() && may_follow_only(c)) {
             out.push(c);
         }
     }
@@ -73,7 +73,7 @@ fn has_own_id(element: &Element, in_acls: bool) -> bool {
 fn visit<'a>(
     element: &'a Element,
     in_acls: bool,
-    is_enough: &mut impl FnMut(&'a str) -> bool,
+    predicate: &mut impl FnMut(&'a str) -> bool,
 ) -> bool {
     if element.name() == "status" {
         return false;
@@ -83,9 +83,9 @@ fn visit<'a>(
     // A guest node's name is also the id of its implicit connection resource.
     let is_guest = element.name() == "nvpair" && element.get("name") == Some("remote-node");
     let guest = if is_guest { element.get("value") } else { None };
-    own.is_some_and(&mut *is_enough)
-        || guest.is_some_and(&mut *is_enough)
-        || element.children().any(|child| visit(child, in_acls, is_enough))
+    own.is_some_and(&mut *predicate)
+        || guest.is_some_and(&mut *predicate)
+        || element.children().any(|child| visit(child, in_acls, predicate))
 }
 
 /// Returns all ids outside the status section.

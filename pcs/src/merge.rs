@@ -12,7 +12,7 @@ const REFERENCES: [&str; 3] = ["obj_ref", "resource_ref", "role"];
 
 /// The parts of the CIB that a change affects.
 #[derive(Debug, Default)]
-struct Touched {
+struct ChangeSet {
     /// The new value of each changed attribute, by element path and attribute name. `None` if the
     /// attribute is removed.
     attributes: BTreeMap<(String, String), Option<String>>,
@@ -27,7 +27,7 @@ struct Touched {
     reordered: Vec<String>,
 }
 
-impl Touched {
+impl ChangeSet {
     fn between(base: &Element, changed: &Element) -> Self {
         let mut touched = Self::default();
         for change in patch::diff_unversioned(base, changed).children_named("change") {
@@ -74,7 +74,7 @@ impl Touched {
     }
 
     /// Returns all paths that the change affects.
-    fn places(&self) -> impl Iterator<Item = &str> {
+    fn paths(&self) -> impl Iterator<Item = &str> {
         let attributes = self.attributes.keys().map(|(path, _)| path.as_str());
         let rest = self.deleted.iter().chain(&self.created).chain(&self.reordered);
         attributes.chain(rest.map(String::as_str))
@@ -124,7 +124,7 @@ const CONTAINERS: [&str; 13] = [
     "utilization",
 ];
 
-fn same_place<'a>(element: &'a Element, other: &Element) -> Option<&'a Element> {
+fn matching_child<'a>(element: &'a Element, other: &Element) -> Option<&'a Element> {
     element.children().find(|c| c.name() == other.name() && c.id() == other.id())
 }
 
@@ -132,13 +132,15 @@ fn same_place<'a>(element: &'a Element, other: &Element) -> Option<&'a Element> 
 fn with_common_containers(base: &Element, ours: &Element, theirs: &Element) -> Element {
     let mut base = base.clone();
     for our in ours.children().filter(|child| CONTAINERS.contains(&child.name())) {
-        let their = same_place(theirs, our).filter(|their| their.same_attributes(our));
-        if their.is_some() && same_place(&base, our).is_none() {
+        let their = matching_child(theirs, our).filter(|their| their.same_attributes(our));
+        if their.is_some() && matching_child(&base, our).is_none() {
             base.push(our.without_content());
         }
     }
     for child in base.children_mut() {
-        if let (Some(our), Some(their)) = (same_place(ours, child), same_place(theirs, child)) {
+        if let (Some(our), Some(their)) =
+            (matching_child(ours, child), matching_child(theirs, child))
+        {
             *child = with_common_containers(child, our, their);
         }
     }
@@ -151,35 +153,35 @@ fn with_common_containers(base: &Element, ours: &Element, theirs: &Element) -> E
 /// Returns the names of the conflicting elements.
 pub fn onto(base: &Element, wanted: &Element, now: &Element) -> Result<Element, Vec<String>> {
     let base = &with_common_containers(base, wanted, now);
-    let (ours, theirs) = (Touched::between(base, wanted), Touched::between(base, now));
-    let mut both: Vec<String> = Vec::new();
+    let (ours, theirs) = (ChangeSet::between(base, wanted), ChangeSet::between(base, now));
+    let mut conflicts: Vec<String> = Vec::new();
     for (place, value) in &ours.attributes {
         // The root element's version counters are not a conflict.
         if place.0 != "/cib" && theirs.attributes.get(place).is_some_and(|other| other != value) {
-            both.push(name_of(&place.0));
+            conflicts.push(name_of(&place.0));
         }
     }
     for (one, other) in [(&ours, &theirs), (&theirs, &ours)] {
         for gone in &one.deleted {
-            both.extend(other.places().filter(|place| is_in(place, gone)).map(name_of));
+            conflicts.extend(other.paths().filter(|place| is_in(place, gone)).map(name_of));
         }
     }
-    both.extend(ours.ids.iter().filter(|id| theirs.ids.contains(id)).cloned());
-    both.extend(
+    conflicts.extend(ours.ids.iter().filter(|id| theirs.ids.contains(id)).cloned());
+    conflicts.extend(
         ours.created.iter().filter(|path| theirs.created.contains(path)).map(|p| name_of(p)),
     );
-    both.extend(
+    conflicts.extend(
         ours.reordered.iter().filter(|path| theirs.reordered.contains(path)).map(|p| name_of(p)),
     );
     for (one, other) in [(now, &ours), (wanted, &theirs)] {
         let left = crate::ids::all(one);
         let gone = |id: &&String| !left.contains(id.as_str()) && base.find_id(id).is_some();
-        both.extend(other.referred.iter().filter(gone).cloned());
+        conflicts.extend(other.referred.iter().filter(gone).cloned());
     }
-    both.sort();
-    both.dedup();
-    if !both.is_empty() {
-        return Err(both);
+    conflicts.sort();
+    conflicts.dedup();
+    if !conflicts.is_empty() {
+        return Err(conflicts);
     }
     let change = patch::diff_unversioned(base, wanted);
     let mut merged = patch::apply(now, &change).map_err(|error| vec![error.to_string()])?;

@@ -5,9 +5,9 @@ use serde::Serialize;
 use crate::removal_text::{References, text_of_dependants, text_of_references};
 use crate::report::{FORCE_MARK, FORCE_NOTE};
 use crate::text::{
-    allowed_options, indented, instead, keyword_list, kinds_of, of_member, one_of_deprecated,
-    option_word, option_word_plain, plural, quoted, quoted_all, quoted_in_order, quoted_or,
-    quoted_with, typed, wanted,
+    allowed_options, allowed_values, indented, keyword_list, kinds_of, of_member,
+    one_of_deprecated, option_word, option_word_plain, plural, quoted, quoted_all, quoted_in_order,
+    quoted_or, quoted_with, use_instead, with_kind,
 };
 
 /// The message of a report. In JSON, the variant name is the code and the fields are the payload.
@@ -44,11 +44,11 @@ pub enum Message {
     OptionNeedsOther { kind: String, option: String, other: String },
     #[error("required {} {} {} missing", option_word_plain(.kind, .names.len()), quoted(.names), plural(.names.len(), "is", "are"))]
     RequiredOptionsMissing { names: Vec<String>, kind: String },
-    #[error("'{value}' is not a valid {name} value, use {}", wanted(.choices, .words.as_deref()))]
+    #[error("'{value}' is not a valid {name} value, use {}", allowed_values(.choices, .words.as_deref()))]
     InvalidOptionValue { name: String, value: String, choices: Vec<String>, words: Option<String> },
     #[error("{} has to be specified", one_of_deprecated(.kind, .names, .deprecated))]
     RequiredOneOf { names: Vec<String>, deprecated: Vec<String>, kind: String },
-    #[error("{} is deprecated and might be removed in a future release, therefore it should not be used{}", typed(.kind, &format!("option '{name}'")), instead(.replaced_by))]
+    #[error("{} is deprecated and might be removed in a future release, therefore it should not be used{}", with_kind(.kind, &format!("option '{name}'")), use_instead(.replaced_by))]
     DeprecatedOption { name: String, replaced_by: Vec<String>, kind: String },
     #[error("{name} cannot be empty")]
     ParameterEmpty { name: String },
@@ -329,7 +329,7 @@ pub enum Message {
     NodeValidationSkipped,
     #[error("Node '{node}' does not seem to be in the cluster")]
     NodeNotInCluster { node: String, near: Option<String> },
-    #[error("Only one of {} {} can be used", typed(.kind, "options"), quoted_with(.names, " and "))]
+    #[error("Only one of {} {} can be used", with_kind(.kind, "options"), quoted_with(.names, " and "))]
     MutuallyExclusive { names: Vec<String>, kind: String },
     #[error("invalid role value '{role}', allowed values are: {}", quoted(.allowed))]
     InvalidRole { role: String, allowed: Vec<String> },

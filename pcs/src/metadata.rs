@@ -117,7 +117,7 @@ pub struct AgentMetadata {
     /// The actions, in metadata order.
     pub actions: Vec<Action>,
     /// `true` if the agent follows OCF 1.1, which requires it to list all supported actions.
-    pub names_all_actions: bool,
+    pub lists_all_actions: bool,
 }
 
 impl AgentMetadata {
@@ -128,7 +128,7 @@ impl AgentMetadata {
 
     /// Returns `true` unless the metadata shows that the agent does not support `promote`.
     pub fn may_be_promoted(&self) -> bool {
-        !self.names_all_actions || self.actions.iter().any(|action| action.name == "promote")
+        !self.lists_all_actions || self.actions.iter().any(|action| action.name == "promote")
     }
 
     /// Returns `true` if the agent requires automatic unfencing.
@@ -146,12 +146,12 @@ impl AgentMetadata {
             NoMetadata { reason: "there is no <resource-agent> in it".to_owned() }
         })?;
         let mut metadata = Self {
-            shortdesc: described(agent, "shortdesc")
+            shortdesc: child_text(agent, "shortdesc")
                 .or_else(|| agent.get("shortdesc").map(str::to_owned)),
-            longdesc: described(agent, "longdesc"),
+            longdesc: child_text(agent, "longdesc"),
             parameters: parameters(agent),
             actions: agent.child("actions").map(actions).unwrap_or_default(),
-            names_all_actions: described(agent, "version").is_some_and(|v| v.trim() == "1.1"),
+            lists_all_actions: child_text(agent, "version").is_some_and(|v| v.trim() == "1.1"),
         };
         // The agents of these providers use the OCF shell library, which supports tracing.
         if matches!(name.provider.as_deref(), Some("heartbeat" | "pacemaker" | "systole")) {
@@ -289,7 +289,7 @@ pub fn parameters(agent: &Element) -> Vec<Parameter> {
     parameters
 }
 
-fn described(element: &Element, name: &str) -> Option<String> {
+fn child_text(element: &Element, name: &str) -> Option<String> {
     let text = element.child(name)?.text();
     let text = text.trim();
     (!text.is_empty()).then(|| text.to_owned())
@@ -316,8 +316,8 @@ fn parameter(element: &Element) -> Parameter {
         .map(str::to_owned)
         .or_else(|| yes(element.get("unique")).then(|| format!("_pcs_unique_group_{name}")));
     Parameter {
-        shortdesc: described(element, "shortdesc"),
-        longdesc: described(element, "longdesc"),
+        shortdesc: child_text(element, "shortdesc"),
+        longdesc: child_text(element, "longdesc"),
         kind: content.and_then(|c| c.get("type")).unwrap_or("string").to_owned(),
         default: content.and_then(|c| c.get("default")).map(str::to_owned),
         choices,

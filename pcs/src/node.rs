@@ -130,7 +130,7 @@ pub fn check_names(env: &mut Environment<'_>, names: &[String]) -> Outcome {
             env.error(Message::NodeNotFound { node: name.clone(), near });
         }
     }
-    if env.has_errors() { Err(Failed::Said) } else { Ok(()) }
+    if env.has_errors() { Err(Failed::ReportedWithoutSummary) } else { Ok(()) }
 }
 
 /// Sets an attribute on nodes. An empty value removes the attribute.

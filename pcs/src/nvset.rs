@@ -120,7 +120,7 @@ fn update_at(
     pairs: &[(String, String)],
     in_front: bool,
 ) {
-    crate::references::write_out(cib, owner);
+    crate::references::inline_references(cib, owner);
     let set_id = {
         let Some(owner_element) = cib.find_id(owner) else { return };
         match owner_element.child(kind) {

@@ -8,7 +8,7 @@ use crate::environment::Environment;
 use crate::message::Message;
 use crate::metadata::AgentMetadata;
 use crate::nvset::{self, Pairs};
-use crate::options::{self, Wanted};
+use crate::options::{self, ValidValues};
 
 /// The valid options of an operation.
 pub const OPTIONS: [&str; 12] = [
@@ -33,25 +33,25 @@ const BOOLEANS: [&str; 2] = ["record-pending", "enabled"];
 
 /// The boolean values listed in error messages. Pacemaker's other spellings are accepted too, and
 /// converted to these.
-const SCHEMA_BOOLEANS: Wanted<'static> =
-    Wanted::Words("a boolean value: '0', '1', 'false', 'true'");
-const TIMES: Wanted<'static> = Wanted::Words("time interval (e.g. 1, 2s, 3m, 4h, ...)");
+const SCHEMA_BOOLEANS: ValidValues<'static> =
+    ValidValues::Words("a boolean value: '0', '1', 'false', 'true'");
+const TIMES: ValidValues<'static> = ValidValues::Words("time interval (e.g. 1, 2s, 3m, 4h, ...)");
 
 /// Agent actions that are not configured as resource operations.
 const NO_OPERATIONS: [&str; 5] = ["meta-data", "validate-all", "status", "metadata", "manpage"];
 
 /// Returns the default interval of an operation.
-fn usual_interval(name: &str) -> &'static str {
+fn default_interval(name: &str) -> &'static str {
     if name == "monitor" { "60s" } else { "0s" }
 }
 
 impl Environment<'_> {
     /// Upgrades the CIB schema if an operation uses `on-fail=demote`, and then reports
     /// `upgrade_message`.
-    pub(crate) fn require_schema_for(&mut self, operations: &[Pairs], told: Message) {
+    pub(crate) fn require_schema_for(&mut self, operations: &[Pairs], upgrade_message: Message) {
         let demotes = |pairs: &Pairs| nvset::get(pairs, "on-fail") == Some("demote");
         if operations.iter().any(demotes) {
-            self.raise_schema(crate::schema::OF_DEMOTE, told);
+            self.raise_schema(crate::schema::MIN_FOR_DEMOTE, upgrade_message);
         }
     }
 
@@ -86,12 +86,17 @@ impl Environment<'_> {
         let name = nvset::get(operation, "name").unwrap_or_default();
         if !known.is_empty() && !known.iter().any(|known| known == name) {
             let known: Vec<&str> = known.iter().map(String::as_str).collect();
-            let message = options::bad_value("operation name", name, Wanted::Choice(&known));
+            let message = options::bad_value("operation name", name, ValidValues::Choice(&known));
             self.forceable(message, force);
         }
         for (name, choices) in [("role", ROLES.as_slice()), ("on-fail", ON_FAIL.as_slice())] {
             if let Some(value) = nvset::get(operation, name) {
-                self.check_value(name, value, choices.contains(&value), Wanted::Choice(choices));
+                self.check_value(
+                    name,
+                    value,
+                    choices.contains(&value),
+                    ValidValues::Choice(choices),
+                );
             }
         }
         for name in BOOLEANS {
@@ -121,7 +126,7 @@ impl Environment<'_> {
         let mut seen: BTreeMap<(String, String), Vec<String>> = BTreeMap::new();
         for operation in operations {
             let name = nvset::get(operation, "name").unwrap_or_default();
-            let interval = nvset::get(operation, "interval").unwrap_or(usual_interval(name));
+            let interval = nvset::get(operation, "interval").unwrap_or(default_interval(name));
             // Invalid intervals are compared as text.
             let time =
                 options::seconds(interval).map_or_else(|| interval.to_owned(), |s| s.to_string());
@@ -161,7 +166,7 @@ fn advised(metadata: &AgentMetadata, stonith: bool) -> Vec<Pairs> {
         .filter(|action| !NO_OPERATIONS.contains(&action.name.as_str()))
         .filter(|action| !stonith || action.name == "monitor")
         .map(|action| {
-            let interval = action.interval.as_deref().unwrap_or(usual_interval(&action.name));
+            let interval = action.interval.as_deref().unwrap_or(default_interval(&action.name));
             let mut pairs = vec![
                 ("name".to_owned(), action.name.clone()),
                 ("interval".to_owned(), interval.to_owned()),
@@ -183,11 +188,11 @@ fn advised(metadata: &AgentMetadata, stonith: bool) -> Vec<Pairs> {
 
 /// Returns the default operations of a new resource in metadata order, and the adjusted monitor
 /// intervals as `(old, new)`.
-pub fn usual(metadata: &AgentMetadata, stonith: bool) -> (Vec<Pairs>, Vec<(String, String)>) {
+pub fn defaults(metadata: &AgentMetadata, stonith: bool) -> (Vec<Pairs>, Vec<(String, String)>) {
     let mut all = advised(metadata, stonith);
     if !all.iter().any(|pairs| nvset::get(pairs, "name") == Some("monitor")) {
         let pair = |name: &str, value: &str| (name.to_owned(), value.to_owned());
-        all.push(vec![pair("name", "monitor"), pair("interval", usual_interval("monitor"))]);
+        all.push(vec![pair("name", "monitor"), pair("interval", default_interval("monitor"))]);
     }
     let changed = distinct_intervals(&mut all, 0);
     (all, changed)
@@ -218,7 +223,7 @@ pub fn complete(
     }
     for pairs in &mut all {
         if nvset::get(pairs, "interval").is_none() {
-            let interval = usual_interval(&name_of(pairs));
+            let interval = default_interval(&name_of(pairs));
             pairs.push(("interval".to_owned(), interval.to_owned()));
         }
     }

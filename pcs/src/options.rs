@@ -40,7 +40,7 @@ pub fn schema_boolean(text: &str) -> String {
 
 /// A description of the valid values of an option, for error messages.
 #[derive(Clone, Copy, Debug)]
-pub enum Wanted<'a> {
+pub enum ValidValues<'a> {
     /// A list of the valid values.
     Choice(&'a [&'a str]),
     /// A free-text description.
@@ -48,15 +48,15 @@ pub enum Wanted<'a> {
 }
 
 /// The description of a Pacemaker boolean.
-pub const BOOLEANS: Wanted<'static> = Wanted::Words(
+pub const BOOLEANS: ValidValues<'static> = ValidValues::Words(
     "a pacemaker boolean value: '0', '1', 'false', 'n', 'no', 'off', 'on', 'true', 'y', 'yes'",
 );
 
 /// Creates the message for an invalid option value.
-pub fn bad_value(name: &str, value: &str, wanted: Wanted<'_>) -> Message {
+pub fn bad_value(name: &str, value: &str, wanted: ValidValues<'_>) -> Message {
     let (choices, words) = match wanted {
-        Wanted::Choice(choices) => (choices.iter().map(|c| (*c).to_owned()).collect(), None),
-        Wanted::Words(words) => (Vec::new(), Some(words.to_owned())),
+        ValidValues::Choice(choices) => (choices.iter().map(|c| (*c).to_owned()).collect(), None),
+        ValidValues::Words(words) => (Vec::new(), Some(words.to_owned())),
     };
     Message::InvalidOptionValue { name: name.into(), value: value.into(), choices, words }
 }
@@ -114,7 +114,7 @@ impl Environment<'_> {
     }
 
     /// Reports an invalid value unless `good` is `true`.
-    pub fn check_value(&mut self, name: &str, value: &str, good: bool, wanted: Wanted<'_>) {
+    pub fn check_value(&mut self, name: &str, value: &str, good: bool, wanted: ValidValues<'_>) {
         if !good {
             self.error(bad_value(name, value, wanted));
         }

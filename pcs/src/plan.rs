@@ -6,7 +6,7 @@ use cib::Element;
 use cib::secrets::Masking;
 use model::WallTime;
 use pengine::PlannedAction;
-use pengine::explain::{About, Explained, Explanation, explain_into};
+use pengine::explain::{ExplainScope, Explained, Explanation, explain_into};
 use serde::Serialize;
 
 use crate::plan_time::{self, Timing};
@@ -14,7 +14,7 @@ use crate::plan_time::{self, Timing};
 /// The kind of change to a configuration element.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Fate {
+pub enum ChangeKind {
     Created,
     /// The element's attributes, contents or parent changed.
     Changed,
@@ -25,7 +25,7 @@ pub enum Fate {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ElementChange {
     /// The kind of change.
-    pub fate: Fate,
+    pub fate: ChangeKind,
     /// The XML element name.
     pub element: String,
     pub id: String,
@@ -89,17 +89,17 @@ impl Stage {
 ///
 /// It can be computed in parallel with the result for the changed CIB.
 #[derive(Debug)]
-pub struct Outlook {
+pub struct Baseline {
     actions: Vec<Consequence>,
     messages: Vec<pengine::Message>,
 }
 
-impl Outlook {
+impl Baseline {
     /// Runs the scheduler on `document`.
     pub fn of(document: &Element, now: WallTime, options: &pengine::Options) -> Self {
-        let told = explain_into(document, now, options, About::Actions, ());
-        let actions = consequences(&told, &plan_time::Schedule::default());
-        Self { actions, messages: told.plan.report.messages }
+        let explained = explain_into(document, now, options, ExplainScope::Actions, ());
+        let actions = consequences(&explained, &plan_time::Schedule::default());
+        Self { actions, messages: explained.plan.report.messages }
     }
 
     /// Returns the planned actions.
@@ -116,7 +116,7 @@ pub fn stage(
     options: &pengine::Options,
 ) -> Stage {
     stage_after(before, after, now, options, &Masking::without_metadata(), || {
-        Outlook::of(before, now, options)
+        Baseline::of(before, now, options)
     })
 }
 
@@ -128,14 +128,14 @@ pub fn stage_after(
     now: WallTime,
     options: &pengine::Options,
     masking: &Masking<'_>,
-    outlook: impl FnOnce() -> Outlook,
+    baseline: impl FnOnce() -> Baseline,
 ) -> Stage {
-    let new = explain_into(after, now, options, About::Actions, pengine::Tree::default());
+    let new = explain_into(after, now, options, ExplainScope::Actions, pengine::Tree::default());
     let times = plan_time::Times::of(after, &new.plan.graph);
     let schedule = plan_time::Schedule::of(&new.plan.graph, &times);
     let new_actions = consequences(&new, &schedule);
     let configuration = differences(before, after, masking);
-    let old = outlook();
+    let old = baseline();
     let is_in = |list: &[Consequence], one: &Consequence| list.iter().any(|o| o.is_same(one));
     let prevented =
         old.actions.iter().filter(|one| !is_in(&new_actions, one)).cloned().collect::<Vec<_>>();
@@ -158,12 +158,12 @@ pub fn stage_after(
 }
 
 fn consequences<Graph>(
-    told: &Explained<Graph>,
+    explained: &Explained<Graph>,
     schedule: &plan_time::Schedule,
 ) -> Vec<Consequence> {
     let by_id: BTreeMap<&str, &Explanation> =
-        told.resources.iter().map(|one| (one.resource.as_str(), one)).collect();
-    let actions = told.plan.report.actions.iter();
+        explained.resources.iter().map(|one| (one.resource.as_str(), one)).collect();
+    let actions = explained.plan.report.actions.iter();
     actions
         .map(|action: &PlannedAction| {
             let explanation = by_id.get(action.subject.as_str());
@@ -172,7 +172,7 @@ fn consequences<Graph>(
                 subject: action.subject.clone(),
                 details: action.details.clone(),
                 reason: match explanation {
-                    Some(explanation) => status::explain_text::because(action, explanation),
+                    Some(explanation) => status::explain_text::action_reason(action, explanation),
                     None => action.reason.clone(),
                 },
                 blocked: action.blocked,
@@ -188,9 +188,9 @@ fn own_id(element: &Element) -> Option<&str> {
 }
 
 /// Elements by id, each with the id of its nearest ancestor that has one.
-type Identified<'a> = BTreeMap<&'a str, (&'a Element, Option<&'a str>)>;
+type ElementsById<'a> = BTreeMap<&'a str, (&'a Element, Option<&'a str>)>;
 
-fn collect<'a>(element: &'a Element, around: Option<&'a str>, found: &mut Identified<'a>) {
+fn collect<'a>(element: &'a Element, around: Option<&'a str>, found: &mut ElementsById<'a>) {
     let id = own_id(element);
     if let Some(id) = id {
         found.insert(id, (element, around));
@@ -200,11 +200,11 @@ fn collect<'a>(element: &'a Element, around: Option<&'a str>, found: &mut Identi
 
 /// Collects the elements of two corresponding subtrees into `old` and `new`. Skips shared children,
 /// which make up most of a copy-on-write CIB.
-fn collect_apart<'a>(
+fn collect_unshared<'a>(
     (before, after): (&'a Element, &'a Element),
     around: Option<&'a str>,
-    old: &mut Identified<'a>,
-    new: &mut Identified<'a>,
+    old: &mut ElementsById<'a>,
+    new: &mut ElementsById<'a>,
 ) {
     let id = own_id(before);
     if id != own_id(after) || before.name() != after.name() {
@@ -222,7 +222,7 @@ fn collect_apart<'a>(
         |(one, other): (&&Element, &&Element)| one.name() == other.name() && one.id() == other.id();
     if gone.len() == added.len() && gone.iter().zip(&added).all(same_place) {
         let pairs = gone.into_iter().zip(added);
-        return pairs.for_each(|pair| collect_apart(pair, around, old, new));
+        return pairs.for_each(|pair| collect_unshared(pair, around, old, new));
     }
     gone.into_iter().for_each(|child| collect(child, around, old));
     added.into_iter().for_each(|child| collect(child, around, new));
@@ -237,16 +237,17 @@ fn unshared<'a>(element: &'a Element, other: &Element) -> Vec<&'a Element> {
 /// Returns the changed configuration elements. For a created or removed subtree, lists only its
 /// root.
 pub fn differences(before: &Element, after: &Element, masking: &Masking<'_>) -> Vec<ElementChange> {
-    let (mut old, mut new) = (Identified::new(), Identified::new());
+    let (mut old, mut new) = (ElementsById::new(), ElementsById::new());
     match (before.child("configuration"), after.child("configuration")) {
-        (Some(before), Some(after)) => collect_apart((before, after), None, &mut old, &mut new),
+        (Some(before), Some(after)) => collect_unshared((before, after), None, &mut old, &mut new),
         (before, after) => {
             before.into_iter().for_each(|element| collect(element, None, &mut old));
             after.into_iter().for_each(|element| collect(element, None, &mut new));
         }
     }
-    let change = |fate: Fate, id: &str, element: &Element| {
-        let (document, known) = if fate == Fate::Removed { (before, &old) } else { (after, &new) };
+    let change = |fate: ChangeKind, id: &str, element: &Element| {
+        let (document, known) =
+            if fate == ChangeKind::Removed { (before, &old) } else { (after, &new) };
         let value =
             element.get("name").zip(element.get("value")).filter(|_| element.name() == "nvpair");
         let value = value.map(|(name, value)| {
@@ -257,7 +258,7 @@ pub fn differences(before: &Element, after: &Element, masking: &Masking<'_>) -> 
         });
         ElementChange { fate, element: element.name().to_owned(), id: id.to_owned(), value }
     };
-    let outermost = |one: &Identified<'_>, other: &Identified<'_>, fate: Fate| {
+    let outermost = |one: &ElementsById<'_>, other: &ElementsById<'_>, fate: ChangeKind| {
         one.iter()
             .filter(|(id, (_, around))| {
                 !other.contains_key(*id) && around.is_none_or(|around| other.contains_key(around))
@@ -265,26 +266,26 @@ pub fn differences(before: &Element, after: &Element, masking: &Masking<'_>) -> 
             .map(|(id, (element, _))| change(fate, id, element))
             .collect::<Vec<_>>()
     };
-    let mut changes = outermost(&old, &new, Fate::Removed);
+    let mut changes = outermost(&old, &new, ChangeKind::Removed);
     changes.extend(new.iter().filter_map(|(id, (element, around))| {
         let (was, was_around) = old.get(id)?;
         let same = was.name() == element.name()
             && was.attributes().eq(element.attributes())
             && was_around == around
-            && bare(was) == bare(element);
-        (!same).then(|| change(Fate::Changed, id, element))
+            && anonymous_children(was) == anonymous_children(element);
+        (!same).then(|| change(ChangeKind::Changed, id, element))
     }));
-    changes.extend(outermost(&new, &old, Fate::Created));
+    changes.extend(outermost(&new, &old, ChangeKind::Created));
     changes
 }
 
 /// Returns the XML of the children that have no id of their own.
-fn bare(element: &Element) -> Vec<String> {
+fn anonymous_children(element: &Element) -> Vec<String> {
     element.children().filter(|child| own_id(child).is_none()).map(Element::to_xml).collect()
 }
 
 /// Returns the ancestors of an element that have ids, outermost first.
-fn ancestors<'a>(known: &Identified<'a>, id: &str) -> Vec<&'a Element> {
+fn ancestors<'a>(known: &ElementsById<'a>, id: &str) -> Vec<&'a Element> {
     let around = |id: &str| known.get(known.get(id)?.1?).map(|(element, _)| *element);
     // Limit the length, because a duplicate id in an invalid CIB could make the chain endless.
     let chain =
@@ -296,7 +297,7 @@ fn ancestors<'a>(known: &Identified<'a>, id: &str) -> Vec<&'a Element> {
 
 #[cfg(test)]
 mod tests {
-    use super::{Element, ElementChange, Fate, Masking};
+    use super::{ChangeKind, Element, ElementChange, Masking};
 
     fn differences(before: &Element, after: &Element) -> Vec<ElementChange> {
         super::differences(before, after, &Masking::without_metadata())
@@ -315,14 +316,14 @@ mod tests {
             </resources><constraints/></configuration></cib>"#,
         )
         .unwrap();
-        let found: Vec<(Fate, String)> =
+        let found: Vec<(ChangeKind, String)> =
             differences(&before, &after).into_iter().map(|c| (c.fate, c.id)).collect();
         assert_eq!(
             found,
             [
-                (Fate::Removed, "l".to_owned()),
-                (Fate::Changed, "a".to_owned()),
-                (Fate::Created, "b".to_owned())
+                (ChangeKind::Removed, "l".to_owned()),
+                (ChangeKind::Changed, "a".to_owned()),
+                (ChangeKind::Created, "b".to_owned())
             ]
         );
         assert!(differences(&after, &after).is_empty());
@@ -360,15 +361,16 @@ mod tests {
         let apart = |document: &cib::Element| cib::parse(&document.to_xml()).unwrap();
         let found = differences(&before, &after);
         assert_eq!(found, differences(&apart(&before), &apart(&after)));
-        let found: Vec<(Fate, &str)> = found.iter().map(|c| (c.fate, c.id.as_str())).collect();
+        let found: Vec<(ChangeKind, &str)> =
+            found.iter().map(|c| (c.fate, c.id.as_str())).collect();
         assert_eq!(
             found,
             [
-                (Fate::Removed, "m"),
+                (ChangeKind::Removed, "m"),
                 // `a` counts as changed because its `operations` element, which has no id, changed.
-                (Fate::Changed, "a"),
-                (Fate::Changed, "c"),
-                (Fate::Created, "p")
+                (ChangeKind::Changed, "a"),
+                (ChangeKind::Changed, "c"),
+                (ChangeKind::Created, "p")
             ]
         );
     }

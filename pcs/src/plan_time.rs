@@ -149,12 +149,12 @@ impl Schedule {
             operations.extend(actions.map(|action| operation(action, inputs.clone(), times)));
         }
         let mut schedule = Self { operations, spans: BTreeMap::new() };
-        schedule.spread();
+        schedule.compute_spans();
         schedule
     }
 
     /// Computes the spans. Each operation starts when all its inputs have ended.
-    fn spread(&mut self) {
+    fn compute_spans(&mut self) {
         let known: BTreeSet<&str> = self.operations.iter().map(|o| o.id.as_str()).collect();
         let mut left: Vec<&Operation> = self.operations.iter().collect();
         let mut spans: BTreeMap<String, (u64, u64)> = BTreeMap::new();

@@ -7,7 +7,7 @@ use crate::ids;
 use crate::message::Message;
 use crate::metadata::{OptionClass, Parameter};
 use crate::nvset::{self, Pairs, SetView};
-use crate::options::{self, Wanted};
+use crate::options::{self, ValidValues};
 use crate::report::Outcome;
 
 /// The id of the default property set.
@@ -19,7 +19,7 @@ pub const GENERATED: [&str; 5] =
 
 /// The properties that only Systole has. Error messages omit them from the list of allowed names,
 /// so that the list matches the original pcs. `pcs property describe` does show them.
-const OWN: [&str; 1] = ["fencing-limit"];
+const SYSTOLE_ONLY: [&str; 1] = ["fencing-limit"];
 
 /// The maximum number of characters of a property name that are used in its id.
 const ID_NAME_MAX: usize = 20;
@@ -72,8 +72,10 @@ pub fn set(env: &mut Environment<'_>, pairs: &Pairs, force: bool, sbd: Sbd) -> O
     let given: Pairs = pairs.iter().filter(|(_, v)| !v.is_empty()).cloned().collect();
     check_removed(env, &removed, &set_id, force);
     let names: Vec<&str> = given.iter().map(|(name, _)| name.as_str()).collect();
-    let others =
-        names.iter().copied().filter(|name| !GENERATED.contains(name) && !OWN.contains(name));
+    let others = names
+        .iter()
+        .copied()
+        .filter(|name| !GENERATED.contains(name) && !SYSTOLE_ONLY.contains(name));
     env.check_names(others, &listed(&known), "cluster property", Some(force));
     check_forbidden(env, pairs.iter().map(|(name, _)| name.as_str()), &known);
     check_values(env, &given, &known, force);
@@ -118,7 +120,7 @@ fn check_removed(env: &mut Environment<'_>, removed: &[&str], set_id: &str, forc
 
 /// Returns the property names to list as allowed in error messages.
 fn listed(known: &[Parameter]) -> Vec<&str> {
-    known.iter().map(|p| p.name.as_str()).filter(|name| !OWN.contains(name)).collect()
+    known.iter().map(|p| p.name.as_str()).filter(|name| !SYSTOLE_ONLY.contains(name)).collect()
 }
 
 /// Rejects changes to the properties that the cluster sets itself, even with `--force`.
@@ -151,41 +153,45 @@ fn bad_value(parameter: &Parameter, value: &str) -> Option<Message> {
     let (good, wanted) = match parameter.kind.as_str() {
         "boolean" => (
             options::is_boolean(value),
-            Wanted::Words(
+            ValidValues::Words(
                 "a pacemaker boolean value: '0', '1', 'false', 'n', 'no', 'off', 'on', 'true', 'y', 'yes'",
             ),
         ),
         "nonnegative_integer" => {
             let number = value.strip_prefix('+').unwrap_or(value);
             let is_number = !number.is_empty() && number.chars().all(|c| c.is_ascii_digit());
-            (is_infinity(value) || is_number, Wanted::Words("a positive integer or INFINITY"))
+            (is_infinity(value) || is_number, ValidValues::Words("a positive integer or INFINITY"))
         }
         "integer" => {
             let number = value.strip_prefix(['+', '-']).unwrap_or(value);
             let good = is_infinity(number)
                 || (!number.is_empty() && number.chars().all(|c| c.is_ascii_digit()));
-            (good, Wanted::Words("an integer or INFINITY or -INFINITY"))
+            (good, ValidValues::Words("an integer or INFINITY or -INFINITY"))
         }
-        "count" => (value.parse::<u32>().is_ok(), Wanted::Words("an integer from 0")),
-        "score" => (options::is_score(value), Wanted::Words("an integer or INFINITY or -INFINITY")),
+        "count" => (value.parse::<u32>().is_ok(), ValidValues::Words("an integer from 0")),
+        "score" => {
+            (options::is_score(value), ValidValues::Words("an integer or INFINITY or -INFINITY"))
+        }
         "percentage" => (
             value
                 .strip_suffix('%')
                 .is_some_and(|n| !n.is_empty() && n.chars().all(|c| c.is_ascii_digit())),
-            Wanted::Words("a non-negative integer followed by '%' (e.g. 0%, 50%, 200%, ...)"),
+            ValidValues::Words("a non-negative integer followed by '%' (e.g. 0%, 50%, 200%, ...)"),
         ),
         "duration" => (
             options::is_timeout(value) || model::calendar::Duration::parse(value).is_some(),
-            Wanted::Words("time interval (e.g. 1, 2s, 3m, 4h, PT1H2M3S, ...)"),
+            ValidValues::Words("time interval (e.g. 1, 2s, 3m, 4h, PT1H2M3S, ...)"),
         ),
-        "time" | "timeout" => {
-            (options::is_timeout(value), Wanted::Words("time interval (e.g. 1, 2s, 3m, 4h, ...)"))
-        }
+        "time" | "timeout" => (
+            options::is_timeout(value),
+            ValidValues::Words("time interval (e.g. 1, 2s, 3m, 4h, ...)"),
+        ),
         "select" => {
             let choices: Vec<&str> = parameter.choices.iter().map(String::as_str).collect();
             let good = choices.contains(&value);
-            return (!good)
-                .then(|| options::bad_value(&parameter.name, value, Wanted::Choice(&choices)));
+            return (!good).then(|| {
+                options::bad_value(&parameter.name, value, ValidValues::Choice(&choices))
+            });
         }
         _ => return None,
     };
@@ -203,7 +209,7 @@ fn check_watchdog_timeout(env: &mut Environment<'_>, pairs: &Pairs, force: bool,
             "stonith-watchdog-timeout",
             value,
             false,
-            Wanted::Words("time interval (e.g. 1, 2s, 3m, 4h, ...)"),
+            ValidValues::Words("time interval (e.g. 1, 2s, 3m, 4h, ...)"),
         );
         return;
     }

@@ -34,7 +34,7 @@ pub fn resolved<'a>(cib: &Element, element: &'a Element) -> Cow<'a, Element> {
 
 /// Replaces a resource's references with copies of their targets, so that a later change affects
 /// only this resource.
-pub fn write_out(cib: &mut Element, owner: &str) {
+pub fn inline_references(cib: &mut Element, owner: &str) {
     let Some(element) = cib.find_id(owner) else { return };
     let refers = |part: &Element| PARTS.contains(&part.name()) && part.get("id-ref").is_some();
     if !element.children().any(refers) {
@@ -65,7 +65,7 @@ fn rename(cib: &Element, element: &mut Element, owner: &str) {
 
 #[cfg(test)]
 mod tests {
-    use super::{resolved, write_out};
+    use super::{inline_references, resolved};
 
     const DOCUMENT: &str = r#"<cib><primitive id="a"><instance_attributes id="s"><nvpair id="n" name="x" value="1"/></instance_attributes><operations id="o"><op id="m" name="monitor" interval="9"/></operations></primitive><primitive id="b"><instance_attributes id-ref="s"/><operations id-ref="o"/></primitive></cib>"#;
 
@@ -79,7 +79,7 @@ mod tests {
     #[test]
     fn copies_have_ids_of_their_own_and_the_original_stays() {
         let mut cib = cib::parse(DOCUMENT).unwrap();
-        write_out(&mut cib, "b");
+        inline_references(&mut cib, "b");
         let expected = r#"<primitive id="b"><instance_attributes id="b-s"><nvpair id="b-n" name="x" value="1"/></instance_attributes><operations id="b-o"><op id="b-m" name="monitor" interval="9"/></operations></primitive>"#;
         assert_eq!(cib.find_id("b").unwrap().to_xml_compact(), expected);
         assert!(DOCUMENT.contains(&cib.find_id("a").unwrap().to_xml_compact()));

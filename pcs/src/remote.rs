@@ -6,19 +6,19 @@ use crate::environment::Environment;
 use crate::ids;
 use crate::message::Message;
 use crate::nvset::{self, Pairs};
-use crate::options::{self, Wanted};
+use crate::options::{self, ValidValues};
 use crate::removal::Removal;
 use crate::report::{Failed, Outcome};
 use crate::resource::create::{self, Request};
 use crate::{node, resource};
 
 /// If the CIB is a file, reports the steps that the user must perform on the hosts manually.
-fn tell_about_hosts(env: &mut Environment<'_>, hosts: &[String], coming: bool) {
+fn report_manual_steps(env: &mut Environment<'_>, hosts: &[String], is_adding: bool) {
     if env.live {
         return;
     }
     let nodes = hosts.to_vec();
-    if coming {
+    if is_adding {
         env.info(Message::DistributionSkipped {
             what: "pacemaker authkey".into(),
             nodes: nodes.clone(),
@@ -117,7 +117,7 @@ pub fn add_remote(
     }
     env.checked()?;
     create::create_remote(env, name, &address, request)?;
-    tell_about_hosts(env, &[name.to_owned()], true);
+    report_manual_steps(env, &[name.to_owned()], true);
     Ok(())
 }
 
@@ -128,12 +128,12 @@ pub fn add_guest(env: &mut Environment<'_>, name: &str, id: &str, typed: &Pairs)
     begin_guest(env, name, typed);
     env.check_names(typed.iter().map(|(n, _)| n.as_str()), &GUEST_OPTIONS, "guest", None);
     if let Some(timeout) = nvset::get(typed, "remote-connect-timeout") {
-        let wanted = Wanted::Words("time interval (e.g. 1, 2s, 3m, 4h, ...)");
+        let wanted = ValidValues::Words("time interval (e.g. 1, 2s, 3m, 4h, ...)");
         env.check_value("remote-connect-timeout", timeout, options::is_timeout(timeout), wanted);
     }
     if let Some(port) = nvset::get(typed, "remote-port") {
         let good = port.parse::<u16>().is_ok_and(|port| port > 0);
-        env.check_value("remote-port", port, good, Wanted::Words("a port number (1..65535)"));
+        env.check_value("remote-port", port, good, ValidValues::Words("a port number (1..65535)"));
     }
     check_free(env, Some(name), Some(nvset::get(typed, "remote-addr").unwrap_or(name)));
     match resource::find(&env.cib, id) {
@@ -163,7 +163,7 @@ pub fn add_guest(env: &mut Environment<'_>, name: &str, id: &str, typed: &Pairs)
     }
     meta.push(("remote-node".into(), name.into()));
     nvset::update_in_front(&mut env.cib, id, "meta_attributes", &nvset::sorted(&meta));
-    tell_about_hosts(env, &[name.to_owned()], true);
+    report_manual_steps(env, &[name.to_owned()], true);
     Ok(())
 }
 
@@ -212,7 +212,7 @@ pub fn remove_remote(env: &mut Environment<'_>, text: &str, force: bool) -> Outc
     if !env.live {
         env.warn(Message::NotCheckedStopped { resources: names.clone() });
     }
-    tell_about_hosts(env, &names, false);
+    report_manual_steps(env, &names, false);
     env.info(Message::RemovingResources { ids: names.clone() });
     let removal = Removal::plan(&env.cib, &names);
     removal.apply(&mut env.cib);
@@ -241,7 +241,7 @@ pub fn remove_guest(env: &mut Environment<'_>, text: &str, force: bool) -> Outco
     check_one_match(env, text, resources.clone(), force);
     env.checked()?;
     let names: Vec<String> = found.into_iter().map(|(name, _)| name).collect();
-    tell_about_hosts(env, &names, false);
+    report_manual_steps(env, &names, false);
     let gone: Pairs = GUEST_OPTIONS
         .iter()
         .chain(&["remote-node"])

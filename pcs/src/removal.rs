@@ -15,7 +15,7 @@ const RESOURCE_ATTRIBUTES: [&str; 4] = ["rsc", "with-rsc", "first", "then"];
 /// A planned removal: the requested elements, their dependants, and the references to them.
 #[derive(Clone, Debug, Default)]
 pub struct Removal {
-    asked: BTreeSet<String>,
+    requested: BTreeSet<String>,
     gone: BTreeSet<String>,
     kinds: BTreeMap<String, &'static str>,
     references: BTreeMap<String, BTreeMap<&'static str, BTreeSet<String>>>,
@@ -64,14 +64,14 @@ impl Removal {
     /// Computes everything that must be removed along with `ids`.
     pub fn plan(cib: &Element, ids: &[String]) -> Self {
         let mut removal = Self {
-            asked: ids.iter().cloned().collect(),
+            requested: ids.iter().cloned().collect(),
             gone: ids.iter().cloned().collect(),
             ..Self::default()
         };
         let Some(configuration) = cib.child("configuration") else { return removal };
         loop {
             let before = removal.gone.len();
-            removal.spread(configuration);
+            removal.add_dependants(configuration);
             if removal.gone.len() == before {
                 break;
             }
@@ -80,12 +80,12 @@ impl Removal {
         removal
     }
 
-    fn goes(&self, id: Option<&str>) -> bool {
+    fn is_removed(&self, id: Option<&str>) -> bool {
         id.is_some_and(|id| self.gone.contains(id))
     }
 
     /// Adds the elements that directly depend on those already marked for removal.
-    fn spread(&mut self, configuration: &Element) {
+    fn add_dependants(&mut self, configuration: &Element) {
         let mut more: Vec<&str> = Vec::new();
         walk(configuration, None, &mut |element, holder| {
             let Some(id) = element.id() else { return };
@@ -94,36 +94,36 @@ impl Removal {
             }
             // Only resources are added for being inside a removed parent, because a reference has
             // the id of its target.
-            let inside = holder.is_some_and(|h| kind(h).is_some() && self.goes(h.id()));
-            if (inside && resource::is_resource(element)) || self.makes_no_sense(element) {
+            let inside = holder.is_some_and(|h| kind(h).is_some() && self.is_removed(h.id()));
+            if (inside && resource::is_resource(element)) || self.depends_on_removed(element) {
                 more.push(id);
             }
         });
         self.gone.extend(more.into_iter().map(str::to_owned));
     }
 
-    fn makes_no_sense(&self, element: &Element) -> bool {
+    fn depends_on_removed(&self, element: &Element) -> bool {
         let all_gone = |name: &str| {
             let mut any = false;
             let all = element.children_named(name).all(|child| {
                 any = true;
-                self.goes(child.id())
+                self.is_removed(child.id())
             });
             any && all
         };
         match element.name() {
             "group" | "clone" | "master" => {
-                resource::members(element).all(|member| self.goes(member.id()))
+                resource::members(element).all(|member| self.is_removed(member.id()))
             }
             "resource_set" => all_gone("resource_ref"),
             "tag" => all_gone("obj_ref"),
-            "acl_permission" => self.goes(element.get("reference")),
+            "acl_permission" => self.is_removed(element.get("reference")),
             "fencing-level" => {
                 let devices = element.get("devices").unwrap_or_default();
-                devices.split(',').all(|device| self.goes(Some(device.trim())))
+                devices.split(',').all(|device| self.is_removed(Some(device.trim())))
             }
             _ if is_constraint(element) => {
-                RESOURCE_ATTRIBUTES.iter().any(|key| self.goes(element.get(key)))
+                RESOURCE_ATTRIBUTES.iter().any(|key| self.is_removed(element.get(key)))
                     || all_gone("resource_set")
                     || (element.name() == "rsc_location" && all_gone("rule"))
             }
@@ -149,7 +149,7 @@ impl Removal {
         walk(configuration, None, &mut |element, holder| {
             if element.name() == "fencing-level" {
                 for device in element.get("devices").unwrap_or_default().split(',') {
-                    if self.goes(Some(device)) {
+                    if self.is_removed(Some(device)) {
                         found.push((device.to_owned(), element));
                     }
                 }
@@ -178,9 +178,9 @@ impl Removal {
     }
 
     /// Reports the dependent elements and the references that will be removed.
-    pub fn tell(&self, env: &mut Environment<'_>) {
+    pub fn report(&self, env: &mut Environment<'_>) {
         let mut elements: BTreeMap<&str, Vec<String>> = BTreeMap::new();
-        for id in self.gone.difference(&self.asked) {
+        for id in self.gone.difference(&self.requested) {
             if let Some(kind) = self.kinds.get(id) {
                 elements.entry(kind).or_default().push(id.clone());
             }
@@ -219,12 +219,12 @@ impl Removal {
             let named = matches!(child.name(), "resource_ref" | "obj_ref")
                 || (child.name() == "role" && target)
                 || kind(child).is_some();
-            !(named && self.goes(child.id()))
+            !(named && self.is_removed(child.id()))
         });
         if element.name() == "fencing-level" {
             let devices = element.get("devices").unwrap_or_default().to_owned();
             let left: Vec<&str> =
-                devices.split(',').filter(|device| !self.goes(Some(device))).collect();
+                devices.split(',').filter(|device| !self.is_removed(Some(device))).collect();
             element.set("devices", left.join(","));
         }
         for child in element.children_mut() {

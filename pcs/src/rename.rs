@@ -70,7 +70,7 @@ pub fn rename_node(env: &mut Environment<'_>, old: &str, new: &str) -> Outcome {
     let nothing_to_do = updated.is_empty();
     updated.into_iter().for_each(|message| env.info(message.into()));
     patterns.into_iter().for_each(|message| env.warn(message.into()));
-    if env.peek("acls").is_some_and(|acls| acls.children().next().is_some()) {
+    if env.find_section("acls").is_some_and(|acls| acls.children().next().is_some()) {
         env.warn(RenameMessage::MayBeInAcls.into());
     }
     if nothing_to_do {
@@ -96,7 +96,7 @@ struct Names<'a> {
 
 impl Names<'_> {
     /// Creates the message that `part` of an element was updated.
-    fn told(self, kind: &str, id: &str, part: &str) -> RenameMessage {
+    fn updated_message(self, kind: &str, id: &str, part: &str) -> RenameMessage {
         RenameMessage::Updated {
             kind: kind.into(),
             id: id.into(),
@@ -117,7 +117,7 @@ impl Names<'_> {
     ) {
         if element.get(attribute) == Some(self.old) {
             element.set(attribute, self.new);
-            updated.push(self.told(kind, element.id().unwrap_or_default(), part));
+            updated.push(self.updated_message(kind, element.id().unwrap_or_default(), part));
         }
     }
 
@@ -130,7 +130,7 @@ impl Names<'_> {
                     && expression.get("value") == Some(self.old)
                 {
                     expression.set("value", self.new);
-                    updated.push(self.told("Rule", &rule, "#uname expression"));
+                    updated.push(self.updated_message("Rule", &rule, "#uname expression"));
                 }
             }
         }
@@ -153,7 +153,7 @@ impl Names<'_> {
                 if list != value {
                     pair.set("value", list.as_str());
                     let names = Names { old: &value, new: &list };
-                    updated.push(names.told("Resource", &device, parameter));
+                    updated.push(names.updated_message("Resource", &device, parameter));
                 }
             }
         }

@@ -87,7 +87,7 @@ pub enum Failed {
     /// The errors are in the reports. The CLI adds the closing line "Errors have occurred".
     Reported,
     /// The errors are in the reports. The CLI adds no closing line.
-    Said,
+    ReportedWithoutSummary,
     /// A single error that is not in the reports. The CLI prints it without a closing line.
     Because(Box<Report>),
 }

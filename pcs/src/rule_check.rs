@@ -5,7 +5,7 @@ use model::calendar::Moment;
 use crate::environment::Environment;
 use crate::message::Message;
 use crate::nvset::Pairs;
-use crate::options::Wanted;
+use crate::options::ValidValues;
 use crate::rule::{self, Expression};
 
 /// The valid fields of a date specification.
@@ -94,7 +94,7 @@ impl Environment<'_> {
             }
             Expression::DateSpec(parts) => {
                 self.check_parts(parts, "datespec", &SPECIFICATION, |name, value| {
-                    is_specification(value, bounds(name))
+                    check_specification(value, bounds(name))
                 });
             }
             _ => {}
@@ -115,13 +115,13 @@ impl Environment<'_> {
             }
             _ => return,
         };
-        self.check_value(&format!("{kind} attribute"), value, good, Wanted::Words(wanted));
+        self.check_value(&format!("{kind} attribute"), value, good, ValidValues::Words(wanted));
     }
 
     /// Validates a date and returns it as Unix time.
     fn check_date(&mut self, text: &str) -> Option<i64> {
         let moment = moment(text);
-        self.check_value("date", text, moment.is_some(), Wanted::Words("ISO 8601 date"));
+        self.check_value("date", text, moment.is_some(), ValidValues::Words("ISO 8601 date"));
         moment
     }
 
@@ -132,7 +132,7 @@ impl Environment<'_> {
         parts: &Pairs,
         kind: &str,
         known: &[&str],
-        judge: impl Fn(&str, &str) -> (bool, String),
+        validate: impl Fn(&str, &str) -> (bool, String),
     ) {
         let is_known = |name: &str| known.contains(&name);
         let mut sorted: Vec<&(String, String)> = parts.iter().collect();
@@ -140,8 +140,8 @@ impl Environment<'_> {
         for name in FROM_LONG_TO_SHORT.into_iter().filter(|name| is_known(name)) {
             // If a field is repeated, the last value is the one that applies.
             if let Some((_, value)) = parts.iter().rfind(|(given, _)| given == name) {
-                let (good, wanted) = judge(name, value);
-                self.check_value(name, value, good, Wanted::Words(&wanted));
+                let (good, wanted) = validate(name, value);
+                self.check_value(name, value, good, ValidValues::Words(&wanted));
             }
         }
         let unknown = parts.iter().map(|(name, _)| name.as_str()).filter(|name| !is_known(name));
@@ -160,7 +160,7 @@ impl Environment<'_> {
 
 /// Checks that `text` is a number or an ascending range within `bounds`. Also returns a description
 /// of the valid values.
-fn is_specification(text: &str, bounds: Option<(u64, u64)>) -> (bool, String) {
+fn check_specification(text: &str, bounds: Option<(u64, u64)>) -> (bool, String) {
     let number = |text: &str| -> Option<u64> {
         text.bytes().all(|b| b.is_ascii_digit()).then(|| text.parse().ok())?
     };
@@ -203,7 +203,7 @@ fn moment(text: &str) -> Option<i64> {
 
 #[cfg(test)]
 mod tests {
-    use super::{is_specification, moment};
+    use super::{check_specification, moment};
 
     #[test]
     fn dates_are_dates() {
@@ -242,8 +242,8 @@ mod tests {
             ("2026-2030", None, true),
             ("-5", None, false),
         ] {
-            assert_eq!(is_specification(text, bounds).0, good, "{text}");
+            assert_eq!(check_specification(text, bounds).0, good, "{text}");
         }
-        assert_eq!(is_specification("", hours).1, "0..23 or 0..22-1..23");
+        assert_eq!(check_specification("", hours).1, "0..23 or 0..22-1..23");
     }
 }

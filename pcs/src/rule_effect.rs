@@ -19,7 +19,7 @@ pub enum Effect {
 
 /// The reason why it cannot be determined whether a rule is in effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Unclear {
+pub enum UnknownEffect {
     /// The rule has no date expression.
     #[error("Rule does not have a date expression")]
     NoDate,
@@ -35,13 +35,13 @@ pub enum Unclear {
 ///
 /// # Errors
 /// Returns an error if the rule does not describe a single period.
-pub fn effect(rule: &RuleView, now: Moment) -> Result<Effect, Unclear> {
+pub fn effect(rule: &RuleView, now: Moment) -> Result<Effect, UnknownEffect> {
     let mut dates = Vec::new();
     collect_dates(rule, &mut dates);
     match dates.as_slice() {
-        [] => Err(Unclear::NoDate),
-        [date] => effect_of_date(date, now).ok_or(Unclear::Recurring),
-        _ => Err(Unclear::SeveralDates),
+        [] => Err(UnknownEffect::NoDate),
+        [date] => effect_of_date(date, now).ok_or(UnknownEffect::Recurring),
+        _ => Err(UnknownEffect::SeveralDates),
     }
 }
 
@@ -120,7 +120,7 @@ fn years(spec: &DatePart, now: Moment) -> Option<Effect> {
 
 #[cfg(test)]
 mod tests {
-    use super::{Effect, Moment, RuleView, Unclear, effect};
+    use super::{Effect, Moment, RuleView, UnknownEffect, effect};
 
     #[test]
     fn rules_are_before_within_or_after_their_time() {
@@ -142,16 +142,16 @@ mod tests {
             ),
             (
                 "<date_expression id='6' operation='date_spec'><date_spec id='t' hours='9-17'/></date_expression>",
-                Err(Unclear::Recurring),
+                Err(UnknownEffect::Recurring),
             ),
-            ("<expression id='7' attribute='x' operation='defined'/>", Err(Unclear::NoDate)),
+            ("<expression id='7' attribute='x' operation='defined'/>", Err(UnknownEffect::NoDate)),
             (
                 "<rule id='n'><date_expression id='8' operation='lt' end='2020-01-01'/></rule><expression id='9' attribute='x' operation='defined'/>",
                 Ok(Effect::After),
             ),
             (
                 "<date_expression id='a' operation='lt' end='2020-01-01'/><date_expression id='b' operation='gt' start='2020-01-01'/>",
-                Err(Unclear::SeveralDates),
+                Err(UnknownEffect::SeveralDates),
             ),
         ] {
             let rule = cib::parse(&format!("<rule id='r' score='1'>{inside}</rule>")).unwrap();

@@ -11,19 +11,19 @@ use crate::environment::Environment;
 use crate::message::Message;
 
 /// The first schema that supports all current rule features.
-pub const OF_RULES: &str = "pacemaker-3.9";
+pub const MIN_FOR_RULES: &str = "pacemaker-3.9";
 
 /// The first schema that supports `on-fail=demote`.
-pub const OF_DEMOTE: &str = "pacemaker-3.4";
+pub const MIN_FOR_DEMOTE: &str = "pacemaker-3.4";
 
 /// The first schema that supports podman bundles.
-pub const OF_PODMAN: &str = "pacemaker-3.2";
+pub const MIN_FOR_PODMAN: &str = "pacemaker-3.2";
 
 /// The first schema that supports `influence` in colocation constraints.
-pub const OF_INFLUENCE: &str = "pacemaker-3.6";
+pub const MIN_FOR_INFLUENCE: &str = "pacemaker-3.6";
 
 /// The first schema with the roles `Promoted` and `Unpromoted`.
-const OF_ROLES: &str = "pacemaker-3.7";
+const MIN_FOR_ROLES: &str = "pacemaker-3.7";
 
 /// Attributes that hold roles.
 const ROLES: [&str; 3] = ["role", "rsc-role", "with-rsc-role"];
@@ -44,18 +44,18 @@ impl Environment<'_> {
     }
 
     /// Like `require_schema`, but reports the upgrade with `message`.
-    pub(crate) fn raise_schema(&mut self, oldest: &str, told: Message) {
+    pub(crate) fn raise_schema(&mut self, oldest: &str, message: Message) {
         if is_older(&self.cib, oldest)
             && let Ok(new) = upgrade::to_current(&self.cib)
         {
             self.cib = new;
-            self.info(told);
+            self.info(message);
         }
     }
 
     /// Returns the name of a role in the CIB's schema.
     pub fn role_in_schema<'a>(&self, role: &'a str) -> &'a str {
-        if is_older(&self.cib, OF_ROLES) { old_role(role) } else { role }
+        if is_older(&self.cib, MIN_FOR_ROLES) { old_role(role) } else { role }
     }
 
     /// Makes a changed CIB conform to its schema.
@@ -63,7 +63,7 @@ impl Environment<'_> {
     /// For an old schema, converts roles to their old names. If the CIB uses other features that
     /// the schema lacks, upgrades the schema.
     pub fn fit_schema(&mut self) {
-        if is_older(&self.cib, OF_ROLES)
+        if is_older(&self.cib, MIN_FOR_ROLES)
             && let Some(configuration) = self.cib.child_mut("configuration")
         {
             write_old_roles(configuration);

@@ -6,7 +6,7 @@ use serde::Serialize;
 use crate::environment::Environment;
 use crate::message::Message;
 use crate::report::Outcome;
-use crate::resource::{self, group::Place};
+use crate::resource::{self, group::InsertPosition};
 
 /// A named set of resources.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -37,7 +37,7 @@ pub fn tags(cib: &Element) -> Vec<Tag> {
 /// Fails if an id does not name a tag.
 pub fn config(env: &mut Environment<'_>, ids: &[String]) -> Outcome<Vec<Tag>> {
     let all = tags(&env.cib);
-    check_there(env, &all, ids);
+    check_tags_exist(env, &all, ids);
     env.checked()?;
     if ids.is_empty() {
         return Ok(all);
@@ -45,7 +45,7 @@ pub fn config(env: &mut Environment<'_>, ids: &[String]) -> Outcome<Vec<Tag>> {
     Ok(ids.iter().filter_map(|id| all.iter().find(|tag| tag.id == *id).cloned()).collect())
 }
 
-fn check_there(env: &mut Environment<'_>, all: &[Tag], ids: &[String]) {
+fn check_tags_exist(env: &mut Environment<'_>, all: &[Tag], ids: &[String]) {
     for id in ids {
         if all.iter().any(|tag| tag.id == *id) {
             continue;
@@ -62,7 +62,7 @@ fn check_there(env: &mut Environment<'_>, all: &[Tag], ids: &[String]) {
     }
 }
 
-fn check_there_to_tag<'r>(
+fn check_resources_exist<'r>(
     env: &mut Environment<'_>,
     references: impl IntoIterator<Item = &'r String>,
 ) {
@@ -104,7 +104,7 @@ pub fn create(env: &mut Environment<'_>, id: &str, references: &[String]) -> Out
     if references.iter().any(|reference| reference == id) {
         env.error(Message::TagInItself);
     }
-    check_there_to_tag(env, references);
+    check_resources_exist(env, references);
     check_unique(env, references);
     env.checked()?;
     let mut tag = Element::new("tag").with("id", id);
@@ -142,7 +142,7 @@ pub fn remove(env: &mut Environment<'_>, ids: &[String]) -> Outcome {
         }
     }
     let all = tags(&env.cib);
-    check_there(env, &all, ids);
+    check_tags_exist(env, &all, ids);
     env.checked()?;
     let tags = env.section("tags");
     tags.retain_children(|tag| !tag.id().is_some_and(|id| ids.iter().any(|i| i == id)));
@@ -158,10 +158,10 @@ pub fn update(
     id: &str,
     add: &[String],
     remove: &[String],
-    place: &Place,
+    place: &InsertPosition,
 ) -> Outcome {
     let all = tags(&env.cib);
-    check_there(env, &all, std::slice::from_ref(&id.to_owned()));
+    check_tags_exist(env, &all, std::slice::from_ref(&id.to_owned()));
     let tag = all.into_iter().find(|tag| tag.id == id);
     if let Some(adjacent) = place.adjacent().filter(|_| add.is_empty()) {
         env.error(Message::TagAdjacentWithoutIds { id: adjacent.into() });
@@ -172,7 +172,7 @@ pub fn update(
     }
     check_unique(env, add);
     let first = |(at, id): &(usize, &String)| !add[..*at].contains(*id);
-    check_there_to_tag(env, add.iter().enumerate().filter(first).map(|(_, id)| id));
+    check_resources_exist(env, add.iter().enumerate().filter(first).map(|(_, id)| id));
     let Some(tag) = tag else { return env.checked() };
     let there: Vec<String> = add.iter().filter(|a| tag.idref_list.contains(a)).cloned().collect();
     if !there.is_empty() && place.adjacent().is_none() {
@@ -205,9 +205,9 @@ pub fn update(
         .collect();
     let position = |id: &String| list.iter().position(|known| known == id);
     let at = match place {
-        Place::End => list.len(),
-        Place::Before(adjacent) => position(adjacent).unwrap_or(list.len()),
-        Place::After(adjacent) => position(adjacent).map_or(list.len(), |at| at + 1),
+        InsertPosition::End => list.len(),
+        InsertPosition::Before(adjacent) => position(adjacent).unwrap_or(list.len()),
+        InsertPosition::After(adjacent) => position(adjacent).map_or(list.len(), |at| at + 1),
     };
     for (offset, reference) in add.iter().enumerate() {
         list.insert(at + offset, reference.clone());

@@ -40,7 +40,7 @@ pub fn plural<'a>(count: usize, one: &'a str, many: &'a str) -> &'a str {
 }
 
 /// Prefixes `word` with `kind` unless `kind` is empty: `resource option`.
-pub fn typed(kind: &str, word: &str) -> String {
+pub fn with_kind(kind: &str, word: &str) -> String {
     if kind.is_empty() { word.to_owned() } else { format!("{kind} {word}") }
 }
 
@@ -80,11 +80,11 @@ pub(crate) fn option_word(kind: &str, names: &[String]) -> String {
 
 /// Like [`option_word`], but without the colon.
 pub(crate) fn option_word_plain(kind: &str, count: usize) -> String {
-    typed(kind, plural(count, "option", "options"))
+    with_kind(kind, plural(count, "option", "options"))
 }
 
 /// Describes the allowed values: returns `words` if given, and the quoted `choices` otherwise.
-pub(crate) fn wanted(choices: &[String], words: Option<&str>) -> String {
+pub(crate) fn allowed_values(choices: &[String], words: Option<&str>) -> String {
     words.map_or_else(|| quoted_all(choices), str::to_owned)
 }
 
@@ -109,7 +109,7 @@ pub(crate) fn quoted_or(words: &[String]) -> String {
 
 /// Formats the `, use 'x' instead` suffix of a deprecation message. Returns an empty string if
 /// `names` is empty.
-pub(crate) fn instead(names: &[String]) -> String {
+pub(crate) fn use_instead(names: &[String]) -> String {
     if names.is_empty() { String::new() } else { format!(", use {} instead", quoted(names)) }
 }
 
@@ -118,7 +118,7 @@ pub(crate) fn one_of_deprecated(kind: &str, names: &[String], deprecated: &[Stri
     let good = names.iter().map(|name| format!("'{name}'"));
     let old = deprecated.iter().map(|name| format!("'{name}' (deprecated)"));
     let all: Vec<String> = good.chain(old).collect();
-    format!("{} {}", typed(kind, "option"), all.join(" or "))
+    format!("{} {}", with_kind(kind, "option"), all.join(" or "))
 }
 
 #[cfg(test)]

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
 
-const OF_A_NODE: [&str; 2] = ["standby", "maintenance"];
-const OF_THE_CLUSTER: [&str; 1] = ["maintenance-mode"];
+const NODE_SETTINGS: [&str; 2] = ["standby", "maintenance"];
+const CLUSTER_SETTINGS: [&str; 1] = ["maintenance-mode"];
 
 /// A node name (empty for the whole cluster) and the name of a setting.
 type Subject = (String, String);
@@ -24,7 +24,7 @@ pub struct Decision {
 /// Returns the standby and maintenance changes between two CIBs, or `None` if anything else in the
 /// configuration differs.
 pub fn decisions(before: &Element, after: &Element) -> Option<Vec<Decision>> {
-    let ((rest, old), (other_rest, new)) = (take_apart(before), take_apart(after));
+    let ((rest, old), (other_rest, new)) = (split_settings(before), split_settings(after));
     if rest != other_rest {
         return None;
     }
@@ -40,21 +40,21 @@ pub fn decisions(before: &Element, after: &Element) -> Option<Vec<Decision>> {
 
 /// Extracts the standby and maintenance settings. Returns the remaining configuration and the
 /// settings.
-fn take_apart(document: &Element) -> (Element, BTreeMap<Subject, String>) {
+fn split_settings(document: &Element) -> (Element, BTreeMap<Subject, String>) {
     let mut rest = document.child("configuration").cloned().unwrap_or_default();
     let mut found = BTreeMap::new();
     if let Some(properties) = rest.child_mut("crm_config") {
-        take_out(properties, "", "cluster_property_set", &OF_THE_CLUSTER, &mut found);
+        extract_settings(properties, "", "cluster_property_set", &CLUSTER_SETTINGS, &mut found);
     }
     let nodes = rest.child_mut("nodes").into_iter().flat_map(Element::children_mut);
     for node in nodes {
         let name = node.get("uname").unwrap_or_default().to_owned();
-        take_out(node, &name, "instance_attributes", &OF_A_NODE, &mut found);
+        extract_settings(node, &name, "instance_attributes", &NODE_SETTINGS, &mut found);
     }
     (rest, found)
 }
 
-fn take_out(
+fn extract_settings(
     parent: &mut Element,
     node: &str,
     kind: &str,

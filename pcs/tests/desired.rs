@@ -12,9 +12,9 @@ use pcs::{Environment, desired, merge};
 /// An agent source that panics on a metadata lookup, because applying a configuration must not need
 /// one.
 #[derive(Debug)]
-struct Nobody;
+struct NoAgents;
 
-impl AgentSource for Nobody {
+impl AgentSource for NoAgents {
     fn metadata(&self, _: &AgentName) -> Result<AgentMetadata, NoMetadata> {
         panic!("an agent was asked for its metadata")
     }
@@ -24,7 +24,7 @@ impl AgentSource for Nobody {
 }
 
 fn applied(to: &Element, wanted: &Element) -> Element {
-    let mut env = Environment::new(to.clone(), &Nobody, false);
+    let mut env = Environment::new(to.clone(), &NoAgents, false);
     desired::apply(&mut env, wanted).unwrap();
     env.cib
 }

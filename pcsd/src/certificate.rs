@@ -19,7 +19,7 @@ pub(crate) enum CertificateError {
     Store(#[from] StoreError),
     /// Certificate generation failed.
     #[error("cannot make a certificate for host '{host}'")]
-    Make {
+    Generate {
         /// The host name for the certificate.
         host: String,
         #[source]
@@ -30,7 +30,7 @@ pub(crate) enum CertificateError {
         "'{path}' holds no usable {what}; remove '{path}' and its counterpart, and pcsd makes \
          new ones when it starts"
     )]
-    Form {
+    InvalidPem {
         path: String,
         /// The expected content: "certificate" or "private key".
         what: &'static str,
@@ -42,36 +42,36 @@ pub(crate) enum CertificateError {
 
 /// The certificate presented to TLS clients. It can be replaced while pcsd runs.
 #[derive(Debug)]
-pub(crate) struct Shown {
+pub(crate) struct ServerCertificate {
     current: RwLock<Arc<CertifiedKey>>,
 }
 
-impl Shown {
+impl ServerCertificate {
     fn new(certificate: CertifiedKey) -> Arc<Self> {
         Arc::new(Self { current: RwLock::new(Arc::new(certificate)) })
     }
 
     /// Replaces the certificate for new connections.
-    pub(crate) fn show(&self, certificate: CertifiedKey) {
+    pub(crate) fn replace(&self, certificate: CertifiedKey) {
         // Poisoning can be ignored, because the stored value is always complete.
         *self.current.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(certificate);
     }
 }
 
-impl ResolvesServerCert for Shown {
+impl ResolvesServerCert for ServerCertificate {
     fn resolve(&self, _hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
         Some(Arc::clone(&self.current.read().unwrap_or_else(PoisonError::into_inner)))
     }
 }
 
 /// Loads the certificate and its key. If either is missing, generates and stores a new pair.
-pub(crate) fn load(paths: &Paths, host: &str) -> Result<Arc<Shown>, CertificateError> {
+pub(crate) fn load(paths: &Paths, host: &str) -> Result<Arc<ServerCertificate>, CertificateError> {
     let (certificate_path, key_path) = (paths.pcsd_certificate(), paths.pcsd_key());
     let (certificate, key) = match (store::read(&certificate_path)?, store::read(&key_path)?) {
         (Some(certificate), Some(key)) => (certificate, key),
         _ => {
-            let (certificate, key) = make(host)?;
-            keep(paths, &certificate, &key)?;
+            let (certificate, key) = generate(host)?;
+            save(paths, &certificate, &key)?;
             tracing::info!(path = %certificate_path.display(), "made a new certificate");
             (certificate.into_bytes(), key.into_bytes())
         }
@@ -80,20 +80,22 @@ pub(crate) fn load(paths: &Paths, host: &str) -> Result<Arc<Shown>, CertificateE
         (&certificate, &certificate_path.display().to_string()),
         (&key, &key_path.display().to_string()),
     )?;
-    Ok(Shown::new(pair(certificate, key)?))
+    Ok(ServerCertificate::new(pair(certificate, key)?))
 }
 
 /// Builds a TLS server configuration that presents the given certificate.
-pub(crate) fn server_config(shown: Arc<Shown>) -> Result<ServerConfig, CertificateError> {
+pub(crate) fn server_config(
+    server_certificate: Arc<ServerCertificate>,
+) -> Result<ServerConfig, CertificateError> {
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     Ok(ServerConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()?
         .with_no_client_auth()
-        .with_cert_resolver(shown))
+        .with_cert_resolver(server_certificate))
 }
 
 /// Writes a certificate and its key to disk.
-pub(crate) fn keep(paths: &Paths, certificate: &str, key: &str) -> Result<(), StoreError> {
+pub(crate) fn save(paths: &Paths, certificate: &str, key: &str) -> Result<(), StoreError> {
     // Write the key first, because a certificate is unusable without its key.
     store::write(&paths.pcsd_key(), key.as_bytes(), SECRET)?;
     store::write(&paths.pcsd_certificate(), certificate.as_bytes(), PUBLIC)
@@ -103,7 +105,7 @@ pub(crate) fn keep(paths: &Paths, certificate: &str, key: &str) -> Result<(), St
 pub(crate) fn check(certificate: &[u8], key: &[u8]) -> Result<CertifiedKey, String> {
     let parsed = parse((certificate, "ssl_cert"), (key, "ssl_key"));
     parsed.and_then(|(chain, key)| pair(chain, key)).map_err(|error| match error {
-        CertificateError::Form { what, .. } => format!("this is no usable {what} in PEM"),
+        CertificateError::InvalidPem { what, .. } => format!("this is no usable {what} in PEM"),
         other => model::with_causes(&other),
     })
 }
@@ -113,7 +115,7 @@ type Parsed = (Vec<CertificateDer<'static>>, PrivateKeyDer<'static>);
 /// Parses a PEM certificate chain and key. Each is paired with the name of its source, for error
 /// messages.
 fn parse(certificate: (&[u8], &str), key: (&[u8], &str)) -> Result<Parsed, CertificateError> {
-    let form = |path: &str, what| CertificateError::Form { path: path.to_owned(), what };
+    let form = |path: &str, what| CertificateError::InvalidPem { path: path.to_owned(), what };
     let chain: Vec<_> = CertificateDer::pem_slice_iter(certificate.0)
         .collect::<Result<_, _>>()
         .map_err(|_| form(certificate.1, "certificate"))?;
@@ -134,7 +136,7 @@ fn pair(
 
 /// Generates a self-signed certificate and its key. Peers pin the certificate, so the validity
 /// dates do not matter.
-fn make(host: &str) -> Result<(String, String), CertificateError> {
+fn generate(host: &str) -> Result<(String, String), CertificateError> {
     let made = (|| {
         let key = rcgen::KeyPair::generate()?;
         let mut parameters = rcgen::CertificateParams::new(vec![host.to_owned()])?;
@@ -143,7 +145,7 @@ fn make(host: &str) -> Result<(String, String), CertificateError> {
         let certificate = parameters.self_signed(&key)?;
         Ok((certificate.pem(), key.serialize_pem()))
     })();
-    made.map_err(|source| CertificateError::Make { host: host.to_owned(), source })
+    made.map_err(|source| CertificateError::Generate { host: host.to_owned(), source })
 }
 
 #[cfg(test)]
@@ -173,8 +175,8 @@ mod tests {
 
     #[test]
     fn a_certificate_and_the_key_of_another_are_refused() {
-        let (one, key) = make("n1").unwrap();
-        let (other, _) = make("n2").unwrap();
+        let (one, key) = generate("n1").unwrap();
+        let (other, _) = generate("n2").unwrap();
         assert!(check(one.as_bytes(), key.as_bytes()).is_ok());
         assert!(check(other.as_bytes(), key.as_bytes()).is_err());
         let error = check(b"rubbish", key.as_bytes()).unwrap_err();

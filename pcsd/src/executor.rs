@@ -3,16 +3,19 @@
 use std::time::Duration;
 
 use model::Paths;
-use status::durations::Repetition;
+use status::durations::RecurringOperation;
 use wire::client::connect;
 use wire::hands::hands_client::HandsClient;
 use wire::hands::{RepetitionsRequest, repetitions_reply};
 
 /// The request timeout. The executor responds from memory, so a longer delay means that it hangs.
-const PATIENCE: Duration = Duration::from_secs(5);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Returns the timing of a resource's recurring operations on this host.
-pub(crate) async fn repetitions(paths: &Paths, resource: &str) -> Result<Vec<Repetition>, String> {
+pub(crate) async fn repetitions(
+    paths: &Paths,
+    resource: &str,
+) -> Result<Vec<RecurringOperation>, String> {
     let ask = async {
         let channel = connect(&paths.lrmd_socket())
             .await
@@ -22,12 +25,12 @@ pub(crate) async fn repetitions(paths: &Paths, resource: &str) -> Result<Vec<Rep
         let answer = answer.map_err(|status| status.message().to_owned())?;
         Ok(answer.into_inner().repetitions.into_iter().map(read).collect())
     };
-    let told = tokio::time::timeout(PATIENCE, ask).await;
-    told.unwrap_or_else(|_| Err("the executor does not answer".to_owned()))
+    let response = tokio::time::timeout(REQUEST_TIMEOUT, ask).await;
+    response.unwrap_or_else(|_| Err("the executor does not answer".to_owned()))
 }
 
-fn read(one: repetitions_reply::Repetition) -> Repetition {
-    Repetition {
+fn read(one: repetitions_reply::Repetition) -> RecurringOperation {
+    RecurringOperation {
         resource: one.resource,
         node: String::new(),
         action: one.action,

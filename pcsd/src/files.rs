@@ -11,14 +11,14 @@ use pcs::cluster::protocol::{FileCode, FileKind, FileOutcome, FileRequest};
 use crate::store::{self, PUBLIC, SECRET, StoreError};
 
 /// The file mode of cluster keys: readable only by root and not writable.
-const KEY: u32 = 0o400;
+const KEY_MODE: u32 = 0o400;
 
 /// Returns the path and mode of a cluster file, or `None` for a secret, which has no fixed path.
-fn place(paths: &Paths, kind: FileKind) -> Option<(PathBuf, u32)> {
+fn path_and_mode(paths: &Paths, kind: FileKind) -> Option<(PathBuf, u32)> {
     Some(match kind {
         FileKind::CorosyncConf => (paths.corosync_conf(), PUBLIC),
-        FileKind::CorosyncAuthkey => (paths.corosync_authkey(), KEY),
-        FileKind::PacemakerAuthkey => (paths.pacemaker_authkey(), KEY),
+        FileKind::CorosyncAuthkey => (paths.corosync_authkey(), KEY_MODE),
+        FileKind::PacemakerAuthkey => (paths.pacemaker_authkey(), KEY_MODE),
         FileKind::PcsdSettings => (paths.pcsd_settings(), PUBLIC),
         FileKind::DisasterRecovery => (paths.pcsd_disaster_recovery(), PUBLIC),
         FileKind::Secret => return None,
@@ -42,8 +42,8 @@ fn secret(paths: &Paths, request: &FileRequest, value: Option<&[u8]>) -> FileOut
     let Ok(value) = std::str::from_utf8(value) else {
         return refused("the value is not text".to_owned());
     };
-    let there = secrets.read(resource, parameter).ok();
-    let code = match there {
+    let existing = secrets.read(resource, parameter).ok();
+    let code = match existing {
         Some(old) if old == value => return done(FileCode::SameContent),
         Some(_) if !request.rewrite_existing => return done(FileCode::Conflict),
         Some(_) => FileCode::Rewritten,
@@ -91,14 +91,14 @@ pub(crate) fn put(paths: &Paths, request: &FileRequest) -> FileOutcome {
             return failed(&error);
         }
     }
-    let Some((path, mode)) = place(paths, request.kind) else {
+    let Some((path, mode)) = path_and_mode(paths, request.kind) else {
         return secret(paths, request, Some(&content));
     };
-    let there = match store::read(&path) {
-        Ok(there) => there,
+    let existing = match store::read(&path) {
+        Ok(existing) => existing,
         Err(error) => return failed(&error),
     };
-    let code = match &there {
+    let code = match &existing {
         Some(old) if *old == content => return done(FileCode::SameContent),
         Some(_) if !request.rewrite_existing => return done(FileCode::Conflict),
         Some(_) => FileCode::Rewritten,
@@ -112,7 +112,9 @@ pub(crate) fn put(paths: &Paths, request: &FileRequest) -> FileOutcome {
 
 /// Removes a cluster file.
 pub(crate) fn remove(paths: &Paths, request: &FileRequest) -> FileOutcome {
-    let Some((path, _)) = place(paths, request.kind) else { return secret(paths, request, None) };
+    let Some((path, _)) = path_and_mode(paths, request.kind) else {
+        return secret(paths, request, None);
+    };
     match store::remove(&path) {
         Ok(true) => done(FileCode::Deleted),
         Ok(false) => done(FileCode::NotFound),

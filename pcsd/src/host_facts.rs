@@ -8,7 +8,7 @@ use pcs::cluster::protocol::HostFacts;
 
 /// Collects the facts about this host. `agents` is a space-separated list of agents to check for,
 /// such as `ocf:heartbeat:IPaddr2`.
-pub(crate) fn look(paths: &Paths, agents: &str) -> HostFacts {
+pub(crate) fn collect(paths: &Paths, agents: &str) -> HostFacts {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     let directories = [paths.pacemaker_dir(), paths.at("/var/log")];
     let mut free_percent = std::collections::BTreeMap::new();

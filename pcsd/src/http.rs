@@ -58,7 +58,7 @@ impl Sources {
 
 /// The timeout for the TLS handshake and for reading a request, so that an idle client cannot hold
 /// a connection slot.
-const PATIENCE: Duration = Duration::from_secs(10);
+const CLIENT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Opens the TCP port, for both families when the address is `::`.
 pub(crate) fn listen(address: SocketAddr) -> std::io::Result<TcpListener> {
@@ -102,8 +102,8 @@ pub(crate) fn listen_local(path: &Path) -> Result<UnixListener, StoreError> {
 
 /// Serves HTTPS connections until the process exits.
 pub(crate) async fn serve(listener: TcpListener, tls: TlsAcceptor, remote: Arc<Remote>) {
-    let (places, mut sources) = (Arc::new(Semaphore::new(CONNECTIONS_MAX)), Sources::default());
-    while let Ok(place) = Arc::clone(&places).acquire_owned().await {
+    let (slots, mut sources) = (Arc::new(Semaphore::new(CONNECTIONS_MAX)), Sources::default());
+    while let Ok(slot) = Arc::clone(&slots).acquire_owned().await {
         let (stream, source) = match listener.accept().await {
             Ok((stream, address)) => (stream, Source::Address(address.ip().to_canonical())),
             Err(error) => {
@@ -115,8 +115,8 @@ pub(crate) async fn serve(listener: TcpListener, tls: TlsAcceptor, remote: Arc<R
         let (tls, remote) = (tls.clone(), Arc::clone(&remote));
         tokio::spawn(async move {
             drop(stream.set_nodelay(true));
-            match tokio::time::timeout(PATIENCE, tls.accept(stream)).await {
-                Ok(Ok(stream)) => connection(stream, source, remote, (place, guard)).await,
+            match tokio::time::timeout(CLIENT_TIMEOUT, tls.accept(stream)).await {
+                Ok(Ok(stream)) => connection(stream, source, remote, (slot, guard)).await,
                 Ok(Err(error)) => tracing::debug!(%error, from = %source, "no TLS"),
                 Err(_) => tracing::debug!(from = %source, "TLS took too long"),
             }
@@ -126,14 +126,14 @@ pub(crate) async fn serve(listener: TcpListener, tls: TlsAcceptor, remote: Arc<R
 
 /// Serves Unix socket connections until the process exits.
 pub(crate) async fn serve_local(listener: UnixListener, remote: Arc<Remote>) {
-    let (places, mut sources) = (Arc::new(Semaphore::new(CONNECTIONS_MAX)), Sources::default());
-    while let Ok(place) = Arc::clone(&places).acquire_owned().await {
+    let (slots, mut sources) = (Arc::new(Semaphore::new(CONNECTIONS_MAX)), Sources::default());
+    while let Ok(slot) = Arc::clone(&slots).acquire_owned().await {
         match listener.accept().await {
             Ok((stream, _)) => {
                 let Ok(credentials) = stream.peer_cred() else { continue };
                 let source = Source::User(credentials.uid());
                 let Some(guard) = sources.admit(source) else { continue };
-                tokio::spawn(connection(stream, source, Arc::clone(&remote), (place, guard)));
+                tokio::spawn(connection(stream, source, Arc::clone(&remote), (slot, guard)));
             }
             Err(error) => pause_after(&error).await,
         }
@@ -151,7 +151,7 @@ async fn connection<S>(
     stream: S,
     source: Source,
     remote: Arc<Remote>,
-    place: (OwnedSemaphorePermit, Arc<()>),
+    slot: (OwnedSemaphorePermit, Arc<()>),
 ) where
     S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
 {
@@ -161,14 +161,14 @@ async fn connection<S>(
     });
     let served = hyper::server::conn::http1::Builder::new()
         .timer(TokioTimer::new())
-        .header_read_timeout(PATIENCE)
+        .header_read_timeout(CLIENT_TIMEOUT)
         .max_buf_size(HEADERS_MAX)
         .serve_connection(TokioIo::new(stream), service)
         .await;
     if let Err(error) = served {
         tracing::debug!(%error, "connection");
     }
-    drop(place);
+    drop(slot);
 }
 
 async fn answer(request: Request<Incoming>, source: Source, remote: &Arc<Remote>) -> Reply {
@@ -191,7 +191,7 @@ async fn answer(request: Request<Incoming>, source: Source, remote: &Arc<Remote>
         Err(refusal) => {
             if body.size_hint().exact().is_some_and(|size| size <= DISCARDED_MAX) {
                 let discard = async { while let Some(Ok(_)) = body.frame().await {} };
-                let _slow = tokio::time::timeout(PATIENCE, discard).await;
+                let _slow = tokio::time::timeout(CLIENT_TIMEOUT, discard).await;
             }
             return refusal;
         }
@@ -200,14 +200,14 @@ async fn answer(request: Request<Incoming>, source: Source, remote: &Arc<Remote>
     if body.size_hint().lower() > admitted.body_max() as u64 {
         return too_large();
     }
-    let read = tokio::time::timeout(PATIENCE, read_body(body, admitted.body_max()));
+    let read = tokio::time::timeout(CLIENT_TIMEOUT, read_body(body, admitted.body_max()));
     let body = match read.await {
         Ok(Some(body)) => body,
         Ok(None) => return too_large(),
         Err(_) => return Reply { status: 408, body: "the request took too long".to_owned() },
     };
     let form = Form::parse(head.uri.query().unwrap_or(""), &body);
-    remote.answer(admitted, Client::of(&head.headers), form).await
+    remote.handle(admitted, Client::of(&head.headers), form).await
 }
 
 /// Reads a body of at most `max` bytes. Each frame is copied, because even a tiny one keeps a whole read buffer alive.

@@ -36,7 +36,7 @@ use crate::remote::Remote;
 use crate::services::Services;
 
 /// The time that work on other threads gets to finish when pcsd exits.
-const END_TIME_MAX: Duration = Duration::from_secs(2);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// An error that prevents pcsd from starting.
 #[derive(Debug, thiserror::Error)]
@@ -94,14 +94,14 @@ pub fn main(options: &Options) -> ExitCode {
             let reason = model::with_causes(&error);
             tracing::error!("{reason}");
             exec::notify::failed(&reason);
-            complain(&format!("pcsd: {reason}"));
+            print_error(&format!("pcsd: {reason}"));
             ExitCode::FAILURE
         }
     }
 }
 
 /// Prints a fatal error to stderr. Write errors are ignored, because stderr may be closed.
-fn complain(text: &str) {
+fn print_error(text: &str) {
     use std::io::Write as _;
     let _read = writeln!(std::io::stderr(), "{text}");
 }
@@ -112,7 +112,7 @@ fn logging(paths: &Paths, debug: bool, file: Option<std::path::PathBuf>) -> exec
         name: "pcsd",
         to_stderr: file.is_none(),
         file,
-        keeping: exec::files::Keeping::RUNTIME,
+        file_options: exec::files::FileOptions::RUNTIME,
         to_system: Some(tracing::Level::INFO),
         syslog: paths.syslog(),
         debug,
@@ -132,14 +132,14 @@ fn start(paths: Paths, settings: &settings::Settings) -> Result<(), StartError> 
         .map_err(StartError::Runtime)?;
     let ended = runtime.block_on(run(paths, settings, shown));
     // A hung user database lookup must not block the exit.
-    runtime.shutdown_timeout(END_TIME_MAX);
+    runtime.shutdown_timeout(SHUTDOWN_TIMEOUT);
     ended
 }
 
 async fn run(
     paths: Paths,
     settings: &settings::Settings,
-    certificate: Arc<certificate::Shown>,
+    certificate: Arc<certificate::ServerCertificate>,
 ) -> Result<(), StartError> {
     let tls = certificate::server_config(Arc::clone(&certificate))?;
     let tls = TlsAcceptor::from(Arc::new(tls));
@@ -164,11 +164,7 @@ async fn run(
     if users::access_lists::stored_configuration(&paths)
         .is_ok_and(|stored| stored.as_ref().is_some_and(cib::acl::enabled))
     {
-        exec::group_access::apply(
-            &paths,
-            &exec::pacemaker::Settings::of_this_process(&paths),
-            true,
-        );
+        exec::group_access::apply(&paths, &exec::pacemaker::Settings::from_env(&paths), true);
     }
     let services = Services::find(&paths)?;
     let remote = Arc::new(Remote::new(paths.clone(), services.clone(), certificate)?);

@@ -97,14 +97,14 @@ pub(crate) async fn join_state(paths: &Paths, user: &str) -> JoinState {
         Ok((info, section(&socket, "status").await?))
     };
     match known.await {
-        Ok((info, status)) => joined(&info, &status),
+        Ok((info, status)) => compute_join_state(&info, &status),
         Err(reason) => JoinState { online: false, pending: false, waiting_for: Some(reason) },
     }
 }
 
 /// Computes the join state. As in the status output, a node is online once the DC has accepted it
 /// as a member.
-fn joined(info: &LiveInfo, status: &Element) -> JoinState {
+fn compute_join_state(info: &LiveInfo, status: &Element) -> JoinState {
     let taken_in = status.descendants().any(|element| {
         element.name() == "node_state"
             && element.get("uname") == Some(&info.local_node)
@@ -193,7 +193,7 @@ pub(crate) async fn remove_nodes(
                 xpath,
                 ..Change::default()
             };
-            persist(&mut client, change).await?;
+            delete_with_retry(&mut client, change).await?;
         }
     }
     Ok(())
@@ -201,7 +201,10 @@ pub(crate) async fn remove_nodes(
 
 /// Applies a deletion to the CIB. Retries while there is no DC, which can happen briefly after a
 /// node leaves.
-async fn persist(client: &mut ClusterClient<Channel>, change: Change) -> Result<(), String> {
+async fn delete_with_retry(
+    client: &mut ClusterClient<Channel>,
+    change: Change,
+) -> Result<(), String> {
     let mut attempts = 0;
     loop {
         let asked = client.apply(change.clone()).await;
@@ -258,20 +261,20 @@ mod tests {
         };
         let mut info = live(&[("a", true)]);
         info.local_node = "a".into();
-        assert!(joined(&info, &status("member")).pending, "nobody decides yet");
+        assert!(compute_join_state(&info, &status("member")).pending, "nobody decides yet");
         info.dc = Some("a".into());
-        let state = joined(&info, &status("down"));
+        let state = compute_join_state(&info, &status("down"));
         assert!(state.pending);
         assert_eq!(state.waiting_for.as_deref(), Some("its executor is not connected"));
-        assert_eq!(joined(&info, &status("member")).waiting_for, None);
-        assert!(joined(&info, &status("member")).online);
+        assert_eq!(compute_join_state(&info, &status("member")).waiting_for, None);
+        assert!(compute_join_state(&info, &status("member")).online);
         info.quorate = false;
         info.log.obstacle = Some("b is missing".into());
-        let state = joined(&info, &status("member"));
+        let state = compute_join_state(&info, &status("member"));
         assert!(state.online, "the node is there, whatever it may do");
         assert_eq!(state.waiting_for.as_deref(), Some("b is missing"));
         info.leaving = true;
-        let state = joined(&info, &status("member"));
+        let state = compute_join_state(&info, &status("member"));
         assert!(!state.online && !state.pending);
     }
 }

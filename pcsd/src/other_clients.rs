@@ -40,8 +40,8 @@ fn quorum_text(info: Option<&LiveInfo>) -> String {
 }
 
 /// Converts the result of a reload to the format that third-party clients expect.
-pub(crate) fn reloaded(said: Result<String, String>) -> Outcome {
-    let (code, message) = match said {
+pub(crate) fn reload_outcome(result: Result<String, String>) -> Outcome {
+    let (code, message) = match result {
         Ok(text) if text.is_empty() => (OutcomeCode::NotRunning, text),
         Ok(_) => (OutcomeCode::Reloaded, String::new()),
         Err(reason) => (OutcomeCode::Failed, reason),
@@ -50,8 +50,8 @@ pub(crate) fn reloaded(said: Result<String, String>) -> Outcome {
 }
 
 /// Converts the result of a node removal to the format that third-party clients expect.
-pub(crate) fn removed(said: Result<String, String>) -> Outcome {
-    match said {
+pub(crate) fn removal_outcome(result: Result<String, String>) -> Outcome {
+    match result {
         Ok(message) => Outcome { code: OutcomeCode::Success, message },
         Err(message) => Outcome { code: OutcomeCode::Failed, message },
     }
@@ -72,7 +72,7 @@ mod tests {
 
     #[test]
     fn a_reload_is_told_by_a_code() {
-        let told = |said| serde_json::to_string(&reloaded(said)).unwrap();
+        let told = |result| serde_json::to_string(&reload_outcome(result)).unwrap();
         assert_eq!(told(Ok(String::new())), r#"{"code":"not_running","message":""}"#);
         assert_eq!(told(Ok("done".to_owned())), r#"{"code":"reloaded","message":""}"#);
         assert_eq!(told(Err("no".to_owned())), r#"{"code":"failed","message":"no"}"#);

@@ -7,12 +7,12 @@ use std::time::{Duration, SystemTime};
 use model::Paths;
 use pcs::cluster::known_hosts::KnownHosts;
 use pcs::cluster::protocol::{
-    FileRequest, FilesAnswer, HostState, HostStatus, KnownHostsChange, NodesToRemove, Request,
+    FileRequest, FilesResponse, HostState, HostStatus, KnownHostsChange, NodesToRemove, Request,
     Right, SUPERUSER,
 };
 use tokio::sync::Mutex;
 
-use crate::certificate::Shown;
+use crate::certificate::ServerCertificate;
 use crate::form::Form;
 use crate::other_clients::{self, Client};
 use crate::services::Services;
@@ -34,13 +34,13 @@ const BODY_MAX: usize = 64 << 20;
 
 /// The timeout for short `pcs` commands such as `pcs status`. A running node daemon responds
 /// immediately.
-const STATUS_PATIENCE: Duration = Duration::from_secs(30);
+const STATUS_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The timeout for building a report, which can include large logs.
-const REPORT_PATIENCE: Duration = Duration::from_secs(240);
+const REPORT_TIMEOUT: Duration = Duration::from_secs(240);
 
 /// The time that `destroy` waits for a clean stop before it kills the daemons.
-const DESTROY_PATIENCE: Duration = Duration::from_secs(120);
+const DESTROY_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The sender of a request and the credentials in its headers.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -114,7 +114,7 @@ pub(crate) struct Remote {
     paths: Paths,
     services: Services,
     tokens: Mutex<Tokens>,
-    certificate: Arc<Shown>,
+    certificate: Arc<ServerCertificate>,
     /// A lock that serializes changes to the cluster files.
     files: Mutex<()>,
     logins: Arc<Logins>,
@@ -125,7 +125,7 @@ impl Remote {
     pub(crate) fn new(
         paths: Paths,
         services: Services,
-        certificate: Arc<Shown>,
+        certificate: Arc<ServerCertificate>,
     ) -> Result<Self, TokensError> {
         let tokens = Mutex::new(Tokens::open(&paths.pcsd_users())?);
         let (files, logins) = (Mutex::new(()), Arc::new(Logins::new()));
@@ -159,7 +159,7 @@ impl Remote {
                 body: format!("Permission denied: user '{}' is not permitted by {by}", caller.user),
             }
         };
-        let may = permissions::may(&self.paths.pcsd_settings(), &caller, request.right());
+        let may = permissions::is_permitted(&self.paths.pcsd_settings(), &caller, request.right());
         if !may.map_err(|error| failed(model::with_causes(&error)))? {
             return Err(denied("pcs_settings.conf"));
         }
@@ -175,7 +175,7 @@ impl Remote {
     }
 
     /// Handles an authorized request.
-    pub(crate) async fn answer(
+    pub(crate) async fn handle(
         self: &Arc<Self>,
         admitted: Admitted,
         client: Client,
@@ -184,21 +184,21 @@ impl Remote {
         if admitted.request == Request::Auth {
             // A login is not spawned as a task, so that a queued login is cancelled when its
             // connection closes.
-            return self.give_token(admitted.source, &form).await;
+            return self.issue_token(admitted.source, &form).await;
         }
         // Run the request in a task, so that a client disconnect cannot leave it half done.
         let this = Arc::clone(self);
-        let work = tokio::spawn(async move { this.act(&admitted, client, &form).await });
+        let work = tokio::spawn(async move { this.dispatch(&admitted, client, &form).await });
         work.await.unwrap_or_else(|_| Reply {
             status: 500,
             body: "pcsd failed while it did this, see /var/log/pcsd/pcsd.log".to_owned(),
         })
     }
 
-    async fn act(&self, admitted: &Admitted, client: Client, form: &Form) -> Reply {
+    async fn dispatch(&self, admitted: &Admitted, client: Client, form: &Form) -> Reply {
         let source = admitted.source;
         match admitted.request {
-            Request::Auth => self.give_token(source, form).await,
+            Request::Auth => self.issue_token(source, form).await,
             Request::CheckAuth => ok(r#"{"success":true}"#),
             Request::CheckHost => match self.host_state().await {
                 Ok(state) => json(&state),
@@ -206,16 +206,17 @@ impl Remote {
             },
             Request::HostFacts => {
                 let (paths, agents) = (self.paths.clone(), form.get("agents").to_owned());
-                let looked = tokio::task::spawn_blocking(move || host_facts::look(&paths, &agents));
+                let looked =
+                    tokio::task::spawn_blocking(move || host_facts::collect(&paths, &agents));
                 looked.await.map_or_else(|error| refused(error.to_string()), |facts| json(&facts))
             }
             Request::Repetitions => {
                 match executor::repetitions(&self.paths, form.get("resource")).await {
-                    Ok(mut told) => {
+                    Ok(mut repetitions) => {
                         if let Some(restriction) = &admitted.restriction {
-                            restriction.retain_visible(&mut told, |one| &one.resource);
+                            restriction.retain_visible(&mut repetitions, |one| &one.resource);
                         }
-                        json(&told)
+                        json(&repetitions)
                     }
                     Err(reason) => refused(reason),
                 }
@@ -231,7 +232,7 @@ impl Remote {
             Request::ClusterDestroy => reply(self.destroy(form).await),
             Request::PacemakerNodeStatus => {
                 let mut state = node_daemon::join_state(&self.paths, &admitted.acl_user).await;
-                if let Some(ending) = self.services.ending().await {
+                if let Some(ending) = self.services.pending_exit().await {
                     state.waiting_for = Some(ending);
                 }
                 json(&state)
@@ -245,7 +246,7 @@ impl Remote {
                 let reloaded = node_daemon::reload(&self.paths, all).await;
                 match client {
                     Client::Ours => reply(reloaded),
-                    Client::Other => json(&other_clients::reloaded(reloaded)),
+                    Client::Other => json(&other_clients::reload_outcome(reloaded)),
                 }
             }
             Request::PutFile => self.put_files(form).await,
@@ -262,7 +263,7 @@ impl Remote {
                 let removed = self.remove_nodes(&admitted.acl_user, form).await;
                 match client {
                     Client::Ours => reply(removed),
-                    Client::Other => json(&other_clients::removed(removed)),
+                    Client::Other => json(&other_clients::removal_outcome(removed)),
                 }
             }
             Request::SetCerts => reply(self.set_certificate(form).await),
@@ -330,7 +331,7 @@ impl Remote {
 
     /// Issues a token if the user name and password are correct. Responds with an empty body if
     /// they are wrong.
-    async fn give_token(&self, source: Source, form: &Form) -> Reply {
+    async fn issue_token(&self, source: Source, form: &Form) -> Reply {
         let user = form.get("username");
         match self.logins.check(&self.paths, source, user, form.get("password")).await {
             Login::Accepted => {}
@@ -344,7 +345,7 @@ impl Remote {
             }
         }
         let seconds = SystemTime::UNIX_EPOCH.elapsed().map_or(0, |since| since.as_secs());
-        match self.tokens.lock().await.give(user, seconds.to_string()) {
+        match self.tokens.lock().await.issue(user, seconds.to_string()) {
             Ok(token) => {
                 tracing::info!(user, from = %source, "authorized, gave a token");
                 ok(token)
@@ -393,7 +394,7 @@ impl Remote {
         let _held = self.files.lock().await;
         // Try a clean stop first, so that no resources keep running without a cluster.
         let orderly = self.services.stop(&self.paths, form.flag("all"), false);
-        if !matches!(tokio::time::timeout(DESTROY_PATIENCE, orderly).await, Ok(Ok(()))) {
+        if !matches!(tokio::time::timeout(DESTROY_TIMEOUT, orderly).await, Ok(Ok(()))) {
             tracing::warn!("the cluster did not stop in order, ending it for destroy");
             self.services.stop(&self.paths, false, true).await?;
         }
@@ -439,7 +440,7 @@ impl Remote {
     async fn each_file(
         &self,
         form: &Form,
-        act: impl Fn(&Paths, &FileRequest) -> pcs::cluster::protocol::FileOutcome,
+        dispatch: impl Fn(&Paths, &FileRequest) -> pcs::cluster::protocol::FileOutcome,
     ) -> Reply {
         let requests: BTreeMap<String, FileRequest> = match form.json() {
             Ok(requests) => requests,
@@ -449,12 +450,12 @@ impl Remote {
         let files = requests
             .iter()
             .map(|(name, request)| {
-                let outcome = act(&self.paths, request);
+                let outcome = dispatch(&self.paths, request);
                 tracing::info!(file = request.kind.label(), code = ?outcome.code, "file");
                 (name.clone(), outcome)
             })
             .collect();
-        json(&FilesAnswer { files })
+        json(&FilesResponse { files })
     }
 
     async fn change_known_hosts(&self, form: &Form) -> Result<String, String> {
@@ -481,9 +482,9 @@ impl Remote {
         let (certificate, key) = (form.get("ssl_cert"), form.get("ssl_key"));
         let shown = certificate::check(certificate.as_bytes(), key.as_bytes())?;
         let _held = self.files.lock().await;
-        certificate::keep(&self.paths, certificate, key)
+        certificate::save(&self.paths, certificate, key)
             .map_err(|error| model::with_causes(&error))?;
-        self.certificate.show(shown);
+        self.certificate.replace(shown);
         tracing::info!("a new certificate is shown from now on");
         Ok("Success".to_owned())
     }
@@ -508,13 +509,13 @@ impl Remote {
     async fn remove_watchdog_timeout(&self, admitted: &Admitted) -> Result<String, String> {
         if node_daemon::join_state(&self.paths, &admitted.acl_user).await.online {
             let words = ["property", "set", "stonith-watchdog-timeout=", "--force"];
-            run_pcs(admitted, &words, STATUS_PATIENCE).await?;
+            run_pcs(admitted, &words, STATUS_TIMEOUT).await?;
         }
         Ok(String::new())
     }
 
     async fn accept_token(&self, source: Source, form: &Form) -> Result<String, String> {
-        only_root(source, "add a token")?;
+        require_root(source, "add a token")?;
         let seconds = SystemTime::UNIX_EPOCH.elapsed().map_or(0, |since| since.as_secs());
         let mut tokens = self.tokens.lock().await;
         tokens
@@ -524,14 +525,14 @@ impl Remote {
     }
 
     async fn drop_tokens(&self, source: Source, form: &Form) -> Result<String, String> {
-        only_root(source, "take tokens back")?;
+        require_root(source, "take tokens back")?;
         let tokens: Vec<String> = form.json()?;
-        let dropped = self.tokens.lock().await.drop_these(&tokens);
+        let dropped = self.tokens.lock().await.revoke(&tokens);
         dropped.map(|number| number.to_string()).map_err(|error| model::with_causes(&error))
     }
 
     async fn set_password(&self, source: Source, form: &Form) -> Result<String, String> {
-        only_root(source, "set the cluster's password")?;
+        require_root(source, "set the cluster's password")?;
         let (path, password) = (self.paths.pcsd_password(), form.get("password").to_owned());
         // Key derivation is deliberately slow, so it must not block other requests.
         let set = tokio::task::spawn_blocking(move || password::set(&path, &password)).await;
@@ -542,7 +543,7 @@ impl Remote {
 }
 
 /// Returns an error unless the sender is root on this host.
-fn only_root(source: Source, what: &str) -> Result<(), String> {
+fn require_root(source: Source, what: &str) -> Result<(), String> {
     if source == Source::User(0) {
         Ok(())
     } else {
@@ -558,7 +559,7 @@ async fn status(admitted: &Admitted, form: &Form) -> Result<String, String> {
             words.push(option);
         }
     }
-    let printed = run_pcs(admitted, &words, STATUS_PATIENCE).await?;
+    let printed = run_pcs(admitted, &words, STATUS_TIMEOUT).await?;
     Ok(String::from_utf8_lossy(&printed).into_owned())
 }
 
@@ -566,7 +567,7 @@ async fn status(admitted: &Admitted, form: &Form) -> Result<String, String> {
 async fn report(admitted: &Admitted, form: &Form) -> Result<String, String> {
     let (from, to) = (form.get("from"), form.get("to"));
     let words = ["cluster", "report", "--local", "--from", from, "--to", to, "-"];
-    let printed = run_pcs(admitted, &words, REPORT_PATIENCE).await?;
+    let printed = run_pcs(admitted, &words, REPORT_TIMEOUT).await?;
     Ok(base64::Engine::encode(&base64::engine::general_purpose::STANDARD, printed))
 }
 
@@ -578,7 +579,7 @@ async fn report(admitted: &Admitted, form: &Form) -> Result<String, String> {
 async fn run_pcs(
     admitted: &Admitted,
     words: &[&str],
-    patience: Duration,
+    time_limit: Duration,
 ) -> Result<Vec<u8>, String> {
     // This path also works after an upgrade, and for a user who may not enter the program's directory.
     const PROGRAM: &str = "/proc/self/exe";
@@ -589,7 +590,7 @@ async fn run_pcs(
     }
     command.args(["pcs", "--hints=never"]).args(words).kill_on_drop(true);
     let what = || format!("'pcs {}'", words.join(" "));
-    let output = match tokio::time::timeout(patience, command.output()).await {
+    let output = match tokio::time::timeout(time_limit, command.output()).await {
         Ok(Ok(output)) => output,
         Ok(Err(error)) => return Err(format!("cannot run {}: {error}", what())),
         Err(_) => return Err(format!("{} did not answer in time", what())),
@@ -597,9 +598,9 @@ async fn run_pcs(
     if output.status.success() {
         return Ok(output.stdout);
     }
-    let said = String::from_utf8_lossy(&output.stderr);
-    let said = said.trim();
-    Err(said.strip_prefix("Error: ").unwrap_or(said).to_owned())
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    let stderr = stderr.trim();
+    Err(stderr.strip_prefix("Error: ").unwrap_or(stderr).to_owned())
 }
 
 #[cfg(test)]

@@ -18,7 +18,7 @@ use tokio::sync::oneshot;
 
 use crate::settings;
 use crate::store::{self, PUBLIC, StoreError};
-use crate::supervisor::when_ended;
+use crate::supervisor::watch_exit;
 
 /// A marker file that exists if sbd is enabled to start with the cluster.
 const MARKER: &str = "/var/lib/pcsd/sbd-enabled";
@@ -28,10 +28,10 @@ const RESTART_PAUSE: Duration = Duration::from_millis(50);
 
 /// The timeout for sbd to exit. It normally exits within milliseconds once the cluster no longer
 /// relies on it.
-const END_TIME_MAX: Duration = Duration::from_secs(10);
+const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The polling interval while waiting for sbd to exit.
-const INTERVAL: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The maximum size of an `sd_notify` message.
 const NOTE_BYTES_MAX: usize = 4096;
@@ -104,8 +104,8 @@ impl SbdDaemon {
         if running() != Some(process) {
             return None;
         }
-        let (tell, ended) = oneshot::channel();
-        let watched = opened.and_then(|process| when_ended(process, "sbd", move || drop(tell)));
+        let (sender, ended) = oneshot::channel();
+        let watched = opened.and_then(|process| watch_exit(process, "sbd", move || drop(sender)));
         Some(watched.map(|()| Process::Adopted(ended)))
     }
 
@@ -118,7 +118,7 @@ impl SbdDaemon {
         }
         let this = self.clone();
         tokio::spawn(async move {
-            this.keep(process).await;
+            this.supervise(process).await;
             this.is_watched.store(false, Ordering::Release);
         });
     }
@@ -147,7 +147,7 @@ impl SbdDaemon {
         }
         let socket = self.listen()?;
         let mut child = self.spawn()?;
-        let mut said = String::new();
+        let mut last_status = String::new();
         let mut buffer = [0; NOTE_BYTES_MAX];
         loop {
             tokio::select! {
@@ -158,11 +158,11 @@ impl SbdDaemon {
                         break;
                     }
                     let status = text.lines().find_map(|line| line.strip_prefix("STATUS="));
-                    said = status.map_or(said, str::to_owned);
+                    last_status = status.map_or(last_status, str::to_owned);
                 }
                 ended = child.wait() => {
                     let how = ended.map_or_else(|error| error.to_string(), |end| end.to_string());
-                    let why = if said.is_empty() { how } else { said };
+                    let why = if last_status.is_empty() { how } else { last_status };
                     return Err(format!("sbd does not guard this host: {why}"));
                 }
             }
@@ -185,7 +185,7 @@ impl SbdDaemon {
     fn spawn(&self) -> Result<Child, String> {
         let mut command = Command::new(&self.program);
         command.args(["sbd", "watch"]).env(SOCKET_VARIABLE, self.notify_path());
-        command.envs(settings::of_cluster(&self.paths).unwrap_or_default());
+        command.envs(settings::cluster_environment(&self.paths).unwrap_or_default());
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).current_dir("/");
         // Use a separate process group, so that a Ctrl-C for pcsd does not reach sbd.
         let started = command.process_group(0).spawn();
@@ -194,7 +194,7 @@ impl SbdDaemon {
 
     /// Restarts sbd whenever it exits unexpectedly. Otherwise the watchdog would soon reset the
     /// host.
-    async fn keep(&self, mut process: Process) {
+    async fn supervise(&self, mut process: Process) {
         loop {
             let ended = process.end().await;
             if !self.is_wanted.load(Ordering::Acquire) {
@@ -234,10 +234,10 @@ impl SbdDaemon {
         }
         let ended = async {
             while sbd::process_id(&self.paths).is_some() {
-                tokio::time::sleep(INTERVAL).await;
+                tokio::time::sleep(POLL_INTERVAL).await;
             }
         };
-        if tokio::time::timeout(END_TIME_MAX, ended).await.is_err() {
+        if tokio::time::timeout(STOP_TIMEOUT, ended).await.is_err() {
             tracing::warn!("sbd still guards this host: the cluster was not left in order");
         }
     }
@@ -277,7 +277,7 @@ mod tests {
         earlier.kill().await.unwrap();
         let is_back = async {
             while fs::read_to_string(&started).unwrap_or_default() != "sbd watch\n" {
-                tokio::time::sleep(INTERVAL).await;
+                tokio::time::sleep(POLL_INTERVAL).await;
             }
         };
         tokio::time::timeout(Duration::from_secs(60), is_back).await.expect("it is started again");

@@ -12,7 +12,7 @@ use crate::store::{self, PUBLIC};
 pub(crate) fn state(paths: &Paths, sbd: SbdService, form: &Form) -> Result<SbdState, String> {
     let watchdog = Some(form.get("watchdog")).filter(|path| !path.is_empty()).map(|path| {
         let (exist, is_supported) =
-            (Path::new(path).exists(), sbd::watchdog::is_one(path.as_ref()));
+            (Path::new(path).exists(), sbd::watchdog::is_watchdog(path.as_ref()));
         let nowayout = sbd::watchdog::is_nowayout(paths, path.as_ref());
         WatchdogState { path: path.to_owned(), exist, is_supported, nowayout }
     });
@@ -21,7 +21,7 @@ pub(crate) fn state(paths: &Paths, sbd: SbdService, form: &Form) -> Result<SbdSt
         .map_err(|error| format!("the field 'device_list' cannot be read: {error}"))?;
     let disk = |path: String| DiskState {
         exist: Path::new(&path).exists(),
-        block_device: sbd::disk::is_one(path.as_ref()),
+        block_device: sbd::disk::is_disk(path.as_ref()),
         path,
     };
     Ok(SbdState { sbd, watchdog, device_list: disks.into_iter().map(disk).collect() })

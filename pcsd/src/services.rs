@@ -164,7 +164,7 @@ impl Services {
 
     /// Returns a message naming a daemon that has been signalled to stop but has not exited, if
     /// there is one.
-    pub(crate) async fn ending(&self) -> Option<String> {
+    pub(crate) async fn pending_exit(&self) -> Option<String> {
         let Self::Supervised(supervisor, _) = self else { return None };
         let status = supervisor.status().await.ok()?;
         let mut daemons = Daemon::ALL.into_iter().zip(status.daemons);
@@ -200,7 +200,7 @@ impl Services {
                 let status = supervisor.status().await?;
                 let [executor, daemon] = status.daemons;
                 let [executor_note, daemon_note] = status.notes;
-                let notes = [executor.trouble.or(executor_note), daemon.trouble.or(daemon_note)];
+                let notes = [executor.error.or(executor_note), daemon.error.or(daemon_note)];
                 let enabled = paths.pcsd_autostart().exists();
                 (daemon.running, executor.running, enabled, false, notes)
             }

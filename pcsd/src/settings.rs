@@ -58,7 +58,7 @@ pub(crate) fn load(paths: &Paths) -> Result<Settings, SettingsError> {
 
 /// Returns the environment variables that systemd would load for the cluster daemons from their
 /// settings files. Later files override earlier ones.
-pub(crate) fn of_cluster(paths: &Paths) -> Result<BTreeMap<String, String>, StoreError> {
+pub(crate) fn cluster_environment(paths: &Paths) -> Result<BTreeMap<String, String>, StoreError> {
     let mut all = BTreeMap::new();
     for path in paths.settings("pacemaker") {
         let text = store::read_text(&path)?.unwrap_or_default();
@@ -121,12 +121,12 @@ mod tests {
     fn the_clusters_daemons_get_what_both_files_say() {
         let root = tempfile::tempdir().unwrap();
         let paths = Paths::under(Some(root.path().into()));
-        assert!(of_cluster(&paths).unwrap().is_empty());
+        assert!(cluster_environment(&paths).unwrap().is_empty());
         let [default, sysconfig] = paths.settings("pacemaker");
         let text = b"# PCMK_debug=yes\nPCMK_node_start_state=standby\nA='1 2'\n";
         store::write(&default, text, store::PUBLIC).unwrap();
         store::write(&sysconfig, b"export A=3\n", store::PUBLIC).unwrap();
-        let pairs = of_cluster(&paths).unwrap();
+        let pairs = cluster_environment(&paths).unwrap();
         let pairs: Vec<(&str, &str)> =
             pairs.iter().map(|(a, b)| (a.as_str(), b.as_str())).collect();
         assert_eq!(pairs, [("A", "3"), ("PCMK_node_start_state", "standby")]);

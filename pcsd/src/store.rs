@@ -5,7 +5,7 @@ use std::io;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
-use exec::files::Keeping;
+use exec::files::FileOptions;
 
 const OWNER_MAY_READ: u32 = 0o400;
 
@@ -60,7 +60,7 @@ pub(crate) fn read_text(path: &Path) -> Result<Option<String>, StoreError> {
 pub(crate) fn write(path: &Path, bytes: &[u8], mode: u32) -> Result<(), StoreError> {
     let before = fs::metadata(path).map_or(mode, |about| about.permissions().mode() & 0o777);
     let mode = mode & (before | OWNER_MAY_READ);
-    exec::files::replace(path, bytes, Keeping::with_mode(mode))
+    exec::files::replace(path, bytes, FileOptions::with_mode(mode))
         .map_err(|source| StoreError::Write { path: path.into(), source })
 }
 

@@ -101,7 +101,7 @@ mod tests {
     use super::*;
 
     /// Creates a fake `systemctl` that records its arguments and outputs `prints`.
-    fn noting(directory: &std::path::Path, prints: &str) -> Systemd {
+    fn fake_systemctl(directory: &std::path::Path, prints: &str) -> Systemd {
         let program = directory.join("systemctl");
         let notes = directory.join("notes");
         let script =
@@ -114,7 +114,7 @@ mod tests {
     #[tokio::test]
     async fn only_the_daemons_are_killed_and_they_do_not_come_back() {
         let directory = tempfile::tempdir().unwrap();
-        noting(directory.path(), "").kill().await.unwrap();
+        fake_systemctl(directory.path(), "").kill().await.unwrap();
         let notes = std::fs::read_to_string(directory.path().join("notes")).unwrap();
         let lines: Vec<&str> = notes.lines().collect();
         assert!(lines[0].starts_with("stop --no-block "), "{notes}");
@@ -128,7 +128,7 @@ mod tests {
         let text = "Id=pacemaker.service\nActiveState=active\nUnitFileState=enabled\n\
             StatusText=waiting for ser2=\n\nId=pcsd.service\nActiveState=activating\n\
             UnitFileState=disabled\nStatusText=";
-        let systemd = noting(directory.path(), text);
+        let systemd = fake_systemctl(directory.path(), text);
         let states = systemd.states(&[UNIT, PCSD_UNIT]).await.unwrap();
         let note = Some("waiting for ser2=".to_owned());
         assert_eq!(states[UNIT], UnitState { running: true, enabled: true, note });

@@ -79,7 +79,7 @@ fn at(element: &mut Element, number: &mut usize, change: &mut dyn FnMut(&mut Ele
     }
 }
 
-fn spoil(document: &mut Element, damage: &Damage) {
+fn apply_damage(document: &mut Element, damage: &Damage) {
     let count = document.descendants().count();
     let attribute = |element: &Element, pick: usize| {
         let count = element.attributes().count();
@@ -152,7 +152,7 @@ proptest! {
         let documents = documents();
         let mut document = documents[pick.index(documents.len())].clone();
         for damage in &damages {
-            spoil(&mut document, damage);
+            apply_damage(&mut document, damage);
         }
         let options = Options { dot: Dot::All, ..Options::default() };
         let now = WallTime::from_secs(1_700_000_000);

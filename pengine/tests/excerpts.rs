@@ -10,8 +10,8 @@ use std::path::{Path, PathBuf};
 
 use cib::Element;
 use model::WallTime;
-use pengine::excerpt::Memory;
-use pengine::explain::{About, Explained, Explanation, explain_into};
+use pengine::excerpt::ExcerptCache;
+use pengine::explain::{ExplainScope, Explained, Explanation, explain_into};
 use pengine::{Options, excerpt};
 
 const NOW: WallTime = WallTime(1_767_225_600_000);
@@ -76,7 +76,7 @@ fn the_state_is_read_from_an_excerpt_as_from_the_whole_document() {
     let documents = documents();
     let mut shorter = 0;
     for (path, document) in &documents {
-        let Some(excerpt) = excerpt::for_state(document, &mut Memory::default()) else {
+        let Some(excerpt) = excerpt::for_state(document, &mut ExcerptCache::default()) else {
             continue;
         };
         let read = |document| pengine::status::read(document, NOW, &Options::default());
@@ -90,10 +90,10 @@ fn the_state_is_read_from_an_excerpt_as_from_the_whole_document() {
 fn what_is_remembered_of_one_document_leaves_the_excerpt_of_the_next_as_it_is() {
     let mut compared = 0;
     for (path, mut document) in documents() {
-        let mut memory = Memory::default();
+        let mut memory = ExcerptCache::default();
         for step in 0..5 {
             let excerpt = excerpt::for_state(&document, &mut memory);
-            let anew = excerpt::for_state(&document, &mut Memory::default());
+            let anew = excerpt::for_state(&document, &mut ExcerptCache::default());
             assert_eq!(excerpt, anew, "{}, step {step}", path.display());
             compared += usize::from(excerpt.is_some());
             let (id, name, value) = match step {
@@ -118,12 +118,12 @@ fn a_resource_is_explained_from_an_excerpt_as_from_the_whole_document() {
         for primitive in cib::resources::primitives(document).filter_map(Element::id) {
             asked += 1;
             let Some(excerpt) =
-                excerpt::about_resource(document, primitive, &mut Memory::default())
+                excerpt::about_resource(document, primitive, &mut ExcerptCache::default())
             else {
                 continue;
             };
             let explained = |document| {
-                let about = About::ResourceAndStopped(primitive);
+                let about = ExplainScope::ResourceAndStopped(primitive);
                 explain_into(document, NOW, &Options::default(), about, ())
             };
             let brief = explained(&excerpt);
@@ -148,26 +148,26 @@ fn a_resource_is_explained_from_an_excerpt_as_from_the_whole_document() {
 }
 
 /// Collapses whitespace, because the summary's column widths depend on unrelated resources.
-fn squeezed(line: &str) -> String {
+fn collapse_whitespace(line: &str) -> String {
     line.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 fn all_of(explained: &Explained<()>, id: &str) -> (Vec<Explanation>, Vec<String>) {
-    (told(explained, id), fencing(explained))
+    (explanations(explained, id), fencing(explained))
 }
 
-fn told(explained: &Explained<()>, id: &str) -> Vec<Explanation> {
-    let mut told: Vec<Explanation> = explained.of(id).into_iter().cloned().collect();
-    for action in told.iter_mut().flat_map(|one| &mut one.actions) {
-        action.line = squeezed(&action.line);
+fn explanations(explained: &Explained<()>, id: &str) -> Vec<Explanation> {
+    let mut explanations: Vec<Explanation> = explained.of(id).into_iter().cloned().collect();
+    for action in explanations.iter_mut().flat_map(|one| &mut one.actions) {
+        action.line = collapse_whitespace(&action.line);
     }
-    told
+    explanations
 }
 
 fn fencing(explained: &Explained<()>) -> Vec<String> {
     let actions = explained.plan.report.actions.iter();
     let fencing = actions.filter(|action| action.verb.starts_with("Fence"));
-    fencing.map(|action| squeezed(&action.line)).collect()
+    fencing.map(|action| collapse_whitespace(&action.line)).collect()
 }
 
 #[test]
@@ -188,7 +188,7 @@ fn nothing_is_left_out_that_a_resource_depends_on() {
     );
     let document = cib::parse(&text).unwrap();
     let left = |id: &str| -> Option<Vec<String>> {
-        let excerpt = excerpt::about_resource(&document, id, &mut Memory::default())?;
+        let excerpt = excerpt::about_resource(&document, id, &mut ExcerptCache::default())?;
         let ids = |section: &str| -> Vec<String> {
             let section = excerpt.at(&["configuration", section]).unwrap();
             section.children().filter_map(Element::id).map(str::to_owned).collect()

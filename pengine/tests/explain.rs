@@ -8,7 +8,7 @@ use cib::Element;
 use model::{Score, WallTime};
 use pengine::Options;
 use pengine::explain::{
-    About, Cause, DecidedBy, Explained, Still, Unavailable, explain, explain_into,
+    Cause, DecidedBy, ExplainScope, Explained, InactionReason, Unavailable, explain, explain_into,
 };
 
 /// A two-node CIB with upper-case placeholders that each test fills in.
@@ -27,7 +27,7 @@ const RUNS: &str = r#"<lrm id="1"><lrm_resources><lrm_resource id="web" class="o
     <lrm_rsc_op id="web_last_0" operation="start" operation_key="web_start_0" call-id="2" rc-code="0" op-status="0"
     interval="0" op-digest="f2317cad3d54cec5d7d7aa7d0bf35cf8" transition-key="1:1:0:u" transition-magic="0:0;1:1:0:u"/></lrm_resource></lrm_resources></lrm>"#;
 
-fn told(replace: &[(&str, &str)]) -> Explained {
+fn explained(replace: &[(&str, &str)]) -> Explained {
     let mut text = CLUSTER.replace("RESOURCES", WEB);
     for (name, value) in replace {
         text = text.replace(name, value);
@@ -38,15 +38,15 @@ fn told(replace: &[(&str, &str)]) -> Explained {
     explain(&cib::parse(&text).unwrap(), WallTime(0), &Options::default())
 }
 
-fn causes(told: &Explained, node: &str) -> Vec<(Cause, i32)> {
-    let web = told.of("web")[0];
+fn causes(explained: &Explained, node: &str) -> Vec<(Cause, i32)> {
+    let web = explained.of("web")[0];
     let account = web.nodes.iter().find(|account| account.node == node).unwrap();
     account.contributions.iter().map(|c| (c.cause.clone(), c.score.value())).collect()
 }
 
 #[test]
 fn every_contribution_has_a_name_and_the_winner_a_margin() {
-    let told = told(&[
+    let explained = explained(&[
         ("HISTORY", RUNS),
         (
             "CONSTRAINTS",
@@ -62,25 +62,25 @@ fn every_contribution_has_a_name_and_the_winner_a_margin() {
         until,
     };
     assert_eq!(
-        causes(&told, "alpha"),
+        causes(&explained, "alpha"),
         [(location("likes", None, None), 5), (Cause::Stickiness, 30)]
     );
     assert_eq!(
-        causes(&told, "beta"),
+        causes(&explained, "beta"),
         [(location("cli-ban-web-on-beta", Some("ban-rule"), until), 20)]
     );
-    let web = told.of("web")[0];
+    let web = explained.of("web")[0];
     let winner = web.winner.clone().unwrap();
     assert_eq!((winner.node.as_str(), winner.margin), ("alpha", Some(15)));
     assert_eq!(winner.decided_by, DecidedBy::Score);
-    assert_eq!(web.still, Some(Still::InPlace));
+    assert_eq!(web.still, Some(InactionReason::InPlace));
 }
 
 #[test]
 fn equal_scores_are_decided_by_what_the_scheduler_decided_by() {
     let two = format!("{}{}", WEB.replace("web", "app"), WEB);
-    let told = told(&[("RESOURCES", &two), (WEB, &two)]);
-    let winner = |id: &str| told.of(id)[0].winner.clone().unwrap();
+    let explained = explained(&[("RESOURCES", &two), (WEB, &two)]);
+    let winner = |id: &str| explained.of(id)[0].winner.clone().unwrap();
     assert_eq!(
         (winner("app").node.as_str(), winner("app").decided_by),
         ("alpha", DecidedBy::NodeName)
@@ -94,19 +94,25 @@ fn equal_scores_are_decided_by_what_the_scheduler_decided_by() {
 
 #[test]
 fn a_resource_that_stays_stopped_says_why() {
-    let why = |replace: &[(&str, &str)]| told(replace).of("web")[0].still.clone();
+    let why = |replace: &[(&str, &str)]| explained(replace).of("web")[0].still.clone();
     let off = r#"<nvpair id="web-t" name="target-role" value="Stopped"/>"#;
-    assert_eq!(why(&[("META", off)]), Some(Still::Disabled));
+    assert_eq!(why(&[("META", off)]), Some(InactionReason::Disabled));
     let property = |name: &str| format!(r#"<nvpair id="x" name="{name}" value="true"/>"#);
-    assert_eq!(why(&[("PROPERTIES", &property("stop-all-resources"))]), Some(Still::StopAll));
-    assert_eq!(why(&[("PROPERTIES", &property("maintenance-mode"))]), Some(Still::Maintenance));
+    assert_eq!(
+        why(&[("PROPERTIES", &property("stop-all-resources"))]),
+        Some(InactionReason::StopAll)
+    );
+    assert_eq!(
+        why(&[("PROPERTIES", &property("maintenance-mode"))]),
+        Some(InactionReason::Maintenance)
+    );
     assert_eq!(
         why(&[("name=\"stonith-enabled\" value=\"false\"", "name=\"x\" value=\"y\"")]),
-        Some(Still::NoFenceDevice)
+        Some(InactionReason::NoFenceDevice)
     );
     let nowhere = r#"<rsc_location id="a" rsc="web" node="alpha" score="-INFINITY"/>
         <rsc_location id="b" rsc="web" node="beta" score="-INFINITY"/>"#;
-    assert_eq!(why(&[("CONSTRAINTS", nowhere)]), Some(Still::NoNode));
+    assert_eq!(why(&[("CONSTRAINTS", nowhere)]), Some(InactionReason::NoNode));
 }
 
 #[test]
@@ -117,16 +123,16 @@ fn an_instance_too_many_is_no_resource_that_was_removed() {
     );
     let beta = r#"crmd="online" join="member" expected="member"/>"#;
     let active = format!(r#"crmd="online" join="member" expected="member">{RUNS}</node_state>"#);
-    let told = told(&[(WEB, &clone), ("HISTORY", RUNS), (beta, &active)]);
-    let still = told.of("all").into_iter().filter_map(|one| one.still.clone());
-    assert_eq!(still.filter(|why| *why == Still::Surplus).count(), 1);
+    let explained = explained(&[(WEB, &clone), ("HISTORY", RUNS), (beta, &active)]);
+    let still = explained.of("all").into_iter().filter_map(|one| one.still.clone());
+    assert_eq!(still.filter(|why| *why == InactionReason::Surplus).count(), 1);
 }
 
 #[test]
 fn an_unavailable_node_says_so_beside_its_score() {
     let standby = r#"<instance_attributes id="i"><nvpair id="n" name="standby" value="on"/></instance_attributes>"#;
-    let told = told(&[("ALPHA", standby), ("HISTORY", RUNS)]);
-    let web = told.of("web")[0];
+    let explained = explained(&[("ALPHA", standby), ("HISTORY", RUNS)]);
+    let web = explained.of("web")[0];
     let alpha = web.nodes.iter().find(|account| account.node == "alpha").unwrap();
     assert_eq!(alpha.unavailable, [Unavailable::Standby]);
     assert_eq!(alpha.score, Some(Score::new(30)));
@@ -164,7 +170,7 @@ fn sums_are_the_scores_of_the_listing_in_every_case_of_the_corpus() {
         let Ok(text) = std::fs::read_to_string(&path) else { continue };
         let Ok(input) = cib::parse(&text) else { continue };
         let input = cib::upgrade::to_current(&input).unwrap_or(input);
-        let told = explain(&input, WallTime(0), &Options::default());
+        let explained = explain(&input, WallTime(0), &Options::default());
         let listing = pengine::explain::listing(&input, WallTime(0), &Options::default());
         let options = Options { scores: true, ..Options::default() };
         let plan = pengine::schedule(&input, WallTime(0), &options);
@@ -176,21 +182,27 @@ fn sums_are_the_scores_of_the_listing_in_every_case_of_the_corpus() {
             let at = listed.iter().zip(&plan.scores).find(|(a, b)| a != b);
             wrong.insert(format!("{case}: {at:?}"));
         }
-        let first = told.resources.first().map_or("", |one| one.resource.as_str());
+        let first = explained.resources.first().map_or("", |one| one.resource.as_str());
         // Explaining a subset of the resources must give the same results as explaining all of
         // them.
-        for about in [About::Actions, About::Resource(first), About::ResourceAndStopped(first)] {
+        for about in [
+            ExplainScope::Actions,
+            ExplainScope::Resource(first),
+            ExplainScope::ResourceAndStopped(first),
+        ] {
             let some = explain_into(&input, WallTime(0), &Options::default(), about, ());
-            let of_all = told.resources.iter().filter(|one| match about {
-                About::Resource(id) => told.of(id).contains(one),
-                About::ResourceAndStopped(id) => one.target.is_none() || told.of(id).contains(one),
+            let of_all = explained.resources.iter().filter(|one| match about {
+                ExplainScope::Resource(id) => explained.of(id).contains(one),
+                ExplainScope::ResourceAndStopped(id) => {
+                    one.target.is_none() || explained.of(id).contains(one)
+                }
                 _ => !one.actions.is_empty(),
             });
             if !some.resources.iter().eq(of_all) {
                 wrong.insert(format!("{case}: {about:?} is told otherwise"));
             }
         }
-        if told.plan.graph != plan.graph {
+        if explained.plan.graph != plan.graph {
             wrong.insert(format!("{case}: the plan differs"));
         }
         let known = ids(&input);

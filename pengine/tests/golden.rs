@@ -77,7 +77,7 @@ fn check(case: &Path, bless: bool) -> Result<(), Failed> {
         return Err("the plan is another one when scores are not listed".into());
     }
     let (names, mut bare) = (pengine::AttributeNames::of(&document), document.clone());
-    forget_attributes(&mut bare, &names);
+    remove_unused_attributes(&mut bare, &names);
     if pengine::schedule(&bare, now, &options).graph.to_xml() != plan.graph.to_xml() {
         return Err("the plan is another one without attributes that are said not to matter".into());
     }
@@ -100,8 +100,8 @@ fn check(case: &Path, bless: bool) -> Result<(), Failed> {
 }
 
 /// Removes the transient node attributes that cannot affect the plan.
-fn forget_attributes(document: &mut Element, names: &pengine::AttributeNames) {
-    let matters = |pair: &Element| pair.get("name").is_none_or(|name| names.matter(name));
+fn remove_unused_attributes(document: &mut Element, names: &pengine::AttributeNames) {
+    let matters = |pair: &Element| pair.get("name").is_none_or(|name| names.affects_plan(name));
     let states = document.child_mut("status").into_iter().flat_map(Element::children_mut);
     let all = states.filter_map(|state| state.child_mut("transient_attributes"));
     let sets = all.flat_map(Element::children_mut);

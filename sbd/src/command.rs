@@ -33,7 +33,7 @@ Without -d it uses the disks that SBD_DEVICE names in /etc/default/sbd.
 ";
 
 /// The interval at which `ping` polls for the response.
-const PING_PAUSE: Duration = Duration::from_millis(100);
+const PING_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The exit status of a daemon that fails while other nodes rely on it. `sbd.service` restarts it, but not after
 /// status 1.
@@ -47,7 +47,7 @@ pub fn run(arguments: &[String]) -> i32 {
     match options.and_then(|options| try_run(&paths, &options)) {
         Ok(()) => 0,
         Err(text) => {
-            complain(&format!("{text}\nsbd failed; please check the logs."));
+            print_error(&format!("{text}\nsbd failed; please check the logs."));
             let is_supervised = std::env::var_os(exec::notify::SOCKET_VARIABLE).is_some();
             let must_restart = is_daemon && is_supervised && crate::report::is_relied_on(&paths);
             if must_restart { RESTART_STATUS } else { 1 }
@@ -58,11 +58,11 @@ pub fn run(arguments: &[String]) -> i32 {
 fn try_run(paths: &Paths, options: &Options) -> Result<(), String> {
     let words: Vec<&str> = options.words.iter().map(String::as_str).collect();
     if options.help {
-        say(HELP.trim_end());
+        print_line(HELP.trim_end());
         return Ok(());
     }
     if words == ["query-watchdog"] {
-        say(crate::watchdog::describe(&crate::watchdog::all()).trim_end());
+        print_line(crate::watchdog::describe(&crate::watchdog::all()).trim_end());
         return Ok(());
     }
     if words == ["test-watchdog"] {
@@ -91,28 +91,28 @@ fn try_run(paths: &Paths, options: &Options) -> Result<(), String> {
         // Ignore extra words, because `fence_sbd` passes one and the original sbd accepts it.
         ["create", ..] => {
             let timeouts = Timeouts::of_options(options.timeouts);
-            all(&|path| create(path, timeouts, say))?;
-            say(
+            all(&|path| create(path, timeouts, print_line))?;
+            print_line(
                 "Did you check sbd service down on all nodes before? If not do so now and restart afterwards.",
             );
             Ok(())
         }
         ["dump", ..] => all(&|path| {
             let lines = dump(path).inspect_err(|_| {
-                say(&format!("==Dumping header on disk {}", path.display()));
+                print_line(&format!("==Dumping header on disk {}", path.display()));
                 drop(open(path));
-                complain(&format!("==Header on disk {} NOT dumped", path.display()));
+                print_error(&format!("==Header on disk {} NOT dumped", path.display()));
             });
-            say(&lines?.join("\n"));
+            print_line(&lines?.join("\n"));
             Ok(())
         }),
         ["list", ..] => all(&|path| {
             let lines = list(path).inspect_err(|_| {
                 if open(path).is_ok() {
-                    complain(&format!("== Slots on disk {} NOT dumped", path.display()));
+                    print_error(&format!("== Slots on disk {} NOT dumped", path.display()));
                 }
             });
-            lines?.iter().for_each(|line| say(line));
+            lines?.iter().for_each(|line| print_line(line));
             Ok(())
         }),
         ["allocate", node] => all(&|path| allocate(path, node)),
@@ -133,9 +133,12 @@ fn try_run(paths: &Paths, options: &Options) -> Result<(), String> {
 /// Lets the watchdog reset this host. Prompts for confirmation first if stdin is a terminal.
 fn test_watchdog(paths: &Paths, path: &Path) -> Result<(), String> {
     use std::io::IsTerminal as _;
-    complain(&format!("{} will reset this host without stopping anything first.", path.display()));
+    print_error(&format!(
+        "{} will reset this host without stopping anything first.",
+        path.display()
+    ));
     if std::io::stdin().is_terminal() {
-        complain("Type 'yes' to go on.");
+        print_error("Type 'yes' to go on.");
         let mut answer = String::new();
         let read = std::io::stdin().read_line(&mut answer);
         if read.is_err() || answer.trim() != "yes" {
@@ -151,7 +154,7 @@ fn watch(paths: &Paths, options: &Options) -> Result<(), String> {
     // Block signals before logging spawns threads. A thread that does not block them would
     // terminate the daemon with the watchdog still armed.
     let signals = crate::watch::block_signals()?;
-    let host = exec::pacemaker::Settings::of_this_process(paths);
+    let host = exec::pacemaker::Settings::from_env(paths);
     let _log = exec::log::start(&exec::log::Setup::shared("sbd", &["sbd"], &host, paths));
     let ended = crate::watch::run(paths, options, signals);
     ended.inspect_err(|error| {
@@ -162,7 +165,7 @@ fn watch(paths: &Paths, options: &Options) -> Result<(), String> {
 
 fn open(path: &Path) -> Result<Disk, String> {
     Disk::open(path).map_err(|error| {
-        complain(&format!("== disk {} unreadable!", path.display()));
+        print_error(&format!("== disk {} unreadable!", path.display()));
         model::with_causes(&error)
     })
 }
@@ -172,7 +175,11 @@ fn open(path: &Path) -> Result<Disk, String> {
 ///
 /// # Errors
 /// Fails on a disk error. Also fails, without writing anything, if the timeouts are inconsistent.
-pub fn create(path: &Path, timeouts: Timeouts, mut say: impl FnMut(&str)) -> Result<(), String> {
+pub fn create(
+    path: &Path,
+    timeouts: Timeouts,
+    mut print_line: impl FnMut(&str),
+) -> Result<(), String> {
     if let Some(fault) = timeouts.fault() {
         return Err(fault);
     }
@@ -184,14 +191,14 @@ pub fn create(path: &Path, timeouts: Timeouts, mut say: impl FnMut(&str)) -> Res
     uuid[8] = uuid[8] & 0x3f | 0x80;
     let header = Header::new(disk.sector_size(), timeouts, uuid);
     let (device, minor) = (disk.descriptor(), header.minor_version);
-    say(&format!("Initializing device {shown}"));
-    say(&format!(
+    print_line(&format!("Initializing device {shown}"));
+    print_line(&format!(
         "Creating version 2.{minor} header on device {device} (uuid: {})",
         header.uuid_text()
     ));
-    say(&format!("Initializing {SLOTS} slots on device {device}"));
+    print_line(&format!("Initializing {SLOTS} slots on device {device}"));
     table::create(&disk, &header).map_err(|error| model::with_causes(&error))?;
-    say(&format!("Device {shown} is initialized."));
+    print_line(&format!("Device {shown} is initialized."));
     Ok(())
 }
 
@@ -238,17 +245,17 @@ pub fn list(path: &Path) -> Result<Vec<String>, String> {
 
 fn allocate(path: &Path, node: &str) -> Result<(), String> {
     let shown = path.display();
-    say(&format!("Trying to allocate slot for {node} on device {shown}."));
+    print_line(&format!("Trying to allocate slot for {node} on device {shown}."));
     let disk = open(path)?;
     let tries = |slot: u8, seconds: u32| {
-        say(&format!("slot {slot} is unused - trying to own"));
+        print_line(&format!("slot {slot} is unused - trying to own"));
         pause(Duration::from_secs(seconds.into()));
     };
     let allocated =
         table::header(&disk).and_then(|header| table::allocate(&disk, &header, node, tries));
     let (_, Allocated::Before | Allocated::Now) =
         allocated.map_err(|error| model::with_causes(&error))?;
-    say(&format!("Slot for {node} has been allocated on {shown}."));
+    print_line(&format!("Slot for {node} has been allocated on {shown}."));
     Ok(())
 }
 
@@ -271,7 +278,7 @@ pub fn send(disks: &[PathBuf], to: &str, message: Message, from: &str) -> Result
         .filter_map(|result| result.as_ref().err().map(|error| model::with_causes(error)))
         .collect();
     if (disks.len() - failures.len()) * 2 > disks.len() {
-        failures.iter().for_each(|failure| complain(&format!("Warning: {failure}")));
+        failures.iter().for_each(|failure| print_error(&format!("Warning: {failure}")));
         return Ok(());
     }
     Err(failures.join("\n"))
@@ -290,7 +297,7 @@ fn ping(path: &Path, node: &str, from: &str) -> Result<(), String> {
             if own.is_some_and(|slot| slot.mail.message == Ok(Message::Clear)) {
                 return Ok(true);
             }
-            pause(PING_PAUSE);
+            pause(PING_POLL_INTERVAL);
         }
         Ok(false)
     };
@@ -298,14 +305,14 @@ fn ping(path: &Path, node: &str, from: &str) -> Result<(), String> {
         Ok(true) => Ok(()),
         // The original sbd exits with 0 even if the ping fails, and scripts may rely on that.
         Ok(false) => {
-            complain(&format!(
+            print_error(&format!(
                 "{node} does not read {}: is its sbd daemon running?",
                 path.display()
             ));
             Ok(())
         }
         Err(error) => {
-            complain(&model::with_causes(&error));
+            print_error(&model::with_causes(&error));
             Ok(())
         }
     }
@@ -317,12 +324,12 @@ pub(crate) fn pause(time: Duration) {
 }
 
 #[allow(clippy::print_stdout, reason = "the command line's own voice")]
-fn say(text: &str) {
+fn print_line(text: &str) {
     println!("{text}");
 }
 
 #[allow(clippy::print_stderr, reason = "the command line's own voice")]
-fn complain(text: &str) {
+fn print_error(text: &str) {
     eprintln!("{text}");
 }
 

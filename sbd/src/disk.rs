@@ -16,7 +16,7 @@ use nix::libc::{O_DIRECT, O_SYNC};
 use crate::layout::Message;
 
 /// The time after which an unresponsive disk is considered lost.
-const PATIENCE: Duration = Duration::from_secs(3);
+const IO_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// An environment variable for tests. If it is set, regular files are accepted as disks, and its
 /// value is their sector size.
@@ -41,8 +41,8 @@ pub enum DiskError {
         #[source]
         source: io::Error,
     },
-    #[error("{path} has not answered for {} s", PATIENCE.as_secs())]
-    Silent { path: PathBuf },
+    #[error("{path} has not answered for {} s", IO_TIMEOUT.as_secs())]
+    TimedOut { path: PathBuf },
     #[error("{path} has no sbd header; 'sbd -d {path} create' overwrites the disk with one")]
     NoHeader { path: PathBuf },
     #[error("the header of {path} is for sectors of {header} bytes, and the disk has {disk}")]
@@ -51,7 +51,7 @@ pub enum DiskError {
         "no node can end within the {msgwait} s that {path} gives it; create the disk again with a \
          longer msgwait"
     )]
-    NoTime { path: PathBuf, msgwait: u32 },
+    MsgwaitTooShort { path: PathBuf, msgwait: u32 },
     #[error("all slots of {path} are taken")]
     Full { path: PathBuf },
     #[error("{path} has no slot for {node}; create one: sbd -d {path} allocate {node}")]
@@ -62,7 +62,7 @@ pub enum DiskError {
     )]
     Unread { path: PathBuf, node: String, message: Message, sender: String },
     #[error("a message written to {path} was not there when it was read back: check the disk")]
-    Forgets { path: PathBuf },
+    WriteLost { path: PathBuf },
     #[error("the header of {path}, or this node's slot there, has changed")]
     Changed { path: PathBuf },
     #[error(
@@ -100,7 +100,7 @@ impl Disk {
     /// Returns an error if the device is missing, is not a block device, or does not respond.
     pub(crate) fn open_again(path: &Path, is_busy: &IsBusy) -> Result<Self, DiskError> {
         let files = std::env::var_os(FILES_VARIABLE);
-        Self::open_as(path, files.and_then(|size| size_in(&size)), is_busy)
+        Self::open_as(path, files.and_then(|size| parse_sector_size(&size)), is_busy)
     }
 
     /// Opens a disk. If `size_of_files` gives a sector size, `path` may be a regular file.
@@ -117,7 +117,7 @@ impl Disk {
         is_busy: &IsBusy,
     ) -> Result<Self, DiskError> {
         let owned = path.to_owned();
-        let opened = within_patience(is_busy, move || {
+        let opened = run_with_timeout(is_busy, move || {
             let mut options = OpenOptions::new();
             options.read(true).write(true);
             let is_file = owned.metadata()?.is_file() && size_of_files.is_some();
@@ -130,7 +130,7 @@ impl Disk {
         let (file, size) = match opened {
             Some(Ok(opened)) => opened,
             Some(Err(source)) => return Err(DiskError::Open { path: path.to_owned(), source }),
-            None => return Err(DiskError::Silent { path: path.to_owned() }),
+            None => return Err(DiskError::TimedOut { path: path.to_owned() }),
         };
         let sector_size = size.ok_or_else(|| DiskError::NoBlockDevice { path: path.to_owned() })?;
         Ok(Self {
@@ -189,30 +189,30 @@ impl Disk {
         sector: u64,
         work: impl FnOnce() -> io::Result<T> + Send + 'static,
     ) -> Result<T, DiskError> {
-        match within_patience(&self.is_busy, work) {
+        match run_with_timeout(&self.is_busy, work) {
             Some(result) => result.map_err(|source| {
                 let path = self.path.clone();
                 DiskError::Sector { verb, sector, path, source }
             }),
-            None => Err(DiskError::Silent { path: self.path.clone() }),
+            None => Err(DiskError::TimedOut { path: self.path.clone() }),
         }
     }
 }
 
 /// Returns `true` if `path` is a disk. Does not open it.
-pub fn is_one(path: &Path) -> bool {
+pub fn is_disk(path: &Path) -> bool {
     let Ok(found) = path.metadata() else { return false };
     let is_test = found.is_file() && std::env::var_os(FILES_VARIABLE).is_some();
     found.file_type().is_block_device() || is_test
 }
 
-fn size_in(text: &OsString) -> Option<u32> {
+fn parse_sector_size(text: &OsString) -> Option<u32> {
     text.to_str()?.parse().ok().filter(|size| matches!(size, 512 | 4096))
 }
 
 /// Runs `work` on a separate thread. Returns `None` if it times out or if an earlier request still
 /// hangs.
-fn within_patience<T: Send + 'static>(
+fn run_with_timeout<T: Send + 'static>(
     is_busy: &IsBusy,
     work: impl FnOnce() -> io::Result<T> + Send + 'static,
 ) -> Option<io::Result<T>> {
@@ -231,7 +231,7 @@ fn within_patience<T: Send + 'static>(
         is_busy.store(false, Ordering::Release);
         return Some(Err(error));
     }
-    receive.recv_timeout(PATIENCE).ok()
+    receive.recv_timeout(IO_TIMEOUT).ok()
 }
 
 /// A buffer that is aligned to the sector size, as `O_DIRECT` requires.
@@ -286,9 +286,9 @@ mod tests {
             let _answered = answers.recv();
             Ok(())
         });
-        assert!(matches!(request, Err(DiskError::Silent { .. })));
+        assert!(matches!(request, Err(DiskError::TimedOut { .. })));
         drop(disk);
-        assert!(matches!(open(), Err(DiskError::Silent { .. })), "it would hang, too");
+        assert!(matches!(open(), Err(DiskError::TimedOut { .. })), "it would hang, too");
         drop(answer);
         while is_busy.load(Ordering::Acquire) {
             std::thread::yield_now();

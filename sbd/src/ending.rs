@@ -31,7 +31,7 @@ const FIRST_NAMESPACE: &str = "pid:[4026531836]";
 
 /// A method of taking the host down.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Way {
+enum Method {
     /// The kernel resets the machine at once.
     Reset,
     /// The kernel shuts the devices down, which may hang, and switches the machine off.
@@ -43,7 +43,7 @@ enum Way {
     /// The kernel notifies drivers first, and many of them stop their watchdogs. It then shuts down
     /// devices while processes keep running. In a separate PID namespace, such as a container, the
     /// call only kills the processes of that namespace.
-    Call,
+    Syscall,
 }
 
 /// Returns the number of seconds by which `ending` may take longer than a reset.
@@ -77,8 +77,9 @@ pub(crate) fn end_host(ending: Ending, flush: bool) -> io::Error {
     let namespace = fs::read_link("/proc/self/ns/pid").unwrap_or_default();
     let is_test = std::env::var_os(FILES_VARIABLE).is_some();
     let mut refusal = io::Error::other("there is no way to end it");
-    for way in ways(ending, has_own_machine(&namespace, is_test)) {
-        refusal = go(*way, ending).err().unwrap_or_else(|| io::Error::other("the host goes on"));
+    for way in methods(ending, has_own_machine(&namespace, is_test)) {
+        refusal =
+            try_method(*way, ending).err().unwrap_or_else(|| io::Error::other("the host goes on"));
         tracing::error!(?way, %refusal, "this host has not ended");
     }
     refusal
@@ -91,26 +92,26 @@ fn has_own_machine(namespace: &Path, is_test: bool) -> bool {
 }
 
 /// Returns the methods to try, in order.
-fn ways(ending: Ending, has_own_machine: bool) -> &'static [Way] {
+fn methods(ending: Ending, has_own_machine: bool) -> &'static [Method] {
     match ending {
-        _ if !has_own_machine => &[Way::Call],
-        Ending::Reboot => &[Way::Reset, Way::Call],
-        Ending::Crashdump => &[Way::Crash, Way::Reset, Way::Call],
-        Ending::Off => &[Way::PowerOff, Way::Reset, Way::Call],
+        _ if !has_own_machine => &[Method::Syscall],
+        Ending::Reboot => &[Method::Reset, Method::Syscall],
+        Ending::Crashdump => &[Method::Crash, Method::Reset, Method::Syscall],
+        Ending::Off => &[Method::PowerOff, Method::Reset, Method::Syscall],
     }
 }
 
-fn go(way: Way, ending: Ending) -> io::Result<()> {
+fn try_method(way: Method, ending: Ending) -> io::Result<()> {
     match way {
-        Way::Reset => tell_kernel(b"b"),
-        Way::Crash => tell_kernel(b"c"),
-        Way::PowerOff => {
-            tell_kernel(b"o")?;
+        Method::Reset => send_sysrq(b"b"),
+        Method::Crash => send_sysrq(b"c"),
+        Method::PowerOff => {
+            send_sysrq(b"o")?;
             // The kernel powers off asynchronously.
             pause(Duration::from_secs(POWER_OFF_SECONDS.into()));
             Ok(())
         }
-        Way::Call => {
+        Method::Syscall => {
             let command = match ending {
                 Ending::Reboot | Ending::Crashdump => RebootCommand::Restart,
                 Ending::Off => RebootCommand::PowerOff,
@@ -120,7 +121,7 @@ fn go(way: Way, ending: Ending) -> io::Result<()> {
     }
 }
 
-fn tell_kernel(command: &[u8]) -> io::Result<()> {
+fn send_sysrq(command: &[u8]) -> io::Result<()> {
     OpenOptions::new().write(true).open(TRIGGER)?.write_all(command)
 }
 
@@ -128,16 +129,19 @@ fn tell_kernel(command: &[u8]) -> io::Result<()> {
 mod tests {
     use std::path::Path;
 
-    use super::{Way, has_own_machine, ways};
+    use super::{Method, has_own_machine, methods};
     use crate::settings::Ending;
 
     // These tests must not take the host down, so they only check which methods are chosen.
 
     #[test]
     fn a_host_is_reset_before_the_kernel_can_stop_its_watchdog() {
-        assert_eq!(ways(Ending::Reboot, true), [Way::Reset, Way::Call]);
-        assert_eq!(ways(Ending::Crashdump, true), [Way::Crash, Way::Reset, Way::Call]);
-        assert_eq!(ways(Ending::Off, true), [Way::PowerOff, Way::Reset, Way::Call]);
+        assert_eq!(methods(Ending::Reboot, true), [Method::Reset, Method::Syscall]);
+        assert_eq!(
+            methods(Ending::Crashdump, true),
+            [Method::Crash, Method::Reset, Method::Syscall]
+        );
+        assert_eq!(methods(Ending::Off, true), [Method::PowerOff, Method::Reset, Method::Syscall]);
     }
 
     #[test]
@@ -148,9 +152,9 @@ mod tests {
         {
             let has_own = has_own_machine(Path::new(namespace), is_test);
             assert!(!has_own, "{namespace}");
-            assert_eq!(ways(Ending::Reboot, has_own), [Way::Call]);
-            assert_eq!(ways(Ending::Crashdump, has_own), [Way::Call]);
-            assert_eq!(ways(Ending::Off, has_own), [Way::Call]);
+            assert_eq!(methods(Ending::Reboot, has_own), [Method::Syscall]);
+            assert_eq!(methods(Ending::Crashdump, has_own), [Method::Syscall]);
+            assert_eq!(methods(Ending::Off, has_own), [Method::Syscall]);
         }
     }
 }

@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use exec::on_time;
+use exec::realtime;
 use model::Paths;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
@@ -73,8 +73,8 @@ pub(crate) fn run() -> io::Result<Infallible> {
     exec::daemon::begin(c"sbd-feeder");
     let mut device = File::from(io::stdin().as_fd().try_clone_to_owned()?);
     // These calls only make a late feed less likely, so they may fail.
-    on_time::lock_memory();
-    on_time::make_real_time();
+    realtime::lock_memory();
+    realtime::make_real_time();
     loop {
         device.write_all(&[0])?;
         pause(FEED_INTERVAL);

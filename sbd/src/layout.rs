@@ -230,14 +230,14 @@ pub fn mailbox_sector(slot: u8) -> u64 {
 }
 
 /// Truncates a node name to the length that is stored on disk.
-pub fn cut(name: &str) -> &[u8] {
+pub fn truncate_name(name: &str) -> &[u8] {
     let bytes = name.as_bytes();
     &bytes[..bytes.len().min(NAME_MAX)]
 }
 
 /// Encodes the node name sector of a slot, without the zero padding.
 pub fn encode_node(name: &str) -> Vec<u8> {
-    [&[1], cut(name)].concat()
+    [&[1], truncate_name(name)].concat()
 }
 
 /// Decodes the node name of a slot. Returns `None` if the slot is free.
@@ -258,7 +258,7 @@ impl Mail {
     ///
     /// The acknowledgement is `Clear` without a sender. A node that clears its mailbox at startup
     /// writes its own name as the sender.
-    pub fn is_of_a_test(&self) -> bool {
+    pub fn is_test_or_ack(&self) -> bool {
         match self.message {
             Ok(Message::Test) => true,
             Ok(Message::Clear) => self.sender.is_empty(),
@@ -269,7 +269,7 @@ impl Mail {
 
 /// Encodes a mailbox sector, without the zero padding.
 pub fn encode_mail(message: Message, sender: &str) -> Vec<u8> {
-    [&[message.code()], cut(sender)].concat()
+    [&[message.code()], truncate_name(sender)].concat()
 }
 
 /// Decodes a mailbox sector.

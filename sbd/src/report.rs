@@ -5,7 +5,7 @@ use std::os::unix::net::UnixDatagram;
 use std::path::PathBuf;
 use std::{fs, io};
 
-use exec::files::{self, Keeping};
+use exec::files::{self, FileOptions};
 use model::{Monotonic, Paths};
 use nix::time::{ClockId, clock_gettime};
 
@@ -13,7 +13,7 @@ use crate::core::ClusterState;
 use crate::layout::Message;
 
 /// The write options for sbd's state files, which are world-readable and do not survive a reboot.
-const NOTE: Keeping = Keeping { mode: 0o644, ..Keeping::RUNTIME };
+const STATE_FILE_OPTIONS: FileOptions = FileOptions { mode: 0o644, ..FileOptions::RUNTIME };
 
 /// Returns the path of the sbd daemon's socket.
 pub fn socket(paths: &Paths) -> PathBuf {
@@ -27,15 +27,17 @@ fn guard_file(paths: &Paths) -> PathBuf {
 }
 
 /// Records how this host fences itself. `None` records that the other nodes no longer rely on that.
-pub(crate) fn rely(paths: &Paths, guard: Option<Guard>) -> io::Result<()> {
+pub(crate) fn record_protection(paths: &Paths, guard: Option<Protection>) -> io::Result<()> {
     let file = guard_file(paths);
     let text = match guard {
         None => return fs::remove_file(file),
-        Some(Guard::Disks) => String::new(),
-        Some(Guard::Watchdog { seconds, delay_seconds: 0 }) => seconds.to_string(),
-        Some(Guard::Watchdog { seconds, delay_seconds }) => format!("{seconds} {delay_seconds}"),
+        Some(Protection::Disks) => String::new(),
+        Some(Protection::Watchdog { seconds, delay_seconds: 0 }) => seconds.to_string(),
+        Some(Protection::Watchdog { seconds, delay_seconds }) => {
+            format!("{seconds} {delay_seconds}")
+        }
     };
-    files::replace(&file, text.as_bytes(), NOTE)
+    files::replace(&file, text.as_bytes(), STATE_FILE_OPTIONS)
 }
 
 /// Returns `true` if an sbd daemon has recorded in this boot that the other nodes rely on it.
@@ -43,7 +45,7 @@ pub(crate) fn is_relied_on(paths: &Paths) -> bool {
     guard_file(paths).exists()
 }
 
-/// Returns the path of the file that preserves [`crate::core::Guard::last_proof`] across restarts
+/// Returns the path of the file that preserves [`crate::core::Protection::last_proof`] across restarts
 /// of the daemon.
 fn proof_file(paths: &Paths) -> PathBuf {
     paths.run_dir().join("sbd-proof")
@@ -53,7 +55,9 @@ fn proof_file(paths: &Paths) -> PathBuf {
 /// value.
 pub(crate) fn store_proof(paths: &Paths, proof: Option<Monotonic>) {
     let file = proof_file(paths);
-    if proof.is_none_or(|at| files::replace(&file, at.0.to_string().as_bytes(), NOTE).is_err()) {
+    if proof.is_none_or(|at| {
+        files::replace(&file, at.0.to_string().as_bytes(), STATE_FILE_OPTIONS).is_err()
+    }) {
         let _was_absent = fs::remove_file(file);
     }
 }
@@ -65,7 +69,7 @@ pub(crate) fn stored_proof(paths: &Paths) -> Option<Monotonic> {
 
 /// The kind of self-fencing that the other nodes can rely on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Guard {
+pub enum Protection {
     /// The watchdog resets this host `seconds` after it loses the cluster. If the host powers off
     /// instead, that may take `delay_seconds` longer.
     Watchdog { seconds: u32, delay_seconds: u32 },
@@ -75,11 +79,11 @@ pub enum Guard {
 }
 
 /// Returns how this host fences itself, or `None` if sbd does not protect it.
-pub fn guard(paths: &Paths) -> Option<Guard> {
+pub fn guard(paths: &Paths) -> Option<Protection> {
     let text = fs::read_to_string(guard_file(paths)).ok()?;
     let (seconds, delay) = text.split_once(' ').unwrap_or((&text, "0"));
     let watchdog = seconds.parse().ok().zip(delay.parse().ok());
-    Some(watchdog.map_or(Guard::Disks, |(seconds, delay_seconds)| Guard::Watchdog {
+    Some(watchdog.map_or(Protection::Disks, |(seconds, delay_seconds)| Protection::Watchdog {
         seconds,
         delay_seconds,
     }))
@@ -95,7 +99,7 @@ fn unguarded_file(paths: &Paths) -> PathBuf {
 /// # Errors
 /// Returns an error if the file cannot be written.
 pub fn note_unguarded(paths: &Paths, nodes: &[String]) -> io::Result<()> {
-    files::replace(&unguarded_file(paths), nodes.join("\n").as_bytes(), NOTE)
+    files::replace(&unguarded_file(paths), nodes.join("\n").as_bytes(), STATE_FILE_OPTIONS)
 }
 
 /// Checks that `node` would obey a fencing message. Otherwise the node would be considered fenced
@@ -125,7 +129,7 @@ pub fn now() -> Monotonic {
 ///
 /// # Errors
 /// Returns an error if the daemon is not running or its socket buffer is full.
-pub fn tell(paths: &Paths, state: &ClusterState) -> io::Result<()> {
+pub fn send_state(paths: &Paths, state: &ClusterState) -> io::Result<()> {
     let socket = UnixDatagram::unbound()?;
     socket.set_nonblocking(true)?;
     socket.send_to(encode(now(), state).as_bytes(), self::socket(paths)).map(drop)
@@ -133,16 +137,16 @@ pub fn tell(paths: &Paths, state: &ClusterState) -> io::Result<()> {
 
 /// Notifies the sbd daemon that this node has left the cluster. Returns `true` if the daemon has
 /// recorded that, or if there is no daemon.
-pub fn tell_left(paths: &Paths) -> bool {
+pub fn send_left(paths: &Paths) -> bool {
     // If the socket buffer is full, the daemon has yet to read older reports.
-    let is_full = tell(paths, &ClusterState::Left)
+    let is_full = send_state(paths, &ClusterState::Left)
         .is_err_and(|error| error.kind() == io::ErrorKind::WouldBlock);
     !is_full && !is_relied_on(paths)
 }
 
 fn encode(at: Monotonic, state: &ClusterState) -> String {
     let (word, why) = match state {
-        ClusterState::Whole => ("whole", ""),
+        ClusterState::Healthy => ("whole", ""),
         ClusterState::Lost(why) => ("lost", why.as_str()),
         ClusterState::Left => ("left", ""),
         ClusterState::Condemned(why) => ("condemned", why.as_str()),
@@ -154,7 +158,7 @@ pub(crate) fn decode(text: &str) -> Option<(Monotonic, ClusterState)> {
     let mut parts = text.splitn(3, ' ');
     let (word, at, why) = (parts.next()?, parts.next()?.parse().ok()?, parts.next()?.to_owned());
     let state = match word {
-        "whole" => ClusterState::Whole,
+        "whole" => ClusterState::Healthy,
         "lost" => ClusterState::Lost(why),
         "left" => ClusterState::Left,
         "condemned" => ClusterState::Condemned(why),
@@ -165,7 +169,9 @@ pub(crate) fn decode(text: &str) -> Option<(Monotonic, ClusterState)> {
 
 #[cfg(test)]
 mod tests {
-    use super::{Guard, check_guarded, decode, encode, guard, note_unguarded, rely};
+    use super::{
+        Protection, check_guarded, decode, encode, guard, note_unguarded, record_protection,
+    };
     use crate::core::ClusterState;
     use crate::layout::Message;
     use model::{Monotonic, Paths};
@@ -188,9 +194,9 @@ mod tests {
         let paths = Paths::under(Some(root.path().into()));
         std::fs::create_dir_all(paths.run_dir()).expect("made");
         assert_eq!(guard(&paths), None);
-        let watchdog = |delay_seconds| Guard::Watchdog { seconds: 7, delay_seconds };
-        for noted in [Some(Guard::Disks), Some(watchdog(0)), Some(watchdog(3)), None] {
-            rely(&paths, noted).expect("noted");
+        let watchdog = |delay_seconds| Protection::Watchdog { seconds: 7, delay_seconds };
+        for noted in [Some(Protection::Disks), Some(watchdog(0)), Some(watchdog(3)), None] {
+            record_protection(&paths, noted).expect("noted");
             assert_eq!(guard(&paths), noted);
         }
     }
@@ -199,7 +205,7 @@ mod tests {
     fn reports_are_read_as_they_were_meant() {
         let why = "no quorum since 5 s".to_owned();
         for state in [
-            ClusterState::Whole,
+            ClusterState::Healthy,
             ClusterState::Left,
             ClusterState::Lost(why.clone()),
             ClusterState::Condemned(why),

@@ -2,8 +2,8 @@
 
 use crate::disk::{Disk, DiskError};
 use crate::layout::{
-    Header, Mail, Message, SLOTS, cut, decode_mail, decode_node, encode_mail, encode_node,
-    mailbox_sector, node_sector,
+    Header, Mail, Message, SLOTS, decode_mail, decode_node, encode_mail, encode_node,
+    mailbox_sector, node_sector, truncate_name,
 };
 
 /// A slot that belongs to a node.
@@ -61,7 +61,7 @@ pub fn slots(disk: &Disk, header: &Header) -> Result<Vec<Slot>, DiskError> {
 
 /// Returns `true` if the name stored on disk matches `node`, ignoring case and truncation.
 pub fn is_name_of(on_disk: &str, node: &str) -> bool {
-    on_disk.as_bytes().eq_ignore_ascii_case(cut(node))
+    on_disk.as_bytes().eq_ignore_ascii_case(truncate_name(node))
 }
 
 /// Returns the slot of `node` and the first free slot found during the search.
@@ -160,7 +160,7 @@ pub fn deliver(
         wait(1);
         left -= 1;
         match mail(disk, slot) {
-            Ok(found) if found.is_of_a_test() => {
+            Ok(found) if found.is_test_or_ack() => {
                 write_mail(disk, slot, message, from)?;
                 left = msgwait;
             }
@@ -176,7 +176,7 @@ pub fn deliver(
 }
 
 /// Clears the mailbox if it still contains `read`. A newer message is left in place.
-pub fn answer(disk: &Disk, slot: u8, read: &Mail) -> Result<(), DiskError> {
+pub fn acknowledge(disk: &Disk, slot: u8, read: &Mail) -> Result<(), DiskError> {
     if mail(disk, slot)? == *read {
         disk.write(mailbox_sector(slot), &encode_mail(Message::Clear, ""))?;
     }
@@ -198,7 +198,7 @@ pub fn write_mail(disk: &Disk, slot: u8, message: Message, from: &str) -> Result
     if found.is_ok_and(is_as_good) {
         Ok(())
     } else {
-        Err(DiskError::Forgets { path: disk.path().to_owned() })
+        Err(DiskError::WriteLost { path: disk.path().to_owned() })
     }
 }
 
@@ -215,7 +215,7 @@ pub fn owner(disk: &Disk, slot: u8) -> Result<Option<String>, DiskError> {
 #[cfg(test)]
 mod tests {
     use super::{
-        Allocated, allocate, answer, create, deliver, header, mail, send, slots, write_mail,
+        Allocated, acknowledge, allocate, create, deliver, header, mail, send, slots, write_mail,
     };
     use crate::disk::{Disk, DiskError};
     use crate::layout::{Header, Message, Timeouts, encode_node, node_sector};
@@ -306,10 +306,10 @@ mod tests {
         send(&disk, &new, "node2", Message::Test, "node1").expect("sent");
         let read = mail(&disk, 1).expect("mail");
         send(&disk, &new, "node2", Message::Reset, "node1").expect("sent");
-        answer(&disk, 1, &read).expect("answered");
+        acknowledge(&disk, 1, &read).expect("answered");
         assert_eq!(mail(&disk, 1).expect("mail").message, Ok(Message::Reset));
         let read = mail(&disk, 1).expect("mail");
-        answer(&disk, 1, &read).expect("answered");
+        acknowledge(&disk, 1, &read).expect("answered");
         assert_eq!(mail(&disk, 1).expect("mail").message, Ok(Message::Clear));
     }
 

@@ -67,7 +67,7 @@ mod tests {
     use model::Paths;
 
     use super::check_with;
-    use crate::report::{Guard, rely};
+    use crate::report::{Protection, record_protection};
 
     #[test]
     fn a_node_joins_only_if_an_enabled_sbd_is_active_or_relied_on() {
@@ -92,7 +92,7 @@ mod tests {
                 let error = check(state).expect_err(state).to_string();
                 assert!(error.contains("(no watchdog)"), "{error}");
             }
-            rely(&paths, Some(Guard::Disks)).expect("noted");
+            record_protection(&paths, Some(Protection::Disks)).expect("noted");
             assert_eq!(check("activating"), Ok(()), "both daemons of a member restart");
         }
     }

@@ -12,8 +12,8 @@ use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender};
 use std::thread;
 use std::time::Duration;
 
-use exec::files::{self, Keeping, Owner, make_directory};
-use exec::on_time;
+use exec::files::{self, FileOptions, Owner, make_directory};
+use exec::realtime;
 use model::Paths;
 use nix::sys::signal::{SigSet, Signal};
 
@@ -69,12 +69,12 @@ pub(crate) fn run(paths: &Paths, options: &Options, signals: SigSet) -> Result<(
     let additional = settings.pid_file.as_ref().filter(|path| !is_same_file(path, &pid_file));
     let _additional = additional.map(|path| write_pid(path)).transpose()?;
     if let Err(error) =
-        files::replace(&paths.run_dir().join(SETTINGS_COPY), text.as_bytes(), Keeping::RUNTIME)
+        files::replace(&paths.run_dir().join(SETTINGS_COPY), text.as_bytes(), FileOptions::RUNTIME)
     {
         tracing::warn!(%error, "cannot keep a copy of /etc/default/sbd: a restart of sbd reads the file again");
     }
     warn_of_ignored(settings);
-    if !on_time::lock_memory() {
+    if !realtime::lock_memory() {
         tracing::info!("memory may be swapped out: the limit on locked memory does not allow more");
     }
     let (events, inputs) = mpsc::channel();
@@ -82,7 +82,7 @@ pub(crate) fn run(paths: &Paths, options: &Options, signals: SigSet) -> Result<(
         while signals.wait().is_ok() && events.send(Event::Terminate).is_ok() {}
     })?;
     let socket = listen(&report::socket(paths))?;
-    spawn("sbd-cluster", events.clone(), move |events| hear(&socket, &events))?;
+    spawn("sbd-cluster", events.clone(), move |events| receive_reports(&socket, &events))?;
     for (number, path) in settings.disks.iter().enumerate() {
         let mailbox = Mailbox {
             number,
@@ -175,15 +175,15 @@ fn spawn(
     work: impl FnOnce(Sender<Event>) + Send + 'static,
 ) -> Result<(), String> {
     let thread = thread::Builder::new().name(name.to_owned()).spawn(move || {
-        be_on_time();
+        set_real_time_priority();
         work(events);
     });
     thread.map(drop).map_err(|error| format!("cannot start a thread: {error}"))
 }
 
 /// Gives this thread real-time priority, so that high load does not cause a reset.
-fn be_on_time() {
-    if !on_time::make_real_time() {
+fn set_real_time_priority() {
+    if !realtime::make_real_time() {
         tracing::debug!("no real-time scheduling");
     }
 }
@@ -200,7 +200,7 @@ fn listen(path: &Path) -> Result<UnixDatagram, String> {
 }
 
 /// Receives the node daemon's reports and forwards them as events.
-fn hear(socket: &UnixDatagram, events: &Sender<Event>) {
+fn receive_reports(socket: &UnixDatagram, events: &Sender<Event>) {
     let mut buffer = [0; REPORT_MAX];
     loop {
         let Ok(length) = socket.recv(&mut buffer) else {
@@ -218,7 +218,7 @@ fn hear(socket: &UnixDatagram, events: &Sender<Event>) {
 
 /// Runs the main loop, which passes events to the state machine and performs its effects.
 fn guard(settings: &Settings, paths: &Paths, inputs: &Receiver<Event>) -> Result<(), String> {
-    be_on_time();
+    set_real_time_priority();
     let resumed =
         report::is_relied_on(paths).then(|| report::stored_proof(paths).unwrap_or_else(now));
     let mut stored_proof = resumed;
@@ -266,11 +266,12 @@ fn guard(settings: &Settings, paths: &Paths, inputs: &Receiver<Event>) -> Result
                     };
                     if is_relied_on {
                         // The watchdog timeout may have changed across the restart.
-                        tell_relied_on(settings, paths, true, watchdog.as_ref());
+                        record_relied_on(settings, paths, true, watchdog.as_ref());
                     }
                     let disks = settings.disks.clone();
                     let safe = move || safe_delay(&disks, seconds);
-                    if resumed.is_none() && when_safe(settings.delay, safe, ready).is_err() {
+                    if resumed.is_none() && notify_after_delay(settings.delay, safe, ready).is_err()
+                    {
                         ready();
                     }
                 }
@@ -282,7 +283,7 @@ fn guard(settings: &Settings, paths: &Paths, inputs: &Receiver<Event>) -> Result
                     }
                 }
                 Effect::Rely(relies) => {
-                    tell_relied_on(settings, paths, relies, watchdog.as_ref());
+                    record_relied_on(settings, paths, relies, watchdog.as_ref());
                 }
                 Effect::End { ending, flush, why } => {
                     tracing::error!("this host ends now: {why}");
@@ -295,7 +296,7 @@ fn guard(settings: &Settings, paths: &Paths, inputs: &Receiver<Event>) -> Result
                 Effect::Stop { why } => {
                     tracing::info!("sbd stops: {why}");
                     exec::notify::stopping(&why);
-                    return watchdog.map_or(Ok(()), Watchdog::give_back);
+                    return watchdog.map_or(Ok(()), Watchdog::disarm);
                 }
                 Effect::Warn(text) => tracing::warn!("{text}"),
             }
@@ -304,13 +305,13 @@ fn guard(settings: &Settings, paths: &Paths, inputs: &Receiver<Event>) -> Result
 }
 
 /// Records for the node daemon whether this host fences itself, and how long that takes.
-fn tell_relied_on(settings: &Settings, paths: &Paths, relies: bool, watchdog: Option<&Watchdog>) {
+fn record_relied_on(settings: &Settings, paths: &Paths, relies: bool, watchdog: Option<&Watchdog>) {
     let resets = watchdog.filter(|_| settings.disks.is_empty());
-    let guard = resets.map_or(report::Guard::Disks, |watchdog| report::Guard::Watchdog {
+    let guard = resets.map_or(report::Protection::Disks, |watchdog| report::Protection::Watchdog {
         seconds: watchdog.seconds().max(settings.watchdog_timeout),
         delay_seconds: delay_seconds(settings.timeout_action.ending),
     });
-    if let Err(error) = report::rely(paths, relies.then_some(guard)) {
+    if let Err(error) = report::record_protection(paths, relies.then_some(guard)) {
         tracing::error!(%error, "cannot update /run/systole/sbd-guard, by which the cluster knows of this watchdog");
     }
 }
@@ -320,10 +321,10 @@ fn tell_relied_on(settings: &Settings, paths: &Paths, relies: bool, watchdog: Op
 /// The cluster starts once sbd is ready, so a fenced node may have to wait until the other nodes
 /// have confirmed its fencing. `safe` computes that delay. It may block for seconds, so it must not
 /// run on the thread that feeds the watchdog.
-fn when_safe(
+fn notify_after_delay(
     delay: Delay,
     safe: impl FnOnce() -> u32 + Send + 'static,
-    tell: impl FnOnce() + Send + 'static,
+    notify: impl FnOnce() + Send + 'static,
 ) -> std::io::Result<()> {
     let wait = move || {
         let seconds = match delay {
@@ -332,7 +333,7 @@ fn when_safe(
             Delay::Seconds(seconds) => seconds,
         };
         pause(Duration::from_secs(seconds.into()));
-        tell();
+        notify();
     };
     thread::Builder::new().name("sbd-ready".to_owned()).spawn(wait).map(drop)
 }
@@ -358,7 +359,7 @@ struct Mailbox {
 impl Mailbox {
     fn watch(&self, events: &Sender<Event>) {
         loop {
-            let Err(error) = self.read_on(events);
+            let Err(error) = self.poll(events);
             let why = model::with_causes(&error);
             if events.send(Event::DiskLost { disk: self.number, why }).is_err() {
                 return;
@@ -368,13 +369,13 @@ impl Mailbox {
     }
 
     /// Polls the mailbox until the disk fails.
-    fn read_on(&self, events: &Sender<Event>) -> Result<std::convert::Infallible, DiskError> {
+    fn poll(&self, events: &Sender<Event>) -> Result<std::convert::Infallible, DiskError> {
         let disk = Disk::open_again(&self.path, &self.is_busy)?;
         let header = table::header(&disk)?;
         let timeouts = self.timeouts(&header)?;
         let tries = |_, seconds: u32| pause(Duration::from_secs(seconds.into()));
         let (slot, _) = table::allocate(&disk, &header, &self.node, tries)?;
-        self.begin(&disk, &header, slot)?;
+        self.clear_on_first_start(&disk, &header, slot)?;
         loop {
             let at = now();
             self.read(&disk, &header, slot, events)?;
@@ -392,7 +393,8 @@ impl Mailbox {
     fn timeouts(&self, header: &Header) -> Result<Timeouts, DiskError> {
         let msgwait = header.timeouts.msgwait;
         let safe = header.timeouts.safe();
-        let safe = safe.ok_or_else(|| DiskError::NoTime { path: self.path.clone(), msgwait })?;
+        let safe =
+            safe.ok_or_else(|| DiskError::MsgwaitTooShort { path: self.path.clone(), msgwait })?;
         if let Some(fault) = header.timeouts.fault() {
             tracing::warn!(
                 "the times of {} do not fit together: {fault}. Until the disk is created again, this \
@@ -406,7 +408,12 @@ impl Mailbox {
 
     /// Clears the mailbox on the first start after boot, because any message in it was meant for
     /// the previous boot. Later starts leave the mailbox unchanged.
-    fn begin(&self, disk: &Disk, header: &Header, slot: u8) -> Result<(), DiskError> {
+    fn clear_on_first_start(
+        &self,
+        disk: &Disk,
+        header: &Header,
+        slot: u8,
+    ) -> Result<(), DiskError> {
         let cleared = self.run.join(format!("sbd-cleared-{}", header.uuid_text()));
         if cleared.exists() {
             return Ok(());
@@ -437,11 +444,11 @@ impl Mailbox {
         }
         let mail = table::mail(disk, slot)?;
         if matches!(mail.message, Ok(Message::Test | Message::Exit) | Err(_)) {
-            table::answer(disk, slot, &mail)?;
+            table::acknowledge(disk, slot, &mail)?;
         }
         let event = match mail.message {
             Ok(Message::Clear) => None,
-            Ok(message) => Some(Event::Told { message, sender: mail.sender }),
+            Ok(message) => Some(Event::MessageReceived { message, sender: mail.sender }),
             Err(number) => {
                 tracing::warn!(
                     number,
@@ -464,7 +471,7 @@ mod tests {
     use std::sync::mpsc;
     use std::time::Duration;
 
-    use super::{Delay, Mailbox, when_safe};
+    use super::{Delay, Mailbox, notify_after_delay};
     use crate::disk::{DiskError, IsBusy};
 
     #[test]
@@ -478,16 +485,16 @@ mod tests {
             is_busy: IsBusy::new(true.into()),
         };
         let (events, _inputs) = mpsc::channel();
-        let Err(error) = mailbox.read_on(&events);
-        assert!(matches!(error, DiskError::Silent { .. }), "it was opened: {error}");
+        let Err(error) = mailbox.poll(&events);
+        assert!(matches!(error, DiskError::TimedOut { .. }), "it was opened: {error}");
     }
 
     #[test]
     fn who_feeds_the_watchdog_does_not_wait_for_a_disk() {
-        let ((answer, disk), (tell, told)) = (mpsc::channel::<u32>(), mpsc::channel());
-        let (tell_late, sender) = (tell.clone(), tell);
+        let ((answer, disk), (notify, told)) = (mpsc::channel::<u32>(), mpsc::channel());
+        let (tell_late, sender) = (notify.clone(), notify);
         let read = move || disk.recv_timeout(Duration::from_secs(20)).unwrap_or(99);
-        when_safe(
+        notify_after_delay(
             Delay::Safe,
             move || {
                 let seconds = read();
@@ -500,7 +507,7 @@ mod tests {
         answer.send(7).expect("the disk is still waited for");
         assert_eq!(told.recv(), Ok(7));
         let unread = || panic!("nobody needs to know the times of the disks");
-        when_safe(Delay::None, unread, move || tell_late.send(0).expect("heard"))
+        notify_after_delay(Delay::None, unread, move || tell_late.send(0).expect("heard"))
             .expect("a thread");
         assert_eq!(told.recv(), Ok(0));
     }

@@ -63,7 +63,7 @@ impl Watchdog {
         seconds: u32,
         is_relied_on: bool,
     ) -> Result<Self, String> {
-        Self::arm_with(paths, path, seconds, is_relied_on, set_time)
+        Self::arm_with(paths, path, seconds, is_relied_on, set_timeout)
     }
 
     fn arm_with(
@@ -71,9 +71,9 @@ impl Watchdog {
         path: &Path,
         seconds: u32,
         is_relied_on: bool,
-        set_time: SetTime,
+        set_timeout: SetTimeout,
     ) -> Result<Self, String> {
-        let watchdog = Self::begin(paths, path, seconds, set_time)?;
+        let watchdog = Self::arm_unchecked(paths, path, seconds, set_timeout)?;
         let real = watchdog.seconds;
         if real <= seconds {
             return Ok(watchdog);
@@ -92,26 +92,31 @@ impl Watchdog {
             path.display()
         );
         // Disarm the watchdog, so that a wrong setting does not reset the host.
-        Err(match watchdog.give_back() {
+        Err(match watchdog.disarm() {
             Ok(()) => refusal,
             Err(error) => format!("{refusal}. {error}"),
         })
     }
 
     /// Arms a watchdog without checking its actual timeout.
-    fn begin(paths: &Paths, path: &Path, seconds: u32, set_time: SetTime) -> Result<Self, String> {
+    fn arm_unchecked(
+        paths: &Paths,
+        path: &Path,
+        seconds: u32,
+        set_timeout: SetTimeout,
+    ) -> Result<Self, String> {
         let refuse = |what: &str, error: io::Error| {
             format!("the watchdog {} {what}: {error}", path.display())
         };
         let feeder = Feeder::new(paths, &kernel_name(path));
         let device = open(path, &feeder).map_err(|error| refuse("cannot be used", error))?;
-        let real = set_time(&device, seconds);
+        let real = set_timeout(&device, seconds);
         let watchdog = Self { path: path.to_owned(), device, feeder, seconds };
         match real {
             Ok(seconds) => Ok(Self { seconds, ..watchdog }),
             Err(error) => {
                 // Disarm the watchdog, so that a wrong setting does not reset the host.
-                let _given_back = watchdog.give_back();
+                let _given_back = watchdog.disarm();
                 Err(refuse(&format!("cannot wait {seconds} s"), error))
             }
         }
@@ -132,7 +137,7 @@ impl Watchdog {
     ///
     /// # Errors
     /// Returns an error if the watchdog stays armed and will reset the host.
-    pub(crate) fn give_back(mut self) -> Result<(), String> {
+    pub(crate) fn disarm(mut self) -> Result<(), String> {
         let path = self.path.display();
         let stays_on =
             |error| format!("the watchdog {path} stays on and will reset this host: {error}");
@@ -144,7 +149,7 @@ impl Watchdog {
         let _longest = IDLE_SECONDS
             .into_iter()
             .filter(|seconds| *seconds > self.seconds)
-            .find(|seconds| set_time(&self.device, *seconds).is_ok());
+            .find(|seconds| set_timeout(&self.device, *seconds).is_ok());
         self.feeder.start(self.device).map_err(stays_on)?;
         tracing::warn!(
             "the watchdog {path} cannot be switched off (nowayout): the process sbd-feeder feeds it until sbd \
@@ -203,9 +208,9 @@ pub fn is_nowayout(paths: &Paths, path: &Path) -> bool {
 }
 
 /// A function that sets the watchdog timeout and returns the value that the device accepted.
-type SetTime = fn(&File, u32) -> io::Result<u32>;
+type SetTimeout = fn(&File, u32) -> io::Result<u32>;
 
-fn set_time(device: &File, seconds: u32) -> io::Result<u32> {
+fn set_timeout(device: &File, seconds: u32) -> io::Result<u32> {
     let mut time = i32::try_from(seconds).unwrap_or(i32::MAX);
     #[allow(unsafe_code, reason = "rustix has no function for watchdogs")]
     // SAFETY: this request reads and writes one C int.
@@ -223,7 +228,7 @@ fn set_time(device: &File, seconds: u32) -> io::Result<u32> {
 
 /// A watchdog device of this host.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Found {
+pub struct WatchdogInfo {
     pub path: PathBuf,
     /// The identity string reported by the driver.
     pub identity: String,
@@ -231,28 +236,28 @@ pub struct Found {
 }
 
 /// Returns the watchdogs of this host.
-pub fn all() -> Vec<Found> {
+pub fn all() -> Vec<WatchdogInfo> {
     all_below(Path::new(CLASS))
 }
 
-fn all_below(class: &Path) -> Vec<Found> {
+fn all_below(class: &Path) -> Vec<WatchdogInfo> {
     let entries = fs::read_dir(class).into_iter().flatten().flatten();
     let found = entries.map(|entry| {
         let identity = fs::read_to_string(entry.path().join("identity")).unwrap_or_default();
         let driver = fs::canonicalize(entry.path().join("device/driver")).ok();
-        Found {
+        WatchdogInfo {
             path: Path::new("/dev").join(entry.file_name()),
             identity: identity.trim().to_owned(),
             driver: driver.and_then(|path| Some(path.file_name()?.to_string_lossy().into_owned())),
         }
     });
-    let mut found: Vec<Found> = found.collect();
+    let mut found: Vec<WatchdogInfo> = found.collect();
     found.sort_by(|one, other| one.path.cmp(&other.path));
     found
 }
 
 /// Returns `true` if `path` is a watchdog. Does not open the device, because that would arm it.
-pub fn is_one(path: &Path) -> bool {
+pub fn is_watchdog(path: &Path) -> bool {
     let Ok(found) = path.metadata() else { return false };
     if found.is_file() {
         return std::env::var_os(FILES_VARIABLE).is_some();
@@ -267,19 +272,19 @@ pub fn is_one(path: &Path) -> bool {
 /// Arms a watchdog and lets it reset this host. Returns an error message if the reset does not
 /// happen.
 pub fn test(paths: &Paths, path: &Path) -> String {
-    let armed = match Watchdog::begin(paths, path, TEST_SECONDS, set_time) {
+    let armed = match Watchdog::arm_unchecked(paths, path, TEST_SECONDS, set_timeout) {
         Ok(armed) => armed,
         Err(error) => return error,
     };
     pause(Duration::from_secs(u64::from(armed.seconds) * 3));
-    let given_back = armed.give_back().err().unwrap_or_default();
+    let given_back = armed.disarm().err().unwrap_or_default();
     format!("{} has not reset this host within three times its time. {given_back}", path.display())
 }
 
 /// Lists watchdogs as `sbd query-watchdog` does.
-pub(crate) fn describe(all: &[Found]) -> String {
+pub(crate) fn describe(all: &[WatchdogInfo]) -> String {
     let mut text = format!("\nDiscovered {} watchdog devices:\n", all.len());
-    for (number, Found { path, identity, driver }) in all.iter().enumerate() {
+    for (number, WatchdogInfo { path, identity, driver }) in all.iter().enumerate() {
         let driver = driver.as_deref().unwrap_or("<unknown>");
         // Writing to a `String` cannot fail.
         let _infallible = write!(

@@ -35,7 +35,7 @@ pub fn zone() -> &'static TimeZone {
 }
 
 /// Returns the current time with the local UTC offset.
-pub fn here() -> Moment {
+pub fn local_now() -> Moment {
     let now = Timestamp::now();
     let offset = zone().to_offset(now).seconds();
     Moment { seconds: now.as_second(), offset: i64::from(offset) }
@@ -49,7 +49,7 @@ pub fn offset_at(seconds: i64) -> Option<i64> {
 
 /// Returns the current time and scheduler options that contain the local UTC offset.
 pub fn scheduler() -> (model::WallTime, pengine::Options) {
-    let now = here();
+    let now = local_now();
     let options = pengine::Options { utc_offset: now.offset, ..pengine::Options::default() };
     (model::WallTime::from_secs(now.seconds), options)
 }

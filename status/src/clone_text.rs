@@ -7,11 +7,11 @@ use crate::scope::Scope;
 use crate::status_text::{collective_flags, flags, nest, resource_lines};
 
 /// The way in which a clone instance is displayed.
-enum Shown {
+enum InstanceDisplay {
     InFull,
     Promoted(String),
     Started(String),
-    NotAtAll,
+    Hidden,
 }
 
 /// Returns the lines of a clone, with bullets and relative indentation.
@@ -44,8 +44,8 @@ pub(crate) fn lines(
         if scope.within(instance).is_none() {
             continue;
         }
-        match shown(instance, unique || scope.detail) {
-            Shown::InFull => {
+        match instance_display(instance, unique || scope.detail) {
+            InstanceDisplay::InFull => {
                 // Primitive instances that are listed individually appear even if they are
                 // inactive.
                 let primitive = instance.kind == ResourceKind::Primitive;
@@ -53,9 +53,9 @@ pub(crate) fn lines(
                 let scope = Scope { active_only, ..scope };
                 nest(&mut lines, resource_lines(instance, status, scope));
             }
-            Shown::Promoted(node) => promoted.push(node),
-            Shown::Started(node) => started.push(node),
-            Shown::NotAtAll => {}
+            InstanceDisplay::Promoted(node) => promoted.push(node),
+            InstanceDisplay::Started(node) => started.push(node),
+            InstanceDisplay::Hidden => {}
         }
     }
     let listed = promoted.len() + started.len();
@@ -77,15 +77,15 @@ pub(crate) fn lines(
     lines
 }
 
-fn shown(instance: &ResourceStatus, one_by_one: bool) -> Shown {
+fn instance_display(instance: &ResourceStatus, one_by_one: bool) -> InstanceDisplay {
     if one_by_one {
         let leftover = instance.orphaned && !instance.active;
-        return if leftover { Shown::NotAtAll } else { Shown::InFull };
+        return if leftover { InstanceDisplay::Hidden } else { InstanceDisplay::InFull };
     }
     // A pending operation of a group member does not make the group pending.
     let pending = instance.pending.is_some();
     if !instance.active && !pending {
-        return Shown::NotAtAll;
+        return InstanceDisplay::Hidden;
     }
     let special = |part: &ResourceStatus| part.orphaned || !part.managed || part.failed;
     match instance.nodes.as_slice() {
@@ -96,12 +96,12 @@ fn shown(instance: &ResourceStatus, one_by_one: bool) -> Shown {
                 && !any(instance, &special) =>
         {
             if instance.role == "Promoted" {
-                Shown::Promoted(node.clone())
+                InstanceDisplay::Promoted(node.clone())
             } else {
-                Shown::Started(node.clone())
+                InstanceDisplay::Started(node.clone())
             }
         }
-        _ => Shown::InFull,
+        _ => InstanceDisplay::InFull,
     }
 }
 
@@ -113,13 +113,13 @@ fn any(resource: &ResourceStatus, what: &dyn Fn(&ResourceStatus) -> bool) -> boo
 fn inactive(resource: &ResourceStatus, status: &Status, scope: Scope<'_>, lines: &mut Vec<String>) {
     // Use the clone's target role, or else that of its first instance.
     let instance = resource.children.first();
-    let wish = resource.target_role.as_ref().or_else(|| instance?.target_role.as_ref());
-    let disabled = wish.is_some_and(|role| role == "Stopped");
+    let target_role = resource.target_role.as_ref().or_else(|| instance?.target_role.as_ref());
+    let disabled = target_role.is_some_and(|role| role == "Stopped");
     let mut lists: Vec<(&str, Vec<&str>)> = Vec::new();
     let idle = resource.candidates.iter().filter(|name| !resource.nodes.contains(name));
     for name in idle.filter(|name| scope.has_node(name)) {
         let missing =
-            status.not_installed.iter().any(|(rsc, on)| on == name && names(resource, rsc));
+            status.not_installed.iter().any(|(rsc, on)| on == name && matches_name(resource, rsc));
         let state = if missing {
             "Stopped (Not installed)"
         } else if disabled {
@@ -140,9 +140,9 @@ fn inactive(resource: &ResourceStatus, status: &Status, scope: Scope<'_>, lines:
 
 /// Returns `true` if `name`, taken from an operation history, refers to `resource` or one of its
 /// descendants.
-fn names(resource: &ResourceStatus, name: &str) -> bool {
+fn matches_name(resource: &ResourceStatus, name: &str) -> bool {
     resource.name == name
         || resource.id == name
         || resource.id.split(':').next() == Some(name) && resource.children.is_empty()
-        || resource.children.iter().any(|child| names(child, name))
+        || resource.children.iter().any(|child| matches_name(child, name))
 }

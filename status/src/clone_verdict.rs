@@ -5,15 +5,15 @@ use std::collections::BTreeSet;
 
 use cib::Element;
 use model::Score;
-use pengine::explain::{Cause, Explanation, NodeAccount, Promotion};
+use pengine::explain::{Cause, Explanation, NodeScoreBreakdown, Promotion};
 
 use crate::effective::effective;
 use crate::explain_text::{against, cause, why_unavailable};
 
 /// Summarizes the clone whose instances the explanations describe. Returns no lines if the resource
 /// is not in a clone or the clone is globally unique.
-pub fn lines(asked: &[&Explanation], document: &Element) -> Vec<String> {
-    let Some(first) = asked.first() else { return Vec::new() };
+pub fn lines(explanations: &[&Explanation], document: &Element) -> Vec<String> {
+    let Some(first) = explanations.first() else { return Vec::new() };
     let is_clone = |id: &&String| {
         document.find_id(id).is_some_and(|found| matches!(found.name(), "clone" | "master"))
     };
@@ -23,7 +23,8 @@ pub fn lines(asked: &[&Explanation], document: &Element) -> Vec<String> {
     if option("globally-unique").is_some_and(|text| model::is_true(&text)) {
         return Vec::new();
     }
-    let homes: BTreeSet<&str> = asked.iter().filter_map(|one| one.target.as_deref()).collect();
+    let homes: BTreeSet<&str> =
+        explanations.iter().filter_map(|one| one.target.as_deref()).collect();
     let names: Vec<&str> = homes.iter().copied().collect();
     let mut lines = vec![match names.as_slice() {
         [] => format!("{clone} is to run nowhere"),
@@ -45,23 +46,24 @@ pub fn lines(asked: &[&Explanation], document: &Element) -> Vec<String> {
                 "clone-max is {limit} ('pcs resource meta {clone} clone-max={}' allows one more)",
                 limit + 1
             ),
-            (None, _) => format!("it {}", against(worst(asked, node).unwrap_or(account))),
+            (None, _) => format!("it {}", against(worst(explanations, node).unwrap_or(account))),
         };
         lines.push(format!("  {node} has no instance: {why}"));
     }
-    lines.extend(promotion(asked));
+    lines.extend(promotion(explanations));
     lines
 }
 
 /// Returns the lowest-scoring entry for `node` among all instances.
-fn worst<'a>(asked: &[&'a Explanation], node: &str) -> Option<&'a NodeAccount> {
-    let accounts = asked.iter().flat_map(|one| &one.nodes).filter(|account| account.node == node);
+fn worst<'a>(explanations: &[&'a Explanation], node: &str) -> Option<&'a NodeScoreBreakdown> {
+    let accounts =
+        explanations.iter().flat_map(|one| &one.nodes).filter(|account| account.node == node);
     accounts.filter(|account| account.score.is_some()).min_by_key(|account| account.score)
 }
 
 /// Describes which instances are promoted, and their score margin over the runner-up.
-fn promotion(asked: &[&Explanation]) -> Option<String> {
-    let mut ranked: Vec<(&str, &Promotion, bool)> = asked
+fn promotion(explanations: &[&Explanation]) -> Option<String> {
+    let mut ranked: Vec<(&str, &Promotion, bool)> = explanations
         .iter()
         .filter_map(|one| {
             Some((one.target.as_deref()?, one.promotion.as_ref()?, one.next_role == "Promoted"))
@@ -103,7 +105,7 @@ mod tests {
 
     /// Returns the summary for a clone on three nodes with the given meta attributes. The promotion
     /// scores are 10 on `n1`, 100 on `n2` and 5 on `n3`.
-    fn told(meta: &[(&str, &str)], constraints: &str) -> Vec<String> {
+    fn summary(meta: &[(&str, &str)], constraints: &str) -> Vec<String> {
         let meta: String = meta
             .iter()
             .map(|(name, value)| {
@@ -140,15 +142,15 @@ mod tests {
 
     #[test]
     fn the_option_that_keeps_instances_from_a_node_is_named() {
-        assert_eq!(told(&[], ""), ["db-clone is to run on n1, n2, n3"]);
-        let lines = told(&[("clone-max", "2")], "");
+        assert_eq!(summary(&[], ""), ["db-clone is to run on n1, n2, n3"]);
+        let lines = summary(&[("clone-max", "2")], "");
         assert_eq!(lines.len(), 2, "{lines:?}");
         assert!(lines[1].contains("has no instance: clone-max is 2"), "{lines:?}");
         assert!(lines[1].contains("pcs resource meta db-clone clone-max=3"), "{lines:?}");
         let ban = r#"<rsc_location id="no" rsc="db-clone" node="n1" score="-INFINITY"/>"#;
-        let both = told(&[("clone-max", "2")], ban);
+        let both = summary(&[("clone-max", "2")], ban);
         assert!(both[1].ends_with("(location constraint no)"), "{both:?}");
-        let lines = told(&[], ban);
+        let lines = summary(&[], ban);
         assert_eq!(lines[0], "db-clone is to run on n2, n3");
         assert!(
             lines[1].starts_with("  n1 has no instance: ") && lines[1].contains("no"),
@@ -159,11 +161,11 @@ mod tests {
     #[test]
     fn a_promotion_has_a_winner_and_a_margin() {
         let promotable = [("promotable", "true")];
-        let last = told(&promotable, "").pop().unwrap();
+        let last = summary(&promotable, "").pop().unwrap();
         assert_eq!(last, "  Promoted: n2 with 100, by 90 over n1 with 10");
         let rule = r##"<rsc_location id="l" rsc="db-clone"><rule id="r" score="200" role="Promoted">
             <expression id="e" attribute="#uname" operation="eq" value="n3"/></rule></rsc_location>"##;
-        let last = told(&promotable, rule).pop().unwrap();
+        let last = summary(&promotable, rule).pop().unwrap();
         assert_eq!(last, "  Promoted: n3 with 205, by 105 over n2 with 100");
     }
 }

@@ -160,7 +160,7 @@ pub fn members_table(status: &GroupStatus, style: MemberStyle) -> String {
             out.push_str("        NR ");
         }
         let local = if node.id.0 == status.local { " (local)" } else { "" };
-        push(&mut out, format_args!("{}{local}\n", called(node, style)));
+        push(&mut out, format_args!("{}{local}\n", display_name(node, style)));
     }
     out
 }
@@ -169,7 +169,7 @@ fn number(id: u32, style: MemberStyle) -> String {
     if style.hex { format!("0x{id:08x}") } else { id.to_string() }
 }
 
-fn called(node: &NodeStatus, style: MemberStyle) -> String {
+fn display_name(node: &NodeStatus, style: MemberStyle) -> String {
     let addresses: Vec<&str> = node.links.iter().map(|link| link.address.as_str()).collect();
     match (style.addresses, style.all) {
         (_, true) => addresses.join(", "),

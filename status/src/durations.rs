@@ -14,7 +14,7 @@ const CLOSE_PERCENT: u64 = 70;
 
 /// A recurring operation of a resource on a node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Repetition {
+pub struct RecurringOperation {
     /// The resource ID, possibly with an instance number.
     pub resource: String,
     /// The node name. The executor may leave it empty.
@@ -37,7 +37,7 @@ pub struct Repetition {
     pub longest_ms: u64,
 }
 
-impl Repetition {
+impl RecurringOperation {
     /// Describes the last run, the next run and the durations.
     pub fn lines(&self) -> Vec<String> {
         let name = format!("{} every {}", self.action, Interval(self.interval_ms));
@@ -101,7 +101,7 @@ pub fn durations(id: &str, events: &[Event]) -> Vec<Durations> {
 
 /// Formats the typical duration of each operation that ran more than once. Returns `None` if there
 /// is no such operation.
-pub fn usually(durations: &[Durations]) -> Option<String> {
+pub fn typical_durations_line(durations: &[Durations]) -> Option<String> {
     let told: Vec<String> = durations
         .iter()
         .filter(|one| one.runs > 1)
@@ -119,8 +119,8 @@ mod tests {
 
     use super::*;
 
-    fn monitor() -> Repetition {
-        Repetition {
+    fn monitor() -> RecurringOperation {
+        RecurringOperation {
             resource: "web".to_owned(),
             node: "n1".to_owned(),
             action: "monitor".to_owned(),
@@ -141,11 +141,11 @@ mod tests {
         let first = format!("On n1, monitor every 10s: last at {last}, next at {next}");
         assert_eq!(told, [first, takes.clone()]);
         assert!(told.iter().all(|line| line.len() < 78), "{told:?}");
-        let runs = Repetition { next_ms: None, ..monitor() }.lines();
+        let runs = RecurringOperation { next_ms: None, ..monitor() }.lines();
         assert_eq!(runs, [format!("On n1, monitor every 10s: last at {last}, under way"), takes]);
-        let fresh = Repetition { last_ms: None, longest_ms: 0, ..monitor() }.lines();
+        let fresh = RecurringOperation { last_ms: None, longest_ms: 0, ..monitor() }.lines();
         assert_eq!(fresh, [format!("On n1, monitor every 10s: not done yet, next at {next}")]);
-        let slow = Repetition { longest_ms: 15_000, ..monitor() }.lines();
+        let slow = RecurringOperation { longest_ms: 15_000, ..monitor() }.lines();
         assert_eq!(slow[2], "  That is close to its limit: give it a longer timeout");
     }
 
@@ -182,7 +182,10 @@ mod tests {
             longest_ms,
         };
         assert_eq!(told, [of("start", 3, 300, 5_000), of("stop", 1, 9, 9)]);
-        assert_eq!(usually(&told).as_deref(), Some("Usually: start 300ms (at most 5s)"));
-        assert_eq!(usually(&told[1..]), None);
+        assert_eq!(
+            typical_durations_line(&told).as_deref(),
+            Some("Usually: start 300ms (at most 5s)")
+        );
+        assert_eq!(typical_durations_line(&told[1..]), None);
     }
 }

@@ -13,7 +13,7 @@ use crate::clock;
 
 /// Returns the current value of `name` in an element's attribute sets. Scores, rules and references
 /// are evaluated as in the scheduler. Among equal sets, the last one wins.
-fn now(document: &Element, element: &Element, kind: &str, name: &str) -> Option<String> {
+fn current_value(document: &Element, element: &Element, kind: &str, name: &str) -> Option<String> {
     let refers = |one: &Element| one.get("id-ref").is_some();
     let mut sets = element.children_named(kind);
     let first = sets.next()?;
@@ -56,7 +56,7 @@ pub fn effective_below<'a>(
     kind: &str,
     name: &str,
 ) -> Option<String> {
-    if let Some(value) = now(document, &expanded(document, element), kind, name) {
+    if let Some(value) = current_value(document, &expanded(document, element), kind, name) {
         return Some(value);
     }
     if kind != "meta_attributes" {
@@ -64,12 +64,12 @@ pub fn effective_below<'a>(
     }
     let mut above = element.id().and_then(&parent_of);
     while let Some(parent) = above {
-        if let Some(value) = now(document, parent, kind, name) {
+        if let Some(value) = current_value(document, parent, kind, name) {
             return Some(value);
         }
         above = parent.id().and_then(&parent_of);
     }
-    now(document, document.at(&["configuration", "rsc_defaults"])?, kind, name)
+    current_value(document, document.at(&["configuration", "rsc_defaults"])?, kind, name)
 }
 
 /// The default timeout of an operation.
@@ -85,15 +85,15 @@ pub fn operation_timeout(document: &Element, primitive: &Element, action: &str) 
 pub(crate) fn timeout_of(
     document: &Element,
     primitive: &Element,
-    is_meant: impl Fn(&Element) -> bool,
+    predicate: impl Fn(&Element) -> bool,
 ) -> Duration {
     let in_sets = |element| {
         ["meta_attributes", "instance_attributes"]
             .into_iter()
-            .find_map(|kind| now(document, element, kind, "timeout"))
+            .find_map(|kind| current_value(document, element, kind, "timeout"))
     };
     let operations = primitive.children_named("operations");
-    let operation = operations.flat_map(|all| all.children_named("op")).find(|one| is_meant(one));
+    let operation = operations.flat_map(|all| all.children_named("op")).find(|one| predicate(one));
     let configured = operation
         .and_then(|operation| {
             operation.get("timeout").map(str::to_owned).or_else(|| in_sets(operation))

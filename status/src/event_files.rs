@@ -10,18 +10,18 @@ use std::time::{Duration, SystemTime};
 
 use memchr::memmem::Finder;
 
-use crate::events::{Event, Told};
+use crate::events::{Event, EventSummary};
 
 /// The number of files to keep. Together they hold tens of thousands of events.
 const FILES: u32 = 4;
 const BYTES_MAX: u64 = 4 << 20;
 
 /// The number of bytes that are searched at a time.
-const PIECE: usize = 256 << 10;
+const CHUNK_SIZE: usize = 256 << 10;
 
 /// The number of bytes that `last` first reads from the end of a file. Each further attempt reads
 /// `GROWTH` times as much.
-const LAST_PIECE: u64 = 64 << 10;
+const TAIL_SIZE: u64 = 64 << 10;
 const GROWTH: u64 = 4;
 
 /// The approximate retention time of events. Each file covers at most `AGE_MAX / FILES`.
@@ -31,20 +31,20 @@ const AGE_MAX: Duration = Duration::from_secs(180 * 24 * 3600);
 #[derive(Debug)]
 pub struct EventFiles {
     directory: PathBuf,
-    newest: Option<Newest>,
+    newest: Option<CurrentFile>,
 }
 
 /// The file to which events are currently appended.
 #[derive(Debug)]
-struct Newest {
+struct CurrentFile {
     file: File,
     bytes: u64,
     /// The creation time, or the time of opening if the file system does not record creation times.
     made: SystemTime,
 }
 
-impl Newest {
-    fn is_complete(&self) -> bool {
+impl CurrentFile {
+    fn needs_rotation(&self) -> bool {
         self.bytes >= BYTES_MAX || self.made.elapsed().is_ok_and(|age| age > AGE_MAX / FILES)
     }
 }
@@ -68,8 +68,8 @@ impl EventFiles {
     /// Returns an error if the line could not be written completely.
     pub fn add(&mut self, line: &str) -> io::Result<()> {
         let mut newest = self.newest.take().map_or_else(|| self.open(), Ok)?;
-        if newest.is_complete() {
-            self.shift()?;
+        if newest.needs_rotation() {
+            self.rotate()?;
             newest = self.open()?;
         }
         let text = format!("{line}\n");
@@ -79,7 +79,7 @@ impl EventFiles {
         Ok(())
     }
 
-    fn open(&self) -> io::Result<Newest> {
+    fn open(&self) -> io::Result<CurrentFile> {
         fs::create_dir_all(&self.directory)?;
         for age in 0..FILES {
             let path = file(&self.directory, age);
@@ -98,10 +98,10 @@ impl EventFiles {
             // A power loss may have truncated the last line.
             file.write_all(b"\n")?;
         }
-        Ok(Newest { file, bytes, made })
+        Ok(CurrentFile { file, bytes, made })
     }
 
-    fn shift(&self) -> io::Result<()> {
+    fn rotate(&self) -> io::Result<()> {
         for age in (1..FILES).rev() {
             match fs::rename(file(&self.directory, age - 1), file(&self.directory, age)) {
                 Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
@@ -128,42 +128,42 @@ pub fn read(directory: &Path, at_least: usize) -> io::Result<Vec<Event>> {
             break;
         }
     }
-    Ok(without_copies(events))
+    Ok(deduplicate(events))
 }
 
 /// Returns up to `count` of the latest non-routine events, oldest first.
 ///
 /// Reads only as much of the end of each file as necessary, so it can be called many times a
 /// second.
-pub fn last(directory: &Path, count: usize) -> io::Result<Vec<Told>> {
-    let mut found: Vec<Told> = Vec::new();
+pub fn last(directory: &Path, count: usize) -> io::Result<Vec<EventSummary>> {
+    let mut found: Vec<EventSummary> = Vec::new();
     for age in 0..FILES {
         let mut file = match File::open(file(directory, age)) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
             file => file?,
         };
-        let (length, mut size) = (file.metadata()?.len(), LAST_PIECE);
+        let (length, mut size) = (file.metadata()?.len(), TAIL_SIZE);
         let mut of_file = Vec::new();
-        while found.len() + of_file.len() < count && size / GROWTH < length.max(LAST_PIECE) {
+        while found.len() + of_file.len() < count && size / GROWTH < length.max(TAIL_SIZE) {
             file.seek(io::SeekFrom::Start(length.saturating_sub(size)))?;
             let mut end = Vec::new();
             file.read_to_end(&mut end)?;
             let end = String::from_utf8_lossy(&end);
             // A partial first line fails to parse and is skipped.
-            let told = end.lines().filter_map(|line| Event::read(line)?.told());
-            of_file = told.filter(|told| !told.is_routine).collect();
+            let summary = end.lines().filter_map(|line| Event::read(line)?.summary());
+            of_file = summary.filter(|summary| !summary.is_routine).collect();
             size *= GROWTH;
         }
         found.splice(0..0, of_file);
     }
     // Nodes exchange events that they missed, so the lines are not in chronological order.
-    found.sort_by_key(|told| told.time);
+    found.sort_by_key(|summary| summary.time);
     Ok(found.split_off(found.len().saturating_sub(count)))
 }
 
 /// Reads all events that contain one of `words`, oldest first and without duplicates. A match that
 /// is only the prefix of a longer word does not count.
-pub fn read_with(directory: &Path, words: &[&str]) -> io::Result<Vec<Event>> {
+pub fn read_matching(directory: &Path, words: &[&str]) -> io::Result<Vec<Event>> {
     let words: Vec<Finder<'_>> = words.iter().map(Finder::new).collect();
     let mut events = Vec::new();
     for age in (0..FILES).rev() {
@@ -174,14 +174,14 @@ pub fn read_with(directory: &Path, words: &[&str]) -> io::Result<Vec<Event>> {
         let mut found = BTreeMap::new();
         for word in &words {
             file.rewind()?;
-            add_with(&mut file, word, &mut found)?;
+            add_matching(&mut file, word, &mut found)?;
         }
         events.extend(found.into_values());
     }
-    Ok(without_copies(events))
+    Ok(deduplicate(events))
 }
 
-fn without_copies(mut events: Vec<Event>) -> Vec<Event> {
+fn deduplicate(mut events: Vec<Event>) -> Vec<Event> {
     let mut known = BTreeSet::new();
     events.retain(|event| known.insert((event.by, event.number)));
     events
@@ -191,12 +191,12 @@ fn without_copies(mut events: Vec<Event>) -> Vec<Event> {
 ///
 /// Files are several megabytes long, so this reuses one buffer and only finds line boundaries
 /// around matches.
-fn add_with(
+fn add_matching(
     file: &mut impl Read,
     word: &Finder<'_>,
     events: &mut BTreeMap<usize, Event>,
 ) -> io::Result<()> {
-    let mut piece = vec![0; PIECE];
+    let mut piece = vec![0; CHUNK_SIZE];
     let (mut filled, mut before) = (0, 0);
     loop {
         let more = file.read(&mut piece[filled..])?;
@@ -284,11 +284,11 @@ mod tests {
             add(number, "lost", text.to_owned());
         }
         for number in 7..12 {
-            add(number, "finished", "routine ".repeat(PIECE / 16));
+            add(number, "finished", "routine ".repeat(CHUNK_SIZE / 16));
         }
         assert!(file(directory.path(), 1).exists());
         let texts = |count| -> Vec<String> {
-            last(directory.path(), count).unwrap().into_iter().map(|told| told.text).collect()
+            last(directory.path(), count).unwrap().into_iter().map(|summary| summary.text).collect()
         };
         assert_eq!(texts(2), ["d", "e"]);
         assert_eq!(texts(5), ["a", "b", "c", "d", "e"]);
@@ -325,7 +325,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let mut files = EventFiles::new(directory.path().to_owned());
         let text = |number: u64| match number {
-            300 => format!("start of web {}", "x".repeat(3 * PIECE)),
+            300 => format!("start of web {}", "x".repeat(3 * CHUNK_SIZE)),
             number if number % 3 == 0 => {
                 format!("start of web {}", "x".repeat(usize::try_from(number * 97).unwrap()))
             }
@@ -340,10 +340,10 @@ mod tests {
         let mut expected = read(directory.path(), usize::MAX).unwrap();
         expected.retain(|event| event.line.contains("web"));
         assert_eq!(expected.len(), 400 / 3);
-        assert_eq!(read_with(directory.path(), &["web"]).unwrap(), expected);
-        assert_eq!(read_with(directory.path(), &["db", "we"]).unwrap(), []);
-        assert_eq!(read_with(&directory.path().join("none"), &["web"]).unwrap(), []);
+        assert_eq!(read_matching(directory.path(), &["web"]).unwrap(), expected);
+        assert_eq!(read_matching(directory.path(), &["db", "we"]).unwrap(), []);
+        assert_eq!(read_matching(&directory.path().join("none"), &["web"]).unwrap(), []);
         let all = read(directory.path(), usize::MAX).unwrap();
-        assert_eq!(read_with(directory.path(), &["web", "y", "start"]).unwrap(), all);
+        assert_eq!(read_matching(directory.path(), &["web", "y", "start"]).unwrap(), all);
     }
 }

@@ -19,7 +19,7 @@ pub struct Event {
 
 /// The time and manner of a node's departure from the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Away {
+pub struct Departure {
     /// The time of the departure, in seconds since the epoch.
     pub since: i64,
     /// `true` if the node left cleanly, `false` if it was lost.
@@ -46,7 +46,7 @@ pub struct Operation {
 
 /// The parts of an event that status displays show.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Told {
+pub struct EventSummary {
     pub time: WallTime,
     /// The kind of event, such as `operation`.
     pub kind: String,
@@ -85,11 +85,11 @@ impl Event {
     pub fn read(line: &str) -> Option<Self> {
         /// The only fields that are parsed, because a node stores tens of thousands of events.
         #[derive(Deserialize)]
-        struct Place {
+        struct EventKey {
             by: u32,
             number: u64,
         }
-        let Place { by, number } = serde_json::from_str(line).ok()?;
+        let EventKey { by, number } = serde_json::from_str(line).ok()?;
         Some(Self { by: NodeId(by), number, line: line.to_owned() }.masked())
     }
 
@@ -115,7 +115,7 @@ impl Event {
 
     /// If this event is a membership change, returns the node's name, the time, and the departure
     /// details (`None` for a join).
-    pub fn comes_or_goes(&self) -> Option<(String, WallTime, Option<Away>)> {
+    pub fn membership_change(&self) -> Option<(String, WallTime, Option<Departure>)> {
         let is = |kind: &str| self.line.contains(kind);
         let (joined, lost) = (is(r#""kind":"joined""#), is(r#""kind":"lost""#));
         if !joined && !lost {
@@ -124,7 +124,7 @@ impl Event {
         let value: Value = serde_json::from_str(&self.line).ok()?;
         let time = WallTime(value.get("time")?.as_i64()?);
         let orderly = value.get("orderly").and_then(Value::as_bool).unwrap_or(false);
-        let away = lost.then(|| Away { since: time.secs(), orderly });
+        let away = lost.then(|| Departure { since: time.secs(), orderly });
         Some((value.get("node")?.as_str()?.to_owned(), time, away))
     }
 
@@ -135,10 +135,10 @@ impl Event {
     }
 
     /// Extracts the fields that status displays show.
-    pub fn told(&self) -> Option<Told> {
+    pub fn summary(&self) -> Option<EventSummary> {
         let value: Value = serde_json::from_str(&self.line).ok()?;
         let text = |name: &str| value.get(name).and_then(Value::as_str).map(str::to_owned);
-        Some(Told {
+        Some(EventSummary {
             time: WallTime(value.get("time")?.as_i64()?),
             kind: text("kind").unwrap_or_default(),
             text: text("text")?,
@@ -165,7 +165,7 @@ fn is_routine(event: &Value) -> bool {
         || (is("kind", "operation") && is("action", "monitor") && went_well())
 }
 
-impl Told {
+impl EventSummary {
     /// Formats the event as its local time followed by its description.
     pub fn line(&self) -> String {
         format!("{}  {}", crate::clock::local(self.time.0), self.text)
@@ -223,8 +223,8 @@ mod tests {
         let what = What { kind: "operation", rc: 7 };
         let event = Event::new(NodeId(2), 5, WallTime(1_000), &what, "start of web: 7".to_owned());
         assert_eq!(Event::read(&event.line), Some(event.clone()));
-        let told = event.told().unwrap();
-        assert_eq!((told.time, told.kind.as_str()), (WallTime(1_000), "operation"));
+        let summary = event.summary().unwrap();
+        assert_eq!((summary.time, summary.kind.as_str()), (WallTime(1_000), "operation"));
         assert!(event.line.contains("\"rc\":7"));
         assert_eq!(Event::read("{\"by\":1,\"num"), None);
     }
@@ -236,7 +236,7 @@ mod tests {
             number: 1,
             line: format!(r#"{{{fields},"node":"n3","text":"x","time":5000}}"#),
         };
-        let away = |orderly| Some(Away { since: 5, orderly });
+        let away = |orderly| Some(Departure { since: 5, orderly });
         for (fields, expected) in [
             (r#""kind":"lost","orderly":false"#, Some(away(false))),
             (r#""kind":"lost","orderly":true"#, Some(away(true))),
@@ -244,7 +244,7 @@ mod tests {
             (r#""kind":"silent""#, None),
         ] {
             let expected = expected.map(|away| ("n3".to_owned(), WallTime(5_000), away));
-            assert_eq!(event(fields).comes_or_goes(), expected, "{fields}");
+            assert_eq!(event(fields).membership_change(), expected, "{fields}");
         }
     }
 
@@ -259,13 +259,13 @@ mod tests {
         ] {
             let line = format!("{{{fields},\"time\":1,\"text\":\"x\"}}");
             let event = Event { by: NodeId(1), number: 1, line };
-            assert_eq!(event.told().unwrap().is_routine, is_routine, "{fields}");
+            assert_eq!(event.summary().unwrap().is_routine, is_routine, "{fields}");
         }
     }
 
     #[test]
     fn an_event_is_about_whom_it_names() {
-        let told = |text: &str| Told {
+        let summary = |text: &str| EventSummary {
             time: WallTime(0),
             kind: String::new(),
             text: text.to_owned(),
@@ -273,7 +273,7 @@ mod tests {
             is_failure: false,
             actions: Vec::new(),
         };
-        let plan = told("plan 3 because ser1 is lost: start web on ser2, stop db:1 on ser2");
+        let plan = summary("plan 3 because ser1 is lost: start web on ser2, stop db:1 on ser2");
         for (id, is_about) in [
             ("web", true),
             ("db", true),
@@ -284,9 +284,9 @@ mod tests {
         ] {
             assert_eq!(plan.is_about(id), is_about, "{id}");
         }
-        assert!(told("web: target-role=Stopped").is_about("web"));
+        assert!(summary("web: target-role=Stopped").is_about("web"));
         let actions = ["start web on ser2", "stop db:1 on ser2"].map(str::to_owned).to_vec();
-        let plan = Told { actions, ..plan };
+        let plan = EventSummary { actions, ..plan };
         let about = |ids: &[&str]| {
             plan.text_about(&ids.iter().map(|id| (*id).to_owned()).collect::<Vec<_>>())
         };

@@ -4,11 +4,11 @@ use cib::Element;
 use model::{Score, WallTime};
 use pengine::PlannedAction;
 use pengine::explain::{
-    BUILT_IN, Cause, Contribution, DecidedBy, Explanation, NodeAccount, Promotion, Still,
-    Unavailable,
+    BUILT_IN, Cause, Contribution, DecidedBy, Explanation, InactionReason, NodeScoreBreakdown,
+    Promotion, Unavailable,
 };
 
-use crate::last_operation::state_under_way;
+use crate::last_operation::describe_pending_state;
 
 /// Formats the explanation of a resource's placement.
 ///
@@ -21,7 +21,7 @@ pub fn lines(
     now: Option<WallTime>,
 ) -> Vec<String> {
     let mut lines = vec![heading(explanation, document, now)];
-    let told: Vec<&NodeAccount> =
+    let told: Vec<&NodeScoreBreakdown> =
         explanation.nodes.iter().filter(|a| node.is_none_or(|node| a.node == node)).collect();
     lines.push("  Scores:".to_owned());
     let promoting = explanation.promotion.iter().flat_map(|promotion| &promotion.contributions);
@@ -58,10 +58,11 @@ pub fn lines(
             ));
         }
     }
-    lines.extend(chosen(explanation).map(|text| format!("  Chosen: {text}")));
+    lines.extend(choice_reason(explanation).map(|text| format!("  Chosen: {text}")));
     if explanation.actions.is_empty() {
         if let Some(why) = &explanation.still {
-            lines.push(format!("  The cluster does nothing: {}", still(why, explanation)));
+            lines
+                .push(format!("  The cluster does nothing: {}", inaction_reason(why, explanation)));
         }
     } else {
         lines.push("  To be done:".to_owned());
@@ -78,7 +79,7 @@ fn heading(explanation: &Explanation, document: &Element, now: Option<WallTime>)
         None => String::new(),
     };
     let nodes = explanation.active_on.as_slice();
-    let under_way = state_under_way(document, &explanation.resource, nodes, now);
+    let under_way = describe_pending_state(document, &explanation.resource, nodes, now);
     let state = under_way.unwrap_or_else(|| match nodes {
         [] => explanation.role.to_lowercase(),
         nodes => format!("{} on {}", explanation.role.to_lowercase(), nodes.join(", ")),
@@ -86,7 +87,7 @@ fn heading(explanation: &Explanation, document: &Element, now: Option<WallTime>)
     format!("Resource: {}{inside}, {state}", explanation.resource)
 }
 
-fn account_line(account: &NodeAccount) -> String {
+fn account_line(account: &NodeScoreBreakdown) -> String {
     let score = account.score.map_or_else(String::new, |score| score.to_string());
     let mut line = format!("{}: {score}", account.node);
     if account.contributions.is_empty() && account.score.is_some() {
@@ -209,7 +210,7 @@ fn held_by<'a>(explanation: &'a Explanation, home: &str) -> Option<&'a str> {
     holders.all(|holder| holder == Some(first)).then_some(first)
 }
 
-fn chosen(explanation: &Explanation) -> Option<String> {
+fn choice_reason(explanation: &Explanation) -> Option<String> {
     let winner = explanation.winner.as_ref()?;
     let node = &winner.node;
     let Some((other, score)) = &winner.runner_up else {
@@ -232,36 +233,36 @@ fn chosen(explanation: &Explanation) -> Option<String> {
 }
 
 /// Describes why the cluster takes no action for a resource, or why the resource does not run.
-pub fn still(why: &Still, explanation: &Explanation) -> String {
+pub fn inaction_reason(why: &InactionReason, explanation: &Explanation) -> String {
     match why {
-        Still::InPlace => "it is where it should be".to_owned(),
-        Still::Removed => "it is not configured any more".to_owned(),
-        Still::Surplus => "its clone has as many instances as clone-max allows".to_owned(),
-        Still::Disabled => format!(
+        InactionReason::InPlace => "it is where it should be".to_owned(),
+        InactionReason::Removed => "it is not configured any more".to_owned(),
+        InactionReason::Surplus => "its clone has as many instances as clone-max allows".to_owned(),
+        InactionReason::Disabled => format!(
             "it is disabled (target-role=Stopped); 'pcs resource enable {}' lets it start",
             explanation.resource.split(':').next().unwrap_or_default()
         ),
-        Still::StopAll => "the property stop-all-resources is true".to_owned(),
-        Still::NoFenceDevice => "the property stonith-enabled is true and there is no fence device; 'pcs stonith create' makes one".to_owned(),
-        Still::Maintenance => "maintenance mode leaves it alone".to_owned(),
-        Still::LeftRunning { node } => format!(
+        InactionReason::StopAll => "the property stop-all-resources is true".to_owned(),
+        InactionReason::NoFenceDevice => "the property stonith-enabled is true and there is no fence device; 'pcs stonith create' makes one".to_owned(),
+        InactionReason::Maintenance => "maintenance mode leaves it alone".to_owned(),
+        InactionReason::LeftRunning { node } => format!(
             "{node} was stopped and left it running; {}",
             crate::left_running::remedy(node)
         ),
-        Still::Unmanaged => format!(
+        InactionReason::Unmanaged => format!(
             "it is not managed; 'pcs resource manage {}' changes that",
             explanation.resource.split(':').next().unwrap_or_default()
         ),
-        Still::Blocked => "a failure blocks it; 'pcs resource cleanup' after mending it lets it go on".to_owned(),
-        Still::NoQuorum => "this partition has no quorum".to_owned(),
-        Still::NoNode => no_node(&explanation.nodes),
-        Still::Waiting { reason } if reason.is_empty() => "what must be done first cannot be done".to_owned(),
-        Still::Waiting { reason } => format!("it waits: {}", plain(reason)),
+        InactionReason::Blocked => "a failure blocks it; 'pcs resource cleanup' after mending it lets it go on".to_owned(),
+        InactionReason::NoQuorum => "this partition has no quorum".to_owned(),
+        InactionReason::NoNode => no_node_reason(&explanation.nodes),
+        InactionReason::Waiting { reason } if reason.is_empty() => "what must be done first cannot be done".to_owned(),
+        InactionReason::Waiting { reason } => format!("it waits: {}", expand_reason(reason)),
     }
 }
 
 /// Expands a short reason from the scheduler into a readable phrase.
-pub fn plain(reason: &str) -> String {
+pub fn expand_reason(reason: &str) -> String {
     let task_of = |rest: &str| {
         let (resource, task) = rest.rsplit_once(' ')?;
         Some((resource.to_owned(), task.to_owned()))
@@ -277,7 +278,7 @@ pub fn plain(reason: &str) -> String {
     }
 }
 
-fn no_node(nodes: &[NodeAccount]) -> String {
+fn no_node_reason(nodes: &[NodeScoreBreakdown]) -> String {
     if nodes.iter().all(|account| account.score.is_none()) {
         return "no node can run it".to_owned();
     }
@@ -303,7 +304,7 @@ fn no_node(nodes: &[NodeAccount]) -> String {
 }
 
 /// Describes why a node was not chosen.
-pub(crate) fn against(account: &NodeAccount) -> String {
+pub(crate) fn against(account: &NodeScoreBreakdown) -> String {
     if let Some(why) = why_unavailable(&account.unavailable) {
         return why;
     }
@@ -314,31 +315,31 @@ pub(crate) fn against(account: &NodeAccount) -> String {
     }
 }
 
-fn worst(account: &NodeAccount) -> Option<&Contribution> {
+fn worst(account: &NodeScoreBreakdown) -> Option<&Contribution> {
     account.contributions.iter().min_by_key(|contribution| contribution.score)
 }
 
 /// Returns the reason for a planned action, or `None` if there is no specific one. Uses the
 /// scheduler's reason if there is one, and otherwise derives a reason from the scores.
-pub fn because(action: &PlannedAction, explanation: &Explanation) -> Option<String> {
+pub fn action_reason(action: &PlannedAction, explanation: &Explanation) -> Option<String> {
     // "node availability" is the scheduler's fallback reason and carries no information.
     if let Some(reason) = action.reason.as_ref().filter(|reason| *reason != "node availability") {
-        return Some(plain(reason));
+        return Some(expand_reason(reason));
     }
     if explanation.target.is_none() {
         return explanation.still.as_ref().and_then(|why| match why {
-            Still::Disabled => Some("it is disabled (target-role=Stopped)".to_owned()),
-            Still::InPlace => None,
-            Still::NoNode => Some(match needed(explanation) {
+            InactionReason::Disabled => Some("it is disabled (target-role=Stopped)".to_owned()),
+            InactionReason::InPlace => None,
+            InactionReason::NoNode => Some(match needed(explanation) {
                 Some(with) => format!("it needs {with}, which will not run"),
-                None => still(why, explanation),
+                None => inaction_reason(why, explanation),
             }),
-            why => Some(still(why, explanation)),
+            why => Some(inaction_reason(why, explanation)),
         });
     }
     if let ("Promote" | "Demote", Some(promotion)) = (action.verb.as_str(), &explanation.promotion)
     {
-        return Some(because_of(promotion));
+        return Some(promotion_reason(promotion));
     }
     let current = explanation.active_on.first()?;
     let target = explanation.target.as_ref()?;
@@ -352,7 +353,7 @@ pub fn because(action: &PlannedAction, explanation: &Explanation) -> Option<Stri
     let winner = explanation.winner.as_ref()?;
     let score = account.score?;
     if score == winner.score {
-        return chosen(explanation);
+        return choice_reason(explanation);
     }
     let best = explanation.nodes.iter().find(|account| account.node == *target)?;
     let strongest = best.contributions.iter().max_by_key(|contribution| contribution.score);
@@ -363,7 +364,7 @@ pub fn because(action: &PlannedAction, explanation: &Explanation) -> Option<Stri
 }
 
 /// Describes a promotion score and its decisive contribution.
-fn because_of(promotion: &Promotion) -> String {
+fn promotion_reason(promotion: &Promotion) -> String {
     let parts = &promotion.contributions;
     let decisive = if promotion.score < Score::ZERO {
         parts.iter().min_by_key(|part| part.score)
@@ -376,7 +377,7 @@ fn because_of(promotion: &Promotion) -> String {
 
 fn action_line(action: &PlannedAction, explanation: &Explanation) -> String {
     let mut line = format!("{} ({})", action.verb, action.details);
-    if let Some(why) = because(action, explanation) {
+    if let Some(why) = action_reason(action, explanation) {
         line.push_str(&format!(", because: {why}"));
     }
     if action.blocked {

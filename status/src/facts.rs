@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::live::LiveInfo;
 use crate::scope::Scope;
-use crate::seen::Seen;
+use crate::seen::ClusterSnapshot;
 use cib::Element;
 use model::Score;
 use pengine::status::{NodeStatus, ResourceKind, ResourceStatus, Status};
@@ -19,17 +19,17 @@ use crate::effective::{effective, effective_below};
 const WAITING_MAX: usize = 5;
 
 /// Reads the cluster state from a CIB, evaluated at the current time.
-pub fn seen(cib: &Element) -> Seen {
+pub fn seen(cib: &Element) -> ClusterSnapshot {
     let (now, options) = clock::scheduler();
-    Seen::of(cib, now, &options)
+    ClusterSnapshot::of(cib, now, &options)
 }
 
 /// Adds the runtime information of a live cluster.
 ///
 /// Also converts the time of the last CIB change to local time. The CIB stores it in UTC so that
 /// all nodes hold the same text.
-pub fn add_live(seen: &mut Seen, info: &LiveInfo) {
-    seen.with_live(info);
+pub fn add_live(seen: &mut ClusterSnapshot, info: &LiveInfo) {
+    seen.merge_live(info);
     if let Some(at) = &mut seen.summary.last_change.at
         && let Ok(read) = jiff::fmt::strtime::parse("%a %b %d %H:%M:%S %Y", &*at)
         && let Ok(moment) =
@@ -96,13 +96,13 @@ pub fn active_nodes(cib: &Element, id: &str) -> Vec<String> {
 
 fn add_nodes(resources: &[ResourceStatus], id: &str, found: &mut BTreeSet<String>) {
     for resource in resources {
-        let is_meant = resource.configured_id() == id;
+        let is_match = resource.configured_id() == id;
         match resource.kind {
             // A bundle is active on the nodes that host its containers.
-            ResourceKind::Bundle { .. } if is_meant => {
+            ResourceKind::Bundle { .. } if is_match => {
                 found.extend(resource.children.iter().flat_map(|replica| replica.nodes.clone()));
             }
-            _ if is_meant => found.extend(resource.nodes.iter().cloned()),
+            _ if is_match => found.extend(resource.nodes.iter().cloned()),
             _ => add_nodes(&resource.children, id, found),
         }
     }
@@ -126,13 +126,13 @@ fn add_roles(
     found: &mut BTreeSet<(bool, String)>,
 ) {
     for resource in resources {
-        let is_meant = inside || resource.configured_id() == id;
+        let is_match = inside || resource.configured_id() == id;
         let has_role = matches!(resource.role.as_str(), "Promoted" | "Unpromoted");
-        if is_meant && has_role && resource.children.is_empty() {
+        if is_match && has_role && resource.children.is_empty() {
             let is_promoted = resource.role == "Promoted";
             found.extend(resource.nodes.iter().map(|node| (is_promoted, node.clone())));
         }
-        add_roles(&resource.children, id, is_meant, found);
+        add_roles(&resource.children, id, is_match, found);
     }
 }
 
@@ -169,12 +169,16 @@ pub fn attributes<'a>(cib: &Element, node: &'a NodeStatus) -> Vec<Attribute<'a>>
         .iter()
         .filter(|(name, _)| !HIDDEN.iter().any(|prefix| name.starts_with(prefix)));
     shown
-        .map(|(name, value)| Attribute { name, value, expected: reachable(cib, node, name) })
+        .map(|(name, value)| Attribute {
+            name,
+            value,
+            expected: expected_ping_value(cib, node, name),
+        })
         .collect()
 }
 
 /// Returns the value that a ping resource on `node` gives `attribute` when all hosts respond.
-fn reachable(cib: &Element, node: &NodeStatus, attribute: &str) -> Option<i64> {
+fn expected_ping_value(cib: &Element, node: &NodeStatus, attribute: &str) -> Option<i64> {
     let parameter =
         |primitive: &Element, name: &str| effective(cib, primitive, "instance_attributes", name);
     let is_here = |primitive: &Element| {
@@ -193,7 +197,7 @@ fn reachable(cib: &Element, node: &NodeStatus, attribute: &str) -> Option<i64> {
 
 /// A filter for operation histories.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Histories<'a> {
+pub struct HistoryFilter<'a> {
     /// The node and resource to include.
     pub scope: Scope<'a>,
     /// If `true`, includes only resources with a fail count, and omits their operations.
@@ -226,7 +230,7 @@ fn is_idle_probe(operation: &Element) -> bool {
 }
 
 /// An index for looking up the resource of each history. It avoids a linear search per history.
-struct Known<'a> {
+struct ResourceIndex<'a> {
     cib: &'a Element,
     status: &'a Status,
     /// The leaf resources, keyed by each name that their history may use.
@@ -235,7 +239,7 @@ struct Known<'a> {
     configured: BTreeMap<&'a str, (&'a Element, Option<&'a Element>)>,
 }
 
-impl<'a> Known<'a> {
+impl<'a> ResourceIndex<'a> {
     fn of(cib: &'a Element, status: &'a Status) -> Self {
         let (by_history, configured) = (BTreeMap::new(), BTreeMap::new());
         let mut known = Self { cib, status, by_history, configured };
@@ -297,9 +301,9 @@ pub fn task(operation: &Element) -> &str {
 pub fn histories<'a>(
     cib: &'a Element,
     status: &Status,
-    wanted: &Histories<'_>,
+    wanted: &HistoryFilter<'_>,
 ) -> Option<Vec<NodeHistory<'a>>> {
-    let known = Known::of(cib, status);
+    let known = ResourceIndex::of(cib, status);
     let mut all = Vec::new();
     let mut any = false;
     let states = cib.child("status").into_iter().flat_map(|s| s.children_named("node_state"));
@@ -314,7 +318,7 @@ pub fn histories<'a>(
         let histories = state.at(&["lrm", "lrm_resources"]).into_iter().flat_map(Element::children);
         for history in histories {
             let id = history.id().unwrap_or_default();
-            if !wanted.scope.names(id) {
+            if !wanted.scope.has_resource(id) {
                 continue;
             }
             resources.extend(resource_history(&known, name, history, wanted.failed_only));
@@ -333,7 +337,7 @@ pub fn call_number(operation: &Element) -> i64 {
 }
 
 fn resource_history<'a>(
-    all: &Known<'_>,
+    all: &ResourceIndex<'_>,
     node: &str,
     history: &'a Element,
     failed_only: bool,

@@ -86,7 +86,7 @@ fn newest_first(all: &[Fencing]) -> Vec<&Fencing> {
 
 /// Returns the fencings with the given outcome, newest first. A failure is omitted if a later
 /// fencing with the same target and action has finished.
-pub fn shown(all: &[Fencing], outcome: Outcome) -> Vec<&Fencing> {
+pub fn with_outcome(all: &[Fencing], outcome: Outcome) -> Vec<&Fencing> {
     let mut seen: Vec<(&str, &str)> = Vec::new();
     let mut found = Vec::new();
     for fencing in newest_first(all) {
@@ -136,7 +136,7 @@ pub fn xml(all: &[Fencing]) -> Element {
 
 #[cfg(test)]
 mod tests {
-    use super::{Fencing, Outcome, shown, xml};
+    use super::{Fencing, Outcome, with_outcome, xml};
 
     fn fencing(target: &str, outcome: Outcome, began: i64) -> Fencing {
         Fencing {
@@ -179,7 +179,7 @@ mod tests {
             fencing("ser4", Outcome::Pending, 300),
         ];
         let names = |outcome| {
-            let found = shown(&all, outcome);
+            let found = with_outcome(&all, outcome);
             found.iter().map(|f| format!("{}@{}", f.target, f.began)).collect::<Vec<_>>()
         };
         assert_eq!(names(Outcome::Failed), ["ser2@200"]);

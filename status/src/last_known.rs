@@ -39,7 +39,7 @@ fn with_fencing(cib: &Element) -> Element {
             });
         }
     }
-    let last = last_places(cib);
+    let last = last_locations(cib);
     let states = document.child_mut("status").into_iter().flat_map(Element::children_mut);
     for state in states {
         let node = state.id().unwrap_or_default().to_owned();
@@ -54,7 +54,7 @@ fn with_fencing(cib: &Element) -> Element {
 
 /// Returns the time and node of the last start or stop of each resource that can run on only one
 /// node. Such a resource may appear active on several nodes that were lost one after another.
-fn last_places(cib: &Element) -> BTreeMap<&str, (i64, String)> {
+fn last_locations(cib: &Element) -> BTreeMap<&str, (i64, String)> {
     let resources = cib.at(&["configuration", "resources"]).into_iter();
     let several = resources
         .flat_map(Element::descendants)

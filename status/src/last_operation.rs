@@ -5,7 +5,7 @@ use model::{Interval, WallTime};
 
 use crate::clock;
 use crate::exit_codes::exit_status;
-use crate::past_text::limit_ms;
+use crate::history_text::limit_ms;
 use crate::status_text::pending_state;
 use crate::summary_text::time;
 
@@ -52,7 +52,7 @@ fn failure(document: &Element, id: &str, node: &str) -> Option<Failure> {
 /// Describes a resource's failures on `nodes`, such as
 /// `its start failed on ser1 and ser2 (the disk is full)`. Returns `None` if no failure is
 /// recorded.
-pub(crate) fn how_it_failed<'a>(
+pub(crate) fn describe_failures<'a>(
     document: &Element,
     id: &str,
     nodes: impl IntoIterator<Item = &'a str>,
@@ -65,15 +65,15 @@ pub(crate) fn how_it_failed<'a>(
             None => known.push((failure, vec![node])),
         }
     }
-    let told = known.iter().map(|(Failure { operation, words }, nodes)| {
-        format!("its {operation} failed on {} ({words})", enumerated(nodes))
+    let descriptions = known.iter().map(|(Failure { operation, words }, nodes)| {
+        format!("its {operation} failed on {} ({words})", join_names(nodes))
     });
-    let told: Vec<String> = told.collect();
-    (!told.is_empty()).then(|| told.join(", and "))
+    let descriptions: Vec<String> = descriptions.collect();
+    (!descriptions.is_empty()).then(|| descriptions.join(", and "))
 }
 
 /// Joins names in the form `a, b and c`.
-pub(crate) fn enumerated(names: &[&str]) -> String {
+pub(crate) fn join_names(names: &[&str]) -> String {
     match names {
         [] => String::new(),
         [only] => (*only).to_owned(),
@@ -89,7 +89,8 @@ fn change<'a>(
     nodes: &'a [String],
 ) -> Option<(&'a str, &'a Element)> {
     let is_change = |one: &&Element| {
-        one.get("op-status") == Some("-1") && one.get("operation").and_then(doing).is_some()
+        one.get("op-status") == Some("-1")
+            && one.get("operation").and_then(past_participle).is_some()
     };
     nodes
         .iter()
@@ -98,17 +99,17 @@ fn change<'a>(
 
 /// Describes a resource's pending operation on one of `nodes`, such as
 /// `is being started on ser1 since …`.
-pub(crate) fn under_way(document: &Element, id: &str, nodes: &[String]) -> Option<String> {
+pub(crate) fn describe_pending(document: &Element, id: &str, nodes: &[String]) -> Option<String> {
     let (node, operation) = change(document, id, nodes)?;
-    let doing = doing(operation.get("operation")?)?;
+    let past_participle = past_participle(operation.get("operation")?)?;
     let since = seconds(operation).map(|at| format!(" since {}", time(at)));
-    Some(format!("is being {doing} on {node}{}", since.unwrap_or_default()))
+    Some(format!("is being {past_participle} on {node}{}", since.unwrap_or_default()))
 }
 
 /// Describes a pending operation as a resource state, such as
 /// `starting on ser1 since 03:14:07, for 15s more at most`. The remaining time is omitted if `now`
 /// is `None`.
-pub(crate) fn state_under_way(
+pub(crate) fn describe_pending_state(
     document: &Element,
     id: &str,
     nodes: &[String],
@@ -130,7 +131,7 @@ pub(crate) fn state_under_way(
     Some(text)
 }
 
-fn doing(operation: &str) -> Option<&'static str> {
+fn past_participle(operation: &str) -> Option<&'static str> {
     match operation {
         "start" => Some("started"),
         "stop" => Some("stopped"),
@@ -145,7 +146,7 @@ fn doing(operation: &str) -> Option<&'static str> {
 mod tests {
     use model::WallTime;
 
-    use super::{clock, how_it_failed, state_under_way, time, under_way};
+    use super::{clock, describe_failures, describe_pending, describe_pending_state, time};
 
     fn document(operation: &str) -> cib::Element {
         let state = |name: &str| {
@@ -160,28 +161,31 @@ mod tests {
 
     #[test]
     fn a_failure_has_its_operation_its_nodes_and_the_words_of_the_agent() {
-        let told = |rest: &str| {
+        let descriptions = |rest: &str| {
             let operation = format!(
                 r#"<lrm_rsc_op id="web_last_failure_0" operation="start" rc-code="5" {rest}/>"#
             );
-            how_it_failed(&document(&operation), "web:0", ["n1", "n2", "n3"]).unwrap()
+            describe_failures(&document(&operation), "web:0", ["n1", "n2", "n3"]).unwrap()
         };
         let words = r#"op-status="0" exit-reason="the disk is full""#;
-        assert_eq!(told(words), "its start failed on n1 and n2 (the disk is full)");
-        assert_eq!(told(r#"op-status="0""#), "its start failed on n1 and n2 (not installed)");
-        assert!(told(r#"op-status="2""#).ends_with("(it took longer than its timeout)"));
-        assert_eq!(how_it_failed(&document(""), "web", ["n1"]), None);
+        assert_eq!(descriptions(words), "its start failed on n1 and n2 (the disk is full)");
+        assert_eq!(
+            descriptions(r#"op-status="0""#),
+            "its start failed on n1 and n2 (not installed)"
+        );
+        assert!(descriptions(r#"op-status="2""#).ends_with("(it took longer than its timeout)"));
+        assert_eq!(describe_failures(&document(""), "web", ["n1"]), None);
     }
 
     #[test]
     fn what_is_under_way_has_a_beginning() {
         let pending = r#"<lrm_rsc_op id="web_last_0" operation="start" op-status="-1" last-rc-change="1000"/>"#;
         let nodes = ["n3".to_owned(), "n2".to_owned()];
-        let told = under_way(&document(pending), "web", &nodes).unwrap();
-        assert_eq!(told, format!("is being started on n2 since {}", time(1_000)));
+        let descriptions = describe_pending(&document(pending), "web", &nodes).unwrap();
+        assert_eq!(descriptions, format!("is being started on n2 since {}", time(1_000)));
         let done = pending.replace("-1", "0");
-        assert_eq!(under_way(&document(&done), "web", &nodes), None);
-        let state = |now| state_under_way(&document(pending), "web", &nodes, now).unwrap();
+        assert_eq!(describe_pending(&document(&done), "web", &nodes), None);
+        let state = |now| describe_pending_state(&document(pending), "web", &nodes, now).unwrap();
         let start = format!("starting on n2 since {}", clock::time_of_day(1_000_000));
         assert_eq!(state(None), start);
         let at = |secs| state(Some(WallTime::from_secs(secs)));

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use model::group::GroupStatus;
 use serde::{Deserialize, Serialize};
 
-use crate::events::Away;
+use crate::events::Departure;
 use crate::fencings::Fencing;
 use crate::problem::Problem;
 
@@ -76,7 +76,7 @@ pub struct LiveNode {
     pub addresses: Vec<String>,
     /// The node's departure, if the node is absent and its departure was recorded.
     #[serde(default)]
-    pub away: Option<Away>,
+    pub away: Option<Departure>,
     /// For an absent node, `true` if its pcsd responds. `None` if that has not been checked.
     #[serde(default)]
     pub pcsd: Option<bool>,

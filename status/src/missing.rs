@@ -22,34 +22,38 @@ pub(crate) fn lines(info: &LiveInfo, status: &Status) -> Vec<String> {
         // A node that was removed from the cluster sees all other nodes as lost.
         return Vec::new();
     }
-    let mut told: Vec<(Vec<&str>, Vec<&str>, String)> = Vec::new();
+    let mut warnings: Vec<(Vec<&str>, Vec<&str>, String)> = Vec::new();
     for node in info.nodes.iter().filter(|node| !node.member) {
         let text = match switched_off(node, info) {
             Some(text) => text,
-            None => format!("{}{}", gone(node), seen(node, info.membership.node(node.id))),
+            None => format!(
+                "{}{}",
+                describe_departure(node),
+                describe_contact(node, info.membership.node(node.id))
+            ),
         };
         let waiting = waiting(&node.name, status);
-        match told.iter_mut().find(|(_, _, known)| *known == text) {
+        match warnings.iter_mut().find(|(_, _, known)| *known == text) {
             Some((names, resources, _)) => {
                 names.push(&node.name);
                 resources.extend(waiting);
             }
-            None => told.push((vec![&node.name], waiting, text)),
+            None => warnings.push((vec![&node.name], waiting, text)),
         }
     }
     let line = |(names, resources, text): (Vec<&str>, Vec<&str>, String)| {
         let way_out = match names.as_slice() {
-            [name] if !resources.is_empty() && is_not_fenced(name, info) => format!(
+            [name] if !resources.is_empty() && has_failed_fencing(name, info) => format!(
                 "; if you have made sure that {name} is off, say so: 'pcs stonith confirm {name}'"
             ),
             _ => String::new(),
         };
         format!("{}: {text}{}{way_out}", names.join(", "), wait_for_fencing(&resources))
     };
-    told.into_iter().map(line).collect()
+    warnings.into_iter().map(line).collect()
 }
 
-fn gone(node: &LiveNode) -> String {
+fn describe_departure(node: &LiveNode) -> String {
     match node.away {
         Some(away) if away.orderly => format!("stopped since {}", time(away.since)),
         Some(away) => format!("lost since {}", time(away.since)),
@@ -58,10 +62,10 @@ fn gone(node: &LiveNode) -> String {
 }
 
 /// Returns `true` if a fencing of the node has failed since the node left.
-fn is_not_fenced(name: &str, info: &LiveInfo) -> bool {
+fn has_failed_fencing(name: &str, info: &LiveInfo) -> bool {
     let away = info.nodes.iter().find(|node| node.name == name).and_then(|node| node.away);
     let since = away.map_or(0, |away| away.since.saturating_sub(NOTICED_SECS));
-    let failed = fencings::shown(&info.fencings, Outcome::Failed);
+    let failed = fencings::with_outcome(&info.fencings, Outcome::Failed);
     failed.iter().any(|one| one.target == name && one.began >= since)
 }
 
@@ -83,7 +87,7 @@ fn switched_off(node: &LiveNode, info: &LiveInfo) -> Option<String> {
 }
 
 /// Describes whether the node's packets arrive, and the likely cause.
-fn seen(node: &LiveNode, heard: Option<&Heard>) -> &'static str {
+fn describe_contact(node: &LiveNode, heard: Option<&Heard>) -> &'static str {
     let contact = heard.map_or(ContactState::Silent, |heard| heard.contact);
     let start = "; 'pcs cluster start' there brings it back";
     match (contact, node.pcsd) {
@@ -131,31 +135,31 @@ mod tests {
     use pengine::status::NodeStatus;
 
     use super::*;
-    use crate::events::Away;
+    use crate::events::Departure;
     use crate::fencings::Fencing;
 
-    fn node(id: u32, away: Option<Away>, pcsd: Option<bool>) -> LiveNode {
+    fn node(id: u32, away: Option<Departure>, pcsd: Option<bool>) -> LiveNode {
         LiveNode { id, name: format!("n{id}"), away, pcsd, ..LiveNode::default() }
     }
 
-    fn told(nodes: Vec<LiveNode>, status: &Status) -> Vec<String> {
+    fn warnings(nodes: Vec<LiveNode>, status: &Status) -> Vec<String> {
         lines(&LiveInfo { nodes, ..LiveInfo::default() }, status)
     }
 
     #[test]
     fn who_is_away_has_a_time_and_what_can_be_seen() {
         let since = 1_000_000;
-        let lost = Some(Away { since, orderly: false });
-        let left = Some(Away { since, orderly: true });
+        let lost = Some(Departure { since, orderly: false });
+        let left = Some(Departure { since, orderly: true });
         let here = LiveNode { member: true, ..node(1, None, None) };
         let nodes = vec![here, node(2, lost, Some(false)), node(3, lost, Some(false))];
         let time = time(since);
         let off =
             "neither packets arrive nor does its pcsd answer: it is off, or the network is cut";
         let status = Status::default();
-        assert_eq!(told(nodes, &status), [format!("n2, n3: lost since {time}; {off}")]);
+        assert_eq!(warnings(nodes, &status), [format!("n2, n3: lost since {time}; {off}")]);
         let nodes = vec![node(2, lost, Some(true)), node(3, left, Some(true)), node(4, None, None)];
-        let lines = told(nodes, &status);
+        let lines = warnings(nodes, &status);
         assert!(lines[0].contains("its pcsd answers, but no packets"), "{lines:?}");
         let start = "'pcs cluster start' there brings it back";
         assert_eq!(lines[1], format!("n3: stopped since {time}; {start}"));
@@ -171,8 +175,8 @@ mod tests {
             ended: Some(1_000),
             ..Fencing::default()
         };
-        let told = |action: &str, since, pcsd| {
-            let away = Some(Away { since, orderly: true });
+        let warnings = |action: &str, since, pcsd| {
+            let away = Some(Departure { since, orderly: true });
             let info = LiveInfo {
                 nodes: vec![node(2, away, pcsd)],
                 fencings: vec![fencing(action)],
@@ -184,10 +188,12 @@ mod tests {
             "n2: switched off by its fencing at {}; 'stonith_admin --unfence n2' switches it on",
             time(1_000)
         );
-        assert_eq!(told("off", 1_002, None), off);
-        for other in
-            [told("reboot", 1_002, None), told("off", 9_000, None), told("off", 1_002, Some(true))]
-        {
+        assert_eq!(warnings("off", 1_002, None), off);
+        for other in [
+            warnings("reboot", 1_002, None),
+            warnings("off", 9_000, None),
+            warnings("off", 1_002, Some(true)),
+        ] {
             assert!(other.ends_with("'pcs cluster start' there brings it back"), "{other}");
         }
     }
@@ -205,10 +211,10 @@ mod tests {
             }],
             ..Status::default()
         };
-        let told = |count| told(vec![node(2, None, None)], &status(count)).remove(0);
-        assert!(told(1).ends_with("; r1 waits for its fencing"));
-        assert!(told(7).ends_with("; r1, r2, r3, r4, r5 and 2 more wait for the fencing"));
-        assert!(told(0).ends_with("no packets arrive"));
+        let warnings = |count| warnings(vec![node(2, None, None)], &status(count)).remove(0);
+        assert!(warnings(1).ends_with("; r1 waits for its fencing"));
+        assert!(warnings(7).ends_with("; r1, r2, r3, r4, r5 and 2 more wait for the fencing"));
+        assert!(warnings(0).ends_with("no packets arrive"));
         let failed = Fencing {
             target: "n2".to_owned(),
             action: "reboot".to_owned(),
@@ -217,7 +223,7 @@ mod tests {
             ..Fencing::default()
         };
         let with_failure = |since| {
-            let nodes = vec![node(2, Some(Away { since, orderly: false }), None)];
+            let nodes = vec![node(2, Some(Departure { since, orderly: false }), None)];
             let info = LiveInfo { nodes, fencings: vec![failed.clone()], ..LiveInfo::default() };
             lines(&info, &status(1)).remove(0)
         };

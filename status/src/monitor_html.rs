@@ -4,12 +4,12 @@ use std::fmt::Write as _;
 
 use crate::node_text::kind_name;
 use crate::scope::node_name;
-use crate::seen::Seen;
+use crate::seen::ClusterSnapshot;
 use cib::Element;
 use pengine::status::{NodeStatus, Status};
 
 use crate::facts;
-use crate::monitor_text::{self, Part, Wanted};
+use crate::monitor_text::{self, DisplayOptions, Part};
 
 /// The default style sheet.
 const STYLE: &str = "\
@@ -29,7 +29,7 @@ const STYLE: &str = "\
 
 /// The options for the HTML page.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Frame<'a> {
+pub struct PageOptions<'a> {
     pub title: Option<&'a str>,
     /// The URL of an additional style sheet.
     pub stylesheet: Option<&'a str>,
@@ -40,26 +40,26 @@ pub struct Frame<'a> {
 }
 
 /// An HTML text node or element.
-enum Piece {
+enum HtmlNode {
     Text(String),
-    Tag { name: &'static str, class: &'static str, parts: Vec<Piece> },
+    Tag { name: &'static str, class: &'static str, parts: Vec<HtmlNode> },
 }
 
-use Piece::{Tag, Text};
+use HtmlNode::{Tag, Text};
 
-fn tag(name: &'static str, parts: Vec<Piece>) -> Piece {
+fn tag(name: &'static str, parts: Vec<HtmlNode>) -> HtmlNode {
     Tag { name, class: "", parts }
 }
 
-fn said(name: &'static str, text: impl Into<String>) -> Piece {
+fn text_element(name: &'static str, text: impl Into<String>) -> HtmlNode {
     tag(name, vec![Text(text.into())])
 }
 
-fn span(class: &'static str, text: impl Into<String>) -> Piece {
+fn span(class: &'static str, text: impl Into<String>) -> HtmlNode {
     Tag { name: "span", class, parts: vec![Text(text.into())] }
 }
 
-impl Piece {
+impl HtmlNode {
     /// Returns `true` for a block element, which is written on separate lines.
     fn is_block(&self) -> bool {
         matches!(self, Tag { name, .. } if *name != "span")
@@ -95,7 +95,12 @@ fn escaped(text: &str) -> String {
 }
 
 /// Renders the cluster state as an HTML page.
-pub fn page(cib: &Element, seen: &Seen, wanted: &Wanted, frame: Frame<'_>) -> String {
+pub fn page(
+    cib: &Element,
+    seen: &ClusterSnapshot,
+    wanted: &DisplayOptions,
+    frame: PageOptions<'_>,
+) -> String {
     let mut out = String::new();
     if frame.header {
         out.push_str("Content-Type: text/html\n\n");
@@ -123,12 +128,12 @@ pub fn page(cib: &Element, seen: &Seen, wanted: &Wanted, frame: Frame<'_>) -> St
     out
 }
 
-fn sections(cib: &Element, seen: &Seen, wanted: &Wanted) -> Vec<Piece> {
+fn sections(cib: &Element, seen: &ClusterSnapshot, wanted: &DisplayOptions) -> Vec<HtmlNode> {
     let mut pieces = Vec::new();
-    let mut add = |title: &str, items: Vec<Piece>| {
+    let mut add = |title: &str, items: Vec<HtmlNode>| {
         // History sections are shown even if they are empty.
         if !items.is_empty() || monitor_text::HISTORIES.contains(&title) {
-            pieces.push(said("h2", title.trim_end_matches(':')));
+            pieces.push(text_element("h2", title.trim_end_matches(':')));
             pieces.push(tag("ul", items));
         }
     };
@@ -145,7 +150,7 @@ fn sections(cib: &Element, seen: &Seen, wanted: &Wanted) -> Vec<Piece> {
                 let mut options = tree(options, &|_| None);
                 if !options.is_empty() {
                     let management = if seen.summary.maintenance { "DISABLED" } else { "enabled" };
-                    options.push(said("li", format!("Resource management: {management}")));
+                    options.push(text_element("li", format!("Resource management: {management}")));
                 }
                 add("Config Options", options);
             }
@@ -159,7 +164,7 @@ fn sections(cib: &Element, seen: &Seen, wanted: &Wanted) -> Vec<Piece> {
 
 /// Converts a line of the summary to HTML. Returns `None` for the maintenance banner, which is
 /// shown with the options instead.
-fn summary(line: &str) -> Option<Piece> {
+fn summary(line: &str) -> Option<HtmlNode> {
     let line = line.strip_prefix("* ")?;
     let labels = ["Stack: ", "Current DC: ", "Last updated: ", "Last change: "];
     if let Some(label) = labels.into_iter().find(|label| line.starts_with(label)) {
@@ -201,7 +206,7 @@ fn heading(text: &str) -> Option<String> {
 
 /// Converts indented lines to nested lists. A line becomes the heading of the more deeply indented
 /// lines after it.
-fn tree<S: AsRef<str>>(lines: &[S], heading: &impl Fn(&str) -> Option<String>) -> Vec<Piece> {
+fn tree<S: AsRef<str>>(lines: &[S], heading: &impl Fn(&str) -> Option<String>) -> Vec<HtmlNode> {
     let depth = |line: &str| line.len() - line.trim_start().len();
     let mut items = Vec::new();
     let mut at = 0;
@@ -220,22 +225,22 @@ fn tree<S: AsRef<str>>(lines: &[S], heading: &impl Fn(&str) -> Option<String>) -
             item(text)
         } else {
             let title = heading(text).unwrap_or_else(|| text.to_owned());
-            tag("li", vec![said("h3", title), tag("ul", tree(below, heading))])
+            tag("li", vec![text_element("h3", title), tag("ul", tree(below, heading))])
         });
     }
     items
 }
 
-fn item(text: &str) -> Piece {
-    match mood(text) {
+fn item(text: &str) -> HtmlNode {
+    match state_class(text) {
         Some(class) => tag("li", vec![span(class, text)]),
-        None => said("li", text),
+        None => text_element("li", text),
     }
 }
 
 /// Returns the CSS class for a primitive's line, which has the form `NAME (AGENT): STATE …`.
 /// Returns `None` for other lines.
-fn mood(line: &str) -> Option<&'static str> {
+fn state_class(line: &str) -> Option<&'static str> {
     let (_, state) = line.split_once("):\t ")?;
     let state = state.strip_prefix("ORPHANED ").unwrap_or(state);
     let flags = state.find('(').map_or("", |at| &state[at..]);
@@ -254,7 +259,7 @@ fn mood(line: &str) -> Option<&'static str> {
 
 /// Renders the node list. The resources of each node are taken from `lines`, the text output of the
 /// same section.
-fn nodes(status: &Status, lines: &[String], wanted: &Wanted) -> Vec<Piece> {
+fn nodes(status: &Status, lines: &[String], wanted: &DisplayOptions) -> Vec<HtmlNode> {
     let shown = |node: &&NodeStatus| wanted.scope().has_node(&node.name);
     if !wanted.by_node {
         let item = |node: &NodeStatus| {
@@ -271,20 +276,20 @@ fn nodes(status: &Status, lines: &[String], wanted: &Wanted) -> Vec<Piece> {
         let Some(at) = lines.iter().position(|line| line.starts_with(&head)) else { continue };
         let below = lines[at + 1..].iter().take_while(|line| line.starts_with(' '));
         let below: Vec<&String> = below.collect();
-        let mut parts = vec![said("span", "Status:")];
+        let mut parts = vec![text_element("span", "Status:")];
         parts.extend(state(node, wanted.detail));
         // Omit a heading that has no entries.
         if below.len() > 1 {
             parts.extend(tree(&below, &heading));
         }
         let list = tag("ul", vec![tag("li", parts)]);
-        items.push(tag("li", vec![said("h3", format!("{name}:")), list]));
+        items.push(tag("li", vec![text_element("h3", format!("{name}:")), list]));
     }
     items
 }
 
 /// Renders the state of a node.
-fn state(node: &NodeStatus, detail: bool) -> Vec<Piece> {
+fn state(node: &NodeStatus, detail: bool) -> Vec<HtmlNode> {
     let mut parts = vec![if node.unclean {
         let how = if node.online { "online" } else { "offline" };
         span("warning", format!(" UNCLEAN ({how})"))
@@ -317,15 +322,15 @@ fn state(node: &NodeStatus, detail: bool) -> Vec<Piece> {
     parts
 }
 
-fn attributes(cib: &Element, status: &Status, wanted: &Wanted) -> Vec<Piece> {
+fn attributes(cib: &Element, status: &Status, wanted: &DisplayOptions) -> Vec<HtmlNode> {
     let shown = |node: &&NodeStatus| node.online && wanted.scope().has_node(&node.name);
     let mut items = Vec::new();
     for node in status.nodes.iter().filter(shown) {
         let one = |attribute: &facts::Attribute<'_>| {
             let text = format!("{}: {}", attribute.name, attribute.value);
-            let Some(expected) = attribute.expected else { return said("li", text) };
+            let Some(expected) = attribute.expected else { return text_element("li", text) };
             let value = attribute.value.parse::<i64>().unwrap_or(0);
-            let mut parts = vec![said("span", text)];
+            let mut parts = vec![text_element("span", text)];
             if value <= 0 {
                 parts.push(span("bold", " (connectivity is lost)"));
             } else if value < expected {
@@ -334,9 +339,9 @@ fn attributes(cib: &Element, status: &Status, wanted: &Wanted) -> Vec<Piece> {
             }
             tag("li", parts)
         };
-        let list: Vec<Piece> = facts::attributes(cib, node).iter().map(one).collect();
+        let list: Vec<HtmlNode> = facts::attributes(cib, node).iter().map(one).collect();
         if !list.is_empty() {
-            let head = said("h3", format!("{}:", node_name(node, wanted.detail)));
+            let head = text_element("h3", format!("{}:", node_name(node, wanted.detail)));
             items.push(tag("li", vec![head, tag("ul", list)]));
         }
     }
@@ -345,7 +350,7 @@ fn attributes(cib: &Element, status: &Status, wanted: &Wanted) -> Vec<Piece> {
 
 #[cfg(test)]
 mod tests {
-    use super::{heading, mood, tree};
+    use super::{heading, state_class, tree};
 
     #[test]
     fn lists_are_nested_as_lines_are_indented() {
@@ -373,9 +378,13 @@ mod tests {
             ("Started [ n m ]", Some("rsc-multiple")),
             ("ORPHANED Stopped", Some("rsc-failed")),
         ] {
-            assert_eq!(mood(&format!("r\t(ocf:heartbeat:Dummy):\t {state}")), class, "{state}");
+            assert_eq!(
+                state_class(&format!("r\t(ocf:heartbeat:Dummy):\t {state}")),
+                class,
+                "{state}"
+            );
         }
-        assert_eq!(mood("Started: [ n m ]"), None);
-        assert_eq!(mood("2\t(ocf:heartbeat:Dummy):\tActive n"), None);
+        assert_eq!(state_class("Started: [ n m ]"), None);
+        assert_eq!(state_class("2\t(ocf:heartbeat:Dummy):\tActive n"), None);
     }
 }

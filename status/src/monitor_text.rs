@@ -6,7 +6,7 @@ use crate::failures::FailedAction;
 use crate::fencings::{self, Outcome};
 use crate::node_text::{kind_name, node_lines, node_state};
 use crate::scope::{Scope, node_name};
-use crate::seen::Seen;
+use crate::seen::ClusterSnapshot;
 use crate::status_text as lists;
 use cib::Element;
 use model::OcfCode;
@@ -14,7 +14,7 @@ use pengine::status::Status;
 
 use crate::summary_text;
 
-use crate::facts::{self as facts, Histories};
+use crate::facts::{self as facts, HistoryFilter};
 
 /// A section of the `crm_mon` output.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -44,7 +44,7 @@ pub const SUMMARY: [Part; 5] =
 
 /// The options that select and format the output.
 #[derive(Clone, Debug, Default)]
-pub struct Wanted {
+pub struct DisplayOptions {
     pub parts: BTreeSet<Part>,
     pub by_node: bool,
     pub inactive: bool,
@@ -60,7 +60,7 @@ pub struct Wanted {
 }
 
 /// The sections that are shown by default.
-pub const USUAL: [Part; 10] = [
+pub const DEFAULT_PARTS: [Part; 10] = [
     Part::Stack,
     Part::Dc,
     Part::Times,
@@ -73,10 +73,10 @@ pub const USUAL: [Part; 10] = [
     Part::PendingFencings,
 ];
 
-impl Wanted {
+impl DisplayOptions {
     /// Returns the options for `pcs status`, given its `--full` and `--hide-inactive` flags.
-    pub fn of_pcs(full: bool, hide_inactive: bool) -> Self {
-        let mut parts = BTreeSet::from(USUAL);
+    pub fn for_pcs(full: bool, hide_inactive: bool) -> Self {
+        let mut parts = BTreeSet::from(DEFAULT_PARTS);
         if full {
             parts.extend([Part::Attributes, Part::FailCounts, Part::Fencings]);
         }
@@ -100,7 +100,7 @@ impl Wanted {
             detail: self.detail,
             active_only: !self.inactive,
             brief: self.brief,
-            without_place: false,
+            hide_location: false,
             node: self.node.as_deref(),
             resources: &self.resources,
             descriptions: self.descriptions.as_ref(),
@@ -109,7 +109,7 @@ impl Wanted {
 }
 
 /// Renders the selected sections as text.
-pub fn screen(cib: &Element, seen: &Seen, wanted: &Wanted) -> String {
+pub fn screen(cib: &Element, seen: &ClusterSnapshot, wanted: &DisplayOptions) -> String {
     let mut out = String::new();
     for (title, lines) in sections(cib, seen, wanted) {
         if !out.is_empty() {
@@ -138,7 +138,7 @@ pub fn details(
     shows_attributes: bool,
     shows_failures: bool,
 ) -> Vec<(&'static str, Vec<String>)> {
-    let wanted = Wanted::default();
+    let wanted = DisplayOptions::default();
     let mut sections = Vec::new();
     if shows_attributes {
         sections.push(("Node Attributes:", attributes(cib, status, &wanted)));
@@ -154,7 +154,11 @@ pub fn details(
 }
 
 /// Returns the title and lines of each selected section.
-pub fn sections(cib: &Element, seen: &Seen, wanted: &Wanted) -> Vec<(&'static str, Vec<String>)> {
+pub fn sections(
+    cib: &Element,
+    seen: &ClusterSnapshot,
+    wanted: &DisplayOptions,
+) -> Vec<(&'static str, Vec<String>)> {
     let (status, scope) = (&seen.status, wanted.scope());
     let has = |part| wanted.parts.contains(&part);
     let mut sections: Vec<(&'static str, Vec<String>)> =
@@ -190,7 +194,7 @@ pub fn sections(cib: &Element, seen: &Seen, wanted: &Wanted) -> Vec<(&'static st
         (Part::Fencings, "Fencing History:", Outcome::Done),
     ] {
         if has(part) {
-            let shown = fencings::shown(&seen.fencings, outcome);
+            let shown = fencings::with_outcome(&seen.fencings, outcome);
             let shown = shown.iter().filter(|fencing| scope.has_node(&fencing.target));
             sections.push((title, shown.map(|fencing| format!("* {}", fencing.line())).collect()));
         }
@@ -213,14 +217,14 @@ fn bulleted(lines: Vec<String>) -> Vec<String> {
 pub fn failures(status: &Status, scope: Scope<'_>) -> Vec<FailedAction> {
     let mut failed: Vec<FailedAction> =
         status.failed_operations.iter().map(FailedAction::of).collect();
-    failed.retain(|failure| scope.has_node(&failure.node) && scope.names(&failure.resource));
+    failed.retain(|failure| scope.has_node(&failure.node) && scope.has_resource(&failure.resource));
     failed
 }
 
 /// The number of lines that `Part::Options` adds to the end of the summary.
 pub const OPTION_LINES: usize = 3;
 
-fn summary(cib: &Element, seen: &Seen, wanted: &Wanted) -> Vec<String> {
+fn summary(cib: &Element, seen: &ClusterSnapshot, wanted: &DisplayOptions) -> Vec<String> {
     let part_of = |line: &str| {
         let line = line.trim_start_matches("* ");
         let starts = |text: &str| line.starts_with(text);
@@ -258,7 +262,7 @@ fn summary(cib: &Element, seen: &Seen, wanted: &Wanted) -> Vec<String> {
     lines
 }
 
-fn resources(status: &Status, wanted: &Wanted) -> Option<(&'static str, Vec<String>)> {
+fn resources(status: &Status, wanted: &DisplayOptions) -> Option<(&'static str, Vec<String>)> {
     let (title, what, mut lines) = if wanted.by_node {
         if !wanted.inactive {
             return None;
@@ -278,7 +282,7 @@ fn resources(status: &Status, wanted: &Wanted) -> Option<(&'static str, Vec<Stri
     Some((title, lines))
 }
 
-fn nodes_with_resources(status: &Status, wanted: &Wanted) -> Vec<String> {
+fn nodes_with_resources(status: &Status, wanted: &DisplayOptions) -> Vec<String> {
     let scope = wanted.scope();
     let mut lines = Vec::new();
     for node in status.nodes.iter().filter(|node| scope.has_node(&node.name)) {
@@ -295,13 +299,13 @@ fn nodes_with_resources(status: &Status, wanted: &Wanted) -> Vec<String> {
 }
 
 /// Returns the heading line for a node.
-fn node_heading(status: &Status, name: &str, wanted: &Wanted) -> String {
+fn node_heading(status: &Status, name: &str, wanted: &DisplayOptions) -> String {
     let node = status.nodes.iter().find(|node| node.name == name);
     let shown = node.map_or_else(|| name.to_owned(), |node| node_name(node, wanted.detail));
     format!("* Node: {shown}:")
 }
 
-fn attributes(cib: &Element, status: &Status, wanted: &Wanted) -> Vec<String> {
+fn attributes(cib: &Element, status: &Status, wanted: &DisplayOptions) -> Vec<String> {
     let mut lines = Vec::new();
     let shown = status.nodes.iter().filter(|node| wanted.scope().has_node(&node.name));
     for node in shown.filter(|node| node.online) {
@@ -326,9 +330,9 @@ fn headline(resource: &facts::ResourceHistory<'_>) -> String {
     format!("{}:{orphan} migration-threshold={}{count}{last}", resource.id, resource.threshold)
 }
 
-fn operations(cib: &Element, status: &Status, wanted: &Wanted) -> Option<Vec<String>> {
+fn operations(cib: &Element, status: &Status, wanted: &DisplayOptions) -> Option<Vec<String>> {
     let mut lines = Vec::new();
-    let shown = Histories { scope: wanted.scope(), failed_only: false };
+    let shown = HistoryFilter { scope: wanted.scope(), failed_only: false };
     for node in facts::histories(cib, status, &shown)? {
         lines.push(node_heading(status, &node.name, wanted));
         for resource in &node.resources {
@@ -361,9 +365,9 @@ fn operation_line(operation: &Element, timing: bool) -> String {
     format!("({}) {}{colon}{}", get("call-id"), facts::task(operation), words.join(" "))
 }
 
-fn fail_counts(cib: &Element, status: &Status, wanted: &Wanted) -> Option<Vec<String>> {
+fn fail_counts(cib: &Element, status: &Status, wanted: &DisplayOptions) -> Option<Vec<String>> {
     let mut lines = Vec::new();
-    let shown = Histories { scope: wanted.scope(), failed_only: true };
+    let shown = HistoryFilter { scope: wanted.scope(), failed_only: true };
     for node in facts::histories(cib, status, &shown)? {
         lines.push(node_heading(status, &node.name, wanted));
         lines.extend(node.resources.iter().map(|resource| format!("  * {}", headline(resource))));
@@ -385,7 +389,7 @@ fn tickets(status: &Status) -> Vec<String> {
         .collect()
 }
 
-fn bans(status: &Status, wanted: &Wanted) -> Vec<String> {
+fn bans(status: &Status, wanted: &DisplayOptions) -> Vec<String> {
     let named = |name: &str| {
         let node = status.nodes.iter().find(|node| node.name == name);
         node.map_or_else(|| name.to_owned(), |node| node_name(node, wanted.detail))
@@ -393,7 +397,9 @@ fn bans(status: &Status, wanted: &Wanted) -> Vec<String> {
     status
         .bans
         .iter()
-        .filter(|ban| wanted.scope().names(&ban.resource) && ban.id.starts_with(&wanted.ban_prefix))
+        .filter(|ban| {
+            wanted.scope().has_resource(&ban.resource) && ban.id.starts_with(&wanted.ban_prefix)
+        })
         .map(|ban| {
             let role = if ban.promoted_only { "as Promoted " } else { "" };
             let node = named(&ban.node);

@@ -2,34 +2,34 @@
 
 use cib::Element;
 use model::Score;
-use pengine::explain::{Cause, Explanation, NodeAccount, Still, Unavailable};
+use pengine::explain::{Cause, Explanation, InactionReason, NodeScoreBreakdown, Unavailable};
 
 use crate::explain_text::{self, why_unavailable};
-use crate::last_operation::how_it_failed;
+use crate::last_operation::describe_failures;
 use crate::verdict::Reason;
 
 /// Returns the reason why no node can run a resource, with a suggested command.
 pub(crate) fn no_node(explanation: &Explanation, id: &str, document: &Element) -> Reason {
     let options = document.at(&["configuration", "crm_config"]);
     let is_symmetric = options.and_then(|options| value(options, "symmetric-cluster"));
-    let is_closed = is_symmetric.and_then(model::read_boolean) == Some(false);
-    let is_let_in = |account: &NodeAccount| {
-        account.score.is_some_and(|score| !score.forbids()) || failed_here(account)
+    let is_opt_in = is_symmetric.and_then(model::read_boolean) == Some(false);
+    let is_let_in = |account: &NodeScoreBreakdown| {
+        account.score.is_some_and(|score| !score.forbids()) || is_excluded_by_failures(account)
     };
-    if is_closed && !explanation.nodes.iter().any(is_let_in) {
+    if is_opt_in && !explanation.nodes.iter().any(is_let_in) {
         return Reason {
             text: "symmetric-cluster is false, and no location constraint lets it run anywhere"
                 .to_owned(),
             remedy: Some(format!("pcs constraint location {id} prefers NODE")),
         };
     }
-    let wanted: Vec<&NodeAccount> = explanation
+    let wanted: Vec<&NodeScoreBreakdown> = explanation
         .nodes
         .iter()
         .filter(|account| account.score.is_some_and(|score| score >= Score::ZERO))
         .collect();
     if let [first, ..] = wanted.as_slice() {
-        let failed = explanation.nodes.iter().filter(|account| failed_here(account));
+        let failed = explanation.nodes.iter().filter(|account| is_excluded_by_failures(account));
         let failed: Vec<&str> = failed.map(|account| account.node.as_str()).collect();
         let names: Vec<&str> =
             failed.iter().copied().chain(wanted.iter().map(|a| a.node.as_str())).collect();
@@ -43,7 +43,7 @@ pub(crate) fn no_node(explanation: &Explanation, id: &str, document: &Element) -
             String::new()
         };
         if !failed.is_empty() {
-            let how = how_it_failed(document, id, failed.iter().copied())
+            let how = describe_failures(document, id, failed.iter().copied())
                 .unwrap_or_else(|| format!("it failed on {}", failed.join(", ")));
             let text = format!("{only}{how}, and {}", states.join(", "));
             return Reason { text, remedy: Some(format!("pcs resource cleanup {id}")) };
@@ -70,17 +70,20 @@ pub(crate) fn no_node(explanation: &Explanation, id: &str, document: &Element) -
     } else {
         None
     };
-    Reason { text: explain_text::still(&Still::NoNode, explanation), remedy }
+    Reason { text: explain_text::inaction_reason(&InactionReason::NoNode, explanation), remedy }
 }
 
 /// Describes a resource's failures on its eligible nodes, and what excludes the other nodes.
 /// Returns `None` if no failure is recorded.
 fn failed_everywhere(explanation: &Explanation, id: &str, document: &Element) -> Option<Reason> {
-    let is_candidate = |account: &&NodeAccount| account.score.is_some();
-    let (failed, others): (Vec<_>, Vec<_>) =
-        explanation.nodes.iter().filter(is_candidate).partition(|account| failed_here(account));
-    let how = how_it_failed(document, id, failed.iter().map(|account| account.node.as_str()))?;
-    let stands_with = |one: &&&NodeAccount| {
+    let is_candidate = |account: &&NodeScoreBreakdown| account.score.is_some();
+    let (failed, others): (Vec<_>, Vec<_>) = explanation
+        .nodes
+        .iter()
+        .filter(is_candidate)
+        .partition(|account| is_excluded_by_failures(account));
+    let how = describe_failures(document, id, failed.iter().map(|account| account.node.as_str()))?;
+    let stands_with = |one: &&&NodeScoreBreakdown| {
         let mut against = one.contributions.iter().filter(|part| part.score.forbids());
         against.any(|part| explain_text::partner(&part.cause).is_some())
     };
@@ -112,16 +115,19 @@ fn constraints_forbid(explanation: &Explanation, document: &Element) -> Option<R
     // unsuitable nodes.
     let plain = named.iter().find(|(_, rule)| rule.is_none());
     let remedy = plain.map(|(constraint, _)| format!("pcs constraint delete {constraint}"));
-    let told = named.iter().map(|(constraint, rule)| {
-        let rule = rule.and_then(|rule| rule_in_words(document.find_id(rule)?));
+    let descriptions = named.iter().map(|(constraint, rule)| {
+        let rule = rule.and_then(|rule| format_rule(document.find_id(rule)?));
         rule.map_or_else(|| (*constraint).to_owned(), |rule| format!("{constraint} ({rule})"))
     });
-    let told = told.collect::<Vec<_>>().join(", ");
-    Some(Reason { text: format!("location constraints keep it off every node: {told}"), remedy })
+    let descriptions = descriptions.collect::<Vec<_>>().join(", ");
+    Some(Reason {
+        text: format!("location constraints keep it off every node: {descriptions}"),
+        remedy,
+    })
 }
 
 /// Formats a rule in `pcs` syntax. Returns `None` unless the rule only tests node attributes.
-fn rule_in_words(rule: &Element) -> Option<String> {
+fn format_rule(rule: &Element) -> Option<String> {
     let word = |expression: &Element| {
         let (name, operation) = (expression.get("attribute")?, expression.get("operation")?);
         Some(match expression.get("value") {
@@ -157,7 +163,7 @@ pub(crate) fn value<'a>(element: &'a Element, name: &str) -> Option<&'a str> {
 }
 
 /// Returns `true` if the node is available and only failures keep the resource off it.
-pub(crate) fn failed_here(account: &NodeAccount) -> bool {
+pub(crate) fn is_excluded_by_failures(account: &NodeScoreBreakdown) -> bool {
     const FAILURES: [&str; 3] = ["hard error", "fatal error", "failed stop"];
     let is_failure = |cause: &Cause| match cause {
         Cause::FailCount { .. } => true,

@@ -7,7 +7,7 @@ use crate::scope::{Scope, node_name};
 /// Returns the state of a node that needs its own line, or `None` if the node belongs in the plain
 /// online or offline list.
 fn special_state(node: &NodeStatus) -> Option<String> {
-    let state = state_but_health(node);
+    let state = state_ignoring_health(node);
     if node.health == "green" {
         return state.map(str::to_owned);
     }
@@ -17,7 +17,7 @@ fn special_state(node: &NodeStatus) -> Option<String> {
 
 /// Returns a node's special state, ignoring its health. Returns `None` if the node is simply online
 /// or offline.
-fn state_but_health(node: &NodeStatus) -> Option<&'static str> {
+fn state_ignoring_health(node: &NodeStatus) -> Option<&'static str> {
     Some(if node.unclean {
         match (node.online, node.pending) {
             (true, _) => "UNCLEAN (online)",

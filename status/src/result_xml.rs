@@ -7,7 +7,7 @@ use model::ExitCode;
 const API_VERSION: &str = "2.25";
 
 /// Wraps `parts` and the tool's exit status in a `<pacemaker-result>` element.
-pub fn framed(
+pub fn envelope(
     tool: &str,
     arguments: &[String],
     parts: Vec<Element>,

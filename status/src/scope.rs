@@ -14,7 +14,7 @@ pub struct Scope<'a> {
     /// Shows counts per agent instead of individual primitives.
     pub brief: bool,
     /// Omits the nodes on which primitives run.
-    pub without_place: bool,
+    pub hide_location: bool,
     /// If set, shows only this node and its resources.
     pub node: Option<&'a str>,
     /// The resources to show, together with their parents and children. If the list is empty, all
@@ -51,17 +51,17 @@ impl<'a> Scope<'a> {
     }
 
     /// Returns `true` if the resource ID passes the filter.
-    pub fn names(&self, id: &str) -> bool {
+    pub fn has_resource(&self, id: &str) -> bool {
         self.resources.is_empty() || self.resources.iter().any(|wanted| wanted == id)
     }
 
     /// Returns `true` if a primitive passes both the node filter and `active_only`.
     pub fn has_primitive(&self, resource: &ResourceStatus) -> bool {
-        self.has_place(resource) && (resource.active || !self.active_only)
+        self.matches_node(resource) && (resource.active || !self.active_only)
     }
 
     /// Returns `true` if a primitive passes the node filter.
-    pub(crate) fn has_place(&self, resource: &ResourceStatus) -> bool {
+    pub(crate) fn matches_node(&self, resource: &ResourceStatus) -> bool {
         self.node.is_none_or(|node| {
             resource.nodes.is_empty() || resource.nodes.iter().any(|name| name == node)
         })

@@ -10,7 +10,7 @@ use crate::summary::Summary;
 
 /// A snapshot of the cluster state for status displays.
 #[derive(Clone, Debug)]
-pub struct Seen {
+pub struct ClusterSnapshot {
     /// The cluster summary.
     pub summary: Summary,
     /// The nodes, resources, failures and tickets.
@@ -19,16 +19,16 @@ pub struct Seen {
     pub fencings: Vec<Fencing>,
 }
 
-impl Seen {
+impl ClusterSnapshot {
     /// Reads the state from a CIB. A CIB with an old schema is interpreted as if it had been
     /// upgraded.
     pub fn of(cib: &Element, now: WallTime, options: &pengine::Options) -> Self {
         let status = pengine::status::read(cib, now, options);
-        Self { summary: Summary::seen(cib, &status), status, fencings: Vec::new() }
+        Self { summary: Summary::from_status(cib, &status), status, fencings: Vec::new() }
     }
 
     /// Merges the runtime information of a live cluster into the state read from the CIB.
-    pub fn with_live(&mut self, info: &LiveInfo) {
+    pub fn merge_live(&mut self, info: &LiveInfo) {
         for live in &info.nodes {
             let known = self.status.nodes.iter_mut().find(|node| node.name == live.name);
             match known {
@@ -76,7 +76,7 @@ impl Seen {
 mod tests {
     use model::WallTime;
 
-    use super::Seen;
+    use super::ClusterSnapshot;
     use crate::live::{LiveInfo, LiveNode};
 
     #[test]
@@ -89,8 +89,9 @@ mod tests {
             </status></cib>"#,
         )
         .unwrap();
-        let mut seen = Seen::of(&cib, WallTime::from_secs(0), &pengine::Options::default());
-        let online = |seen: &Seen| -> Vec<bool> {
+        let mut seen =
+            ClusterSnapshot::of(&cib, WallTime::from_secs(0), &pengine::Options::default());
+        let online = |seen: &ClusterSnapshot| -> Vec<bool> {
             seen.status.nodes.iter().map(|node| node.online).collect()
         };
         assert_eq!(online(&seen), [true, true]);
@@ -100,7 +101,7 @@ mod tests {
             member,
             ..LiveNode::default()
         };
-        seen.with_live(&LiveInfo {
+        seen.merge_live(&LiveInfo {
             nodes: vec![node(1, "a", true), node(2, "b", false), node(3, "c", false)],
             dc: Some("a".to_owned()),
             ..LiveInfo::default()

@@ -128,7 +128,7 @@ pub fn resource_lines(resource: &ResourceStatus, status: &Status, scope: Scope<'
         ResourceKind::Primitive if resource.implicit && !scope.detail => Vec::new(),
         ResourceKind::Primitive if !scope.has_primitive(resource) => Vec::new(),
         ResourceKind::Primitive => {
-            let line = primitive(&resource.name, resource, status, !scope.without_place);
+            let line = primitive(&resource.name, resource, status, !scope.hide_location);
             vec![format!("* {line}{}", scope.remark(resource))]
         }
         ResourceKind::Group => group(resource, status, scope),
@@ -138,11 +138,11 @@ pub fn resource_lines(resource: &ResourceStatus, status: &Status, scope: Scope<'
         ResourceKind::Bundle { image, unique, .. } => {
             bundle(resource, image, *unique, status, scope)
         }
-        ResourceKind::Replica { .. } if !scope.has_place(resource) => Vec::new(),
+        ResourceKind::Replica { .. } if !scope.matches_node(resource) => Vec::new(),
         ResourceKind::Replica { address, .. } => {
             let address = address.as_ref().map_or(String::new(), |ip| format!(" ({ip})"));
             let name = format!("{}{address}", resource.name);
-            vec![format!("* {}", primitive(&name, resource, status, !scope.without_place))]
+            vec![format!("* {}", primitive(&name, resource, status, !scope.hide_location))]
         }
     }
 }

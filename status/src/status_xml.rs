@@ -3,7 +3,7 @@
 
 use crate::failures::FailedAction;
 use crate::scope::Scope;
-use crate::seen::Seen;
+use crate::seen::ClusterSnapshot;
 use cib::Element;
 use model::{ExecStatus, OcfCode};
 use pengine::status::{BanStatus, NodeKind, NodeStatus, ResourceKind, ResourceStatus, Status};
@@ -180,7 +180,7 @@ fn node(node: &NodeStatus) -> Element {
 }
 
 /// Returns `<summary>`.
-pub fn summary(cib: &Element, seen: &Seen) -> Element {
+pub fn summary(cib: &Element, seen: &ClusterSnapshot) -> Element {
     let s = &seen.summary;
     let mut all = Element::new("summary");
     all.push(Element::new("stack").with("type", s.stack.as_deref().unwrap_or("unknown")));
@@ -213,7 +213,7 @@ pub fn summary(cib: &Element, seen: &Seen) -> Element {
     all
 }
 
-fn options(cib: &Element, seen: &Seen) -> Element {
+fn options(cib: &Element, seen: &ClusterSnapshot) -> Element {
     let on = |name: &str, usual: bool| {
         boolean(crate::summary::property(cib, name).map_or(usual, model::is_true))
     };
@@ -251,13 +251,17 @@ pub fn attributes<'a>(
             }
             element.push(one);
         }
-        filled(element).into_iter().for_each(|element| all.push(element));
+        non_empty(element).into_iter().for_each(|element| all.push(element));
     }
-    filled(all)
+    non_empty(all)
 }
 
 /// Returns `<node_history>`.
-pub fn history(cib: &Element, status: &Status, wanted: &monitor::Histories<'_>) -> Option<Element> {
+pub fn history(
+    cib: &Element,
+    status: &Status,
+    wanted: &monitor::HistoryFilter<'_>,
+) -> Option<Element> {
     let mut all = Element::new("node_history");
     for node in monitor::histories(cib, status, wanted)? {
         let mut element = Element::new("node").with("name", node.name);
@@ -343,7 +347,7 @@ pub fn failures(failed: &[FailedAction]) -> Option<Element> {
         }
         all.push(element);
     }
-    filled(all)
+    non_empty(all)
 }
 
 /// Returns `<tickets>`; `None` when there are none.
@@ -359,13 +363,14 @@ pub fn tickets(status: &Status) -> Option<Element> {
         }
         all.push(element);
     }
-    filled(all)
+    non_empty(all)
 }
 
 /// Returns `<bans>` with the constraints whose ids begin with the prefix; `None` when there are none.
 pub fn bans(status: &Status, scope: Scope<'_>, prefix: &str) -> Option<Element> {
     let mut all = Element::new("bans");
-    let is_shown = |ban: &&BanStatus| scope.names(&ban.resource) && ban.id.starts_with(prefix);
+    let is_shown =
+        |ban: &&BanStatus| scope.has_resource(&ban.resource) && ban.id.starts_with(prefix);
     for ban in status.bans.iter().filter(is_shown) {
         all.push(
             Element::new("ban")
@@ -377,11 +382,11 @@ pub fn bans(status: &Status, scope: Scope<'_>, prefix: &str) -> Option<Element> 
                 .with("master_only", boolean(ban.promoted_only)),
         );
     }
-    filled(all)
+    non_empty(all)
 }
 
 /// Returns all sections that `crm_mon --output-as=xml` and `pcs status xml` show.
-pub fn everything(cib: &Element, seen: &Seen) -> Vec<Element> {
+pub fn everything(cib: &Element, seen: &ClusterSnapshot) -> Vec<Element> {
     let status = &seen.status;
     let mut all = vec![
         summary(cib, seen),
@@ -389,7 +394,7 @@ pub fn everything(cib: &Element, seen: &Seen) -> Vec<Element> {
         resources(status, Scope::default()),
     ];
     all.extend(attributes(cib, status.nodes.iter()));
-    all.extend(history(cib, status, &monitor::Histories::default()));
+    all.extend(history(cib, status, &monitor::HistoryFilter::default()));
     let failed: Vec<FailedAction> = status.failed_operations.iter().map(FailedAction::of).collect();
     all.extend(failures(&failed));
     all.extend(tickets(status));
@@ -398,7 +403,7 @@ pub fn everything(cib: &Element, seen: &Seen) -> Vec<Element> {
 }
 
 /// Returns `list` if it has children, and `None` otherwise.
-fn filled(list: Element) -> Option<Element> {
+fn non_empty(list: Element) -> Option<Element> {
     let empty = list.children().next().is_none();
     (!empty).then_some(list)
 }

@@ -56,7 +56,7 @@ impl Summary {
     }
 
     /// Builds the summary from a CIB and the status that the scheduler computed for it.
-    pub(crate) fn seen(cib: &Element, status: &pengine::status::Status) -> Self {
+    pub(crate) fn from_status(cib: &Element, status: &pengine::status::Status) -> Self {
         let dc = status.nodes.iter().find(|node| node.dc);
         Self {
             dc: dc.map(|node| (node.name.clone(), node.id.clone())),

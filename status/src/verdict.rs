@@ -5,13 +5,15 @@ use std::collections::BTreeMap;
 
 use cib::Element;
 use model::Score;
-use pengine::explain::{About, Cause, Explained, Explanation, NodeAccount, Still, Unavailable};
+use pengine::explain::{
+    Cause, ExplainScope, Explained, Explanation, InactionReason, NodeScoreBreakdown, Unavailable,
+};
 
 use crate::explain_text;
-use crate::last_operation::{enumerated, how_it_failed, under_way};
-use crate::no_node::{failed_here, no_node, remedy_for, value};
-use crate::order_circle;
-use crate::past_text::has_failed;
+use crate::history_text::has_failed;
+use crate::last_operation::{describe_failures, describe_pending, join_names};
+use crate::no_node::{is_excluded_by_failures, no_node, remedy_for, value};
+use crate::order_cycle;
 
 /// A one-sentence explanation of a resource's state.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -23,56 +25,56 @@ pub struct Verdict {
 
 /// The kind of cluster state that a CIB describes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Sight {
+pub enum StateSource {
     /// The current state of the running cluster.
     Now,
     /// A past or simulated state, or one read from a file.
-    Supposed,
+    Hypothetical,
 }
 
 /// Returns a verdict for each primitive or instance of a resource in the live cluster.
 pub fn now(document: &Element, id: &str) -> Vec<Verdict> {
     let (now, options) = crate::clock::scheduler();
-    let about = About::ResourceAndStopped(id);
+    let about = ExplainScope::ResourceAndStopped(id);
     let explained = pengine::explain::explain_into(document, now, &options, about, ());
-    let verdict = |asked| of_plan(asked, &explained, document, Sight::Now);
+    let verdict = |subject| of_plan(subject, &explained, document, StateSource::Now);
     explained.of(id).into_iter().map(verdict).collect()
 }
 
 /// Returns the verdict for a resource, based on a scheduler plan.
 pub fn of_plan<Graph>(
-    asked: &Explanation,
+    subject: &Explanation,
     explained: &Explained<Graph>,
     document: &Element,
-    sight: Sight,
+    source: StateSource,
 ) -> Verdict {
-    order_circle::verdict(asked, &explained.plan.report.actions, document)
-        .unwrap_or_else(|| of(asked, &explained.resources, document, sight))
+    order_cycle::verdict(subject, &explained.plan.report.actions, document)
+        .unwrap_or_else(|| of(subject, &explained.resources, document, source))
 }
 
 /// Returns the resources that are stopped because only absent nodes could run them or their
 /// dependencies. The keys are the names of those nodes.
-pub fn stopped_until_back(document: &Element) -> BTreeMap<String, Vec<String>> {
+pub fn waiting_for_absent_nodes(document: &Element) -> BTreeMap<String, Vec<String>> {
     let (now, options) = crate::clock::scheduler();
     // The empty ID matches no resource, so only stopped resources are explained.
-    let about = About::ResourceAndStopped("");
+    let about = ExplainScope::ResourceAndStopped("");
     let all = pengine::explain::explain_into(document, now, &options, about, ()).resources;
     let mut found: BTreeMap<String, Vec<String>> = BTreeMap::new();
-    for asked in all.iter().filter(|one| one.target.is_none()) {
-        let root = way_to_the_root(asked, &all).last().copied().unwrap_or(asked);
-        let is_away = |account: &&NodeAccount| {
+    for subject in all.iter().filter(|one| one.target.is_none()) {
+        let root = blocking_chain(subject, &all).last().copied().unwrap_or(subject);
+        let is_away = |account: &&NodeScoreBreakdown| {
             let away = [Unavailable::Offline, Unavailable::Unclean];
             account.unavailable.iter().any(|why| away.contains(why))
         };
         let able =
             || root.nodes.iter().filter(|one| one.score.is_some_and(|score| score >= Score::ZERO));
-        if root.still == Some(Still::NoNode)
+        if root.still == Some(InactionReason::NoNode)
             && able().next().is_some()
             && able().all(|a| is_away(&a))
-            && !root.nodes.iter().any(failed_here)
+            && !root.nodes.iter().any(is_excluded_by_failures)
         {
             let nodes: Vec<&str> = able().map(|account| account.node.as_str()).collect();
-            found.entry(nodes.join(" or ")).or_default().push(asked.resource.clone());
+            found.entry(nodes.join(" or ")).or_default().push(subject.resource.clone());
         }
     }
     found
@@ -86,30 +88,36 @@ pub(crate) struct Reason {
 
 /// Returns the verdict for a resource. `all` must include the explanations of all resources that
 /// will not run, because they may be its dependencies.
-fn of(asked: &Explanation, all: &[Explanation], document: &Element, sight: Sight) -> Verdict {
-    let id = &asked.resource;
-    if let Some(now) = under_way(document, id, &asked.active_on) {
-        let why = asked.actions.first().and_then(|action| explain_text::because(action, asked));
+fn of(
+    subject: &Explanation,
+    all: &[Explanation],
+    document: &Element,
+    source: StateSource,
+) -> Verdict {
+    let id = &subject.resource;
+    if let Some(now) = describe_pending(document, id, &subject.active_on) {
+        let why =
+            subject.actions.first().and_then(|action| explain_text::action_reason(action, subject));
         let why = why.map_or_else(String::new, |why| format!(", because: {why}"));
         return Verdict { text: format!("{id} {now}{why}"), remedy: None };
     }
-    if let Some(text) = without_quorum(asked, sight) {
+    if let Some(text) = without_quorum(subject, source) {
         return Verdict { text, remedy: None };
     }
-    let way = way_to_the_root(asked, all);
-    let is_blocked = asked.actions.first().is_some_and(|action| action.blocked);
+    let way = blocking_chain(subject, all);
+    let is_blocked = subject.actions.first().is_some_and(|action| action.blocked);
     let waits_for_another = is_blocked && !way.is_empty();
     if let (Some(action), false) =
-        (asked.actions.first(), asked.target.is_none() || waits_for_another)
+        (subject.actions.first(), subject.target.is_none() || waits_for_another)
     {
-        let why = explain_text::because(action, asked);
+        let why = explain_text::action_reason(action, subject);
         let why = why.map_or_else(String::new, |why| format!(", because: {why}"));
         let verb = action.verb.to_lowercase();
         let is_lost = |node: &&String| {
-            let mut there = asked.nodes.iter().filter(|account| account.node == **node);
+            let mut there = subject.nodes.iter().filter(|account| account.node == **node);
             there.any(|account| account.unavailable.contains(&Unavailable::Unclean))
         };
-        let text = match asked.active_on.iter().find(is_lost) {
+        let text = match subject.active_on.iter().find(is_lost) {
             Some(node) => format!(
                 "{id} waits until {node} is fenced, since it may still run there; then it will {verb} ({})",
                 action.details
@@ -119,17 +127,17 @@ fn of(asked: &Explanation, all: &[Explanation], document: &Element, sight: Sight
         };
         return Verdict { text, remedy: None };
     }
-    if asked.target.is_some() && asked.still == Some(Still::InPlace) {
-        let mut text = format!("{id} runs on {}, where it should be", asked.active_on.join(", "));
+    if subject.target.is_some() && subject.still == Some(InactionReason::InPlace) {
+        let mut text = format!("{id} runs on {}, where it should be", subject.active_on.join(", "));
         if has_failed(id, document) {
-            let nodes = asked.nodes.iter().map(|account| account.node.as_str());
-            let how = how_it_failed(document, id, nodes);
+            let nodes = subject.nodes.iter().map(|account| account.node.as_str());
+            let how = describe_failures(document, id, nodes);
             text.extend(how.map(|how| format!("; earlier {how}")));
         }
         return Verdict { text, remedy: None };
     }
-    let state = state(asked);
-    let root = way.last().copied().unwrap_or(asked);
+    let state = state(subject);
+    let root = way.last().copied().unwrap_or(subject);
     let Reason { text, remedy } = reason(root, document);
     let text = match way.as_slice() {
         [] => format!("{id} {state}: {text}"),
@@ -147,10 +155,10 @@ fn of(asked: &Explanation, all: &[Explanation], document: &Element, sight: Sight
 }
 
 /// Describes whether and where a resource is active.
-fn state(asked: &Explanation) -> String {
-    match asked.active_on.as_slice() {
+fn state(subject: &Explanation) -> String {
+    match subject.active_on.as_slice() {
         [] => "is stopped".to_owned(),
-        nodes if asked.target.is_none() && !asked.actions.is_empty() => {
+        nodes if subject.target.is_none() && !subject.actions.is_empty() => {
             format!("is to be stopped on {}", nodes.join(", "))
         }
         nodes => format!("is active on {}", nodes.join(", ")),
@@ -158,28 +166,28 @@ fn state(asked: &Explanation) -> String {
 }
 
 /// Returns an explanation if the resource is blocked by a lack of quorum.
-fn without_quorum(asked: &Explanation, sight: Sight) -> Option<String> {
-    let blocked = asked.actions.iter().find(|action| action.blocked);
+fn without_quorum(subject: &Explanation, source: StateSource) -> Option<String> {
+    let blocked = subject.actions.iter().find(|action| action.blocked);
     let is_why = blocked.is_some_and(|action| action.reason.as_deref() == Some("no quorum"));
-    if !is_why && asked.still != Some(Still::NoQuorum) {
+    if !is_why && subject.still != Some(InactionReason::NoQuorum) {
         return None;
     }
-    let is_away = |account: &&NodeAccount| {
+    let is_away = |account: &&NodeScoreBreakdown| {
         let away = [Unavailable::Offline, Unavailable::Unclean];
         account.unavailable.iter().any(|why| away.contains(why))
     };
-    let (away, here): (Vec<_>, Vec<_>) = asked.nodes.iter().partition(is_away);
-    let names = |accounts: &[&NodeAccount]| {
+    let (away, here): (Vec<_>, Vec<_>) = subject.nodes.iter().partition(is_away);
+    let names = |accounts: &[&NodeScoreBreakdown]| {
         let names: Vec<&str> = accounts.iter().map(|account| account.node.as_str()).collect();
-        enumerated(&names)
+        join_names(&names)
     };
     let has = if here.len() == 1 { "has" } else { "have" };
-    let (id, here, away) = (&asked.resource, names(&here), names(&away));
-    (!here.is_empty() && !away.is_empty()).then(|| match sight {
-        Sight::Supposed => {
-            format!("{id} {}: {here} {has} no quorum without {away}", state(asked))
+    let (id, here, away) = (&subject.resource, names(&here), names(&away));
+    (!here.is_empty() && !away.is_empty()).then(|| match source {
+        StateSource::Hypothetical => {
+            format!("{id} {}: {here} {has} no quorum without {away}", state(subject))
         }
-        Sight::Now => format!(
+        StateSource::Now => format!(
             "{id} does not run on {here} without a quorum; it may run on {away}: ask there, and if no other node \
              answers, start them or mend the network"
         ),
@@ -187,19 +195,19 @@ fn without_quorum(asked: &Explanation, sight: Sight) -> Option<String> {
 }
 
 /// Returns the chain of resources that block this one. The last element is the root cause.
-fn way_to_the_root<'a>(asked: &'a Explanation, all: &'a [Explanation]) -> Vec<&'a Explanation> {
+fn blocking_chain<'a>(subject: &'a Explanation, all: &'a [Explanation]) -> Vec<&'a Explanation> {
     let mut way: Vec<&Explanation> = Vec::new();
-    let mut last = asked;
+    let mut last = subject;
     while let Some(next) = depends_on(last).and_then(|id| {
-        let is_it = |one: &&Explanation| {
+        let predicate = |one: &&Explanation| {
             one.resource == id
                 || one.inside.contains(&id)
                 || one.resource.starts_with(&format!("{id}:"))
         };
-        all.iter().filter(is_it).find(|one| one.target.is_none())
+        all.iter().filter(predicate).find(|one| one.target.is_none())
     }) {
         let is_known = |one: &&Explanation| one.resource == next.resource;
-        if asked.resource == next.resource || way.iter().any(is_known) {
+        if subject.resource == next.resource || way.iter().any(is_known) {
             break;
         }
         way.push(next);
@@ -211,7 +219,7 @@ fn way_to_the_root<'a>(asked: &'a Explanation, all: &'a [Explanation]) -> Vec<&'
 /// Returns the dependency that prevents this resource from running, if any.
 fn depends_on(explanation: &Explanation) -> Option<String> {
     let reason = match &explanation.still {
-        Some(Still::Waiting { reason }) => Some(reason),
+        Some(InactionReason::Waiting { reason }) => Some(reason),
         Some(_) => None,
         None => {
             let blocked = explanation.actions.iter().find(|action| action.blocked);
@@ -222,10 +230,10 @@ fn depends_on(explanation: &Explanation) -> Option<String> {
         let (resource, _) = reason.strip_prefix("unrunnable ")?.rsplit_once(' ')?;
         return Some(resource.to_owned());
     }
-    if !matches!(explanation.still, Some(Still::NoNode | Still::InPlace)) {
+    if !matches!(explanation.still, Some(InactionReason::NoNode | InactionReason::InPlace)) {
         return None;
     }
-    let needs = |account: &NodeAccount| {
+    let needs = |account: &NodeScoreBreakdown| {
         account.contributions.iter().find_map(|part| match &part.cause {
             Cause::Colocation { with, .. } | Cause::Group { with } | Cause::Container { with }
                 if part.score == Score::MINUS_INFINITY =>
@@ -248,43 +256,43 @@ fn reason(explanation: &Explanation, document: &Element) -> Reason {
         return Reason { text: "it is about to change".to_owned(), remedy: None };
     };
     match still {
-        Still::Disabled => {
+        InactionReason::Disabled => {
             let disabled = disabled(document, id);
             let text = if disabled == id { "it is disabled" } else { "what it is in is disabled" };
             with(text, format!("pcs resource enable {disabled}"))
         }
-        Still::StopAll => with(
+        InactionReason::StopAll => with(
             "the property stop-all-resources is true",
             "pcs property set stop-all-resources=false".to_owned(),
         ),
-        Still::NoFenceDevice => with(
+        InactionReason::NoFenceDevice => with(
             "fencing is on (stonith-enabled), and there is no fence device",
             "pcs stonith create".to_owned(),
         ),
-        Still::LeftRunning { node } => Reason {
-            text: explain_text::still(still, explanation),
+        InactionReason::LeftRunning { node } => Reason {
+            text: explain_text::inaction_reason(still, explanation),
             remedy: Some(format!("pcs cluster start {node}")),
         },
-        Still::Unmanaged => with("it is not managed", format!("pcs resource manage {id}")),
-        Still::Blocked => {
+        InactionReason::Unmanaged => with("it is not managed", format!("pcs resource manage {id}")),
+        InactionReason::Blocked => {
             let nodes = explanation.active_on.iter().map(String::as_str);
-            let text = match how_it_failed(document, id, nodes) {
+            let text = match describe_failures(document, id, nodes) {
                 Some(how) => format!("{how}; mend that by hand first"),
                 None => "a failure blocks it".to_owned(),
             };
             with(&text, format!("pcs resource cleanup {id}"))
         }
-        Still::NoNode => no_node(explanation, id, document),
-        Still::Maintenance => Reason {
-            text: explain_text::still(still, explanation),
+        InactionReason::NoNode => no_node(explanation, id, document),
+        InactionReason::Maintenance => Reason {
+            text: explain_text::inaction_reason(still, explanation),
             remedy: end_of_maintenance(explanation, id, document),
         },
-        Still::InPlace
-        | Still::Removed
-        | Still::Surplus
-        | Still::NoQuorum
-        | Still::Waiting { .. } => {
-            Reason { text: explain_text::still(still, explanation), remedy: None }
+        InactionReason::InPlace
+        | InactionReason::Removed
+        | InactionReason::Surplus
+        | InactionReason::NoQuorum
+        | InactionReason::Waiting { .. } => {
+            Reason { text: explain_text::inaction_reason(still, explanation), remedy: None }
         }
     }
 }
@@ -292,21 +300,21 @@ fn reason(explanation: &Explanation, document: &Element) -> Reason {
 /// Returns the ID of the resource or ancestor whose `target-role` disables the resource.
 fn disabled(document: &Element, id: &str) -> String {
     let is_stopped = |role: &str| role.eq_ignore_ascii_case("stopped");
-    who_has(document, id, "target-role", &is_stopped).unwrap_or_else(|| id.to_owned())
+    meta_attribute_owner(document, id, "target-role", &is_stopped).unwrap_or_else(|| id.to_owned())
 }
 
 /// Returns the ID of the resource, or of its nearest ancestor, that sets the meta attribute `name`
 /// to a matching value.
-fn who_has(
+fn meta_attribute_owner(
     document: &Element,
     id: &str,
     name: &str,
-    is_it: &dyn Fn(&str) -> bool,
+    predicate: &dyn Fn(&str) -> bool,
 ) -> Option<String> {
     let has = |element: &Element| {
         let pairs = element.children_named("meta_attributes").flat_map(Element::children);
         let mut own = pairs.filter(|pair| pair.get("name") == Some(name));
-        own.any(|pair| pair.get("value").is_some_and(is_it))
+        own.any(|pair| pair.get("value").is_some_and(predicate))
     };
     let mut at = Some(id.to_owned());
     while let Some(one) = at {
@@ -329,10 +337,10 @@ fn end_of_maintenance(explanation: &Explanation, id: &str, document: &Element) -
     if options.and_then(|options| value(options, "maintenance-mode")).is_some_and(model::is_true) {
         return Some("pcs property set maintenance-mode=false".to_owned());
     }
-    if let Some(holder) = who_has(document, id, "maintenance", &model::is_true) {
+    if let Some(holder) = meta_attribute_owner(document, id, "maintenance", &model::is_true) {
         return Some(format!("pcs resource meta {holder} maintenance=false"));
     }
-    let is_maintained = |account: &&NodeAccount| {
+    let is_maintained = |account: &&NodeScoreBreakdown| {
         explanation.active_on.contains(&account.node)
             && account.unavailable.contains(&Unavailable::Maintenance)
     };
@@ -377,8 +385,8 @@ mod tests {
     fn judged(id: &str, changes: &[(&str, &str)]) -> String {
         let document = document(changes);
         let all = explain(&document, WallTime(0), &pengine::Options::default()).resources;
-        let asked = all.iter().find(|one| one.resource == id).unwrap();
-        let verdict = super::of(asked, &all, &document, super::Sight::Supposed);
+        let subject = all.iter().find(|one| one.resource == id).unwrap();
+        let verdict = super::of(subject, &all, &document, super::StateSource::Hypothetical);
         match verdict.remedy {
             Some(remedy) => format!("{}: {remedy}", verdict.text),
             None => verdict.text,
@@ -451,7 +459,8 @@ mod tests {
     fn what_only_a_node_that_is_away_could_run_waits_for_it() {
         let here = r#"<node_state id="3" uname="n3" in_ccm="true" crmd="online" join="member" expected="member"/>"#;
         let away = r#"<node_state id="3" uname="n3" in_ccm="false" crmd="offline" join="down" expected="down"/>"#;
-        let waiting = |changes: &[(&str, &str)]| super::stopped_until_back(&document(changes));
+        let waiting =
+            |changes: &[(&str, &str)]| super::waiting_for_absent_nodes(&document(changes));
         assert!(waiting(&[]).is_empty(), "it is in standby, and here");
         let waiting = waiting(&[(here, away)]);
         assert_eq!(waiting["n3"], ["partner", "a", "b", "c"]);
@@ -467,7 +476,7 @@ mod tests {
         let away = r#"<node_state id="3" uname="n3" in_ccm="false" crmd="offline" join="down" expected="down"/>"#;
         let ban = r#"<rsc_location id="l1" rsc="partner" node="n1" score="-INFINITY"/>"#;
         let changes = [(here, failed), (third, away), (ban, "")];
-        assert!(super::stopped_until_back(&document(&changes)).is_empty());
+        assert!(super::waiting_for_absent_nodes(&document(&changes)).is_empty());
         assert_eq!(
             judged("partner", &changes),
             "partner is stopped: it may only run on n1 and n3, and it failed on n1, and n3 is offline and is in \

@@ -15,7 +15,7 @@ use crate::core::device::{self, AgentTraits};
 const METADATA_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The default timeout of an action that a tool requests.
-const QUESTION_MS: u64 = 20_000;
+const TOOL_TIMEOUT_MS: u64 = 20_000;
 
 /// Runs an agent's `metadata` action and parses the result.
 ///
@@ -40,7 +40,7 @@ pub async fn describe(agent: &str) -> Result<AgentTraits, String> {
 /// Returns the agent's error message if the action fails.
 pub async fn monitor(device: &FenceDevice, secrets: &Secrets) -> Result<String, String> {
     let traits = describe(&device.agent).await?;
-    ask(device, &traits, "monitor", None, secrets).await
+    run_with_retries(device, &traits, "monitor", None, secrets).await
 }
 
 /// Restores a node's access through `device`. Must be called on that node.
@@ -53,11 +53,11 @@ pub async fn unfence(
     secrets: &Secrets,
 ) -> Result<String, String> {
     let traits = describe(&device.agent).await?;
-    ask(device, &traits, "on", Some(node), secrets).await
+    run_with_retries(device, &traits, "on", Some(node), secrets).await
 }
 
 /// Runs an action for a tool, with the device's timeout and retries.
-pub(crate) async fn ask(
+pub(crate) async fn run_with_retries(
     device: &FenceDevice,
     traits: &AgentTraits,
     action: &str,
@@ -65,7 +65,7 @@ pub(crate) async fn ask(
     secrets: &Secrets,
 ) -> Result<String, String> {
     let parameters = device::agent_parameters(device, traits, action, target)?;
-    let timeout_ms = device::timeout_ms(device, traits, action, QUESTION_MS);
+    let timeout_ms = device::timeout_ms(device, traits, action, TOOL_TIMEOUT_MS);
     let mut attempts = device::attempts(device, traits, action);
     let (device, agent, action) = (device.id.clone(), device.agent.clone(), action.to_owned());
     let private = traits.private.clone();

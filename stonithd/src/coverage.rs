@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use exec::secrets::Secrets;
 use pengine::FenceDevice;
 
-use crate::agent::{ask, describe};
+use crate::agent::{describe, run_with_retries};
 use crate::core::device::{self, Coverage, HostCheck};
 
 /// The targets of a device.
@@ -30,7 +30,7 @@ pub async fn targets(device: &FenceDevice, secrets: &Secrets) -> Result<Targets,
         HostCheck::Any => Ok(Targets::All),
         HostCheck::StaticList => Ok(Targets::Listed(device::named(device))),
         HostCheck::DynamicList => {
-            let output = ask(device, &traits, "list", None, secrets).await?;
+            let output = run_with_retries(device, &traits, "list", None, secrets).await?;
             Ok(Targets::Listed(device::first_column(&output).into_iter().collect()))
         }
         HostCheck::Status => Ok(Targets::Unlisted),
@@ -53,18 +53,22 @@ pub async fn can_fence(
         let mut status: Option<Result<(), String>> = None;
         results.push(loop {
             let listed = list.as_ref().map(|list| list.as_ref().map_err(String::as_str));
-            let told = status.as_ref().map(|one| one.as_ref().copied().map_err(String::as_str));
-            match device::coverage(device, &traits, node, listed, told) {
+            let status_result =
+                status.as_ref().map(|one| one.as_ref().copied().map_err(String::as_str));
+            match device::coverage(device, &traits, node, listed, status_result) {
                 Coverage::Yes => break Ok(true),
                 Coverage::No => break Ok(false),
                 Coverage::Unknown(why) => break Err(why),
                 Coverage::NeedsList => {
-                    let output = ask(device, &traits, "list", None, secrets).await;
+                    let output = run_with_retries(device, &traits, "list", None, secrets).await;
                     list = Some(output.map(|output| device::listed(&output)));
                 }
                 Coverage::NeedsStatus => {
-                    status =
-                        Some(ask(device, &traits, "status", Some(node), secrets).await.map(drop));
+                    status = Some(
+                        run_with_retries(device, &traits, "status", Some(node), secrets)
+                            .await
+                            .map(drop),
+                    );
                 }
             }
         });

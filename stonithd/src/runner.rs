@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 use std::process::{ExitCode, Stdio};
 use std::time::Duration;
 
-use exec::files::{self, Keeping};
+use exec::files::{self, FileOptions};
 use exec::secrets::Secrets;
 use model::Paths;
 use tokio::process::{Child, Command};
@@ -114,7 +114,7 @@ impl Run {
     }
 
     fn spawn(&self, call: &AgentCall) -> io::Result<Child> {
-        files::replace(&self.call_file, &serde_json::to_vec(call)?, Keeping::RUNTIME)?;
+        files::replace(&self.call_file, &serde_json::to_vec(call)?, FileOptions::RUNTIME)?;
         let input = File::open(&self.call_file)?;
         input.lock()?;
         Command::new("/proc/self/exe")
@@ -191,6 +191,7 @@ fn serve(call_file: &Path) -> io::Result<()> {
     // Either copy of the result is enough. The pipe fails if the node daemon has exited, and the
     // file fails if `/run` is full.
     let run = Run { call_file: call_file.to_owned() };
-    let stored = is_wanted().then(|| files::replace(&run.result_file(), &result, Keeping::RUNTIME));
+    let stored =
+        is_wanted().then(|| files::replace(&run.result_file(), &result, FileOptions::RUNTIME));
     io::stdout().write_all(&result).and_then(|()| io::stdout().flush()).or(stored.unwrap_or(Ok(())))
 }

@@ -2,7 +2,7 @@
 
 use std::os::unix::fs::PermissionsExt as _;
 
-use crate::home::Home;
+use crate::home::TestDir;
 
 const PAGE: &str = include_str!("../../docs/agent-authors.md");
 
@@ -11,7 +11,7 @@ fn script() -> &'static str {
     PAGE.split("```sh\n").nth(1).and_then(|rest| rest.split("```").next()).expect("a script")
 }
 
-fn install(home: &Home, script: &str) {
+fn install(home: &TestDir, script: &str) {
     home.write("ocf/resource.d/mine/Clock", script);
     let file = home.path("ocf/resource.d/mine/Clock");
     std::fs::set_permissions(file, std::fs::Permissions::from_mode(0o755)).expect("a mode");
@@ -30,7 +30,7 @@ fn has_hosts() -> bool {
 }
 
 /// Replaces durations with `N` and collapses whitespace.
-fn timeless(text: &str) -> String {
+fn normalize_times(text: &str) -> String {
     let line = |line: &str| {
         let words = line.split_whitespace().collect::<Vec<_>>();
         let is_time = |at: usize| words.get(at + 1) == Some(&"ms");
@@ -53,10 +53,10 @@ fn the_agent_of_the_page_passes_its_test_as_the_page_says() {
     if !has_hosts() {
         return;
     }
-    let home = Home::new();
+    let home = TestDir::new();
     install(&home, script());
-    let said = home.bare("resource agent test ocf:mine:Clock -o file=/tmp/time");
-    assert_eq!(timeless(&said), timeless(&block("ok ")), "{said}");
+    let output = home.pcs_without_file("resource agent test ocf:mine:Clock -o file=/tmp/time");
+    assert_eq!(normalize_times(&output), normalize_times(&block("ok ")), "{output}");
 }
 
 #[test]
@@ -64,11 +64,11 @@ fn a_broken_rule_is_named_with_the_line_of_the_script() {
     if !has_hosts() {
         return;
     }
-    let home = Home::new();
+    let home = TestDir::new();
     install(&home, &script().replace("monitor || return 0", "monitor || return 1"));
-    let said = home.bare("resource agent test ocf:mine:Clock -o file=/tmp/time");
-    assert!(timeless(&said).contains(&timeless(&block("FAILED"))), "{said}");
-    assert!(said.ends_with("ocf:mine:Clock: 6 rules, 1 failed\nexit 1\n"), "{said}");
+    let output = home.pcs_without_file("resource agent test ocf:mine:Clock -o file=/tmp/time");
+    assert!(normalize_times(&output).contains(&normalize_times(&block("FAILED"))), "{output}");
+    assert!(output.ends_with("ocf:mine:Clock: 6 rules, 1 failed\nexit 1\n"), "{output}");
 }
 
 #[test]
@@ -76,20 +76,21 @@ fn an_agent_that_leaves_a_process_behind_is_found_out() {
     if !has_hosts() {
         return;
     }
-    let home = Home::new();
+    let home = TestDir::new();
     let lazy = script()
         .replace("    kill \"$(cat \"$pid\")\"\n    while monitor; do sleep 0.1; done\n", "");
     install(&home, &lazy);
-    let said = home.bare("resource agent test ./ocf/resource.d/mine/Clock file=/tmp/time");
-    assert!(said.contains("FAILED") && said.contains("these still run: "), "{said}");
+    let output =
+        home.pcs_without_file("resource agent test ./ocf/resource.d/mine/Clock file=/tmp/time");
+    assert!(output.contains("FAILED") && output.contains("these still run: "), "{output}");
 }
 
 #[test]
 fn an_action_runs_in_the_environment_that_the_cluster_gives_it() {
-    let home = Home::new();
+    let home = TestDir::new();
     install(&home, "#!/bin/sh\n[ \"$1\" = meta-data ] || env\nexit 7\n");
     home.pcs("resource create --force c ocf:mine:Clock file=/x op monitor interval=7s timeout=5s");
-    let said = home.pcs("resource agent run c monitor --as-cluster");
+    let output = home.pcs("resource agent run c monitor --as-cluster");
     for variable in [
         "OCF_RESKEY_file=/x",
         "OCF_RESKEY_CRM_meta_timeout=5000",
@@ -99,29 +100,29 @@ fn an_action_runs_in_the_environment_that_the_cluster_gives_it() {
         "OCF_EXIT_REASON_PREFIX=ocf-exit-reason:",
         "LC_ALL=C",
     ] {
-        assert!(said.lines().any(|line| line == variable), "{variable} is not in\n{said}");
+        assert!(output.lines().any(|line| line == variable), "{variable} is not in\n{output}");
     }
     // The user's environment must not leak to the agent.
-    assert!(!said.contains("TZ=") && !said.contains("SYSTOLE_ROOT="), "{said}");
-    let first = said.lines().find(|line| line.starts_with("Operation")).unwrap_or_default();
+    assert!(!output.contains("TZ=") && !output.contains("SYSTOLE_ROOT="), "{output}");
+    let first = output.lines().find(|line| line.starts_with("Operation")).unwrap_or_default();
     assert!(first.starts_with("Operation monitor for c (ocf:mine:Clock) returned 7 (not running)"));
-    assert!(said.ends_with("exit 7\n"), "{said}");
+    assert!(output.ends_with("exit 7\n"), "{output}");
 }
 
 #[test]
 fn the_environment_is_shown_without_its_secrets() {
-    let home = Home::new();
+    let home = TestDir::new();
     install(&home, "#!/bin/sh\nexit 7\n");
     home.pcs("resource create --force c ocf:mine:Clock file=/x passwd=hidden");
-    let said = home.pcs("resource agent run c monitor --as-cluster --full");
-    assert!(said.contains("    OCF_RESKEY_file=/x\n"), "{said}");
-    assert!(said.contains("    OCF_RESKEY_passwd=******\n"), "{said}");
-    assert!(!said.contains("hidden"), "{said}");
+    let output = home.pcs("resource agent run c monitor --as-cluster --full");
+    assert!(output.contains("    OCF_RESKEY_file=/x\n"), "{output}");
+    assert!(output.contains("    OCF_RESKEY_passwd=******\n"), "{output}");
+    assert!(!output.contains("hidden"), "{output}");
 }
 
 #[test]
 fn what_cannot_be_tested_is_refused() {
-    let home = Home::new();
+    let home = TestDir::new();
     for (line, wanted) in [
         ("resource agent test", "Usage: pcs resource agent test"),
         ("resource agent test ocf:mine:Nothing", "Nothing"),
@@ -130,9 +131,9 @@ fn what_cannot_be_tested_is_refused() {
         ("resource agent run nothing start -f cib.xml", "nothing"),
         ("resource agent", "Usage: pcs resource agent"),
     ] {
-        let said = home.bare(line);
-        assert!(said.contains(wanted) && said.ends_with("exit 1\n"), "{line}: {said}");
+        let output = home.pcs_without_file(line);
+        assert!(output.contains(wanted) && output.ends_with("exit 1\n"), "{line}: {output}");
     }
     // `resource agents` is a different command with a similar name.
-    assert_eq!(home.bare("resource agents ocf:test"), "Address\n");
+    assert_eq!(home.pcs_without_file("resource agents ocf:test"), "Address\n");
 }

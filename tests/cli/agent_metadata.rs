@@ -1,11 +1,11 @@
 //! Tests how `pcs` fetches and interprets agent metadata, using a mock of Pacemaker's
 //! `crm_resource`.
 
-use crate::borderline::CLOSING;
-use crate::home::Home;
+use crate::borderline::ERROR_TRAILER;
+use crate::home::TestDir;
 
 /// A mock `crm_resource` that knows one agent, logs its arguments, and rejects one parameter.
-const STAND_IN: &str = r#"#!/bin/sh
+const MOCK_CRM_RESOURCE: &str = r#"#!/bin/sh
 echo "$*" >> asked
 case $1 in
 --show-metadata) cat <<'XML' ;;
@@ -26,13 +26,13 @@ XML
 esac
 "#;
 
-struct Asked(Home);
+struct Asked(TestDir);
 
 impl Asked {
     fn new() -> Self {
         use std::os::unix::fs::PermissionsExt as _;
-        let home = Home::new();
-        home.write("crm_resource", STAND_IN);
+        let home = TestDir::new();
+        home.write("crm_resource", MOCK_CRM_RESOURCE);
         let mode = std::fs::Permissions::from_mode(0o755);
         std::fs::set_permissions(home.path("crm_resource"), mode).expect("a mode");
         Self(home)
@@ -53,10 +53,10 @@ impl Asked {
 #[test]
 fn a_stand_in_is_asked_to_check_parameters_as_pacemaker_is() {
     let home = Asked::new();
-    let said = home.pcs("resource create A ocf:test:Pair port=1 host=bad --agent-validation");
+    let output = home.pcs("resource create A ocf:test:Pair port=1 host=bad --agent-validation");
     let objection =
         "Error: Validation result from agent (use --force to override):\n  first\n  second\n";
-    assert!(said.ends_with(&format!("{objection}{CLOSING}\nexit 1\n")), "{said}");
+    assert!(output.ends_with(&format!("{objection}{ERROR_TRAILER}\nexit 1\n")), "{output}");
     assert!(home.0.read("asked").ends_with(
         "--validate --output-as xml --class ocf --agent Pair --provider test --option host=bad --option port=1\n"
     ));
@@ -72,7 +72,7 @@ fn of_parameters_that_are_unique_together_one_must_differ() {
                 'ocf:test:Pair' resources. Following resources are configured with the same values of the \
                 instance attributes: 'A', use --force to override";
     let create = home.pcs("resource create C ocf:test:Pair port=1 host=a");
-    assert!(create.ends_with(&format!("{text}\n{CLOSING}\nexit 1\n")), "{create}");
+    assert!(create.ends_with(&format!("{text}\n{ERROR_TRAILER}\nexit 1\n")), "{create}");
     assert_eq!(home.pcs("resource update B port=1"), format!("{text}\nexit 1\n"));
     assert_eq!(home.pcs("resource update B port=3"), "");
 }
@@ -94,12 +94,12 @@ fn operations_have_the_roles_of_today_and_intervals_of_their_own() {
 #[test]
 fn what_an_agent_does_not_know_is_told_with_all_that_it_knows() {
     let home = Asked::new();
-    let said = home.pcs("resource create A ocf:test:Pair op stop interval=3");
+    let output = home.pcs("resource create A ocf:test:Pair op stop interval=3");
     let known = "use 'monitor', 'monitor', 'start', use --force to override";
-    assert!(said.contains(known), "{said}");
+    assert!(output.contains(known), "{output}");
     for name in ["nagios:x", "bad:x"] {
-        let said = home.pcs(&format!("resource create A {name} --force"));
+        let output = home.pcs(&format!("resource create A {name} --force"));
         let start = format!("Error: Invalid resource agent name '{name}'.");
-        assert!(said.starts_with(&start), "{said}");
+        assert!(output.starts_with(&start), "{output}");
     }
 }

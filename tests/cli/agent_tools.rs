@@ -1,18 +1,18 @@
 //! Tests running agents manually with `crm_resource`, and parameter digests. The expected output
 //! comes from Pacemaker 2.1.5.
 
-use super::home::Home;
+use super::home::TestDir;
 
-fn home() -> Home {
-    let home = Home::new();
-    home.quietly(&[
+fn home() -> TestDir {
+    let home = TestDir::new();
+    home.assert_silent(&[
         "resource create addr ocf:test:Address ip=10.0.0.1 nic=e0 op monitor timeout=30s",
     ]);
     home
 }
 
 /// Runs `crm_resource` and strips the metadata that the test agent always prints.
-fn said(home: &Home, words: &str) -> String {
+fn crm_resource(home: &TestDir, words: &str) -> String {
     let text = home.tool(&format!("crm_resource {words}"), &[]);
     match (text.find("<resource-agent"), text.find("</resource-agent>\n")) {
         (Some(from), Some(to)) => format!("{}{}", &text[..from], &text[to + 18..]),
@@ -24,18 +24,18 @@ fn said(home: &Home, words: &str) -> String {
 fn an_agent_checks_the_parameters_of_a_resource() {
     let home = home();
     assert_eq!(
-        said(&home, "--validate -r addr"),
+        crm_resource(&home, "--validate -r addr"),
         "Operation validate for addr (ocf:test:Address) returned 0 (ok)\n"
     );
     assert_eq!(
-        said(&home, "--validate -r addr ip=banana"),
+        crm_resource(&home, "--validate -r addr ip=banana"),
         "Overriding the cluster configuration for 'addr' with 'ip' = 'banana'\n\
          Operation validate for addr (ocf:test:Address) returned 6 (not configured: banana is no address)\n\
          ocf-exit-reason:banana is no address\n\n\
          crm_resource: Error performing operation: Not configured\nexit 6\n"
     );
     assert_eq!(
-        said(&home, "--validate"),
+        crm_resource(&home, "--validate"),
         "crm_resource: Must supply a resource id with -r\nexit 64\n"
     );
 }
@@ -45,10 +45,10 @@ fn an_agent_checks_parameters_that_no_resource_has() {
     let home = home();
     let agent = "--validate --class ocf --provider test --agent Address";
     assert_eq!(
-        said(&home, &format!("{agent} --option ip=10.0.0.2")),
+        crm_resource(&home, &format!("{agent} --option ip=10.0.0.2")),
         "Operation validate (ocf:test:Address) returned 0 (ok)\n"
     );
-    assert!(said(&home, &format!("{agent} ip=x")).starts_with(
+    assert!(crm_resource(&home, &format!("{agent} ip=x")).starts_with(
         "Overriding the cluster configuration with 'ip' = 'x'\n\
              Operation validate (ocf:test:Address) returned 6 (not configured: x is no address)\n"
     ));
@@ -63,7 +63,7 @@ fn an_agent_checks_parameters_that_no_resource_has() {
             "crm_resource: ocf::Address is not a known resource\nexit 64\n",
         ),
     ] {
-        assert_eq!(said(&home, &words), answer, "{words}");
+        assert_eq!(crm_resource(&home, &words), answer, "{words}");
     }
 }
 
@@ -89,16 +89,17 @@ fn digests_tell_what_a_change_of_parameters_would_be() {
     // This is the MD5 of ` <parameters ip="10.0.0.1" nic="e0"/>` followed by a newline.
     let own = "3a79efdcd955678f2862646baaadd40e";
     assert_eq!(
-        said(&home, "--digests -r addr -N ser1"),
+        crm_resource(&home, "--digests -r addr -N ser1"),
         format!("{own} (all parameters)\n{own} (non-private parameters)\n")
     );
-    let other = said(&home, "--digests -r addr -N ser1 ip=10.0.0.2");
+    let other = crm_resource(&home, "--digests -r addr -N ser1 ip=10.0.0.2");
     assert!(!other.contains(own) && other.ends_with(" (non-private parameters)\n"), "{other}");
     assert_eq!(
-        said(&home, "--digests -r addr -N ser1 ip=10.0.0.1").lines().next(),
+        crm_resource(&home, "--digests -r addr -N ser1 ip=10.0.0.1").lines().next(),
         Some(&*format!("{own} (all parameters)"))
     );
-    let xml = said(&home, "--digests -r addr -N ser1 CRM_meta_interval=60000 --output-as=xml");
+    let xml =
+        crm_resource(&home, "--digests -r addr -N ser1 CRM_meta_interval=60000 --output-as=xml");
     assert!(
         xml.contains(
             "  <digests resource=\"addr\" node=\"ser1\" task=\"start\" interval=\"60000ms\">\n"
@@ -112,14 +113,14 @@ fn digests_tell_what_a_change_of_parameters_would_be() {
             "crm_resource: Node 'no' not found\nError performing operation: No such object\nexit 105\n",
         ),
     ] {
-        assert_eq!(said(&home, words), answer, "{words}");
+        assert_eq!(crm_resource(&home, words), answer, "{words}");
     }
 }
 
 #[test]
 fn why_a_resource_does_not_run_is_told_in_xml_too() {
     let home = home();
-    home.quietly(&["resource disable addr"]);
+    home.assert_silent(&["resource disable addr"]);
     let xml = home.tool("crm_resource -Y -r addr --output-as=xml", &[]);
     assert!(
         xml.contains(

@@ -1,11 +1,11 @@
 //! Tests that easily misread messages state the facts, the reason and a command that helps.
 
-use crate::home::Home;
+use crate::home::TestDir;
 
 /// Returns a two-node cluster in which `web` has the fail count `count` on `ser1`.
-fn failed(count: &str) -> Home {
-    let home = Home::new();
-    home.quietly(&[
+fn failed(count: &str) -> TestDir {
+    let home = TestDir::new();
+    home.assert_silent(&[
         "resource create web ocf:test:Address ip=10.0.0.1",
         "resource meta web migration-threshold=1",
     ]);
@@ -15,7 +15,7 @@ fn failed(count: &str) -> Home {
         <nvpair id="f" name="fail-count-web#monitor_10000" value="{count}"/></instance_attributes></transient_attributes>
         </node_state><node_state id="2" uname="ser2" in_ccm="true" crmd="online" join="member" expected="member"/></status>"#
     );
-    home.put(&home.document().replace("<status/>", &status));
+    home.set_cib(&home.document().replace("<status/>", &status));
     home
 }
 
@@ -43,11 +43,11 @@ fn how_often_something_failed_is_said_as_people_say_it() {
 
 #[test]
 fn what_keeps_a_resource_from_running_comes_first_with_what_helps() {
-    let home = Home::new();
-    home.quietly(&["resource create web ocf:test:Address ip=10.0.0.1"]);
+    let home = TestDir::new();
+    home.assert_silent(&["resource create web ocf:test:Address ip=10.0.0.1"]);
     let states = r#"<status><node_state id="1" uname="ser1" in_ccm="true" crmd="online" join="member" expected="member"/></status>"#;
-    home.put(&home.document().replace("<status/>", states));
-    home.quietly(&["property set stonith-enabled=true --force"]);
+    home.set_cib(&home.document().replace("<status/>", states));
+    home.assert_silent(&["property set stonith-enabled=true --force"]);
     let text = home.pcs("resource explain web");
     let first = "web is stopped: fencing is on (stonith-enabled), and there is no fence device\n  To change that: pcs stonith create\n";
     assert!(text.starts_with(first), "{text}");
@@ -76,13 +76,13 @@ fn a_ban_tells_both_commands_that_may_have_left_it() {
 
 #[test]
 fn of_equal_nodes_the_one_is_named_against_which_the_reason_holds() {
-    let home = Home::new();
+    let home = TestDir::new();
     let state = |id: u8| {
         format!(
             r#"<node_state id="{id}" uname="n{id}" in_ccm="true" crmd="online" join="member" expected="member"/>"#
         )
     };
-    home.put(&format!(
+    home.set_cib(&format!(
         r#"<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0" have-quorum="1"><configuration>
         <crm_config><cluster_property_set id="p"><nvpair id="s" name="stonith-enabled" value="false"/></cluster_property_set>
         </crm_config><nodes><node id="1" uname="n1"/><node id="2" uname="n2"/><node id="3" uname="n3"/></nodes><resources>
@@ -93,6 +93,6 @@ fn of_equal_nodes_the_one_is_named_against_which_the_reason_holds() {
         state(3)
     ));
     // `a` is already placed on n1.
-    let said = home.pcs("resource explain b");
-    assert!(said.contains("n2 and n3 have equal scores; n2 comes first by its name"), "{said}");
+    let output = home.pcs("resource explain b");
+    assert!(output.contains("n2 and n3 have equal scores; n2 comes first by its name"), "{output}");
 }

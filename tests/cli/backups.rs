@@ -1,15 +1,15 @@
 //! Tests `pcs config`: checkpoints, backups and exporting the configuration as commands.
 
-use crate::home::Home;
+use crate::home::TestDir;
 
 const CONF: &str = "totem {\n    version: 2\n    cluster_name: c\n    transport: knet\n}\n\nnodelist {\n    node {\n        ring0_addr: 10.0.0.1\n        name: ser1\n        nodeid: 1\n    }\n}\n\nquorum {\n    provider: corosync_votequorum\n}\n";
 
 #[test]
 fn former_documents_are_listed_shown_and_brought_back() {
-    let home = Home::new();
+    let home = TestDir::new();
     assert_eq!(home.host("config checkpoint"), "No checkpoints available\n");
     home.write("var/lib/pacemaker/cib/cib-1.raw", &home.document());
-    home.quietly(&["resource create A ocf:test:Address ip=10.0.0.1", "node standby ser2"]);
+    home.assert_silent(&["resource create A ocf:test:Address ip=10.0.0.1", "node standby ser2"]);
     home.write("var/lib/pacemaker/cib/cib-2.raw", &home.document());
     home.write("var/lib/pacemaker/cib/cib-2.raw.sig", "0");
     let listed = home.host("config checkpoint");
@@ -31,7 +31,7 @@ fn former_documents_are_listed_shown_and_brought_back() {
 
 #[test]
 fn the_newest_checkpoint_is_the_last_also_when_the_numbers_have_begun_again() {
-    let home = Home::new();
+    let home = TestDir::new();
     for (number, age) in [(98, 30), (99, 20), (0, 10)] {
         let name = format!("var/lib/pacemaker/cib/cib-{number}.raw");
         home.write(&name, &home.document());
@@ -50,28 +50,28 @@ fn the_newest_checkpoint_is_the_last_also_when_the_numbers_have_begun_again() {
 
 #[test]
 fn a_checkpoint_that_is_not_there_is_named() {
-    let home = Home::new();
+    let home = TestDir::new();
     home.write("var/lib/pacemaker/cib/cib-1.raw", &home.document());
-    for (line, said) in [
+    for (line, output) in [
         (
             "view x",
             "Error: unable to read the checkpoint: 'x' is no number of a checkpoint\nexit 1\n",
         ),
         ("diff 1 1", "Error: cannot diff a checkpoint against itself\nexit 1\n"),
     ] {
-        assert_eq!(home.host(&format!("config checkpoint {line}")), said);
+        assert_eq!(home.host(&format!("config checkpoint {line}")), output);
     }
-    let said = home.host("config checkpoint diff 1 7");
-    assert!(said.starts_with("Error: unable to read checkpoint '7': `"), "{said}");
+    let output = home.host("config checkpoint diff 1 7");
+    assert!(output.starts_with("Error: unable to read checkpoint '7': `"), "{output}");
     assert!(home.host("config checkpoint view").contains("checkpoint view <checkpoint_number>"));
 }
 
 #[test]
 fn a_backup_holds_the_keys_and_is_for_its_owner_only() {
     use std::os::unix::fs::PermissionsExt as _;
-    let home = Home::new();
-    let said = home.host("config backup all");
-    assert!(said.starts_with("Error: unable to create tarball: '"), "{said}");
+    let home = TestDir::new();
+    let output = home.host("config backup all");
+    assert!(output.starts_with("Error: unable to create tarball: '"), "{output}");
     home.write("var/lib/pacemaker/cib/cib.xml", &home.document());
     home.write("etc/corosync/corosync.conf", CONF);
     home.write("etc/corosync/authkey", &"k".repeat(256));
@@ -98,22 +98,25 @@ fn a_backup_holds_the_keys_and_is_for_its_owner_only() {
 
 #[test]
 fn what_is_no_backup_is_refused_before_anything_is_done() {
-    let home = Home::new();
-    let said = home.host("config restore cib.xml");
+    let home = TestDir::new();
+    let output = home.host("config restore cib.xml");
     assert!(
-        said.starts_with(
+        output.starts_with(
             "Error: unable to restore the cluster: this is no archive of 'pcs config backup'"
         ),
-        "{said}"
+        "{output}"
     );
-    let said = home.host("config restore missing.tar.bz2");
-    assert!(said.starts_with("Error: unable to read the tarball 'missing.tar.bz2': "), "{said}");
+    let output = home.host("config restore missing.tar.bz2");
+    assert!(
+        output.starts_with("Error: unable to read the tarball 'missing.tar.bz2': "),
+        "{output}"
+    );
 }
 
 #[test]
 fn exported_commands_make_the_same_configuration_again() {
-    let home = Home::new();
-    home.quietly(&[
+    let home = TestDir::new();
+    home.assert_silent(&[
         "resource create A ocf:test:Address ip=10.0.0.1 meta priority=5",
         "resource create B ocf:test:Address ip=10.0.0.2",
         "resource create C ocf:test:Address ip=10.0.0.3",
@@ -125,7 +128,7 @@ fn exported_commands_make_the_same_configuration_again() {
         "acl user create anna watch",
     ]);
     let commands = home.pcs("config export");
-    let again = Home::new();
+    let again = TestDir::new();
     for command in commands.replace("\\\n", " ").split(";\n") {
         // The exported commands use shell quoting.
         let done = again.shell(command);

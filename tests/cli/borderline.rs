@@ -1,29 +1,32 @@
 //! Edge cases that were found by comparing with an installed pcs (`tests/compare/pcs`).
 
-use crate::home::Home;
+use crate::home::TestDir;
 
 /// The line that pcs prints after a list of errors.
-pub(crate) const CLOSING: &str = "Error: Errors have occurred, therefore pcs is unable to continue";
+pub(crate) const ERROR_TRAILER: &str =
+    "Error: Errors have occurred, therefore pcs is unable to continue";
 
 /// Returns a test directory with one `Address` resource per name.
-pub(crate) fn addresses(names: &[&str]) -> Home {
-    let home = Home::new();
+pub(crate) fn addresses(names: &[&str]) -> TestDir {
+    let home = TestDir::new();
     for (name, number) in names.iter().zip(1..) {
-        home.quietly(&[&format!("resource create {name} ocf:test:Address ip=10.0.0.{number}")]);
+        home.assert_silent(&[&format!(
+            "resource create {name} ocf:test:Address ip=10.0.0.{number}"
+        )]);
     }
     home
 }
 
 /// Returns a test directory with a standalone resource, a grouped resource and a promotable clone.
-pub(crate) fn home() -> Home {
+pub(crate) fn home() -> TestDir {
     let home = addresses(&["A", "B", "C"]);
-    home.quietly(&["resource group add G B", "tag create T A B"]);
+    home.assert_silent(&["resource group add G B", "tag create T A B"]);
     home.pcs("resource promotable C");
     home
 }
 
 /// Asserts that each command fails with the given message and leaves the CIB unchanged.
-pub(crate) fn refused(home: &Home, cases: &[(&str, &str)]) {
+pub(crate) fn assert_refused(home: &TestDir, cases: &[(&str, &str)]) {
     for (line, text) in cases {
         let before = home.read("cib.xml");
         assert_eq!(home.pcs(line), format!("{text}\nexit 1\n"), "{line}");
@@ -34,7 +37,7 @@ pub(crate) fn refused(home: &Home, cases: &[(&str, &str)]) {
 #[test]
 fn only_a_promotable_clone_is_promoted_elsewhere() {
     let home = home();
-    refused(
+    assert_refused(
         &home,
         &[
             (
@@ -60,7 +63,7 @@ fn only_a_promotable_clone_is_promoted_elsewhere() {
         ],
     );
     home.pcs("resource bundle create N container podman image=i network control-port=5");
-    home.quietly(&["resource create M ocf:test:Address ip=10.0.0.9 bundle N"]);
+    home.assert_silent(&["resource create M ocf:test:Address ip=10.0.0.9 bundle N"]);
     assert_eq!(
         home.pcs("resource ban M ser1 --promoted"),
         "Error: Resource 'M' is in a bundle and cannot be banned. If you want to ban the bundle, use the bundle id (N)\nError: when specifying --promoted you must use the promotable clone id\nError: Errors have occurred, therefore pcs is unable to continue\nexit 1\n"
@@ -74,8 +77,12 @@ fn only_a_promotable_clone_is_promoted_elsewhere() {
 #[test]
 fn access_lists_know_a_user_by_a_name_that_is_no_id() {
     let home = home();
-    home.quietly(&["acl user create A", "acl role create reader", "acl group create ops reader"]);
-    refused(
+    home.assert_silent(&[
+        "acl user create A",
+        "acl role create reader",
+        "acl group create ops reader",
+    ]);
+    assert_refused(
         &home,
         &[
             ("acl group create B", "Error: 'B' already exists"),
@@ -117,7 +124,7 @@ fn orders_and_colocations_are_of_two_resources() {
         assert!(told.starts_with(&format!("{text}{usage}\n")), "{line}: {told}");
         assert!(told.ends_with("exit 1\n"), "{line}: {told}");
     }
-    refused(
+    assert_refused(
         &home,
         &[
             ("constraint order T then A", "Error: Resource 'T' does not exist"),
@@ -142,7 +149,7 @@ fn orders_and_colocations_are_of_two_resources() {
 #[test]
 fn a_new_resource_has_what_was_typed_and_no_empty_parameters() {
     let home = home();
-    refused(
+    assert_refused(
         &home,
         &[
             (
@@ -155,7 +162,7 @@ fn a_new_resource_has_what_was_typed_and_no_empty_parameters() {
             ),
         ],
     );
-    home.quietly(&["resource create D ocf:test:Address ip=10.0.0.4 --no-default-ops"]);
+    home.assert_silent(&["resource create D ocf:test:Address ip=10.0.0.4 --no-default-ops"]);
     assert_eq!(
         home.pcs("resource config D"),
         "Resource: D (class=ocf provider=test type=Address)
@@ -199,7 +206,7 @@ fn tags_are_looked_at_and_changed_as_a_whole() {
     let status = home.pcs("resource status T");
     assert!(status.contains("* A\t") && status.contains("* B\t"), "{status}");
     assert_eq!(home.pcs("resource status --hide-inactive"), "No active resources\n");
-    refused(
+    assert_refused(
         &home,
         &[
             ("resource status node=", "Error: missing value of 'node' option"),

@@ -1,28 +1,28 @@
 //! Edge cases of alerts and ACLs that were found by comparing with an installed pcs.
 
-use crate::borderline::{CLOSING, refused};
-use crate::home::Home;
+use crate::borderline::{ERROR_TRAILER, assert_refused};
+use crate::home::TestDir;
 
 #[test]
 fn what_is_changed_must_be_there_before_its_new_value_is_judged() {
-    let home = Home::new();
-    home.quietly(&[
+    let home = TestDir::new();
+    home.assert_silent(&[
         "resource create A ocf:test:Address ip=10.0.0.1",
         "alert create path=/a id=N",
         "alert recipient add N value=v id=R",
     ]);
-    refused(
+    assert_refused(
         &home,
         &[
             ("alert recipient update X value=", "Error: alert recipient 'X' does not exist"),
             (
                 "alert recipient update R value=",
-                &format!("Error: Recipient value '' is not valid.\n{CLOSING}"),
+                &format!("Error: Recipient value '' is not valid.\n{ERROR_TRAILER}"),
             ),
             (
                 "alert create id=A",
                 &format!(
-                    "Error: required option 'path' is missing\nError: 'A' already exists\n{CLOSING}"
+                    "Error: required option 'path' is missing\nError: 'A' already exists\n{ERROR_TRAILER}"
                 ),
             ),
             ("acl permission add A bad xpath X", "Error: 'A' is not an ACL role"),
@@ -33,17 +33,17 @@ fn what_is_changed_must_be_there_before_its_new_value_is_judged() {
 
 #[test]
 fn a_user_without_roles_has_an_empty_list() {
-    let home = Home::new();
-    home.quietly(&["acl user create u"]);
+    let home = TestDir::new();
+    home.assert_silent(&["acl user create u"]);
     assert!(home.pcs("acl").contains("User: u\n  Roles:\n"), "{}", home.pcs("acl"));
 }
 
 #[test]
 fn an_alert_shows_what_it_is_told_of() {
-    let home = Home::new();
-    home.quietly(&["alert create path=/a id=N"]);
+    let home = TestDir::new();
+    home.assert_silent(&["alert create path=/a id=N"]);
     let select = r#"<alert id="N" path="/a"><select><select_nodes/><select_attributes><attribute id="s" name="load"/></select_attributes></select><instance_attributes id="i"><nvpair id="p" name="a" value=""/><nvpair id="q" name="b" value="c d"/></instance_attributes></alert>"#;
-    home.put(&home.document().replace("<alert id=\"N\" path=\"/a\"/>", select));
+    home.set_cib(&home.document().replace("<alert id=\"N\" path=\"/a\"/>", select));
     assert_eq!(
         home.pcs("alert"),
         "Alert: N\n  Path: /a\n  Receives:\n    nodes\n    attributes: 'load'\n  Attributes: i\n    a=\n    b=\"c d\"\n"
@@ -56,14 +56,17 @@ fn an_alert_shows_what_it_is_told_of() {
 
 #[test]
 fn a_role_may_be_given_to_a_user_called_to() {
-    let home = Home::new();
-    home.quietly(&["acl role create R", "acl user create to"]);
-    let said = home.pcs("acl role assign R to");
-    assert!(said.starts_with("Deprecation Warning: Assigning") && !said.contains("exit"), "{said}");
-    assert!(home.pcs("acl").contains("User: to\n  Roles: R\n"), "{}", home.pcs("acl"));
-    let said = home.pcs("acl role unassign R from");
+    let home = TestDir::new();
+    home.assert_silent(&["acl role create R", "acl user create to"]);
+    let output = home.pcs("acl role assign R to");
     assert!(
-        said.ends_with("Error: ACL group / ACL user 'from' does not exist\nexit 1\n"),
-        "{said}"
+        output.starts_with("Deprecation Warning: Assigning") && !output.contains("exit"),
+        "{output}"
+    );
+    assert!(home.pcs("acl").contains("User: to\n  Roles: R\n"), "{}", home.pcs("acl"));
+    let output = home.pcs("acl role unassign R from");
+    assert!(
+        output.ends_with("Error: ACL group / ACL user 'from' does not exist\nexit 1\n"),
+        "{output}"
     );
 }

@@ -1,13 +1,13 @@
 //! Edge cases of bundles, alerts, ACLs and defaults that were found by comparing with an installed
 //! pcs (`tests/compare/pcs`).
 
-use crate::borderline::{CLOSING, refused};
-use crate::home::Home;
+use crate::borderline::{ERROR_TRAILER, assert_refused};
+use crate::home::TestDir;
 
 /// Returns a test directory with a bundle that holds a resource and an empty bundle.
-fn bundles() -> Home {
-    let home = Home::new();
-    home.quietly(&[
+fn bundles() -> TestDir {
+    let home = TestDir::new();
+    home.assert_silent(&[
         "resource bundle create box container podman image=x network ip-range-start=10.0.0.1 port-map port=80 storage-map source-dir=/a target-dir=/b",
         "resource create inner ocf:test:Address ip=10.0.0.9 bundle box",
         "resource bundle create plain container docker image=y",
@@ -15,9 +15,9 @@ fn bundles() -> Home {
     home
 }
 
-fn with_closing(cases: &[(&'static str, &str)], home: &Home) {
+fn with_closing(cases: &[(&'static str, &str)], home: &TestDir) {
     for (line, text) in cases {
-        refused(home, &[(line, &format!("{text}\n{CLOSING}"))]);
+        assert_refused(home, &[(line, &format!("{text}\n{ERROR_TRAILER}"))]);
     }
 }
 
@@ -45,7 +45,7 @@ fn what_is_wrong_with_a_bundle_is_told_in_one_order_whatever_was_typed_first() {
         ],
         &home,
     );
-    refused(
+    assert_refused(
         &home,
         &[(
             "resource bundle create B port-map network container meta",
@@ -88,7 +88,7 @@ fn mappings_of_a_bundle_are_its_own_and_well_formed() {
 fn a_mapping_may_have_the_id_of_one_that_goes() {
     let home = bundles();
     let storage = "storage-map add source-dir=/x target-dir=/y";
-    home.quietly(&[
+    home.assert_silent(&[
         &format!("resource bundle update plain {storage}"),
         &format!("resource bundle update plain {storage} storage-map remove plain-storage-map"),
     ]);
@@ -123,9 +123,9 @@ fn a_bundle_with_a_resource_is_made_unreachable_only_by_force() {
 #[test]
 fn a_reset_bundle_keeps_its_sections_and_may_take_its_ids_again() {
     let home = bundles();
-    home.quietly(&["resource bundle update plain network ip-range-start="]);
+    home.assert_silent(&["resource bundle update plain network ip-range-start="]);
     assert!(!home.document().contains("<network/>"), "{}", home.document());
-    home.quietly(&[
+    home.assert_silent(&[
         "resource bundle reset box container image=z port-map id=box-port-map-80 port=81",
     ]);
     let document = home.document();
@@ -140,15 +140,15 @@ fn a_reset_bundle_keeps_its_sections_and_may_take_its_ids_again() {
 
 #[test]
 fn an_empty_value_of_an_alert_is_none() {
-    let home = Home::new();
-    home.quietly(&[
+    let home = TestDir::new();
+    home.assert_silent(&[
         "alert create id=A path=/a options x= meta timeout=",
         "alert recipient add A value=1 id=R options y=",
         "alert update A path=",
     ]);
     assert!(home.document().contains("<alert id=\"A\" path=\"/a\">"), "{}", home.document());
     assert!(!home.document().contains("attributes"), "{}", home.document());
-    refused(
+    assert_refused(
         &home,
         &[("alert recipient add nothing id=A", "Error: alert 'nothing' does not exist")],
     );
@@ -170,17 +170,17 @@ fn an_empty_value_of_an_alert_is_none() {
 
 #[test]
 fn access_lists_are_told_what_they_miss() {
-    let home = Home::new();
-    home.quietly(&["acl role create R READ XPath /cib"]);
+    let home = TestDir::new();
+    home.assert_silent(&["acl role create R READ XPath /cib"]);
     assert!(home.document().contains("kind=\"read\" xpath=\"/cib\""), "{}", home.document());
-    refused(
+    assert_refused(
         &home,
         &[(
             "acl role create R read id one write id two",
             "Error: id 'one' does not exist\nError: id 'two' does not exist",
         )],
     );
-    refused(
+    assert_refused(
         &home,
         &[(
             "acl user create u one R two",
@@ -193,7 +193,7 @@ fn access_lists_are_told_what_they_miss() {
 
 #[test]
 fn sets_of_defaults_have_each_keyword_once_and_no_empty_values() {
-    let home = Home::new();
+    let home = TestDir::new();
     let warning = "Warning: Defaults do not apply to resources which override them with their own defined values\n";
     assert_eq!(home.pcs("resource op defaults update timeout="), warning);
     assert!(!home.document().contains("op_defaults-"), "{}", home.document());
@@ -202,7 +202,7 @@ fn sets_of_defaults_have_each_keyword_once_and_no_empty_values() {
         warning
     );
     assert!(!home.document().contains("name=\"timeout\""), "{}", home.document());
-    refused(
+    assert_refused(
         &home,
         &[
             (

@@ -1,11 +1,11 @@
 //! Edge cases of constraints that were found by comparing with an installed pcs
 //! (`tests/compare/pcs`).
 
-use crate::borderline::{CLOSING, home, refused};
+use crate::borderline::{ERROR_TRAILER, assert_refused, home};
 
 #[test]
 fn what_is_wrong_first_is_said_first() {
-    refused(
+    assert_refused(
         &home(),
         &[
             // A misspelled action is parsed as a resource name.
@@ -17,20 +17,23 @@ fn what_is_wrong_first_is_said_first() {
             ("constraint ticket add W id=w", "Error: invalid resource specification: ''"),
             ("constraint ticket add W A B C", "Error: invalid resource specification: 'A B C'"),
             ("constraint location add w A ser1 score=", "Error: value of 'score' option is empty"),
-            ("constraint colocation set X Y", &format!("Error: 'X' does not exist\n{CLOSING}")),
+            (
+                "constraint colocation set X Y",
+                &format!("Error: 'X' does not exist\n{ERROR_TRAILER}"),
+            ),
             (
                 "constraint ticket set X Y setoptions ticket=a@b",
-                &format!("Error: 'X' does not exist\nError: 'Y' does not exist\n{CLOSING}"),
+                &format!("Error: 'X' does not exist\nError: 'Y' does not exist\n{ERROR_TRAILER}"),
             ),
             (
                 "constraint ticket set A setoptions kind=a",
                 &format!(
-                    "Error: required option 'ticket' is missing\nError: invalid option 'kind', allowed options are: 'id', 'loss-policy', 'ticket'\n{CLOSING}"
+                    "Error: required option 'ticket' is missing\nError: invalid option 'kind', allowed options are: 'id', 'loss-policy', 'ticket'\n{ERROR_TRAILER}"
                 ),
             ),
             (
                 "constraint location T rule defined~a",
-                &format!("Error: 'T' is not a bundle / clone / group / resource\n{CLOSING}"),
+                &format!("Error: 'T' is not a bundle / clone / group / resource\n{ERROR_TRAILER}"),
             ),
         ],
     );
@@ -39,10 +42,11 @@ fn what_is_wrong_first_is_said_first() {
 #[test]
 fn only_resources_stand_in_sets() {
     let home = home();
-    let other =
-        |id: &str| format!("Error: '{id}' is not a bundle / clone / group / resource\n{CLOSING}");
-    home.quietly(&["constraint ticket add W A id=w"]);
-    refused(
+    let other = |id: &str| {
+        format!("Error: '{id}' is not a bundle / clone / group / resource\n{ERROR_TRAILER}")
+    };
+    home.assert_silent(&["constraint ticket add W A id=w"]);
+    assert_refused(
         &home,
         &[
             ("constraint order set T A --force", &other("T")),
@@ -56,7 +60,7 @@ fn only_resources_stand_in_sets() {
 #[test]
 fn a_policy_is_typed_in_any_letter_case_and_a_named_score_counts_most() {
     let home = home();
-    home.quietly(&["constraint ticket add W A loss-policy=Fence"]);
+    home.assert_silent(&["constraint ticket add W A loss-policy=Fence"]);
     assert!(home.document().contains("loss-policy=\"fence\""), "{}", home.document());
     home.pcs("constraint location add w A ser1 5 score=6");
     assert!(home.document().contains("node=\"ser1\" score=\"6\""), "{}", home.document());
@@ -71,7 +75,7 @@ const FOREIGN: &str = r#"<constraints>
 #[test]
 fn constraints_of_other_tools_are_shown_and_deleted_as_our_own() {
     let home = home();
-    home.put(&home.document().replace("<constraints/>", FOREIGN));
+    home.set_cib(&home.document().replace("<constraints/>", FOREIGN));
     let shown = home.pcs("constraint location");
     assert!(shown.contains("Rule: boolean-op=or role=Unpromoted score=1\n"), "{shown}");
     assert_eq!(
@@ -80,7 +84,7 @@ fn constraints_of_other_tools_are_shown_and_deleted_as_our_own() {
     );
     assert_eq!(home.pcs("constraint ref C"), "Resource: C\n  c\n");
     // A nested rule cannot be deleted on its own.
-    refused(
+    assert_refused(
         &home,
         &[(
             "constraint delete n-n",
@@ -93,10 +97,10 @@ fn constraints_of_other_tools_are_shown_and_deleted_as_our_own() {
 fn a_set_of_a_location_constraint_has_no_command() {
     let home = home();
     let set = "<constraints><rsc_location id=\"s\" node=\"ser1\" score=\"1\"><resource_set id=\"t\"><resource_ref id=\"A\"/></resource_set></rsc_location></constraints>";
-    home.put(&home.document().replace("<constraints/>", set));
-    let said = home.pcs("constraint config --output-format=cmd");
+    home.set_cib(&home.document().replace("<constraints/>", set));
+    let output = home.pcs("constraint config --output-format=cmd");
     assert!(
-        said.contains("Warning: Location set constraint with id 's' configured but it's not supported by this command. Command for creating the constraint is omitted.\n"),
-        "{said}"
+        output.contains("Warning: Location set constraint with id 's' configured but it's not supported by this command. Command for creating the constraint is omitted.\n"),
+        "{output}"
     );
 }

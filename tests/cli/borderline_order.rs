@@ -1,23 +1,23 @@
 //! Tests that errors appear in the same order as in an installed pcs (`tests/compare/pcs`), because
 //! users act on the first one.
 
-use crate::borderline::{CLOSING, addresses, refused};
-use crate::home::Home;
+use crate::borderline::{ERROR_TRAILER, addresses, assert_refused};
+use crate::home::TestDir;
 
-fn home() -> Home {
+fn home() -> TestDir {
     addresses(&["A", "B", "C"])
 }
 
-fn with_closing(home: &Home, cases: &[(&str, &str)]) {
+fn with_closing(home: &TestDir, cases: &[(&str, &str)]) {
     for (line, text) in cases {
-        refused(home, &[(line, &format!("{text}\n{CLOSING}"))]);
+        assert_refused(home, &[(line, &format!("{text}\n{ERROR_TRAILER}"))]);
     }
 }
 
 #[test]
 fn a_new_resource_is_judged_from_its_agent_over_its_place_to_its_parameters() {
     let home = home();
-    refused(
+    assert_refused(
         &home,
         &[
             ("resource create A ocf:test:Address ip=10.0.0.9 bad=1", "Error: 'A' already exists"),
@@ -50,7 +50,7 @@ fn a_new_resource_is_judged_from_its_agent_over_its_place_to_its_parameters() {
 #[test]
 fn a_clone_that_stays_stopped_begins_with_that() {
     let home = home();
-    home.quietly(&["resource create X ocf:test:Address ip=10.0.0.9 clone clone --disabled"]);
+    home.assert_silent(&["resource create X ocf:test:Address ip=10.0.0.9 clone clone --disabled"]);
     assert!(
         home.document().contains("<clone id=\"X-clone\">\n        <meta_attributes"),
         "{}",
@@ -61,8 +61,8 @@ fn a_clone_that_stays_stopped_begins_with_that() {
 #[test]
 fn sets_of_resources_are_named_after_the_first_three_and_judged_before_their_resources() {
     let home = home();
-    home.quietly(&["resource create D ocf:test:Address ip=10.0.0.4"]);
-    home.quietly(&["constraint colocation set A B set C D"]);
+    home.assert_silent(&["resource create D ocf:test:Address ip=10.0.0.4"]);
+    home.assert_silent(&["constraint colocation set A B set C D"]);
     assert!(home.document().contains("\"colocation_set_AABBCC\""), "{}", home.document());
     with_closing(
         &home,
@@ -71,7 +71,7 @@ fn sets_of_resources_are_named_after_the_first_three_and_judged_before_their_res
             "Error: 'bad' is not a valid action value, use 'demote', 'promote', 'start', 'stop'",
         )],
     );
-    refused(
+    assert_refused(
         &home,
         &[("constraint order A then B Optional", "Error: missing value of 'Optional' option")],
     );
@@ -81,7 +81,7 @@ fn sets_of_resources_are_named_after_the_first_three_and_judged_before_their_res
 fn scores_of_a_location_are_judged_before_its_resource() {
     let home = home();
     let skipped = "Warning: Validation for node existence in the cluster will be skipped";
-    refused(
+    assert_refused(
         &home,
         &[
             (
@@ -104,9 +104,9 @@ fn scores_of_a_location_are_judged_before_its_resource() {
 fn a_role_may_be_typed_in_small_letters() {
     let home = home();
     home.pcs("resource promotable A");
-    home.quietly(&["constraint colocation add promoted A-clone with B"]);
+    home.assert_silent(&["constraint colocation add promoted A-clone with B"]);
     assert!(home.document().contains("rsc-role=\"Promoted\""), "{}", home.document());
-    home.quietly(&[
+    home.assert_silent(&[
         "constraint location A-clone rule role=PROMOTED defined~a",
         "constraint order set A-clone role=promoted set B",
         "resource create R ocf:test:Address ip=10.0.0.9 op monitor interval=9 role=started",
@@ -120,13 +120,13 @@ fn a_role_may_be_typed_in_small_letters() {
 #[test]
 fn what_is_not_there_is_told_before_what_is_wrong_with_its_words() {
     let home = home();
-    refused(
+    assert_refused(
         &home,
         &[
             (
                 "resource ban nowhere lifetime=bad ser9",
                 &format!(
-                    "Error: bundle / clone / group / resource 'nowhere' does not exist\nError: Node 'ser9' does not appear to exist in configuration\n{CLOSING}"
+                    "Error: bundle / clone / group / resource 'nowhere' does not exist\nError: Node 'ser9' does not appear to exist in configuration\n{ERROR_TRAILER}"
                 ),
             ),
             ("constraint order nowhere then A kind=", "Error: Resource 'nowhere' does not exist"),
@@ -157,7 +157,7 @@ fn what_is_not_there_is_told_before_what_is_wrong_with_its_words() {
             ),
         ],
     );
-    refused(
+    assert_refused(
         &home,
         &[(
             "resource create X ocf:test:Address ip=1 op start id=Y op stop id=Y",
@@ -175,7 +175,7 @@ fn a_monitor_of_another_depth_is_another_monitor() {
         monitors.map(|line| line.trim().to_owned()).collect::<Vec<String>>().join(", ")
     };
     assert_eq!(home.pcs("resource op add A monitor interval=77 OCF_CHECK_LEVEL=5"), "");
-    refused(
+    assert_refused(
         &home,
         &[(
             "resource op add A monitor interval=5 OCF_CHECK_LEVEL=5",
@@ -183,7 +183,7 @@ fn a_monitor_of_another_depth_is_another_monitor() {
         )],
     );
     // The update applies to the first `monitor`, which must not get the interval of another one.
-    refused(
+    assert_refused(
         &home,
         &[(
             "resource update A op monitor interval=77",
@@ -218,7 +218,7 @@ fn sets_and_orders_are_true_or_false_in_so_many_words() {
             "Error: 'maybe' is not a valid require-all value, use a pacemaker boolean value: '0', '1', 'false', 'n', 'no', 'off', 'on', 'true', 'y', 'yes'",
         )],
     );
-    home.quietly(&["constraint colocation set A B sequential=0 require-all=Yes"]);
+    home.assert_silent(&["constraint colocation set A B sequential=0 require-all=Yes"]);
     assert!(home.document().contains("require-all=\"true\""), "{}", home.document());
     assert_eq!(
         home.pcs("constraint order A then B symmetrical=True first-action=stop"),
@@ -234,7 +234,7 @@ fn sets_and_orders_are_true_or_false_in_so_many_words() {
 #[test]
 fn words_that_do_not_go_together_are_found_before_files() {
     let home = home();
-    refused(
+    assert_refused(
         &home,
         &[
             ("resource failcount show A bogus=1", "Error: Unknown option 'bogus'"),

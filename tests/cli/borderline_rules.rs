@@ -1,8 +1,8 @@
 //! Tests that invalid rules are rejected in the same way as by an installed pcs
 //! (`tests/compare/pcs`).
 
-use crate::borderline::{CLOSING, refused};
-use crate::home::Home;
+use crate::borderline::{ERROR_TRAILER, assert_refused};
+use crate::home::TestDir;
 
 fn no_rule(rule: &str, column: usize) -> String {
     let mark = format!("{}^", "-".repeat(column - 1));
@@ -13,7 +13,7 @@ fn no_rule(rule: &str, column: usize) -> String {
 
 #[test]
 fn what_a_rule_says_must_be_possible() {
-    let home = Home::new();
+    let home = TestDir::new();
     let parts = "'hours', 'minutes', 'monthdays', 'months', 'seconds', 'weekdays', 'weeks', 'weekyears', 'yeardays', 'years'";
     for (rule, text) in [
         ("date gt 2026-02-30", "Error: '2026-02-30' is not a valid date value, use ISO 8601 date"),
@@ -54,13 +54,13 @@ fn what_a_rule_says_must_be_possible() {
             "resource op defaults set create meta timeout=5s rule {}",
             rule.replace(' ', "~")
         );
-        refused(&home, &[(&line, &format!("{text}\n{CLOSING}"))]);
+        assert_refused(&home, &[(&line, &format!("{text}\n{ERROR_TRAILER}"))]);
     }
 }
 
 #[test]
 fn keywords_of_rules_have_no_case_and_bind_from_the_left() {
-    let home = Home::new();
+    let home = TestDir::new();
     home.pcs(
         "resource op defaults set create id=S meta timeout=5s rule DEFINED~a~Or~date-spec~hours=9-16~AND~b~EQ~INTEGER~5",
     );
@@ -80,9 +80,9 @@ fn keywords_of_rules_have_no_case_and_bind_from_the_left() {
 
 #[test]
 fn a_constraint_is_judged_by_the_same_rules() {
-    let home = Home::new();
+    let home = TestDir::new();
     home.pcs("resource create A ocf:test:Address ip=10.0.0.1");
-    refused(
+    assert_refused(
         &home,
         &[(
             "constraint location A rule date-spec~weekdays=8",

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use pcs_cli::CAPABILITIES;
 
-use crate::home::Home;
+use crate::home::TestDir;
 
 /// Commands that work on a CIB file, with the capabilities that they demonstrate. `~` stands for a
 /// space within an argument.
@@ -258,7 +258,7 @@ const ABSENT: [&str; 5] =
 
 #[test]
 fn each_capability_has_a_command_that_shows_it() {
-    let home = Home::new();
+    let home = TestDir::new();
     for id in ["A", "B"] {
         let ip = if id == "A" { "10.0.0.1" } else { "10.0.0.2" };
         home.pcs(&format!("resource create {id} ocf:test:Address ip={ip}"));
@@ -280,9 +280,9 @@ fn each_capability_has_a_command_that_shows_it() {
 
 #[test]
 fn the_second_line_of_the_full_version_names_them() {
-    let home = Home::new();
-    let short = home.bare("--version");
-    let full = home.bare("--version --full");
+    let home = TestDir::new();
+    let short = home.pcs_without_file("--version");
+    let full = home.pcs_without_file("--version --full");
     assert_eq!(full, format!("{short}{}\n", CAPABILITIES.join(" ")));
     assert_eq!(home.tool("pcsd --version --full", &[]), full);
     assert_eq!(home.tool("pcsd --version", &[]), short);

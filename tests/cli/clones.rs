@@ -1,7 +1,7 @@
 //! Tests clones and groups, and the tags and constraints that refer to them.
 
-use crate::borderline::CLOSING;
-use crate::home::Home;
+use crate::borderline::ERROR_TRAILER;
+use crate::home::TestDir;
 
 /// A CIB with a tagged and constrained group, a clone of a one-member group, and clones that cannot
 /// be promoted.
@@ -18,9 +18,9 @@ const DOCUMENT: &str = r#"<cib admin_epoch="0" epoch="1" num_updates="0" validat
 <rsc_location id="of-clone" rsc="yard-clone" node="n1" score="1"/>
 </constraints><tags><tag id="trade"><obj_ref id="shop"/></tag></tags></configuration><status/></cib>"#;
 
-fn home() -> Home {
-    let home = Home::new();
-    home.put(DOCUMENT);
+fn home() -> TestDir {
+    let home = TestDir::new();
+    home.set_cib(DOCUMENT);
     home
 }
 
@@ -93,7 +93,7 @@ fn a_clone_is_not_asked_for_what_its_agent_cannot_do() {
 #[test]
 fn an_id_that_is_chosen_for_a_mapping_is_not_made_up_for_another() {
     let home = home();
-    home.quietly(&[
+    home.assert_silent(&[
         "resource bundle create b container podman image=i port-map port=80 port-map id=b-port-map-80 port=81",
     ]);
     let document = home.document();
@@ -111,7 +111,7 @@ fn a_group_that_something_names_does_not_lose_its_last_member_to_another_group()
     };
     assert_eq!(
         home.pcs("resource group add new till gate"),
-        format!("{}{}{CLOSING}\nexit 1\n", refusal("till", "shop"), refusal("gate", "yard"))
+        format!("{}{}{ERROR_TRAILER}\nexit 1\n", refusal("till", "shop"), refusal("gate", "yard"))
     );
     home.pcs("constraint delete of-group of-clone");
     assert_eq!(home.pcs("resource group add new till"), "");
@@ -120,8 +120,10 @@ fn a_group_that_something_names_does_not_lose_its_last_member_to_another_group()
 #[test]
 fn permissions_go_with_the_clone_or_group_that_they_are_about() {
     let home = home();
-    home.quietly(&["acl role create of-clone-role read id cron-clone write id cron read id yard"]);
-    home.quietly(&["resource unclone cron", "resource ungroup yard"]);
+    home.assert_silent(&[
+        "acl role create of-clone-role read id cron-clone write id cron read id yard",
+    ]);
+    home.assert_silent(&["resource unclone cron", "resource ungroup yard"]);
     let left = home.document();
     assert!(!left.contains("\"cron-clone\"") && left.contains("reference=\"cron\""), "{left}");
     assert!(!left.contains("reference=\"yard\""), "{left}");
@@ -130,7 +132,7 @@ fn permissions_go_with_the_clone_or_group_that_they_are_about() {
 #[test]
 fn members_leave_a_group_in_the_order_in_which_they_are_named() {
     let home = crate::borderline::addresses(&["A", "B", "C"]);
-    home.quietly(&["resource group add G A B C", "resource ungroup G C A"]);
+    home.assert_silent(&["resource group add G A B C", "resource ungroup G C A"]);
     let document = home.document();
     let place = |id: &str| document.find(&format!("<primitive id=\"{id}\""));
     assert!(place("B") < place("C") && place("C") < place("A"), "{document}");

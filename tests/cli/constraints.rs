@@ -1,10 +1,10 @@
 //! Tests `pcs constraint`.
 
-use crate::home::Home;
+use crate::home::TestDir;
 
-fn two() -> Home {
-    let home = Home::new();
-    home.quietly(&[
+fn two() -> TestDir {
+    let home = TestDir::new();
+    home.assert_silent(&[
         "resource create A ocf:test:Address ip=10.0.0.1",
         "resource create B ocf:test:Address ip=10.0.0.2",
     ]);
@@ -16,7 +16,7 @@ fn every_kind_is_shown_in_words() {
     let home = two();
     home.pcs("constraint location A prefers ser1=50");
     home.pcs("constraint order A then B");
-    home.quietly(&["constraint colocation add B with A score=100"]);
+    home.assert_silent(&["constraint colocation add B with A score=100"]);
     assert_eq!(home.pcs("constraint ticket add T A loss-policy=stop"), "");
     assert_eq!(home.pcs("constraint location B rule score=7 #uname~eq~ser2"), "");
     assert_eq!(
@@ -88,7 +88,7 @@ exit 1
 #[test]
 fn a_rule_that_is_there_already_must_be_forced() {
     let home = two();
-    home.quietly(&["constraint location %A rule #uname~eq~ser1~and~rack~eq~7"]);
+    home.assert_silent(&["constraint location %A rule #uname~eq~ser1~and~rack~eq~7"]);
     let twin = "Duplicate constraints:
   resource 'A' (id: location-A)
     Rules:
@@ -107,7 +107,7 @@ fn a_rule_that_is_there_already_must_be_forced() {
         home.pcs(&format!("{again} --force")),
         format!("{twin}Warning: Duplicate constraint already exists\n")
     );
-    home.quietly(&["constraint location B rule rack~eq~7~and~#uname~eq~ser1"]);
+    home.assert_silent(&["constraint location B rule rack~eq~7~and~#uname~eq~ser1"]);
 }
 
 #[test]

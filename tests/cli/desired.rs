@@ -1,10 +1,10 @@
 //! Tests `pcs export` and `pcs apply`.
 
-use crate::home::Home;
+use crate::home::TestDir;
 
 /// Returns a test directory whose CIB has content in most sections.
-fn furnished() -> Home {
-    let home = Home::new();
+fn populated() -> TestDir {
+    let home = TestDir::new();
     for line in [
         "resource create IP ocf:test:Address ip=10.0.0.1 --no-default-ops",
         "resource create other ocf:test:Address ip=10.0.0.2 --no-default-ops",
@@ -16,14 +16,14 @@ fn furnished() -> Home {
         "alert create path=/bin/true id=told",
         "property set no-quorum-policy=freeze",
     ] {
-        let said = home.pcs(line);
-        assert!(!said.contains("exit "), "{line}: {said}");
+        let output = home.pcs(line);
+        assert!(!output.contains("exit "), "{line}: {output}");
     }
     home
 }
 
 /// Returns the CIB without its `epoch`, with one element per line.
-fn content(home: &Home) -> String {
+fn content(home: &TestDir) -> String {
     let text = home.document().replace("><", ">\n<");
     let at = text.find(" epoch=").expect("a counter");
     let (head, tail) = text.split_at(at);
@@ -34,9 +34,9 @@ fn content(home: &Home) -> String {
 
 #[test]
 fn what_is_exported_is_there_already() {
-    let home = furnished();
+    let home = populated();
     for file in ["desired.xml", "desired.json"] {
-        home.quietly(&[&format!("export {file}")]);
+        home.assert_silent(&[&format!("export {file}")]);
         let before = home.document();
         assert_eq!(
             home.pcs(&format!("apply {file}")),
@@ -52,20 +52,23 @@ fn what_is_exported_is_there_already() {
 
 #[test]
 fn another_configuration_becomes_the_same_in_every_part_and_stays_so() {
-    let home = furnished();
+    let home = populated();
     let wanted = content(&home);
     for file in ["desired.xml", "desired.json"] {
-        home.quietly(&[&format!("export {file}")]);
+        home.assert_silent(&[&format!("export {file}")]);
         home.pcs("resource delete IP");
-        home.quietly(&["property set maintenance-mode=true", "node unstandby ser1"]);
+        home.assert_silent(&["property set maintenance-mode=true", "node unstandby ser1"]);
         home.pcs("resource create third ocf:test:Address ip=10.0.0.3");
         let spoilt = home.document();
         let plan = home.pcs(&format!("apply {file} --plan"));
         assert!(plan.starts_with("Plan (nothing has been changed):\n"), "{plan}");
         assert!(plan.contains("- primitive third") && plan.contains("+ primitive IP"), "{plan}");
         assert_eq!(home.document(), spoilt);
-        let said = home.pcs(&format!("apply {file}"));
-        assert!(said.starts_with("Applied:\n") && said.contains("  + primitive IP\n"), "{said}");
+        let output = home.pcs(&format!("apply {file}"));
+        assert!(
+            output.starts_with("Applied:\n") && output.contains("  + primitive IP\n"),
+            "{output}"
+        );
         assert_eq!(content(&home), wanted, "{file}");
         assert_eq!(
             home.pcs(&format!("apply {file}")),
@@ -76,7 +79,7 @@ fn another_configuration_becomes_the_same_in_every_part_and_stays_so() {
 
 #[test]
 fn a_section_that_is_not_named_is_left_alone() {
-    let home = furnished();
+    let home = populated();
     let before = content(&home);
     home.write("only.json", r#"{"configuration": {"$children": [{"tags": {}}]}}"#);
     assert_eq!(home.pcs("apply only.json"), "Applied:\n  - tag both\n");
@@ -91,22 +94,22 @@ fn a_section_that_is_not_named_is_left_alone() {
 
 #[test]
 fn what_the_cluster_writes_itself_is_not_desired() {
-    let home = furnished();
+    let home = populated();
     let version = r#"<nvpair id="v" name="dc-version" value="9"/>"#;
     let text = home.document();
     let set = text.find("<nvpair").expect("a property");
-    home.put(&format!("{}{version}{}", &text[..set], &text[set..]));
+    home.set_cib(&format!("{}{version}{}", &text[..set], &text[set..]));
     assert!(!home.pcs("export").contains("dc-version"));
-    home.quietly(&["export desired.xml"]);
+    home.assert_silent(&["export desired.xml"]);
     let before = content(&home);
-    home.quietly(&["property set no-quorum-policy=stop"]);
+    home.assert_silent(&["property set no-quorum-policy=stop"]);
     home.pcs("apply desired.xml");
     assert_eq!(content(&home), before);
 }
 
 #[test]
 fn slips_are_named_and_change_nothing() {
-    let home = furnished();
+    let home = populated();
     let before = home.document();
     for (text, error) in [
         (
@@ -136,10 +139,10 @@ fn slips_are_named_and_change_nothing() {
     }
     let unknown = "<configuration><resourcen/></configuration>";
     home.write("bad", unknown);
-    let said = home.pcs("apply bad");
+    let output = home.pcs("apply bad");
     assert!(
-        said.starts_with("Error: unknown section of the configuration: 'resourcen', known are: "),
-        "{said}"
+        output.starts_with("Error: unknown section of the configuration: 'resourcen', known are: "),
+        "{output}"
     );
     assert!(home.pcs("apply nothing.xml").contains("nothing.xml"));
 }

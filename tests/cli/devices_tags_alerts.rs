@@ -1,11 +1,11 @@
 //! Tests fence devices, tags, alerts, ACLs and commands on the whole CIB.
 
-use crate::home::Home;
+use crate::home::TestDir;
 
 #[test]
 fn tags_alerts_and_lists_are_shown_as_they_were_made() {
-    let home = Home::new();
-    home.quietly(&[
+    let home = TestDir::new();
+    home.assert_silent(&[
         "resource create A ocf:test:Address ip=10.0.0.1",
         "tag create T A",
         "alert create path=/bin/true id=al options a=b",
@@ -39,10 +39,10 @@ Role: reader
 
 #[test]
 fn a_fence_device_and_its_levels_can_be_forced_into_a_file() {
-    let home = Home::new();
+    let home = TestDir::new();
     let said = home.pcs("stonith create f fence_nosuch ip=1 --force");
     assert!(said.starts_with("Warning: Agent 'stonith:fence_nosuch' is not installed"), "{said}");
-    home.quietly(&["stonith level add 1 ser1 f"]);
+    home.assert_silent(&["stonith level add 1 ser1 f"]);
     assert_eq!(home.pcs("stonith level"), "Target (node): ser1\n  Level 1: f\n");
     assert_eq!(
         home.pcs("stonith fence ser1"),
@@ -52,7 +52,7 @@ fn a_fence_device_and_its_levels_can_be_forced_into_a_file() {
 
 #[test]
 fn a_file_that_is_no_document_is_named() {
-    let home = Home::new();
+    let home = TestDir::new();
     home.pcs("cluster cib copy.xml");
     assert_eq!(home.pcs("cluster cib-push copy.xml"), "CIB updated\n");
     let said = home.pcs("cluster cib-push nosuch.xml");
@@ -62,7 +62,7 @@ fn a_file_that_is_no_document_is_named() {
 
 #[test]
 fn usage_is_shown_for_words_that_make_no_sense() {
-    let home = Home::new();
+    let home = TestDir::new();
     assert!(home.pcs("resource create").starts_with("\nUsage: pcs resource create...\n"));
     assert!(home.pcs("nonsense").starts_with("\nUsage: pcs [-f file] [-h] [commands]...\n"));
     assert!(home.pcs("help").starts_with("\nUsage: pcs [-f file] [-h] [commands]...\n"));
@@ -75,14 +75,14 @@ fn usage_is_shown_for_words_that_make_no_sense() {
 
 #[test]
 fn a_history_that_ends_before_it_begins_is_refused() {
-    let said = Home::new().host("status history --from=2026-01-02~03:00 --to=2026-01-01~03:00");
+    let said = TestDir::new().host("status history --from=2026-01-02~03:00 --to=2026-01-01~03:00");
     assert_eq!(said, "Error: Option '--from' names a time after that of '--to'\nexit 1\n");
 }
 
 #[test]
 fn built_in_alerts_refuse_values_that_can_never_work() {
-    let home = Home::new();
-    home.quietly(&[
+    let home = TestDir::new();
+    home.assert_silent(&[
         "alert create id=mail path=systole:mail options mail_from=cluster",
         "alert recipient add mail id=to value=root,admin@example.org",
         "alert create id=hook path=systole:webhook",
@@ -104,5 +104,5 @@ fn built_in_alerts_refuse_values_that_can_never_work() {
         assert!(said.contains(error) && said.ends_with("exit 1\n"), "{line}: {said}");
     }
     assert_eq!(home.pcs("alert"), before);
-    home.quietly(&["alert update mail options mail_from="]);
+    home.assert_silent(&["alert update mail options mail_from="]);
 }

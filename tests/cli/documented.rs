@@ -1,6 +1,6 @@
 //! Tests the example commands in `docs` and in the help texts.
 
-use crate::home::Home;
+use crate::home::TestDir;
 
 /// Commands that only change the CIB, so they have no other effect when run with `-f`.
 const ON_FILES: [&str; 7] = [
@@ -14,7 +14,7 @@ const ON_FILES: [&str; 7] = [
 ];
 
 /// Commands whose help has examples.
-const HELPFUL: [&str; 13] = [
+const COMMANDS_WITH_EXAMPLES: [&str; 13] = [
     "constraint colocation add",
     "constraint location",
     "constraint order",
@@ -50,13 +50,13 @@ fn what_the_pages_say_is_understood() {
         if path.extension().is_none_or(|extension| extension != "md") {
             continue;
         }
-        let home = Home::new();
+        let home = TestDir::new();
         for line in commands(&std::fs::read_to_string(&path).expect("a page")) {
             // Only check for syntax errors, because this host may lack the example's agents and
             // nodes.
-            let said = home.shell(&line);
+            let output = home.shell(&line);
             for fault in ["Usage: pcs", "is not a valid", "not supported", "nknown option"] {
-                assert!(!said.contains(fault), "{}: {line}\n{said}", path.display());
+                assert!(!output.contains(fault), "{}: {line}\n{output}", path.display());
             }
             tried += 1;
         }
@@ -66,14 +66,14 @@ fn what_the_pages_say_is_understood() {
 
 #[test]
 fn the_examples_in_the_help_are_understood() {
-    let home = Home::new();
-    for command in HELPFUL {
+    let home = TestDir::new();
+    for command in COMMANDS_WITH_EXAMPLES {
         let help = home.host(&format!("help {command}"));
         let (_, examples) = help.split_once("Examples:\n").unwrap_or_else(|| panic!("{help}"));
         for line in examples.lines().map(str::trim) {
-            let said = home.shell(line);
+            let output = home.shell(line);
             for fault in ["Usage: pcs", "is not a valid", "nknown option", "missing value"] {
-                assert!(!said.contains(fault), "{line}\n{said}");
+                assert!(!output.contains(fault), "{line}\n{output}");
             }
         }
     }

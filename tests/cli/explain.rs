@@ -1,6 +1,6 @@
 //! Tests `pcs resource explain` on a CIB file and on a saved scheduler input.
 
-use crate::home::Home;
+use crate::home::TestDir;
 
 const STATUS: &str = r#"<status>
 <node_state id="1" uname="ser1" in_ccm="true" crmd="online" join="member" expected="member"><lrm id="1"><lrm_resources>
@@ -10,14 +10,14 @@ transition-magic="0:0;1:1:0:u"/></lrm_resource></lrm_resources></lrm></node_stat
 <node_state id="2" uname="ser2" in_ccm="true" crmd="online" join="member" expected="member"/></status>"#;
 
 /// Returns a cluster with two online nodes and an address that runs on the first.
-fn running() -> Home {
-    let home = Home::new();
-    home.quietly(&[
+fn running() -> TestDir {
+    let home = TestDir::new();
+    home.assert_silent(&[
         "resource create IP ocf:test:Address ip=10.0.0.1",
         "resource meta IP resource-stickiness=100",
     ]);
     home.pcs("constraint location IP prefers ser2=30");
-    home.put(&home.document().replace("<status/>", STATUS));
+    home.set_cib(&home.document().replace("<status/>", STATUS));
     home
 }
 
@@ -43,7 +43,7 @@ Resource: IP, started on ser1
 #[test]
 fn a_move_and_a_stop_say_why() {
     let home = running();
-    home.quietly(&["node standby ser1"]);
+    home.assert_silent(&["node standby ser1"]);
     assert_eq!(
         home.pcs("resource explain IP --node=ser1"),
         "IP will move (ser1 -> ser2), because: ser1 is in standby
@@ -57,7 +57,7 @@ Resource: IP, started on ser1
   Operations: start 1500ms of 20s
 "
     );
-    home.quietly(&["resource disable IP"]);
+    home.assert_silent(&["resource disable IP"]);
     let text = home.pcs("resource explain IP");
     assert!(text.contains("Stop (ser1), because: it is disabled (target-role=Stopped)"), "{text}");
 }
@@ -65,7 +65,7 @@ Resource: IP, started on ser1
 #[test]
 fn a_saved_input_needs_no_cluster_and_json_is_typed() {
     let home = running();
-    let text = home.bare("resource explain IP --xml cib.xml --output-format=json");
+    let text = home.pcs_without_file("resource explain IP --xml cib.xml --output-format=json");
     let answer: serde_json::Value = serde_json::from_str(&text).expect("JSON");
     let ip = &answer["resources"][0];
     assert_eq!(ip["winner"]["margin"], 70);
@@ -114,7 +114,7 @@ fn examples(document: &str) -> Vec<(String, String)> {
 
 #[test]
 fn the_examples_in_the_documentation_are_true() {
-    let home = Home::new();
+    let home = TestDir::new();
     let root = env!("CARGO_MANIFEST_DIR");
     for (name, count) in [("answers.md", 1), ("explain.md", 3), ("plan-and-apply.md", 3)] {
         let document = std::fs::read_to_string(format!("{root}/docs/{name}")).expect("a document");
@@ -123,7 +123,7 @@ fn the_examples_in_the_documentation_are_true() {
         for (command, said) in examples {
             let line = command.strip_prefix("pcs ").expect("a command of pcs");
             let line = line.replace("docs/explain/", &format!("{root}/docs/explain/"));
-            assert_eq!(home.bare(&line), said, "{command}");
+            assert_eq!(home.pcs_without_file(&line), said, "{command}");
         }
     }
 }

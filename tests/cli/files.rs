@@ -1,14 +1,14 @@
 //! Tests commands that manage files on a host: users, booth, the recovery site and certificates.
 
-use crate::home::Home;
+use crate::home::TestDir;
 
 #[test]
 fn an_outdated_file_does_not_take_newer_changes_back() {
-    let home = Home::new();
+    let home = TestDir::new();
     assert_eq!(home.pcs("cluster cib old.xml"), "");
-    home.quietly(&["property set batch-limit=9"]);
-    let said = home.pcs("cluster cib-push old.xml");
-    assert!(said.contains("older than existing one") && said.ends_with("exit 1\n"), "{said}");
+    home.assert_silent(&["property set batch-limit=9"]);
+    let output = home.pcs("cluster cib-push old.xml");
+    assert!(output.contains("older than existing one") && output.ends_with("exit 1\n"), "{output}");
     assert!(home.document().contains("batch-limit"));
     assert_eq!(home.pcs("cluster cib-push old.xml --config"), "CIB updated\n");
     assert!(!home.document().contains("batch-limit"));
@@ -16,7 +16,7 @@ fn an_outdated_file_does_not_take_newer_changes_back() {
 
 #[test]
 fn users_who_may_talk_to_the_cluster_are_added_and_taken_away() {
-    let home = Home::new();
+    let home = TestDir::new();
     assert_eq!(home.host("cluster uidgid"), "No uidgids configured\n");
     assert_eq!(home.host("cluster uidgid add uid=ops"), "");
     assert_eq!(home.host("cluster uidgid add uid=ops gid=7"), "");
@@ -52,7 +52,7 @@ const END: &str = "Error: Errors have occurred, therefore pcs is unable to conti
 
 #[test]
 fn booth_is_set_up_and_has_tickets() {
-    let home = Home::new();
+    let home = TestDir::new();
     assert_eq!(
         home.host("booth setup sites 10.0.0.1 10.0.0.1"),
         format!(
@@ -87,7 +87,7 @@ fn booth_is_set_up_and_has_tickets() {
         format!("Error: booth ticket name 'T' does not exist\n{END}")
     );
     assert_eq!(home.host("booth destroy"), "");
-    assert!(!home.has("etc/booth/booth.conf") && !home.has("etc/booth/booth.key"));
+    assert!(!home.exists("etc/booth/booth.conf") && !home.exists("etc/booth/booth.key"));
     assert_eq!(
         home.host("booth config --name ../x"),
         "Error: Booth instance name '../x' is not valid ('/' is not allowed)\nexit 1\n"
@@ -100,10 +100,10 @@ fn booth_is_set_up_and_has_tickets() {
 
 #[test]
 fn the_cluster_runs_booth_on_an_address() {
-    let home = Home::new();
+    let home = TestDir::new();
     let create = "booth create ip 10.0.0.9 --name geo --force";
-    let said = home.pcs(create);
-    assert!(!said.contains("Error"), "{said}");
+    let output = home.pcs(create);
+    assert!(!output.contains("Error"), "{output}");
     let document = home.document();
     for part in ["<group id=\"booth-geo-group\">", "value=\"10.0.0.9\"", "/etc/booth/geo.conf"] {
         assert!(document.contains(part), "{document}");
@@ -122,7 +122,7 @@ fn the_cluster_runs_booth_on_an_address() {
 
 #[test]
 fn the_other_site_is_shown() {
-    let home = Home::new();
+    let home = TestDir::new();
     let none = format!("Error: Disaster-recovery is not configured\n{END}");
     assert_eq!(home.host("dr config"), none);
     assert_eq!(home.host("dr status"), none);
@@ -140,7 +140,7 @@ fn the_other_site_is_shown() {
 
 #[test]
 fn certificates_tokens_and_arbiters_need_what_they_name() {
-    let home = Home::new();
+    let home = TestDir::new();
     home.write("a.pem", "no certificate");
     assert_eq!(
         home.host("pcsd certkey a.pem a.pem"),
@@ -176,7 +176,7 @@ fn certificates_tokens_and_arbiters_need_what_they_name() {
 
 #[test]
 fn a_section_and_a_difference_exclude_each_other_whatever_is_waited_for() {
-    let said =
-        Home::new().pcs("cluster cib-push new.xml scope=resources diff-against=old.xml --wait");
-    assert!(said.starts_with("\nUsage: pcs cluster cib-push...\n"), "{said}");
+    let output =
+        TestDir::new().pcs("cluster cib-push new.xml scope=resources diff-against=old.xml --wait");
+    assert!(output.starts_with("\nUsage: pcs cluster cib-push...\n"), "{output}");
 }

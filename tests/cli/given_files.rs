@@ -2,17 +2,17 @@
 
 use std::os::unix::fs::MetadataExt as _;
 
-use crate::home::Home;
+use crate::home::TestDir;
 
 const CREATE: &str = "resource create A ocf:test:Address ip=10.0.0.1";
 
 #[test]
 fn a_given_file_is_changed_where_it_is() {
-    let home = Home::new();
+    let home = TestDir::new();
     let (file, link) = (home.path("cib.xml"), home.path("link.xml"));
     std::fs::hard_link(&file, &link).expect("a link");
     let before = std::fs::metadata(&file).expect("a file");
-    home.quietly(&[CREATE]);
+    home.assert_silent(&[CREATE]);
     let after = std::fs::metadata(&file).expect("a file");
     assert_eq!(
         (before.ino(), before.uid(), before.mode()),
@@ -23,20 +23,22 @@ fn a_given_file_is_changed_where_it_is() {
         "the other name has the old text"
     );
 
-    home.bare("cluster setup shop a addr=10.0.0.1 b addr=10.0.0.2 --corosync_conf c.conf");
+    home.pcs_without_file(
+        "cluster setup shop a addr=10.0.0.1 b addr=10.0.0.2 --corosync_conf c.conf",
+    );
     let before = std::fs::metadata(home.path("c.conf")).expect("a file").ino();
-    home.bare("--corosync_conf c.conf cluster config update totem token=5000");
+    home.pcs_without_file("--corosync_conf c.conf cluster config update totem token=5000");
     assert!(home.read("c.conf").contains("token: 5000"), "{}", home.read("c.conf"));
     assert_eq!(std::fs::metadata(home.path("c.conf")).expect("a file").ino(), before);
 }
 
 #[test]
 fn a_text_that_does_not_fit_leaves_the_old_one() {
-    let home = Home::new();
+    let home = TestDir::new();
     let before = home.document();
     // A file size limit simulates a full disk.
-    let said = home.shell(&format!("ulimit -f 1; trap '' XFSZ; pcs {CREATE}"));
-    assert!(said.contains("`cib.xml` can't be written: File too large"), "{said}");
+    let output = home.shell(&format!("ulimit -f 1; trap '' XFSZ; pcs {CREATE}"));
+    assert!(output.contains("`cib.xml` can't be written: File too large"), "{output}");
     assert_eq!(home.document(), before);
     // Without the trap, the limit kills the process with `SIGXFSZ`.
     home.shell(&format!("ulimit -f 1; pcs {CREATE}"));
@@ -45,8 +47,8 @@ fn a_text_that_does_not_fit_leaves_the_old_one() {
 
 #[test]
 fn a_part_of_a_document_is_not_taken_for_an_empty_one() {
-    let home = Home::new();
-    home.quietly(&[CREATE]);
+    let home = TestDir::new();
+    home.assert_silent(&[CREATE]);
     home.shell("pcs cluster cib --config > part.xml");
     let part = home.read("part.xml");
     assert!(part.starts_with("<configuration>"), "{part}");
@@ -56,23 +58,23 @@ fn a_part_of_a_document_is_not_taken_for_an_empty_one() {
         "property set batch-limit=3",
         "resource config",
     ] {
-        let said = home.bare(&format!("-f part.xml {line}"));
-        assert_eq!(said, format!("Error: unable to get cib: {why}\nexit 1\n"), "{line}");
+        let output = home.pcs_without_file(&format!("-f part.xml {line}"));
+        assert_eq!(output, format!("Error: unable to get cib: {why}\nexit 1\n"), "{line}");
     }
-    let said = home.tool("crm_resource -l", &[("CIB_file", "part.xml")]);
-    assert!(said.contains(why), "{said}");
+    let output = home.tool("crm_resource -l", &[("CIB_file", "part.xml")]);
+    assert!(output.contains(why), "{output}");
     assert_eq!(home.read("part.xml"), part);
 }
 
 #[test]
 fn an_edited_text_that_is_refused_is_kept() {
-    let home = Home::new();
-    home.quietly(&[CREATE]);
-    let said = home.shell("export TMPDIR=. EDITOR='sed -i s/type=/tpye=/'; pcs cluster edit");
-    let kept = said.lines().find_map(|line| line.strip_prefix("What you wrote is kept in "));
-    let kept = kept.unwrap_or_else(|| panic!("{said}"));
-    assert!(home.read(kept).contains("tpye=\"Address\""), "{said}");
-    assert!(home.document().contains("type=\"Address\""), "{said}");
+    let home = TestDir::new();
+    home.assert_silent(&[CREATE]);
+    let output = home.shell("export TMPDIR=. EDITOR='sed -i s/type=/tpye=/'; pcs cluster edit");
+    let kept = output.lines().find_map(|line| line.strip_prefix("What you wrote is kept in "));
+    let kept = kept.unwrap_or_else(|| panic!("{output}"));
+    assert!(home.read(kept).contains("tpye=\"Address\""), "{output}");
+    assert!(home.document().contains("type=\"Address\""), "{output}");
     let files = std::fs::read_dir(home.path(".")).expect("a directory").count();
     home.shell("export TMPDIR=. EDITOR='sed -i s/10.0.0.1/10.0.0.9/'; pcs cluster edit");
     assert!(home.document().contains("10.0.0.9"));
@@ -81,33 +83,34 @@ fn an_edited_text_that_is_refused_is_kept() {
 
 #[test]
 fn an_output_that_does_not_fit_is_told() {
-    let home = Home::new();
-    let said = home.shell("pcs cluster cib > /dev/full");
-    assert!(said.starts_with("Error: the output is not complete: No space left"), "{said}");
+    let home = TestDir::new();
+    let output = home.shell("pcs cluster cib > /dev/full");
+    assert!(output.starts_with("Error: the output is not complete: No space left"), "{output}");
     let program = crate::program::path();
-    let said = home.shell(&format!("CIB_file=cib.xml {program} cibadmin -Q > /dev/full"));
-    assert!(said.starts_with("the output is not complete: No space left"), "{said}");
+    let output = home.shell(&format!("CIB_file=cib.xml {program} cibadmin -Q > /dev/full"));
+    assert!(output.starts_with("the output is not complete: No space left"), "{output}");
 }
 
 #[test]
 fn a_file_that_is_not_there_starts_empty() {
-    let home = Home::new();
-    assert_eq!(home.bare(&format!("-f new.xml {CREATE}")), "");
+    let home = TestDir::new();
+    assert_eq!(home.pcs_without_file(&format!("-f new.xml {CREATE}")), "");
     assert!(home.read("new.xml").contains("primitive id=\"A\""), "{}", home.read("new.xml"));
     assert_eq!(
-        home.bare(&format!("-f nowhere/new.xml {CREATE}")),
+        home.pcs_without_file(&format!("-f nowhere/new.xml {CREATE}")),
         "Error: Unable to write to file: 'nowhere/new.xml': '[Errno 2] No such file or directory: 'nowhere/new.xml''\nexit 1\n"
     );
-    home.bare(&format!("-f planned.xml {CREATE} --plan"));
-    assert!(!home.has("planned.xml"), "a plan has made a file");
+    home.pcs_without_file(&format!("-f planned.xml {CREATE} --plan"));
+    assert!(!home.exists("planned.xml"), "a plan has made a file");
 }
 
 #[test]
 fn options_that_do_not_fit_a_file_are_refused_before_anything_else() {
-    let home = Home::new();
+    let home = TestDir::new();
     let both = "Error: Cannot use '-f' together with '--wait'\nexit 1\n";
     assert_eq!(home.pcs("cluster cib-push --wait=5"), both);
     assert_eq!(home.pcs("cluster node delete-guest far --wait"), both);
-    let said = home.bare("--corosync_conf c.conf quorum device heuristics delete x --force");
-    assert!(said.starts_with("Error: Specified option '--force' is not supported"), "{said}");
+    let output =
+        home.pcs_without_file("--corosync_conf c.conf quorum device heuristics delete x --force");
+    assert!(output.starts_with("Error: Specified option '--force' is not supported"), "{output}");
 }

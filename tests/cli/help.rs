@@ -5,11 +5,11 @@ use std::process::Command;
 
 use serde_json::Value;
 
-use crate::home::Home;
+use crate::home::TestDir;
 
 #[test]
 fn help_fits_a_screen_and_each_command_has_its_own() {
-    let home = Home::new();
+    let home = TestDir::new();
     let help = home.host("help");
     assert!(help.lines().count() <= 40 && help.lines().all(|line| line.len() <= 80), "{help}");
     assert_eq!(
@@ -24,8 +24,8 @@ fn help_fits_a_screen_and_each_command_has_its_own() {
 
 #[test]
 fn the_words_that_may_come_next_are_offered() {
-    let home = Home::new();
-    home.quietly(&[
+    let home = TestDir::new();
+    home.assert_silent(&[
         "resource create Web ocf:test:Address ip=10.0.0.1",
         "resource group add Tier Web",
         "tag create Night Web",
@@ -71,7 +71,7 @@ fn the_words_that_may_come_next_are_offered() {
 
 /// Runs a script in a shell with `pcs` in `PATH`. Returns `None` if the shell is not installed,
 /// except in CI, where it is required.
-fn in_shell(home: &Home, shell: &[&str], script: &str) -> Option<String> {
+fn in_shell(home: &TestDir, shell: &[&str], script: &str) -> Option<String> {
     let links = home.path("bin");
     std::fs::create_dir_all(&links).expect("a directory for links");
     let link = links.join("pcs");
@@ -99,7 +99,7 @@ fn in_shell(home: &Home, shell: &[&str], script: &str) -> Option<String> {
 
 #[test]
 fn bash_completes_a_name_with_colons() {
-    let home = Home::new();
+    let home = TestDir::new();
     let script = "source <(pcs completion bash)\n\
          COMP_LINE='pcs resource create A ocf:test:Ad'; COMP_POINT=${#COMP_LINE}; _pcs\n\
          printf '%s\\n' \"${COMPREPLY[@]}\"\n\
@@ -114,7 +114,7 @@ fn bash_completes_a_name_with_colons() {
 
 #[test]
 fn fish_completes_from_the_document_and_from_agents() {
-    let home = Home::new();
+    let home = TestDir::new();
     let script = "pcs completion fish | source\n\
          complete -C 'pcs -f cib.xml node standby ser'\n\
          complete -C 'pcs resource create A ocf:test:Ad'\n\
@@ -131,7 +131,7 @@ fn fish_completes_from_the_document_and_from_agents() {
 /// Checks the zsh command line after the user presses Tab in a terminal.
 #[test]
 fn zsh_completes_what_a_person_types_at_a_terminal() {
-    let home = Home::new();
+    let home = TestDir::new();
     for (typed, completed) in [
         ("pcs -f cib.xml node stan", "pcs -f cib.xml node standby "),
         ("pcs -f cib.xml node standby s", "pcs -f cib.xml node standby ser"),
@@ -156,7 +156,7 @@ fn zsh_completes_what_a_person_types_at_a_terminal() {
 
 #[test]
 fn the_manual_is_written_where_it_is_wanted() {
-    let home = Home::new();
+    let home = TestDir::new();
     assert_eq!(home.tool("install-manual man", &[]), "");
     let page = home.read("man/man8/pcs.8");
     assert!(page.contains("\\fBconfig checkpoint restore\\fR <number>\n"), "{page}");
@@ -192,13 +192,13 @@ impl FilterMissing for std::io::Result<std::process::Output> {
 
 #[test]
 fn a_state_is_shown_again_when_it_has_changed() {
-    let home = Home::new();
+    let home = TestDir::new();
     let mut child = home.spawn("status nodes --output-format=json");
     child.wait().unwrap();
     let mut watching = home.spawn("resource status --watch=1");
     let mut lines = BufReader::new(watching.stdout.take().unwrap()).lines();
     assert_eq!(lines.next().unwrap().unwrap(), "NO resources configured");
-    home.quietly(&["resource create A ocf:test:Address ip=10.0.0.1"]);
+    home.assert_silent(&["resource create A ocf:test:Address ip=10.0.0.1"]);
     assert_eq!(lines.next().unwrap().unwrap(), "");
     assert!(lines.next().unwrap().unwrap().starts_with("  * A\t(ocf:test:Address):"));
     watching.kill().unwrap();
@@ -211,8 +211,11 @@ fn a_state_is_shown_again_when_it_has_changed() {
 
 #[test]
 fn what_is_shown_can_be_had_as_json() {
-    let home = Home::new();
-    home.quietly(&["resource create A ocf:test:Address ip=10.0.0.1", "resource group add G A"]);
+    let home = TestDir::new();
+    home.assert_silent(&[
+        "resource create A ocf:test:Address ip=10.0.0.1",
+        "resource group add G A",
+    ]);
     let value = |line: &str| -> Value {
         let said = home.pcs(&format!("{line} --output-format=json"));
         serde_json::from_str(&said).unwrap_or_else(|error| panic!("{line}: {error}: {said}"))

@@ -46,11 +46,11 @@ esac
 static NUMBER: AtomicU32 = AtomicU32::new(0);
 
 /// A temporary test directory that is removed on drop.
-pub(crate) struct Home {
+pub(crate) struct TestDir {
     directory: PathBuf,
 }
 
-impl Home {
+impl TestDir {
     /// Creates a directory with a CIB and the agent `ocf:test:Address`.
     pub(crate) fn new() -> Self {
         use std::os::unix::fs::PermissionsExt as _;
@@ -73,7 +73,7 @@ impl Home {
     }
 
     /// Runs `pcs` without `-f`.
-    pub(crate) fn bare(&self, line: &str) -> String {
+    pub(crate) fn pcs_without_file(&self, line: &str) -> String {
         self.run(&format!("pcs {line}"), &[])
     }
 
@@ -133,12 +133,12 @@ impl Home {
     }
 
     /// Returns `true` if the file exists in this directory.
-    pub(crate) fn has(&self, name: &str) -> bool {
+    pub(crate) fn exists(&self, name: &str) -> bool {
         self.directory.join(name).exists()
     }
 
     /// Replaces the CIB.
-    pub(crate) fn put(&self, document: &str) {
+    pub(crate) fn set_cib(&self, document: &str) {
         std::fs::write(self.directory.join("cib.xml"), document).expect("a document");
     }
 
@@ -166,7 +166,7 @@ impl Home {
     }
 
     /// Asserts that each command succeeds without output.
-    pub(crate) fn quietly(&self, lines: &[&str]) {
+    pub(crate) fn assert_silent(&self, lines: &[&str]) {
         for line in lines {
             assert_eq!(self.pcs(line), "", "pcs {line}");
         }
@@ -178,7 +178,7 @@ impl Home {
     }
 }
 
-impl Drop for Home {
+impl Drop for TestDir {
     fn drop(&mut self) {
         // Leftover files in the temporary directory are harmless.
         let _left = std::fs::remove_dir_all(&self.directory);

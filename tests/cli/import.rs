@@ -1,9 +1,9 @@
 //! Tests `pcs import`. The expected result for each file type is in `import/tests/samples`.
 
-use crate::home::Home;
+use crate::home::TestDir;
 
-fn heartbeat() -> Home {
-    let home = Home::new();
+fn heartbeat() -> TestDir {
+    let home = TestDir::new();
     home.write(
         "ha.d/ha.cf",
         "node ser1 ser2\ndeadtime 10\nping 192.0.2.1\nrespawn hacluster ipfail\n",
@@ -17,7 +17,7 @@ fn heartbeat() -> Home {
 #[test]
 fn the_files_of_a_directory_become_commands_that_are_a_script() {
     let home = heartbeat();
-    let printed = home.bare("import ha.d");
+    let printed = home.pcs_without_file("import ha.d");
     assert!(
         printed.contains("pcs cluster setup linux-ha ser1 ser2 totem token=10000\n"),
         "{printed}"
@@ -28,16 +28,16 @@ fn the_files_of_a_directory_become_commands_that_are_a_script() {
     let (_, commands) = printed.split_once("# Settings of the whole").expect("commands");
     let commands = format!("#{commands}");
     home.write("commands", &commands);
-    let said = home.shell(". ./commands");
-    assert!(!said.contains("Error"), "{said}");
+    let output = home.shell(". ./commands");
+    assert!(!output.contains("Error"), "{output}");
     let typed = home.document();
     assert!(
         typed.contains("ip-10.0.0.10") && typed.contains("score-attribute=\"pingd\""),
         "{typed}"
     );
     let applied = heartbeat();
-    let said = applied.pcs("import ha.d --apply");
-    assert!(said.starts_with("Configured by "), "{said}");
+    let output = applied.pcs("import ha.d --apply");
+    assert!(output.starts_with("Configured by "), "{output}");
     // `--apply` produces the same configuration in a single change.
     let content = |text: &str| text.split_once("<configuration").map(|(_, rest)| rest.to_owned());
     assert_eq!(content(&applied.document()), content(&typed));
@@ -45,15 +45,15 @@ fn the_files_of_a_directory_become_commands_that_are_a_script() {
 
 #[test]
 fn nothing_is_configured_when_a_command_is_refused() {
-    let home = Home::new();
+    let home = TestDir::new();
     home.write("haresources", "ser1 10.0.0.9 no-such-unit-anywhere\n");
     let before = home.document();
-    let said = home.pcs("import haresources --apply");
+    let output = home.pcs("import haresources --apply");
     assert!(
-        said.contains("nothing was configured: pcs resource create no-such-unit-anywhere"),
-        "{said}"
+        output.contains("nothing was configured: pcs resource create no-such-unit-anywhere"),
+        "{output}"
     );
-    assert!(said.ends_with("exit 1\n"), "{said}");
+    assert!(output.ends_with("exit 1\n"), "{output}");
     assert_eq!(home.document(), before);
 }
 
@@ -61,24 +61,24 @@ fn nothing_is_configured_when_a_command_is_refused() {
 fn a_plan_changes_nothing() {
     let home = heartbeat();
     let before = home.document();
-    let said = home.pcs("import ha.d --plan");
-    assert!(said.contains("Plan (nothing has been changed):"), "{said}");
-    assert!(said.contains("+ group service"), "{said}");
+    let output = home.pcs("import ha.d --plan");
+    assert!(output.contains("Plan (nothing has been changed):"), "{output}");
+    assert!(output.contains("+ group service"), "{output}");
     assert_eq!(home.document(), before);
 }
 
 #[test]
 fn what_is_not_understood_ends_with_a_status() {
-    let home = Home::new();
+    let home = TestDir::new();
     home.write("ha.cf", "node ser1 ser2\nfrobnicate 7\n");
-    let printed = home.bare("import ha.cf");
+    let printed = home.pcs_without_file("import ha.cf");
     assert!(printed.contains("#   ha.cf:2: 'frobnicate' is no directive of ha.cf\n"), "{printed}");
     assert!(printed.ends_with("exit 1\n"), "{printed}");
-    let json = home.bare("import ha.cf --output-format=json");
+    let json = home.pcs_without_file("import ha.cf --output-format=json");
     assert!(json.contains("\"kind\": \"unread\"") && json.contains("\"line\": 2"), "{json}");
     assert!(home.pcs("import ha.cf --apply").contains("not understood, use --force to override"));
     assert_eq!(
-        home.bare("import missing.cf"),
+        home.pcs_without_file("import missing.cf"),
         "Error: Unable to read 'missing.cf': No such file or directory\nexit 1\n"
     );
 }
@@ -89,16 +89,16 @@ fn settings_of_a_cluster_stay_where_somebody_chose_them_or_resources_run() {
         ["property set stonith-enabled=true", "resource create own ocf:test:Address ip=10.0.0.1"]
     {
         let home = heartbeat();
-        home.quietly(&[chosen]);
+        home.assert_silent(&[chosen]);
         let settings = || {
             let document = home.document();
             let (settings, _) = document.split_once("</crm_config>").expect("settings");
             settings.split_once("<crm_config>").expect("settings").1.to_owned()
         };
         let before = settings();
-        let said = home.pcs("import ha.d --apply");
-        assert!(said.contains("\n  pcs property set stonith-enabled=false\n"), "{said}");
-        assert!(said.contains("Configured by "), "{said}");
+        let output = home.pcs("import ha.d --apply");
+        assert!(output.contains("\n  pcs property set stonith-enabled=false\n"), "{output}");
+        assert!(output.contains("Configured by "), "{output}");
         assert_eq!(settings(), before);
     }
 }
@@ -107,39 +107,39 @@ fn settings_of_a_cluster_stay_where_somebody_chose_them_or_resources_run() {
 fn fencing_by_watchdogs_stays_on() {
     let home = heartbeat();
     let watchdog = r#"name="have-watchdog" value="true""#;
-    home.put(&home.document().replace(r#"name="stonith-enabled" value="false""#, watchdog));
-    let said = home.pcs("import ha.d --apply");
-    assert!(said.contains("\n  pcs property set stonith-enabled=false\n"), "{said}");
+    home.set_cib(&home.document().replace(r#"name="stonith-enabled" value="false""#, watchdog));
+    let output = home.pcs("import ha.d --apply");
+    assert!(output.contains("\n  pcs property set stonith-enabled=false\n"), "{output}");
     assert!(!home.document().contains("name=\"stonith-enabled\""), "{}", home.document());
 }
 
 #[test]
 fn a_file_without_nodes_takes_the_rest() {
-    let home = Home::new();
+    let home = TestDir::new();
     home.write(
         "crm.txt",
         "node n7 attributes site=paris\nprimitive a Dummy op monitor interval=9\n",
     );
-    let said = home.pcs("import crm.txt --apply");
-    assert!(said.contains("pcs node attribute n7 site=paris\n"), "{said}");
-    assert!(said.contains("Configured by 1 commands"), "{said}");
+    let output = home.pcs("import crm.txt --apply");
+    assert!(output.contains("pcs node attribute n7 site=paris\n"), "{output}");
+    assert!(output.contains("Configured by 1 commands"), "{output}");
 }
 
 #[test]
 fn every_command_can_be_forced() {
-    let home = Home::new();
+    let home = TestDir::new();
     home.write(
         "crm.txt",
         "primitive a Dummy\ntag parts a\nalert mailer /bin/mailer to you\nproperty nonsense\n",
     );
     assert!(home.pcs("import crm.txt --apply").contains("use --force to override"));
-    let said = home.pcs("import crm.txt --apply --force");
-    assert!(said.contains("Configured by 4 commands"), "{said}");
+    let output = home.pcs("import crm.txt --apply --force");
+    assert!(output.contains("Configured by 4 commands"), "{output}");
 }
 
 #[test]
 fn a_printed_command_that_needs_force_has_it() {
-    let home = Home::new();
+    let home = TestDir::new();
     home.write(
         "crm.txt",
         "primitive a ocf:pacemaker:Dummy\nprimitive v1 ocf:pacemaker:Dummy meta remote-node=gu\n",
@@ -149,8 +149,8 @@ fn a_printed_command_that_needs_force_has_it() {
     let forced: Vec<&str> = printed.lines().filter(|line| line.ends_with(" --force")).collect();
     assert!(matches!(forced[..], [line] if line.contains(" create v1 ")), "{printed}");
     home.write("commands", &printed);
-    let said = home.shell(". ./commands");
-    assert!(!said.contains("Error") && home.document().contains(r#"id="v1""#), "{said}");
+    let output = home.shell(". ./commands");
+    assert!(!output.contains("Error") && home.document().contains(r#"id="v1""#), "{output}");
 }
 
 #[test]
@@ -159,7 +159,7 @@ fn fence_devices_keep_the_locations_and_the_role_of_their_group_or_clone() {
                 primitive f2 stonith:fence_nowhere\nprimitive f3 stonith:fence_nowhere\n\
                 group fg f1 f2 meta target-role=Stopped\nclone node1 f3\n\
                 location l fg -inf: n1\nlocation m a 100: node1\ntag t fg\n";
-    let home = Home::new();
+    let home = TestDir::new();
     home.write("crm.txt", text);
     let printed = home.pcs("import crm.txt");
     assert!(!printed.contains("exit "), "{printed}");
@@ -193,7 +193,7 @@ fn a_remark_in_haresources_that_may_hold_services_is_not_understood() {
         ("网站 服务", "网站 服务", true),
     ] {
         home.write("ha.d/haresources", &format!("ser1 10.0.0.9/24/eth0 {rest}\n"));
-        let printed = home.bare("import ha.d");
+        let printed = home.pcs_without_file("import ha.d");
         assert!(printed.contains(&format!("'{shown}' is read as a remark")), "{printed}");
         assert_eq!(!printed.ends_with("exit 1\n"), is_understood, "{printed}");
         assert!(!printed.contains("geheim"), "{printed}");
@@ -202,13 +202,13 @@ fn a_remark_in_haresources_that_may_hold_services_is_not_understood() {
 
 #[test]
 fn files_that_one_includes_are_read_from_their_folder() {
-    let home = Home::new();
+    let home = TestDir::new();
     home.write("k/keepalived.conf", "include conf.d/*.conf\ninclude more/web.conf\n");
     home.write(
         "k/conf.d/one.conf",
         "virtual_server 10.0.0.9 80 {\n protocol TCP\n real_server 10.0.0.11 80 {\n }\n}\n",
     );
-    let printed = home.bare("import k/keepalived.conf");
+    let printed = home.pcs_without_file("import k/keepalived.conf");
     assert!(printed.contains("10.0.0.9:80 server=10.0.0.11"), "{printed}");
     assert!(
         printed.contains("k/keepalived.conf:2: includes more/web.conf: import it"),
@@ -217,7 +217,7 @@ fn files_that_one_includes_are_read_from_their_folder() {
 }
 
 /// Returns the CIB without its version attributes.
-fn configuration(home: &Home) -> String {
+fn configuration(home: &TestDir) -> String {
     home.document().split_once("<configuration").expect("a configuration").1.to_owned()
 }
 
@@ -240,9 +240,9 @@ location near both 5: ser1
 colocation together 5: both c
 fencing_topology ser1: st
 "#;
-    let home = Home::new();
+    let home = TestDir::new();
     home.write("crm.txt", text);
-    let printed = home.bare("import crm.txt");
+    let printed = home.pcs_without_file("import crm.txt");
     assert!(!printed.contains("exit "), "{printed}");
     assert!(printed.contains("crm.txt:10: 'in-group': the group 'g' has this order"), "{printed}");
     assert!(printed.contains("\npcs resource group add g a b\n"), "{printed}");
@@ -256,7 +256,7 @@ fencing_topology ser1: st
 
 #[test]
 fn a_refused_command_is_listed_with_its_line_and_not_printed() {
-    let home = Home::new();
+    let home = TestDir::new();
     home.write(
         "crm.txt",
         "primitive a ocf:test:Address ip=10.0.0.1\nprimitive b ocf:test:Address ip=10.0.0.2\ngroup g a b\n\
@@ -299,23 +299,23 @@ fn applying_gives_the_configuration_of_the_typed_commands() {
         ],
     ] {
         let names = files.iter().map(|(name, _)| *name).collect::<Vec<_>>().join(" ");
-        let [typed, applied] = [Home::new(), Home::new()];
+        let [typed, applied] = [TestDir::new(), TestDir::new()];
         for home in [&typed, &applied] {
             files.iter().for_each(|(name, text)| home.write(name, text));
         }
         let printed = typed.pcs(&format!("import {names}"));
         let (_, commands) = printed.split_once("# Configure the service:").expect("commands");
         typed.write("commands", commands);
-        let said = typed.shell(". ./commands");
-        assert!(!said.contains("Error"), "{said}");
-        let said = applied.pcs(&format!("import {names} --apply"));
-        assert_eq!(configuration(&applied), configuration(&typed), "{said}");
+        let output = typed.shell(". ./commands");
+        assert!(!output.contains("Error"), "{output}");
+        let output = applied.pcs(&format!("import {names} --apply"));
+        assert_eq!(configuration(&applied), configuration(&typed), "{output}");
     }
 }
 
 #[test]
 fn input_past_a_limit_is_refused_as_a_whole() {
-    let home = Home::new();
+    let home = TestDir::new();
     let rules =
         format!("location l {{ {} }} {}", "r ".repeat(2_000), "rule 1: defined a ".repeat(100));
     for (name, text, reason) in [
@@ -328,22 +328,22 @@ fn input_past_a_limit_is_refused_as_a_whole() {
         ("crm.txt", rules, ":1: the result exceeds the limit of 100000 commands"),
     ] {
         home.write(name, &text);
-        let said = home.pcs(&format!("import {name} --apply --force"));
+        let output = home.pcs(&format!("import {name} --apply --force"));
         assert!(
-            said.contains(reason) && said.ends_with("nothing was imported\nexit 1\n"),
-            "{said}"
+            output.contains(reason) && output.ends_with("nothing was imported\nexit 1\n"),
+            "{output}"
         );
     }
     home.write("k/keepalived.conf", "include ../k/keepalived.conf\ninclude *.part\n");
     for number in 0..1_000 {
         std::fs::write(home.path(&format!("k/{number}.part")), "").expect("a file");
     }
-    assert!(home.bare("import k").contains("limit of 1000 files"));
+    assert!(home.pcs_without_file("import k").contains("limit of 1000 files"));
 }
 
 #[test]
 fn routes_do_not_make_a_file_haresources_and_a_guess_is_reported() {
-    let home = Home::new();
+    let home = TestDir::new();
     let routes =
         (1..9).map(|number| format!("10.{number}.0.0/16 via 192.0.2.254\n")).collect::<String>();
     let text = format!(
@@ -351,7 +351,7 @@ fn routes_do_not_make_a_file_haresources_and_a_guess_is_reported() {
     );
     for name in ["keepalived.conf", "copy"] {
         home.write(name, &text);
-        let printed = home.bare(&format!("import ser1={name}"));
+        let printed = home.pcs_without_file(&format!("import ser1={name}"));
         assert!(
             printed.contains("gateway=192.0.2.254") && !printed.contains("systemd:via"),
             "{printed}"
@@ -362,9 +362,9 @@ fn routes_do_not_make_a_file_haresources_and_a_guess_is_reported() {
 
 #[test]
 fn a_named_address_replaces_a_name_that_gives_no_link() {
-    let home = Home::new();
+    let home = TestDir::new();
     home.write("ha.cf", "ucast eth1 10.0.9.2\nnode localhost 10.0.0.2\n");
-    let printed = home.bare("import ha.cf localhost=10.0.9.1 10.0.0.2=10.0.9.2");
+    let printed = home.pcs_without_file("import ha.cf localhost=10.0.9.1 10.0.0.2=10.0.9.2");
     assert!(printed.contains("pcs host auth localhost addr=10.0.9.1 "), "{printed}");
     assert!(printed.contains("the cluster's only link"), "{printed}");
 }

@@ -1,6 +1,6 @@
 //! Tests the output for infinite fail counts and for resources on a lost node.
 
-use crate::home::Home;
+use crate::home::TestDir;
 
 /// A CIB with one online node and one node in the state `$state`. `db` was started on the second
 /// node and failed there permanently.
@@ -16,9 +16,9 @@ const DOCUMENT: &str = r#"<cib admin_epoch="0" epoch="1" num_updates="0" have-qu
 </lrm_resource></lrm_resources></lrm></node_state>
 </status></cib>"#;
 
-fn home(state: &str) -> Home {
-    let home = Home::new();
-    home.put(&DOCUMENT.replace("$state", state));
+fn home(state: &str) -> TestDir {
+    let home = TestDir::new();
+    home.set_cib(&DOCUMENT.replace("$state", state));
     home
 }
 

@@ -1,7 +1,7 @@
 //! Tests that plans, checkpoints and reports mask secrets, and that output meant to be applied
 //! again does not.
 
-use super::home::Home;
+use super::home::TestDir;
 
 const AGENT: &str = r#"#!/bin/sh
 echo '<resource-agent name="Address"><parameters><parameter name="pin" private="1"/><parameter name="url"/>
@@ -9,14 +9,14 @@ echo '<resource-agent name="Address"><parameters><parameter name="pin" private="
 "#;
 
 /// Returns a test directory with two checkpoints, between which three secrets changed.
-fn home() -> Home {
-    let home = Home::new();
+fn home() -> TestDir {
+    let home = TestDir::new();
     home.write("ocf/resource.d/test/Address", AGENT);
-    home.quietly(&[
+    home.assert_silent(&[
         "resource create A ocf:test:Address pin=hush1 password=hush2 url=db://u:hush3@db",
     ]);
     home.write("var/lib/pacemaker/cib/cib-1.raw", &home.document());
-    home.quietly(&["resource update A pin=hush4 password=hush5 url=db://u:hush6@db"]);
+    home.assert_silent(&["resource update A pin=hush4 password=hush5 url=db://u:hush6@db"]);
     home.write("var/lib/pacemaker/cib/cib-2.raw", &home.document());
     home
 }

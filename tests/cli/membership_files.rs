@@ -1,12 +1,14 @@
 //! Tests how `cluster setup`, `quorum update` and `quorum device` edit `corosync.conf` without a
 //! running cluster.
 
-use crate::home::Home;
+use crate::home::TestDir;
 
 const END: &str = "Error: Errors have occurred, therefore pcs is unable to continue\nexit 1\n";
 
 fn setup(words: &str) -> String {
-    Home::new().bare(&format!("cluster setup {words} --no-cluster-uuid --corosync_conf=new.conf"))
+    TestDir::new().pcs_without_file(&format!(
+        "cluster setup {words} --no-cluster-uuid --corosync_conf=new.conf"
+    ))
 }
 
 fn refused(words: &str, texts: &[&str]) {
@@ -99,9 +101,12 @@ fn options_of_links_are_judged_together() {
         ],
     );
     // An option with its default value is not written.
-    let home = Home::new();
+    let home = TestDir::new();
     let words = format!("{nodes} transport udp link broadcast=0");
-    assert_eq!(home.bare(&format!("cluster setup {words} --corosync_conf=new.conf")), "");
+    assert_eq!(
+        home.pcs_without_file(&format!("cluster setup {words} --corosync_conf=new.conf")),
+        ""
+    );
     assert!(!home.read("new.conf").contains("interface"));
 }
 
@@ -126,9 +131,14 @@ fn groups_of_options_come_once_and_where_they_belong() {
 
 #[test]
 fn a_window_needs_what_it_is_of() {
-    let home = Home::new();
-    assert_eq!(home.bare("cluster setup c n1 addr=127.0.0.1 --corosync_conf=c.conf"), "");
-    let update = |words: &str| home.bare(&format!("quorum update {words} --corosync_conf=c.conf"));
+    let home = TestDir::new();
+    assert_eq!(
+        home.pcs_without_file("cluster setup c n1 addr=127.0.0.1 --corosync_conf=c.conf"),
+        ""
+    );
+    let update = |words: &str| {
+        home.pcs_without_file(&format!("quorum update {words} --corosync_conf=c.conf"))
+    };
     let needed = "Error: If quorum option 'last_man_standing_window' is enabled, quorum option 'last_man_standing' must be enabled as well\n";
     assert_eq!(update("last_man_standing_window=5"), format!("{needed}{END}"));
     assert_eq!(
@@ -142,9 +152,14 @@ fn a_window_needs_what_it_is_of() {
 
 #[test]
 fn an_arbiter_has_the_votes_that_its_algorithm_gives() {
-    let home = Home::new();
-    assert_eq!(home.bare("cluster setup c n1 addr=127.0.0.1 --corosync_conf=c.conf"), "");
-    let device = |words: &str| home.bare(&format!("quorum device {words} --corosync_conf=c.conf"));
+    let home = TestDir::new();
+    assert_eq!(
+        home.pcs_without_file("cluster setup c n1 addr=127.0.0.1 --corosync_conf=c.conf"),
+        ""
+    );
+    let device = |words: &str| {
+        home.pcs_without_file(&format!("quorum device {words} --corosync_conf=c.conf"))
+    };
     assert_eq!(device("add model net host=q algorithm=ffsplit"), "");
     assert_eq!(
         device("update votes=2 --force"),
@@ -161,13 +176,13 @@ fn an_arbiter_has_the_votes_that_its_algorithm_gives() {
 
 #[test]
 fn an_option_is_given_once() {
-    let home = Home::new();
+    let home = TestDir::new();
     assert_eq!(
-        home.bare("quorum config --corosync_conf=a --corosync_conf=b"),
+        home.pcs_without_file("quorum config --corosync_conf=a --corosync_conf=b"),
         "Error: --corosync_conf can only be used once\nexit 1\n"
     );
     assert_eq!(
-        home.bare("quorum config --corosync_conf=none"),
+        home.pcs_without_file("quorum config --corosync_conf=none"),
         "Error: Unable to read none: No such file or directory\nexit 1\n"
     );
 }
@@ -182,14 +197,14 @@ fn a_link_over_sctp_works_with_a_warning() {
 
 #[test]
 fn the_command_that_makes_a_configuration_has_no_arbiter() {
-    let home = Home::new();
+    let home = TestDir::new();
     let file = "--corosync_conf=new.conf";
-    let made = home.bare(&format!(
+    let made = home.pcs_without_file(&format!(
         "cluster setup c n1 addr=1.0.0.1 transport knet link_mode=passive --no-cluster-uuid {file}"
     ));
     assert_eq!(made, "");
-    home.bare(&format!("quorum device add model net host=q algorithm=lms {file}"));
-    let shown = home.bare(&format!("cluster config --output-format=cmd {file}"));
+    home.pcs_without_file(&format!("quorum device add model net host=q algorithm=lms {file}"));
+    let shown = home.pcs_without_file(&format!("cluster config --output-format=cmd {file}"));
     assert!(shown.contains("  knet \\\n      link_mode=passive \\\n    crypto"), "{shown}");
     assert!(shown.contains("Warning: Quorum device configuration detected"), "{shown}");
 }

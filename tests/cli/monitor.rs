@@ -1,7 +1,7 @@
 //! Tests `crm_mon` and `crm_resource` on a CIB with a bundle, a partly active group and a failure.
 //! The expected output comes from Pacemaker 2.1.5, with the result names of 3.0.
 
-use super::home::Home;
+use super::home::TestDir;
 
 /// A two-node CIB in which one of two bundle replicas and one of two group members are running.
 const BOXED: &str = r#"<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9" epoch="8" num_updates="2" admin_epoch="0" have-quorum="1" dc-uuid="1">
@@ -66,8 +66,8 @@ const BOXED: &str = r#"<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.
 "#;
 
 fn boxed(line: &str) -> String {
-    let home = Home::new();
-    home.put(BOXED);
+    let home = TestDir::new();
+    home.set_cib(BOXED);
     home.tool(line, &[])
 }
 

@@ -1,6 +1,6 @@
 //! Tests that `crm_mon --output-as=html` has the same lists and colors as in Pacemaker 2.1.5.
 
-use super::home::Home;
+use super::home::TestDir;
 
 const STATUS: &str = r#"  <status>
     <node_state id="1" uname="ser1" in_ccm="true" crmd="online" join="member" expected="member"><lrm id="1"><lrm_resources>
@@ -11,15 +11,15 @@ const STATUS: &str = r#"  <status>
   </status>"#;
 
 fn page(words: &str) -> String {
-    let home = Home::new();
-    home.quietly(&[
+    let home = TestDir::new();
+    home.assert_silent(&[
         "resource create a ocf:test:Address ip=10.0.0.1 op monitor timeout=30s",
         "resource create b ocf:test:Address ip=10.0.0.2",
         "resource group add g b",
         "resource disable b",
         "node standby ser2",
     ]);
-    home.put(&home.document().replace("  <status/>", STATUS));
+    home.set_cib(&home.document().replace("  <status/>", STATUS));
     home.tool(&format!("crm_mon -1 --output-as=html {words}"), &[])
 }
 

@@ -1,16 +1,16 @@
 //! Tests the node and status commands.
 
-use crate::home::Home;
+use crate::home::TestDir;
 
 #[test]
 fn nodes_stand_by_and_come_back() {
-    let home = Home::new();
-    home.quietly(&["node standby ser2", "node attribute ser1 rack=r1"]);
+    let home = TestDir::new();
+    home.assert_silent(&["node standby ser2", "node attribute ser1 rack=r1"]);
     assert_eq!(
         home.pcs("node attribute"),
         "Node: ser1\n  Attributes: nodes-1\n    rack=r1\nNode: ser2\n  Attributes: nodes-2\n    standby=on\n"
     );
-    home.quietly(&["node unstandby ser2"]);
+    home.assert_silent(&["node unstandby ser2"]);
     assert_eq!(
         home.pcs("node standby ser3 --hints=always"),
         "Error: Node 'ser3' does not appear to exist in configuration\nHint: did you mean ser1?\nexit 1\n"
@@ -23,8 +23,8 @@ fn nodes_stand_by_and_come_back() {
 
 #[test]
 fn a_file_without_a_running_cluster_has_a_status_too() {
-    let home = Home::new();
-    home.quietly(&["resource create A ocf:test:Address ip=10.0.0.1 clone"]);
+    let home = TestDir::new();
+    home.assert_silent(&["resource create A ocf:test:Address ip=10.0.0.1 clone"]);
     let said = home.pcs("status");
     assert!(said.contains("  * OFFLINE: [ ser1 ser2 ]\n"), "{said}");
     assert!(said.contains("  * Clone Set: A-clone [A]:\n    * Stopped: [ ser1 ser2 ]\n"), "{said}");
@@ -35,7 +35,7 @@ fn a_file_without_a_running_cluster_has_a_status_too() {
 
 #[test]
 fn the_status_of_a_file_says_what_a_cluster_could_not_do_with_it() {
-    let home = Home::new();
+    let home = TestDir::new();
     assert!(!home.pcs("status").contains("Configuration invalid"));
     home.pcs("property set stonith-enabled=true --force");
     let said = home.pcs("status");
@@ -49,8 +49,8 @@ fn the_status_of_a_file_says_what_a_cluster_could_not_do_with_it() {
 
 #[test]
 fn a_node_gets_another_name_wherever_it_is_named() {
-    let home = Home::new();
-    home.quietly(&["resource create A ocf:test:Address ip=10.0.0.1"]);
+    let home = TestDir::new();
+    home.assert_silent(&["resource create A ocf:test:Address ip=10.0.0.1"]);
     home.pcs("stonith level add 1 ser2 F --force");
     home.pcs("constraint location A prefers ser2=10");
     home.pcs("constraint location A rule score=5 #uname~eq~ser2");
@@ -70,8 +70,8 @@ fn a_node_gets_another_name_wherever_it_is_named() {
 
 #[test]
 fn agents_are_tried_by_hand_only_where_that_makes_sense() {
-    let home = Home::new();
-    home.quietly(&[
+    let home = TestDir::new();
+    home.assert_silent(&[
         "resource create A ocf:test:Address ip=10.0.0.1",
         "resource create B ocf:test:Address ip=10.0.0.2",
         "resource group add G A B",
@@ -92,9 +92,9 @@ fn agents_are_tried_by_hand_only_where_that_makes_sense() {
 
 #[test]
 fn an_agent_run_by_hand_says_how_it_ended() {
-    let home = Home::new();
-    home.quietly(&["resource create A ocf:test:Address ip=10.0.0.1"]);
-    home.quietly(&["resource create B ocf:test:Address ip=10.0.0.2 clone"]);
+    let home = TestDir::new();
+    home.assert_silent(&["resource create A ocf:test:Address ip=10.0.0.1"]);
+    home.assert_silent(&["resource create B ocf:test:Address ip=10.0.0.2 clone"]);
     let word =
         |what: &str, id: &str| format!("Operation {what} for {id} (ocf:test:Address) returned");
     let fine = format!("{} 0 (ok)\n", word("force-start", "A"));
@@ -116,7 +116,7 @@ fn an_agent_run_by_hand_says_how_it_ended() {
             word("force-promote", "A")
         )
     );
-    home.quietly(&["resource group add G A"]);
+    home.assert_silent(&["resource group add G A"]);
     assert_eq!(
         home.tool("crm_resource -r G --force-stop", &[]),
         "crm_resource: Sorry, the force-stop option doesn't support group resources\nError \
@@ -126,8 +126,8 @@ fn an_agent_run_by_hand_says_how_it_ended() {
 
 #[test]
 fn an_agent_run_by_hand_has_the_time_that_the_cluster_would_give_it() {
-    let home = Home::new();
-    home.quietly(&["resource create A ocf:test:Address ip=10.0.0.1"]);
+    let home = TestDir::new();
+    home.assert_silent(&["resource create A ocf:test:Address ip=10.0.0.1"]);
     let late = "Operation force-demote for A (ocf:test:Address) could not be executed (Timed Out: \
                 Resource agent did not exit within specified timeout)\nstill busy\n";
     let late_tool =
@@ -142,7 +142,7 @@ fn an_agent_run_by_hand_has_the_time_that_the_cluster_would_give_it() {
 
 #[test]
 fn a_file_has_no_node_of_its_own_whatever_is_waited_for() {
-    let home = Home::new();
+    let home = TestDir::new();
     for command in ["standby", "unmaintenance"] {
         assert_eq!(
             home.pcs(&format!("node {command} --wait=x")),
@@ -153,12 +153,12 @@ fn a_file_has_no_node_of_its_own_whatever_is_waited_for() {
 
 #[test]
 fn utilization_without_a_placement_strategy_has_a_warning_in_text() {
-    let home = Home::new();
+    let home = TestDir::new();
     let warns = |line: &str| home.pcs(line).contains("has no effect until");
     for rest in ["ser1 cpu=2", "", "ser1", "--output-format=text"] {
         assert!(warns(&format!("node utilization {rest}")), "{rest}");
     }
     assert!(!warns("node utilization --output-format=cmd"));
-    home.quietly(&["property set placement-strategy=balanced"]);
+    home.assert_silent(&["property set placement-strategy=balanced"]);
     assert!(!warns("node utilization"));
 }

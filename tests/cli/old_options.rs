@@ -1,11 +1,11 @@
 //! Tests undocumented and version-specific options of Pacemaker's tools that agents and scripts
 //! use. The expected output comes from Pacemaker 2.1.5 and 3.0.0.
 
-use crate::home::Home;
+use crate::home::TestDir;
 
-fn home() -> Home {
-    let home = Home::new();
-    home.quietly(&["resource create db ocf:test:Address ip=10.0.0.1 --no-default-ops"]);
+fn home() -> TestDir {
+    let home = TestDir::new();
+    home.assert_silent(&["resource create db ocf:test:Address ip=10.0.0.1 --no-default-ops"]);
     home
 }
 
@@ -107,7 +107,7 @@ fn the_options_of_the_cluster_and_of_resources_are_listed() {
 #[test]
 fn descriptions_of_resources_are_shown_where_they_are_asked_for() {
     let home = home();
-    home.put(&home.document().replace("id=\"db\"", "id=\"db\" description=\"the data\""));
+    home.set_cib(&home.document().replace("id=\"db\"", "id=\"db\" description=\"the data\""));
     let lines = home.tool("crm_mon -1r --show-description", &[]);
     assert!(lines.contains("  * db\t(ocf:test:Address):\t Stopped (the data)\n"), "{lines}");
     assert!(!home.tool("crm_mon -1r", &[]).contains("the data"));

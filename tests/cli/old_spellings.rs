@@ -1,11 +1,11 @@
 //! Tests that deprecated command names still work and mention their replacements.
 
-use crate::home::Home;
+use crate::home::TestDir;
 
 #[test]
 fn old_spellings_do_what_they_did() {
-    let home = Home::new();
-    home.quietly(&["resource create A ocf:test:Address ip=10.0.0.1"]);
+    let home = TestDir::new();
+    home.assert_silent(&["resource create A ocf:test:Address ip=10.0.0.1"]);
     for (line, first) in [
         ("property show", "Cluster Properties: cib-bootstrap-options"),
         ("resource show A", "Resource: A (class=ocf provider=test type=Address)"),
@@ -26,10 +26,10 @@ fn old_spellings_do_what_they_did() {
             "Deprecation Warning: the role 'Master' is called 'Promoted' now",
         ),
     ] {
-        let said = home.pcs(line);
-        assert!(said.starts_with(first), "pcs {line}: {said}");
-        assert!(said.contains("Deprecation Warning: "), "pcs {line}: {said}");
-        assert!(!said.contains("exit "), "pcs {line}: {said}");
+        let output = home.pcs(line);
+        assert!(output.starts_with(first), "pcs {line}: {output}");
+        assert!(output.contains("Deprecation Warning: "), "pcs {line}: {output}");
+        assert!(!output.contains("exit "), "pcs {line}: {output}");
     }
     for (line, today) in [
         (
@@ -45,16 +45,16 @@ fn old_spellings_do_what_they_did() {
             "promoted-max=\"1\"",
         ),
     ] {
-        let said = home.pcs(line);
-        assert!(said.contains("is called '"), "pcs {line}: {said}");
-        assert!(!said.contains("exit "), "pcs {line}: {said}");
+        let output = home.pcs(line);
+        assert!(output.contains("is called '"), "pcs {line}: {output}");
+        assert!(!output.contains("exit "), "pcs {line}: {output}");
         assert!(home.document().contains(today), "pcs {line}: {}", home.document());
     }
     for old in ["Master", "Slave", "role=\"master\"", "masters"] {
         assert!(!home.document().contains(old), "{old}: {}", home.document());
     }
     assert!(home.pcs("resource status").contains("Clone Set: M [A] (promotable):"));
-    let said = home.host("cluster certkey nothing.pem nothing.pem");
-    assert!(said.starts_with("Deprecation Warning: 'pcs cluster certkey' is now"), "{said}");
-    assert!(said.contains("nothing.pem"), "{said}");
+    let output = home.host("cluster certkey nothing.pem nothing.pem");
+    assert!(output.starts_with("Deprecation Warning: 'pcs cluster certkey' is now"), "{output}");
+    assert!(output.contains("nothing.pem"), "{output}");
 }

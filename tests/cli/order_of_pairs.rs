@@ -1,10 +1,10 @@
 //! Tests that new attributes are written in the same order as by pcs: either as typed or sorted by
 //! name.
 
-use crate::home::Home;
+use crate::home::TestDir;
 
 /// Returns the names of the `nvpair` elements in a set, in document order.
-fn names(home: &Home, set: &str) -> Vec<String> {
+fn names(home: &TestDir, set: &str) -> Vec<String> {
     let document = cib::parse(&home.document()).expect("a document");
     let set = document.find_id(set).expect("a set");
     let pairs = set.children_named("nvpair");
@@ -49,8 +49,8 @@ fn new_attributes_stand_as_typed_or_sorted() {
         ("alert create path=/x id=L options b=1 a=1", "L-instance_attributes", "a b"),
     ];
     for (command, set, expected) in cases {
-        let home = Home::new();
-        home.quietly(&[
+        let home = TestDir::new();
+        home.assert_silent(&[
             "resource create B ocf:test:Address ip=10.0.0.2",
             "resource create C ocf:test:Address ip=10.0.0.3",
             "resource clone C",

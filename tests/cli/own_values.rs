@@ -1,7 +1,7 @@
 //! Tests which value takes effect, and where it is changed, given attribute sets with scores and
 //! rules, templates, groups and clones. The expected output comes from Pacemaker 2.1.5 and 3.0.0.
 
-use crate::home::Home;
+use crate::home::TestDir;
 
 const DOCUMENT: &str = r#"<cib admin_epoch="0" epoch="1" num_updates="0" have-quorum="1" validate-with="pacemaker-3.9">
   <configuration>
@@ -52,10 +52,10 @@ const DOCUMENT: &str = r#"<cib admin_epoch="0" epoch="1" num_updates="0" have-qu
 
 const AGENT: &str = "#!/bin/sh\necho \"x=$OCF_RESKEY_x y=$OCF_RESKEY_y\"\nexit 1\n";
 
-fn home() -> Home {
+fn home() -> TestDir {
     use std::os::unix::fs::PermissionsExt as _;
-    let home = Home::new();
-    home.put(DOCUMENT);
+    let home = TestDir::new();
+    home.set_cib(DOCUMENT);
     home.write("ocf/resource.d/test/Shown", AGENT);
     let agent = home.path("ocf/resource.d/test/Shown");
     std::fs::set_permissions(agent, std::fs::Permissions::from_mode(0o755))
@@ -160,7 +160,7 @@ fn a_cloned_group_is_where_its_instances_are() {
     let status = r#"<status><node_state id="2" uname="ser2" in_ccm="true" crmd="online" join="member" expected="member"><lrm id="2"><lrm_resources>
         <lrm_resource id="k1" class="ocf" provider="test" type="Shown"><lrm_rsc_op id="k1_last_0" operation_key="k1_start_0" operation="start" transition-key="1:1:0:x" transition-magic="0:0;1:1:0:x" call-id="2" rc-code="0" op-status="0" interval="0"/></lrm_resource>
         </lrm_resources></lrm></node_state></status>"#;
-    home.put(&DOCUMENT.replace("<status/>", status));
+    home.set_cib(&DOCUMENT.replace("<status/>", status));
     assert_eq!(home.tool("crm_resource -W -r k", &[]), "resource k is running on: ser2\n");
     assert!(home.tool("crm_resource --why -r k", &[]).starts_with("Resource k is running\n"));
 }
@@ -184,7 +184,7 @@ fn a_picture_has_the_parts_and_resources_that_are_asked_for() {
     let tag = "<tags><tag id=\"both\"><obj_ref id=\"user\"/><obj_ref id=\"g2\"/></tag></tags></configuration>";
     let ban =
         "<rsc_location id=\"never\" rsc=\"G\" node=\"ser1\" score=\"-INFINITY\"/></constraints>";
-    home.put(&DOCUMENT.replace("</configuration>", tag).replace("</constraints>", ban));
+    home.set_cib(&DOCUMENT.replace("</configuration>", tag).replace("</constraints>", ban));
     let shown = home.tool("crm_mon -1r --resource both --exclude=all --include=resources", &[]);
     assert!(shown.contains("* user\t") && shown.contains("* g2\t"), "{shown}");
     assert!(!shown.contains("* g1\t") && !shown.contains("* sets\t"), "{shown}");

@@ -1,6 +1,6 @@
 //! Tests `--plan`, which shows the effects of a command without applying it.
 
-use crate::home::Home;
+use crate::home::TestDir;
 
 const STATUS: &str = r#"<status>
 <node_state id="1" uname="ser1" in_ccm="true" crmd="online" join="member" expected="member"><lrm id="1"><lrm_resources>
@@ -14,10 +14,10 @@ transition-magic="0:0;1:1:0:u"/></lrm_resource></lrm_resources></lrm></node_stat
 
 /// Returns a cluster with two online nodes and an address that has moved from the second to the
 /// first.
-fn running() -> Home {
-    let home = Home::new();
-    home.quietly(&["resource create IP ocf:test:Address ip=10.0.0.1 --no-default-ops"]);
-    home.put(&home.document().replace("<status/>", STATUS));
+fn running() -> TestDir {
+    let home = TestDir::new();
+    home.assert_silent(&["resource create IP ocf:test:Address ip=10.0.0.1 --no-default-ops"]);
+    home.set_cib(&home.document().replace("<status/>", STATUS));
     home
 }
 
@@ -62,7 +62,7 @@ fn a_change_that_moves_nothing_says_so() {
 
 #[test]
 fn a_document_without_nodes_online_says_why_nothing_would_be_done() {
-    let home = Home::new();
+    let home = TestDir::new();
     let text = home.pcs("resource create IP ocf:test:Address ip=10.0.0.1 --plan");
     assert!(
         text.contains("No node of this configuration is online, so nothing would be started"),
@@ -107,16 +107,16 @@ fn there_is_no_plan_of_what_changes_nothing_or_not_only_the_configuration() {
         );
     }
     assert_eq!(
-        home.bare("cluster sync --plan"),
+        home.pcs_without_file("cluster sync --plan"),
         "Error: Specified option '--plan' is not supported in this command\nexit 1\n"
     );
 }
 
 #[test]
 fn what_would_be_written_to_corosync_conf_is_shown_and_not_written() {
-    let home = Home::new();
+    let home = TestDir::new();
     let setup = "cluster setup c n1 addr=10.0.0.1 n2 addr=10.0.0.2 --corosync_conf=new.conf";
-    let planned = home.bare(&format!("{setup} --plan"));
+    let planned = home.pcs_without_file(&format!("{setup} --plan"));
     assert!(
         planned.starts_with("Plan (nothing has been changed):\n  Write 'new.conf':\n")
             && planned.contains("    +     cluster_name: c\n")
@@ -124,19 +124,20 @@ fn what_would_be_written_to_corosync_conf_is_shown_and_not_written() {
         "{planned}"
     );
     let update = "quorum update wait_for_all=1 --corosync_conf=new.conf";
-    assert!(home.bare(update).contains("No such file"), "the plan wrote the file");
-    assert_eq!(home.bare(setup), "");
+    assert!(home.pcs_without_file(update).contains("No such file"), "the plan wrote the file");
+    assert_eq!(home.pcs_without_file(setup), "");
     assert_eq!(
-        home.bare(&format!("{update} --plan")),
+        home.pcs_without_file(&format!("{update} --plan")),
         "Plan (nothing has been changed):\n  Write 'new.conf':\n    +     wait_for_all: 1\n"
     );
-    assert_eq!(home.bare(update), "");
+    assert_eq!(home.pcs_without_file(update), "");
     assert_eq!(
-        home.bare(&format!("{update} --plan")),
+        home.pcs_without_file(&format!("{update} --plan")),
         "Nothing to do: the configuration is as asked already\n"
     );
-    let json = home
-        .bare("quorum update wait_for_all=0 --corosync_conf=new.conf --plan --output-format=json");
+    let json = home.pcs_without_file(
+        "quorum update wait_for_all=0 --corosync_conf=new.conf --plan --output-format=json",
+    );
     assert!(
         json.contains("\"nothing_to_do\": false") && json.contains("wait_for_all: 0"),
         "{json}"

@@ -1,11 +1,11 @@
 //! Tests cluster properties and defaults.
 
-use crate::home::Home;
+use crate::home::TestDir;
 
 #[test]
 fn properties_are_set_shown_and_unset() {
-    let home = Home::new();
-    home.quietly(&["property set no-quorum-policy=freeze", "property unset stonith-enabled"]);
+    let home = TestDir::new();
+    home.assert_silent(&["property set no-quorum-policy=freeze", "property unset stonith-enabled"]);
     assert_eq!(
         home.pcs("property"),
         "Cluster Properties: cib-bootstrap-options\n  no-quorum-policy=freeze\n"
@@ -18,9 +18,9 @@ fn properties_are_set_shown_and_unset() {
 
 #[test]
 fn a_property_of_a_further_set_is_not_at_its_default() {
-    let home = Home::new();
+    let home = TestDir::new();
     let further = r#"<cluster_property_set id="further"><nvpair id="t" name="stonith-timeout" value="120s"/></cluster_property_set></crm_config>"#;
-    home.put(&home.document().replace("</crm_config>", further));
+    home.set_cib(&home.document().replace("</crm_config>", further));
     let said = home.pcs("property config stonith-timeout");
     assert_eq!(said.trim_end(), "Cluster Properties: cib-bootstrap-options");
     assert!(home.pcs("property config stonith-action").contains("stonith-action=reboot (default)"));
@@ -28,27 +28,27 @@ fn a_property_of_a_further_set_is_not_at_its_default() {
 
 #[test]
 fn properties_that_slow_the_cluster_down_are_set_without_a_word() {
-    let home = Home::new();
+    let home = TestDir::new();
     for (name, value) in
         [("load-threshold", "50%"), ("node-action-limit", "3"), ("transition-delay", "5s")]
     {
-        home.quietly(&[&format!("property set {name}={value}")]);
+        home.assert_silent(&[&format!("property set {name}={value}")]);
         assert!(home.document().contains(name));
         assert_eq!(home.tool(&format!("crm_attribute --name {name} --update {value}"), &[]), "");
     }
-    home.quietly(&["property set cluster-recheck-interval=PT5M"]);
+    home.assert_silent(&["property set cluster-recheck-interval=PT5M"]);
 }
 
 #[test]
 fn a_count_may_have_a_plus_and_no_minus() {
-    let home = Home::new();
-    home.quietly(&["property set cluster-ipc-limit=+500"]);
+    let home = TestDir::new();
+    home.assert_silent(&["property set cluster-ipc-limit=+500"]);
     assert!(home.pcs("property set -- cluster-ipc-limit=-500").ends_with("exit 1\n"));
 }
 
 #[test]
 fn a_bad_property_is_refused_with_the_way_out() {
-    let home = Home::new();
+    let home = TestDir::new();
     assert_eq!(
         home.pcs("property set no-quorum-policy=bad"),
         "Error: 'bad' is not a valid no-quorum-policy value, use 'demote', 'fence', 'freeze', 'ignore', 'stop', 'suicide', use --force to override
@@ -62,7 +62,7 @@ exit 1
 
 #[test]
 fn defaults_have_sets_with_rules() {
-    let home = Home::new();
+    let home = TestDir::new();
     home.pcs("resource defaults update resource-stickiness=1");
     home.pcs("resource op defaults set create id=o meta timeout=9s rule op~monitor");
     assert_eq!(
@@ -77,7 +77,7 @@ fn defaults_have_sets_with_rules() {
 
 #[test]
 fn who_has_a_shared_disk_needs_no_time_of_the_watchdog() {
-    let home = Home::new();
+    let home = TestDir::new();
     let set = "property set stonith-watchdog-timeout=0";
     let refused = home.pcs(set);
     assert!(refused.contains("--force"), "{refused}");
@@ -87,11 +87,11 @@ fn who_has_a_shared_disk_needs_no_time_of_the_watchdog() {
 
 #[test]
 fn the_limit_for_fencings_is_a_property_like_any_other() {
-    let home = Home::new();
+    let home = TestDir::new();
     assert_eq!(home.pcs("property set fencing-limit=2"), "");
     let said = home.pcs("property config fencing-limit");
     assert!(said.contains("  fencing-limit=2\n"), "{said}");
-    let described = home.bare("property describe fencing-limit");
+    let described = home.pcs_without_file("property describe fencing-limit");
     assert!(described.starts_with("fencing-limit\n  Description: How many members"), "{described}");
     for bad in ["-1", "1.5", "many", "INFINITY"] {
         let said = home.pcs(&format!("property set fencing-limit={bad}"));
@@ -100,26 +100,26 @@ fn the_limit_for_fencings_is_a_property_like_any_other() {
             "{said}"
         );
     }
-    let offered = home.bare("completion answer -- property set fencing-");
+    let offered = home.pcs_without_file("completion answer -- property set fencing-");
     assert!(offered.contains("fencing-limit="), "{offered}");
 }
 
 #[test]
 fn a_list_of_properties_is_the_one_that_scripts_know() {
-    let said = Home::new().pcs("property set nosuch=1");
+    let said = TestDir::new().pcs("property set nosuch=1");
     assert!(said.contains("allowed options are: 'batch-limit'"), "{said}");
     assert!(!said.contains("fencing-limit"), "{said}");
-    let said = Home::new().pcs("property set cluster-ipc-limit=-5");
+    let said = TestDir::new().pcs("property set cluster-ipc-limit=-5");
     assert!(said.contains("use a positive integer or INFINITY"), "{said}");
 }
 
 #[test]
 fn a_property_is_named_once_unless_it_is_forced() {
-    let home = Home::new();
+    let home = TestDir::new();
     assert_eq!(
         home.pcs("property unset b a b a"),
         "Error: duplicate arguments: 'a', 'b'\nexit 1\n"
     );
-    home.quietly(&["property unset stonith-enabled stonith-enabled --force"]);
+    home.assert_silent(&["property unset stonith-enabled stonith-enabled --force"]);
     assert!(!home.document().contains("stonith-enabled"), "{}", home.document());
 }

@@ -7,7 +7,7 @@
 
 use std::path::Path;
 
-use crate::home::Home;
+use crate::home::TestDir;
 
 /// Returns the directory with the snapshots and their input files.
 fn folder() -> std::path::PathBuf {
@@ -31,7 +31,7 @@ fn lines(text: &str) -> Vec<String> {
 }
 
 /// Returns the lines of `text` that are not in `other`, each prefixed with `mark`.
-fn only(text: &str, other: &str, mark: char) -> String {
+fn lines_only_in(text: &str, other: &str, mark: char) -> String {
     let mut known = lines(other);
     let mut left = String::new();
     for line in lines(text) {
@@ -45,7 +45,7 @@ fn only(text: &str, other: &str, mark: char) -> String {
 
 /// Runs a command on fresh copies of its input files. Returns its output and the file changes.
 fn result(first: &str) -> String {
-    let home = Home::new();
+    let home = TestDir::new();
     let (files, command) = first.split_once(" | ").expect("files, a bar and a command");
     let mut line = String::new();
     for name in files.split_whitespace().filter(|name| *name != "-") {
@@ -57,12 +57,12 @@ fn result(first: &str) -> String {
         line.push_str(&format!("{option} {name} "));
     }
     home.write("var/lib/pcsd/known-hosts", include_str!("recorded/known-hosts"));
-    let mut text = home.bare(&format!("{line}{command}"));
-    for name in files.split_whitespace().filter(|name| home.has(name)) {
+    let mut text = home.pcs_without_file(&format!("{line}{command}"));
+    for name in files.split_whitespace().filter(|name| home.exists(name)) {
         let before = std::fs::read_to_string(folder().join(name)).unwrap_or_default();
         let after = home.read(name);
-        text.push_str(&only(&before, &after, '-'));
-        text.push_str(&only(&after, &before, '+'));
+        text.push_str(&lines_only_in(&before, &after, '-'));
+        text.push_str(&lines_only_in(&after, &before, '+'));
     }
     text
 }

@@ -1,12 +1,12 @@
 //! Tests that the output for resources in groups, clones and tags matches pcs
 //! (`tests/compare/pcs`).
 
-use crate::borderline::{CLOSING, addresses, refused};
-use crate::home::Home;
+use crate::borderline::{ERROR_TRAILER, addresses, assert_refused};
+use crate::home::TestDir;
 
-fn home() -> Home {
+fn home() -> TestDir {
     let home = addresses(&["A", "B", "C", "F"]);
-    home.quietly(&["resource group add G C", "resource group add H F"]);
+    home.assert_silent(&["resource group add G C", "resource group add H F"]);
     home.pcs("resource clone H meta interleave=true");
     home
 }
@@ -15,9 +15,9 @@ fn home() -> Home {
 fn a_tag_counts_as_what_it_is_on() {
     let home = home();
     let device = "<primitive id=\"S\" class=\"stonith\" type=\"fence_x\"/></resources>";
-    home.put(&home.document().replace("</resources>", device));
-    home.quietly(&["tag create T A S", "tag create U A"]);
-    refused(
+    home.set_cib(&home.document().replace("</resources>", device));
+    home.assert_silent(&["tag create T A S", "tag create U A"]);
+    assert_refused(
         &home,
         &[
             (
@@ -35,13 +35,13 @@ fn a_tag_counts_as_what_it_is_on() {
             ),
         ],
     );
-    home.quietly(&["resource disable U"]);
+    home.assert_silent(&["resource disable U"]);
 }
 
 #[test]
 fn what_is_no_resource_is_told_apart_from_what_is_not_there() {
     let home = home();
-    home.quietly(&["tag create T A"]);
+    home.assert_silent(&["tag create T A"]);
     home.pcs("constraint location A prefers ser1");
     for (line, text) in [
         (
@@ -55,20 +55,20 @@ fn what_is_no_resource_is_told_apart_from_what_is_not_there() {
             .split(' ')
             .find(|word| word.len() == 1 && *word != "G")
             .unwrap_or("location-A-ser1-INFINITY");
-        refused(&home, &[(line, &format!("Error: '{id}' {text}\n{CLOSING}"))]);
+        assert_refused(&home, &[(line, &format!("Error: '{id}' {text}\n{ERROR_TRAILER}"))]);
     }
 }
 
 #[test]
 fn what_is_wrong_with_a_group_is_told_once() {
-    refused(
+    assert_refused(
         &home(),
         &[
-            ("resource group add A B B", &format!("Error: 'A' is not a group\n{CLOSING}")),
+            ("resource group add A B B", &format!("Error: 'A' is not a group\n{ERROR_TRAILER}")),
             (
                 "resource group add G H-clone --before C",
                 &format!(
-                    "Error: 'H-clone' is a clone resource, clone resources cannot be put into a group\n{CLOSING}"
+                    "Error: 'H-clone' is a clone resource, clone resources cannot be put into a group\n{ERROR_TRAILER}"
                 ),
             ),
         ],
@@ -79,7 +79,7 @@ fn what_is_wrong_with_a_group_is_told_once() {
 fn a_guest_node_takes_more_than_a_meta_attribute_of_a_group_or_clone() {
     let text = "Error: this command is not sufficient for creating a guest node, use 'pcs cluster node add-guest', \
                 use --force to override\nError: Errors have occurred, therefore pcs is unable to continue";
-    refused(&home(), &[("resource meta G remote-node=x", text)]);
+    assert_refused(&home(), &[("resource meta G remote-node=x", text)]);
 }
 
 #[test]
@@ -94,24 +94,24 @@ fn the_only_member_of_a_group_is_shown_once() {
 #[test]
 fn the_only_member_of_a_cloned_group_stands_behind_what_the_clone_has() {
     let home = home();
-    home.quietly(&["resource ungroup H"]);
+    home.assert_silent(&["resource ungroup H"]);
     let document = home.document();
     assert!(document.find("H-clone-meta_attributes") < document.find("<primitive id=\"F\""));
 }
 
 #[test]
 fn an_update_leaves_a_list_of_operations() {
-    let home = Home::new();
+    let home = TestDir::new();
     let resource = "<resources><primitive id=\"A\" class=\"ocf\" provider=\"test\" type=\"Address\"/></resources>";
-    home.put(&home.document().replace("<resources/>", resource));
-    home.quietly(&["resource update A ip=10.0.0.9"]);
+    home.set_cib(&home.document().replace("<resources/>", resource));
+    home.assert_silent(&["resource update A ip=10.0.0.9"]);
     assert!(home.document().contains("<operations/>"), "{}", home.document());
 }
 
 #[test]
 fn relocating_on_a_file_says_what_would_come_and_go() {
-    let home = Home::new();
-    home.put(include_str!("searched/state.xml"));
+    let home = TestDir::new();
+    home.set_cib(include_str!("searched/state.xml"));
     home.pcs("node unstandby ser2");
     home.pcs("constraint location ClusterIP prefers ser2");
     let before = home.read("cib.xml");
@@ -178,17 +178,17 @@ fn all_that_is_wrong_with_operations_is_told_in_the_order_of_pcs() {
 
 #[test]
 fn a_level_that_is_no_number_is_not_there_to_be_removed() {
-    refused(
+    assert_refused(
         &home(),
         &[
             (
                 "stonith level remove x",
-                &format!("Error: Fencing level at level 'x' does not exist\n{CLOSING}"),
+                &format!("Error: Fencing level at level 'x' does not exist\n{ERROR_TRAILER}"),
             ),
             (
                 "stonith level add x ser1 Z id=1b --force",
                 &format!(
-                    "Error: invalid fencing level id '1b', '1' is not a valid first character for a fencing level id\nError: 'x' is not a valid level value, use 1..9\nWarning: Stonith resource(s) 'Z' do not exist\n{CLOSING}"
+                    "Error: invalid fencing level id '1b', '1' is not a valid first character for a fencing level id\nError: 'x' is not a valid level value, use 1..9\nWarning: Stonith resource(s) 'Z' do not exist\n{ERROR_TRAILER}"
                 ),
             ),
         ],
@@ -214,10 +214,10 @@ fn an_agent_that_is_not_there_can_be_cloned_by_force_only() {
 fn a_level_is_for_a_node_whose_name_follows_a_percent_sign_and_needs_a_device() {
     let home = home();
     let device = "<primitive id=\"S\" class=\"stonith\" type=\"fence_x\"/></resources>";
-    home.put(&home.document().replace("</resources>", device));
-    home.quietly(&["stonith level add 1 %ser1 S"]);
+    home.set_cib(&home.document().replace("</resources>", device));
+    home.assert_silent(&["stonith level add 1 %ser1 S"]);
     assert!(home.document().contains("target=\"ser1\""), "{}", home.document());
-    refused(
+    assert_refused(
         &home,
         &[
             (
@@ -234,7 +234,7 @@ fn a_level_is_for_a_node_whose_name_follows_a_percent_sign_and_needs_a_device() 
 
 #[test]
 fn each_resource_that_is_not_there_to_be_relocated_is_named() {
-    refused(
+    assert_refused(
         &home(),
         &[(
             "resource relocate dry-run X Y --hints=never",
@@ -266,7 +266,7 @@ fn each_resource_that_is_not_there_has_a_warning() {
 
 #[test]
 fn all_that_is_wrong_with_an_interval_of_failures_is_told() {
-    refused(
+    assert_refused(
         &home(),
         &[(
             "resource failcount show A interval=x",
@@ -287,7 +287,7 @@ fn an_agent_that_is_not_there_is_told_before_a_wait_that_is_not_possible() {
 
 #[test]
 fn operations_of_the_wrong_kind_are_refused_before_words_are_missed() {
-    refused(
+    assert_refused(
         &home(),
         &[(
             "stonith op add A",
@@ -304,9 +304,15 @@ fn each_character_that_an_id_may_not_have_is_told() {
         )
     };
     let answer = home().pcs("stonith level add 1 ser1 1,F");
-    assert_eq!(answer, format!("{}{}{CLOSING}\nexit 1\n", said("1", "first "), said(",", "")));
+    assert_eq!(
+        answer,
+        format!("{}{}{ERROR_TRAILER}\nexit 1\n", said("1", "first "), said(",", ""))
+    );
     let line = "resource bundle create B container docker image=x port-map id=B port=80";
-    assert_eq!(Home::new().pcs(line), format!("Error: 'B' already exists\n{CLOSING}\nexit 1\n"));
+    assert_eq!(
+        TestDir::new().pcs(line),
+        format!("Error: 'B' already exists\n{ERROR_TRAILER}\nexit 1\n")
+    );
 }
 
 #[test]
@@ -329,8 +335,8 @@ fn a_command_whose_options_went_says_where_to_read_of_it() {
 
 #[test]
 fn options_with_blanks_are_quoted_as_a_whole_in_commands() {
-    let home = Home::new();
-    home.quietly(&[
+    let home = TestDir::new();
+    home.assert_silent(&[
         "resource create A ocf:test:Address ip=10.0.0.1 nic=a~b op monitor interval=5s",
     ]);
     let commands = home.pcs("resource config A --output-format=cmd");
@@ -351,8 +357,8 @@ fn a_resource_without_utilization_is_not_listed_with_it() {
 
 #[test]
 fn an_operation_of_a_new_resource_has_no_check_level_without_a_value() {
-    let home = Home::new();
-    home.quietly(&[
+    let home = TestDir::new();
+    home.assert_silent(&[
         "resource create A ocf:test:Address ip=1 op monitor interval=5 OCF_CHECK_LEVEL=",
     ]);
     assert!(!home.document().contains("OCF_CHECK_LEVEL"), "{}", home.document());

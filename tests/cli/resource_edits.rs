@@ -1,20 +1,20 @@
 //! Tests rejected resource changes and the side effects of accepted ones.
 
-use crate::home::Home;
+use crate::home::TestDir;
 
 const IP: &str = "resource create IP ocf:test:Address ip=10.0.0.1";
 const END: &str = "Error: Errors have occurred, therefore pcs is unable to continue\nexit 1\n";
 
-fn home() -> Home {
-    let home = Home::new();
-    home.quietly(&[IP, "resource create B ocf:test:Address ip=10.0.0.2"]);
+fn home() -> TestDir {
+    let home = TestDir::new();
+    home.assert_silent(&[IP, "resource create B ocf:test:Address ip=10.0.0.2"]);
     home
 }
 
 #[test]
 fn what_names_a_clone_goes_when_it_is_taken_apart() {
     let home = home();
-    home.quietly(&["resource clone IP", "tag create T IP-clone B"]);
+    home.assert_silent(&["resource clone IP", "tag create T IP-clone B"]);
     home.pcs("constraint location IP-clone prefers ser1");
     home.pcs("constraint order IP-clone then B");
     assert_eq!(home.pcs("resource unclone IP"), "");
@@ -27,7 +27,7 @@ fn what_names_a_clone_goes_when_it_is_taken_apart() {
 #[test]
 fn a_clone_takes_no_id_that_something_has() {
     let home = home();
-    home.quietly(&["acl role create reader", "acl user create alice reader"]);
+    home.assert_silent(&["acl role create reader", "acl user create alice reader"]);
     for id in ["alice", "reader", "B"] {
         assert_eq!(
             home.pcs(&format!("resource clone IP {id}")),
@@ -40,7 +40,7 @@ fn a_clone_takes_no_id_that_something_has() {
 #[test]
 fn a_member_of_a_clone_or_bundle_is_put_into_no_group() {
     let home = home();
-    home.quietly(&["resource clone IP"]);
+    home.assert_silent(&["resource clone IP"]);
     assert_eq!(
         home.pcs("resource group add B IP no"),
         format!(
@@ -96,25 +96,28 @@ fn a_guest_node_is_not_made_by_a_meta_attribute_alone() {
         home.pcs("resource update IP meta remote-node=g"),
         format!("Error: {refused}, use --force to override\n{END}")
     );
-    let said = home.pcs("resource update IP meta remote-node=g --force");
-    assert!(said.starts_with(&format!("Warning: {refused}\n")), "{said}");
-    let said = home.pcs("resource update IP meta remote-node=");
-    assert!(said.contains("not sufficient for removing a guest node"), "{said}");
+    let output = home.pcs("resource update IP meta remote-node=g --force");
+    assert!(output.starts_with(&format!("Warning: {refused}\n")), "{output}");
+    let output = home.pcs("resource update IP meta remote-node=");
+    assert!(output.contains("not sufficient for removing a guest node"), "{output}");
     home.pcs("resource update IP meta remote-node= --force");
     // Removing `remote-node` gives the same message even if the resource is not a guest node.
     for line in ["resource update IP meta remote-node=", "resource meta IP remote-node="] {
-        let said = home.pcs(line);
-        assert!(said.contains("not sufficient for removing a guest node"), "{line}: {said}");
-        assert!(said.ends_with("exit 1\n"), "{line}: {said}");
-        let said = home.pcs(&format!("{line} --force"));
-        assert!(said.starts_with("Warning: ") && !said.contains("exit"), "{line}: {said}");
+        let output = home.pcs(line);
+        assert!(output.contains("not sufficient for removing a guest node"), "{line}: {output}");
+        assert!(output.ends_with("exit 1\n"), "{line}: {output}");
+        let output = home.pcs(&format!("{line} --force"));
+        assert!(output.starts_with("Warning: ") && !output.contains("exit"), "{line}: {output}");
     }
 }
 
 #[test]
 fn an_option_the_agent_does_not_know_is_refused_when_it_is_taken_away_too() {
-    let said = home().pcs("resource update IP bogus=");
-    assert!(said.starts_with("Error: invalid resource option 'bogus', allowed options"), "{said}");
+    let output = home().pcs("resource update IP bogus=");
+    assert!(
+        output.starts_with("Error: invalid resource option 'bogus', allowed options"),
+        "{output}"
+    );
 }
 
 #[test]
@@ -175,7 +178,7 @@ fn fencing_levels_are_named_by_target_or_device() {
 #[test]
 fn a_tag_is_changed_when_all_of_it_makes_sense() {
     let home = home();
-    home.quietly(&["tag create T IP"]);
+    home.assert_silent(&["tag create T IP"]);
     assert_eq!(
         home.pcs("tag update T add B B remove B --after IP"),
         format!(
@@ -200,32 +203,32 @@ fn a_tag_is_changed_when_all_of_it_makes_sense() {
 #[test]
 fn remote_and_guest_nodes_have_names_of_their_own() {
     let home = home();
-    let said = home.pcs("cluster node add-remote 1r 10.0.0.7");
+    let output = home.pcs("cluster node add-remote 1r 10.0.0.7");
     assert!(
-        said.contains("Error: invalid resource name '1r', '1' is not a valid first character"),
-        "{said}"
+        output.contains("Error: invalid resource name '1r', '1' is not a valid first character"),
+        "{output}"
     );
     home.pcs("cluster node add-guest g IP remote-addr=10.0.0.9");
-    let said = home.pcs("cluster node add-guest g2 B remote-addr=10.0.0.9");
+    let output = home.pcs("cluster node add-guest g2 B remote-addr=10.0.0.9");
     assert!(
-        said.contains("Error: Node address '10.0.0.9' is already used by existing nodes"),
-        "{said}"
+        output.contains("Error: Node address '10.0.0.9' is already used by existing nodes"),
+        "{output}"
     );
-    let said = home.pcs("resource create far ocf:pacemaker:remote server=10.0.0.9 --force");
+    let output = home.pcs("resource create far ocf:pacemaker:remote server=10.0.0.9 --force");
     assert!(
-        said.contains("Error: Node address '10.0.0.9' is already used by existing nodes"),
-        "{said}"
+        output.contains("Error: Node address '10.0.0.9' is already used by existing nodes"),
+        "{output}"
     );
-    let said = home.pcs("cluster node add-guest g B");
-    assert!(said.contains("Error: Cannot set name of the guest node to 'g' because"), "{said}");
+    let output = home.pcs("cluster node add-guest g B");
+    assert!(output.contains("Error: Cannot set name of the guest node to 'g' because"), "{output}");
     assert!(home.pcs("cluster cib a=b").contains("Usage: pcs cluster cib"));
-    assert!(!home.has("a=b"), "no file was made");
+    assert!(!home.exists("a=b"), "no file was made");
     assert_eq!(home.pcs("resource status a=1 b=2"), "Error: Unknown options 'a', 'b'\nexit 1\n");
 }
 
 #[test]
 fn an_agent_is_always_asked_and_only_warns_unless_it_is_told_to_judge() {
-    let home = Home::new();
+    let home = TestDir::new();
     let warned = "Warning: Validating resource options using the resource agent itself is enabled by default and produces warnings. In a future version, this might be changed to errors. Specify --agent-validation to switch to the future behavior.
 Warning: Validation result from agent:
   ocf-exit-reason:x is no address
@@ -245,26 +248,26 @@ Warning: Validation result from agent:
   ocf-exit-reason:x is no address
 "
     );
-    home.quietly(&["resource create C ocf:test:Address ip=10.0.0.3"]);
+    home.assert_silent(&["resource create C ocf:test:Address ip=10.0.0.3"]);
     assert_eq!(home.pcs("resource update C ip=x --force").matches("is no address").count(), 1);
 }
 
 #[test]
 fn an_agent_that_is_gone_takes_force_to_change_its_resource() {
-    let home = Home::new();
-    home.quietly(&["resource create A ocf:test:Address ip=10.0.0.1"]);
-    home.put(&home.document().replace("type=\"Address\"", "type=\"Gone\""));
-    let said = home.pcs("resource update A ip=10.0.0.2");
-    assert!(said.starts_with("Error: Agent 'ocf:test:Gone' is not installed"), "{said}");
-    assert!(said.ends_with("use --force to override\nexit 1\n"), "{said}");
+    let home = TestDir::new();
+    home.assert_silent(&["resource create A ocf:test:Address ip=10.0.0.1"]);
+    home.set_cib(&home.document().replace("type=\"Address\"", "type=\"Gone\""));
+    let output = home.pcs("resource update A ip=10.0.0.2");
+    assert!(output.starts_with("Error: Agent 'ocf:test:Gone' is not installed"), "{output}");
+    assert!(output.ends_with("use --force to override\nexit 1\n"), "{output}");
     assert!(home.pcs("resource update A ip=10.0.0.2 --force").starts_with("Warning: Agent"));
     assert!(home.document().contains("10.0.0.2"));
 }
 
 #[test]
 fn an_agent_may_be_asked_for_its_description_as_an_operation() {
-    let home = Home::new();
-    home.quietly(&[
+    let home = TestDir::new();
+    home.assert_silent(&[
         "resource create A ocf:test:Address ip=10.0.0.1",
         "resource op add A meta-data interval=0 timeout=5",
     ]);

@@ -1,13 +1,13 @@
 //! Creating, changing, grouping, cloning and deleting resources.
 
-use crate::home::Home;
+use crate::home::TestDir;
 
 const IP: &str = "resource create IP ocf:test:Address ip=10.0.0.1 op monitor interval=30s";
 
 #[test]
 fn a_resource_is_created_with_what_its_agent_advises() {
-    let home = Home::new();
-    home.quietly(&[IP]);
+    let home = TestDir::new();
+    home.assert_silent(&[IP]);
     assert_eq!(
         home.pcs("resource config"),
         "Resource: IP (class=ocf provider=test type=Address)
@@ -26,8 +26,8 @@ fn a_resource_is_created_with_what_its_agent_advises() {
 
 #[test]
 fn what_is_configured_can_be_typed_again() {
-    let home = Home::new();
-    home.quietly(&[IP]);
+    let home = TestDir::new();
+    home.assert_silent(&[IP]);
     assert_eq!(
         home.pcs("resource config --output-format=cmd"),
         "pcs resource create --no-default-ops --force -- IP ocf:test:Address \\
@@ -38,15 +38,15 @@ fn what_is_configured_can_be_typed_again() {
     stop interval=0s id=IP-stop-interval-0s timeout=20s
 "
     );
-    home.quietly(&["cib element description IP the~shop"]);
+    home.assert_silent(&["cib element description IP the~shop"]);
     let commands = home.pcs("resource config --output-format=cmd");
     assert!(commands.ends_with(";\npcs cib element description IP 'the shop'\n"), "{commands}");
 }
 
 #[test]
 fn a_slip_changes_nothing_and_names_the_way_out() {
-    let home = Home::new();
-    home.quietly(&[IP]);
+    let home = TestDir::new();
+    home.assert_silent(&[IP]);
     let before = home.document();
     for (line, expect) in [
         (
@@ -117,8 +117,8 @@ exit 1
 
 #[test]
 fn groups_and_clones_hold_what_they_were_given() {
-    let home = Home::new();
-    home.quietly(&[
+    let home = TestDir::new();
+    home.assert_silent(&[
         IP,
         "resource create B ocf:test:Address ip=10.0.0.2",
         "resource create C ocf:test:Address ip=10.0.0.3",
@@ -140,14 +140,14 @@ fn groups_and_clones_hold_what_they_were_given() {
          `- G-clone
 "
     );
-    home.quietly(&["resource unclone G", "resource ungroup G"]);
+    home.assert_silent(&["resource unclone G", "resource ungroup G"]);
     assert_eq!(home.pcs("resource group list"), "");
 }
 
 #[test]
 fn what_makes_no_sense_alone_goes_too() {
-    let home = Home::new();
-    home.quietly(&[IP, "tag create T IP"]);
+    let home = TestDir::new();
+    home.assert_silent(&[IP, "tag create T IP"]);
     home.pcs("constraint location IP prefers ser1");
     let said = home.pcs("resource delete IP");
     assert!(said.contains("Removing dependant elements:\n  Location constraint: 'location-IP-ser1-INFINITY'\n  Tag: 'T'\n"), "{said}");
@@ -157,8 +157,8 @@ fn what_makes_no_sense_alone_goes_too() {
 
 #[test]
 fn meta_attributes_and_operations_can_be_changed() {
-    let home = Home::new();
-    home.quietly(&[
+    let home = TestDir::new();
+    home.assert_silent(&[
         IP,
         "resource update IP ip=10.0.0.9 op start timeout=7s",
         "resource meta IP priority=3",
@@ -169,7 +169,10 @@ fn meta_attributes_and_operations_can_be_changed() {
         home.pcs("resource utilization IP cpu=2"),
         "Warning: Utilization attributes configuration has no effect until cluster property option 'placement-strategy' is set to one of the values: 'balanced', 'minimal', 'utilization'\n"
     );
-    home.quietly(&["property set placement-strategy=balanced", "resource utilization IP cpu=2"]);
+    home.assert_silent(&[
+        "property set placement-strategy=balanced",
+        "resource utilization IP cpu=2",
+    ]);
     assert_eq!(
         home.pcs("resource config IP --output-format=cmd"),
         "pcs resource create --no-default-ops --force -- IP ocf:test:Address \\
@@ -182,14 +185,14 @@ pcs resource utilization IP \\
   cpu=2
 "
     );
-    home.quietly(&["resource enable IP", "resource unmanage IP"]);
+    home.assert_silent(&["resource enable IP", "resource unmanage IP"]);
     assert_eq!(home.pcs("resource status"), "  * IP\t(ocf:test:Address):\t Stopped (unmanaged)\n");
 }
 
 #[test]
 fn a_ban_says_what_it_does_and_can_be_taken_back() {
-    let home = Home::new();
-    home.quietly(&[IP]);
+    let home = TestDir::new();
+    home.assert_silent(&[IP]);
     assert_eq!(
         home.pcs("resource ban IP"),
         "Error: You must specify a node when moving/banning a stopped resource\nexit 1\n"
@@ -207,8 +210,8 @@ fn a_ban_says_what_it_does_and_can_be_taken_back() {
 
 #[test]
 fn a_bundle_is_shown_as_it_was_made() {
-    let home = Home::new();
-    home.quietly(&["resource bundle create box container podman image=img:1 replicas=2 network ip-range-start=10.0.0.5 port-map port=80"]);
+    let home = TestDir::new();
+    home.assert_silent(&["resource bundle create box container podman image=img:1 replicas=2 network ip-range-start=10.0.0.5 port-map port=80"]);
     assert_eq!(
         home.pcs("resource config box"),
         "Bundle: box

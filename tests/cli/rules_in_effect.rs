@@ -1,6 +1,6 @@
 //! Tests rules that have expired or are not yet in effect.
 
-use crate::home::Home;
+use crate::home::TestDir;
 
 /// A CIB with two resources, and constraints and defaults that are expired, in effect, or not yet
 /// in effect.
@@ -20,9 +20,9 @@ const DOCUMENT: &str = r#"<cib admin_epoch="0" epoch="1" num_updates="0" validat
 <meta_attributes id="d2"><rule id="d2r"><date_expression id="d2e" operation="gt" start="2090-01-01"/></rule><nvpair id="d2p" name="priority" value="1"/></meta_attributes>
 </rsc_defaults></configuration><status/></cib>"#;
 
-fn home() -> Home {
-    let home = Home::new();
-    home.put(DOCUMENT);
+fn home() -> TestDir {
+    let home = TestDir::new();
+    home.set_cib(DOCUMENT);
     home
 }
 

@@ -1,25 +1,25 @@
 //! Tests CIBs that use an older schema.
 
-use crate::home::Home;
+use crate::home::TestDir;
 
 const CLUSTER_UPGRADED: &str = "Cluster CIB has been upgraded to latest version\n";
 
 const UPGRADED: &str = "CIB has been upgraded to the latest schema version.\n";
 
-fn home(schema: &str) -> Home {
-    let home = Home::new();
-    home.quietly(&["resource create A ocf:test:Address ip=10.0.0.1"]);
-    home.quietly(&["resource create B ocf:test:Address ip=10.0.0.2"]);
-    home.put(&home.document().replace("pacemaker-3.9", schema));
+fn home(schema: &str) -> TestDir {
+    let home = TestDir::new();
+    home.assert_silent(&["resource create A ocf:test:Address ip=10.0.0.1"]);
+    home.assert_silent(&["resource create B ocf:test:Address ip=10.0.0.2"]);
+    home.set_cib(&home.document().replace("pacemaker-3.9", schema));
     home
 }
 
 #[test]
 fn an_older_schema_has_the_old_names_of_roles() {
     let home = home("pacemaker-3.1");
-    home.quietly(&["constraint colocation add Promoted A with B"]);
-    home.quietly(&["constraint ticket add T Promoted A"]);
-    home.quietly(&[
+    home.assert_silent(&["constraint colocation add Promoted A with B"]);
+    home.assert_silent(&["constraint ticket add T Promoted A"]);
+    home.assert_silent(&[
         "resource create C ocf:test:Address ip=10.0.0.3 op monitor interval=9 role=Unpromoted",
     ]);
     let document = home.document();
@@ -52,15 +52,17 @@ fn a_command_raises_the_schema_when_it_needs_a_newer_one() {
         let home = home(schema);
         // Colocations and operation changes report the upgrade with a different message.
         let is_other = ["influence", "op add", "update"].iter().any(|word| command.contains(word));
-        let told = if is_other { CLUSTER_UPGRADED } else { UPGRADED };
-        assert_eq!(home.pcs(command), told, "{command}");
+        let expected = if is_other { CLUSTER_UPGRADED } else { UPGRADED };
+        assert_eq!(home.pcs(command), expected, "{command}");
         assert!(home.document().contains("validate-with=\"pacemaker-3.9\""), "{command}");
     }
     let old = home("pacemaker-3.3");
-    let said = old.pcs("resource defaults set create meta a=b rule resource~ocf:test:Address");
-    assert!(said.contains(UPGRADED), "{said}");
+    let output = old.pcs("resource defaults set create meta a=b rule resource~ocf:test:Address");
+    assert!(output.contains(UPGRADED), "{output}");
     assert!(old.document().contains("validate-with=\"pacemaker-3.9\""), "{}", old.document());
     let home = home("pacemaker-3.4");
-    home.quietly(&["resource create C ocf:test:Address ip=10.0.0.3 op monitor on-fail=demote"]);
+    home.assert_silent(&[
+        "resource create C ocf:test:Address ip=10.0.0.3 op monitor on-fail=demote",
+    ]);
     assert!(home.document().contains("validate-with=\"pacemaker-3.4\""), "{}", home.document());
 }

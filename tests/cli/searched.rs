@@ -6,7 +6,7 @@
 
 use regex::Regex;
 
-use crate::home::Home;
+use crate::home::TestDir;
 
 const STATE: &str = include_str!("searched/state.xml");
 
@@ -22,8 +22,8 @@ const OUTPUTS: [(&str, &str); 7] = [
 ];
 
 fn output(line: &str) -> String {
-    let home = Home::new();
-    home.put(STATE);
+    let home = TestDir::new();
+    home.set_cib(STATE);
     let now = Regex::new(r#"(Last updated: |<last_update time=")[^"\n]*?( on .*)?(["\n])"#);
     let text = home.tool(line, &[]);
     now.expect("an expression").replace_all(&text, "${1}NOW${2}${3}").into_owned()

@@ -1,24 +1,24 @@
 //! Tests `cibsecret`, which keeps parameter values out of the CIB.
 
-use super::home::Home;
+use super::home::TestDir;
 
-fn home() -> Home {
-    let home = Home::new();
-    home.quietly(&[
+fn home() -> TestDir {
+    let home = TestDir::new();
+    home.assert_silent(&[
         "resource create addr ocf:test:Address ip=10.0.0.1 nic=e0 op monitor timeout=30s",
     ]);
     home
 }
 
 /// Runs `cibsecret` on the CIB, with the test directory as the root for local files.
-fn secret(home: &Home, words: &str) -> String {
+fn secret(home: &TestDir, words: &str) -> String {
     let root = home.path(".").display().to_string();
     home.tool(&format!("cibsecret {words}"), &[("SYSTOLE_ROOT", &root)])
 }
 
 const FILE: &str = "var/lib/pacemaker/lrm/secrets/addr/nic";
 
-fn parameter(home: &Home) -> String {
+fn parameter(home: &TestDir) -> String {
     home.tool("crm_resource -r addr -g nic", &[])
 }
 
@@ -34,7 +34,7 @@ fn a_value_leaves_the_document_and_comes_back() {
     assert_eq!(secret(&home, "set addr nic e1"), "");
     assert_eq!(secret(&home, "unstash addr nic"), "");
     assert_eq!(parameter(&home), "e1\n");
-    assert!(!home.has(FILE) && !home.has("var/lib/pacemaker/lrm/secrets/addr"));
+    assert!(!home.exists(FILE) && !home.exists("var/lib/pacemaker/lrm/secrets/addr"));
 }
 
 #[test]
@@ -78,5 +78,5 @@ fn what_is_wrong_is_said() {
     let said = secret(&home, "check addr nic");
     assert!(said.contains("does not match its MD5") && said.ends_with("exit 104\n"), "{said}");
     assert_eq!(secret(&home, "delete addr nic"), "");
-    assert!(!home.has(FILE) && !home.document().contains("lrm://"));
+    assert!(!home.exists(FILE) && !home.document().contains("lrm://"));
 }

@@ -1,10 +1,10 @@
 //! Tests resources that use a template or reference parts of other resources.
 
-use crate::home::Home;
+use crate::home::TestDir;
 
-fn home() -> Home {
-    let home = Home::new();
-    home.quietly(&["resource create A ocf:test:Address ip=10.0.0.1 op monitor interval=30s"]);
+fn home() -> TestDir {
+    let home = TestDir::new();
+    home.assert_silent(&["resource create A ocf:test:Address ip=10.0.0.1 op monitor interval=30s"]);
     let document = home.document();
     let set = "A-instance_attributes";
     assert!(document.contains(&format!("id=\"{set}\"")), "{document}");
@@ -15,7 +15,7 @@ fn home() -> Home {
          <primitive id=\"C\" class=\"ocf\" provider=\"test\" type=\"Address\"><instance_attributes id-ref=\"{set}\"/></primitive>\
          </resources>"
     );
-    home.put(&document.replace("</resources>", &others));
+    home.set_cib(&document.replace("</resources>", &others));
     home
 }
 
@@ -31,7 +31,7 @@ fn they_are_shown_with_what_they_have_from_elsewhere() {
 #[test]
 fn a_change_counts_for_one_of_them_alone() {
     let home = home();
-    home.quietly(&["resource update B ip=10.0.0.2", "resource update C ip=10.0.0.3"]);
+    home.assert_silent(&["resource update B ip=10.0.0.2", "resource update C ip=10.0.0.3"]);
     for (id, ip) in [("A", "10.0.0.1"), ("B", "10.0.0.2"), ("C", "10.0.0.3")] {
         let shown = home.pcs(&format!("resource config {id}"));
         assert!(shown.contains(&format!("ip={ip}\n")), "{shown}");

@@ -1,7 +1,7 @@
 //! Tests `crm_simulate` with injected events, failures and XML output. The expected output comes
 //! from Pacemaker 2.1.5.
 
-use super::home::Home;
+use super::home::TestDir;
 
 /// A CIB with one node and one stopped resource.
 const STOPPED: &str = r#"<cib crm_feature_set="3.16.1" validate-with="none" epoch="8" num_updates="2" admin_epoch="0" have-quorum="1" execution-date="1767225600">
@@ -19,14 +19,14 @@ const STOPPED: &str = r#"<cib crm_feature_set="3.16.1" validate-with="none" epoc
 </cib>
 "#;
 
-fn stopped() -> Home {
-    let home = Home::new();
-    home.put(STOPPED);
+fn stopped() -> TestDir {
+    let home = TestDir::new();
+    home.set_cib(STOPPED);
     home
 }
 
 /// Runs `crm_simulate` and returns its output from the first occurrence of `from`.
-fn said(words: &str, from: &str) -> String {
+fn output_from(words: &str, from: &str) -> String {
     let text = stopped().tool(&format!("crm_simulate -x cib.xml {words}"), &[]);
     let start = text.find(from);
     assert!(start.is_some(), "no `{from}` in:\n{text}");
@@ -35,7 +35,7 @@ fn said(words: &str, from: &str) -> String {
 
 #[test]
 fn a_status_that_nothing_follows_ends_with_its_last_line() {
-    let status = said("", "Current cluster status:");
+    let status = output_from("", "Current cluster status:");
     // The text after the last status line comes from standard error.
     let last = "a\t(ocf:pacemaker:Dummy):\t Stopped\nSchema validation";
     assert!(status.contains(last), "{status:?}");
@@ -43,7 +43,7 @@ fn a_status_that_nothing_follows_ends_with_its_last_line() {
 
 #[test]
 fn an_operation_that_is_made_to_fail_is_counted_and_the_run_succeeds() {
-    let text = said("-S -F a_start_0@alder=1", "Executing Cluster Transition:");
+    let text = output_from("-S -F a_start_0@alder=1", "Executing Cluster Transition:");
     let lines: Vec<&str> = text.lines().take(5).collect();
     assert_eq!(
         lines[..4],
@@ -59,7 +59,7 @@ fn an_operation_that_is_made_to_fail_is_counted_and_the_run_succeeds() {
         "  * Injecting attribute fail-count-a#start_0=INFINITY into /node_state '1'"
     );
     assert!(!text.contains("Transition failed") && !text.contains("exit "), "{text}");
-    let counts = said("-S -c -F a_start_0@alder=1", "Revised Cluster Status:");
+    let counts = output_from("-S -c -F a_start_0@alder=1", "Revised Cluster Status:");
     let count = "      * a: migration-threshold=1000000 fail-count=1000000 last-failure='";
     assert!(counts.contains(count), "{counts}");
     assert!(counts.contains("  * Failed Resource Actions:\n    * a_start_0 on alder"), "{counts}");
@@ -67,7 +67,7 @@ fn an_operation_that_is_made_to_fail_is_counted_and_the_run_succeeds() {
 
 #[test]
 fn events_are_told_before_the_moment_and_the_plan() {
-    let text = said("-R -u birch -g site -i a_monitor_10000@alder=1", "\nPerforming");
+    let text = output_from("-R -u birch -g site -i a_monitor_10000@alder=1", "\nPerforming");
     let mut lines = text.lines().filter(|line| !line.contains("last-failure-"));
     for expected in [
         "",
@@ -86,7 +86,7 @@ fn events_are_told_before_the_moment_and_the_plan() {
 
 #[test]
 fn an_event_of_a_resource_that_is_not_there_is_passed_over() {
-    let text = said("-S -i b_monitor_10000@alder=1", "Current cluster status:");
+    let text = output_from("-S -i b_monitor_10000@alder=1", "Current cluster status:");
     assert!(text.contains("Invalid resource name: b\n"), "{text}");
     assert!(text.contains("Transition Summary:\n  * Start      a       ( alder )\n"), "{text}");
 }
@@ -94,8 +94,8 @@ fn an_event_of_a_resource_that_is_not_there_is_passed_over() {
 #[test]
 fn an_event_may_be_about_what_a_bundle_implies_or_a_template_says() {
     let bundle = r#"<bundle id="box"><docker image="i:1"/></bundle><template id="t" class="ocf" provider="pacemaker" type="Dummy"/><primitive id="b" template="t"/>"#;
-    let home = Home::new();
-    home.put(&STOPPED.replace("</resources>", &format!("{bundle}</resources>")));
+    let home = TestDir::new();
+    home.set_cib(&STOPPED.replace("</resources>", &format!("{bundle}</resources>")));
     let events = "-i box-docker-0_start_0@alder=0 -i b_start_0@alder=0 -i box_start_0@alder=0";
     let text = home.tool(&format!("crm_simulate -x cib.xml -I in.xml {events}"), &[]);
     assert!(text.contains("Resource box has no operations, only what is in it\n"), "{text}");
@@ -111,9 +111,9 @@ fn an_event_may_be_about_what_a_bundle_implies_or_a_template_says() {
 
 #[test]
 fn in_xml_every_part_has_its_element() {
-    let text = said("-S -s --output-as=xml -d alder", "<modifications>");
+    let text = output_from("-S -s --output-as=xml -d alder", "<modifications>");
     assert!(text.contains(r#"<modify_node action="Offline" node="alder"/>"#), "{text}");
-    let text = said("-S -s --output-as=xml -F a_start_0@alder=1", "<cluster_status>");
+    let text = output_from("-S -s --output-as=xml -F a_start_0@alder=1", "<cluster_status>");
     let mut rest = text.as_str();
     for expected in [
         r#"<node name="alder" id="1" online="true""#,
@@ -163,7 +163,7 @@ fn an_injected_failure_is_counted_under_a_valid_id_unless_nothing_was_running() 
 
 #[test]
 fn a_transition_ends_with_what_was_made_to_fail() {
-    let text = said("-S -F a_monitor_0@alder=7", "Executing Cluster Transition:");
+    let text = output_from("-S -F a_monitor_0@alder=7", "Executing Cluster Transition:");
     assert!(text.contains("Pretending action 1 failed with rc=7\n"), "{text}");
     assert!(!text.contains("a               start on alder"), "{text}");
     assert!(!text.contains("fail-count-a"), "{text}");
@@ -181,21 +181,21 @@ fn quorum_and_watchdog_are_stored_as_given() {
 
 #[test]
 fn health_is_told_with_every_state() {
-    let home = Home::new();
+    let home = TestDir::new();
     let sick = r#"<node id="1" uname="alder"><instance_attributes id="i"><nvpair id="s" name="standby" value="true"/><nvpair id="h" name="HEALTH-disk" value="yellow"/></instance_attributes></node>"#;
     let document = STOPPED
         .replace(r#"<node id="1" uname="alder"/>"#, &sick.replace("HEALTH", "#health"))
         .replace("</cluster_property_set>", r#"<nvpair id="o-h" name="node-health-strategy" value="only-green"/></cluster_property_set>"#);
-    home.put(&document);
+    home.set_cib(&document);
     let text = home.tool("crm_simulate -x cib.xml", &[]);
     assert!(text.contains("* Node alder: standby (health is YELLOW)\n"), "{text}");
 }
 
 #[test]
 fn where_nothing_is_configured_that_is_said() {
-    let home = Home::new();
+    let home = TestDir::new();
     let resource = r#"<primitive id="a" class="ocf" provider="pacemaker" type="Dummy"/>"#;
-    home.put(&STOPPED.replace(resource, "").replace(r#"<node id="1" uname="alder"/>"#, ""));
+    home.set_cib(&STOPPED.replace(resource, "").replace(r#"<node id="1" uname="alder"/>"#, ""));
     let text = home.tool("crm_simulate -x cib.xml", &[]);
     assert!(text.contains("  * Full List of Resources:\n    * No resources\n"), "{text}");
 }
@@ -208,8 +208,8 @@ fn a_clone_that_no_constraint_allows_anywhere_is_stopped_where_it_was_looked_for
         "</cluster_property_set>",
         r#"<nvpair id="o-y" name="symmetric-cluster" value="false"/></cluster_property_set>"#,
     );
-    let home = Home::new();
-    home.put(&document);
+    let home = TestDir::new();
+    home.set_cib(&document);
     let text = home.tool("crm_simulate -x cib.xml", &[]);
     assert!(!text.contains("Stopped: [ alder ]"), "{text}");
     home.tool("crm_simulate -x cib.xml -S -O out.xml", &[]);
@@ -218,12 +218,12 @@ fn a_clone_that_no_constraint_allows_anywhere_is_stopped_where_it_was_looked_for
 }
 
 /// Returns `true` if the date expression `date` matches in the time zone UTC+5.
-fn decided_east(date: &str, time: &str) -> bool {
+fn rule_matches_at_utc_plus_5(date: &str, time: &str) -> bool {
     let rule = format!(
         r#"<constraints><rsc_location id="l" rsc="a"><rule id="r" score="100">{date}</rule></rsc_location></constraints>"#
     );
-    let home = Home::new();
-    home.put(&STOPPED.replace("<constraints/>", &rule));
+    let home = TestDir::new();
+    home.set_cib(&STOPPED.replace("<constraints/>", &rule));
     let line = format!("crm_simulate -x cib.xml -s {time}");
     let text = home.tool(&line, &[("TZ", "XST-5")]);
     assert!(text.contains("a allocation score on alder:"), "{text}");
@@ -234,7 +234,7 @@ fn decided_east(date: &str, time: &str) -> bool {
 fn times_of_a_document_are_local_unless_they_say_otherwise_and_dates_alone_are_utc() {
     let after = |start: &str, time: &str| {
         let date = format!(r#"<date_expression id="d" operation="gt" start="{start}"/>"#);
-        decided_east(&date, &format!("-t {time}"))
+        rule_matches_at_utc_plus_5(&date, &format!("-t {time}"))
     };
     assert!(after("2020-01-02T00:00:00", "2020-01-01T19:30:00Z"));
     assert!(!after("2020-01-02T00:00:00", "2020-01-01T18:30:00Z"));
@@ -251,7 +251,7 @@ fn rules_look_at_the_hours_where_the_time_was_written_and_at_local_ones_otherwis
         let date = format!(
             r#"<date_expression id="d" operation="date_spec"><date_spec id="s" hours="{hours}"/></date_expression>"#
         );
-        decided_east(&date, time)
+        rule_matches_at_utc_plus_5(&date, time)
     };
     assert!(hour(0, "-t 2020-01-02T00:30:00Z"));
     assert!(hour(0, "-t 2020-01-02T00:30:00"));
@@ -273,16 +273,16 @@ fn what_is_stored_without_a_simulation_is_the_document_with_its_events() {
 
 #[test]
 fn an_operation_that_is_to_fail_makes_a_simulation() {
-    let text = said("-F a_start_0@alder=1", "Executing Cluster Transition:");
+    let text = output_from("-F a_start_0@alder=1", "Executing Cluster Transition:");
     assert!(text.contains("Revised Cluster Status:"), "{text}");
     // An unexpected success is reported but does not increase the fail count.
-    let text = said("-F a_monitor_0@alder=0", "Pretending action 1 failed with rc=0\n");
+    let text = output_from("-F a_monitor_0@alder=0", "Pretending action 1 failed with rc=0\n");
     assert!(!text.contains("fail-count-a"), "{text}");
 }
 
 #[test]
 fn capacities_are_told_among_the_scores_as_they_change() {
-    let home = Home::new();
+    let home = TestDir::new();
     let wants =
         r#"<utilization id="a-u"><nvpair id="a-u-m" name="memory" value="3"/></utilization>"#;
     let has = wants.replace("a-u", "1-u").replace("\"3\"", "\"8\"");
@@ -292,7 +292,7 @@ fn capacities_are_told_among_the_scores_as_they_change() {
             r#"<node id="1" uname="alder"/>"#,
             &format!(r#"<node id="1" uname="alder">{has}</node>"#),
         );
-    home.put(&document.replace(
+    home.set_cib(&document.replace(
         "</cluster_property_set>",
         r#"<nvpair id="o-p" name="placement-strategy" value="utilization"/></cluster_property_set>"#,
     ));
@@ -318,22 +318,24 @@ fn attributes_are_told_where_there_are_any_but_not_those_of_the_cluster_itself()
     let home = stopped();
     assert!(!home.tool("crm_simulate -x cib.xml -A", &[]).contains("Node Attributes"));
     let sets = r#"<instance_attributes id="i"><nvpair id="s" name="standby" value="off"/><nvpair id="c" name="color" value="red"/></instance_attributes>"#;
-    home.put(&STOPPED.replace(
+    home.set_cib(&STOPPED.replace(
         r#"<node id="1" uname="alder"/>"#,
         &format!(r#"<node id="1" uname="alder">{sets}</node>"#),
     ));
     let text = home.tool("crm_simulate -x cib.xml -A", &[]);
-    let told = "\n  * Node Attributes:\n    * Node: alder:\n      * color                           \t: red       \n";
-    assert!(text.contains(told) && !text.contains("standby"), "{text}");
+    let output = "\n  * Node Attributes:\n    * Node: alder:\n      * color                           \t: red       \n";
+    assert!(text.contains(output) && !text.contains("standby"), "{text}");
 }
 
 #[test]
 fn in_xml_what_is_under_way_is_the_role_and_who_leaves_is_not_expected() {
-    let home = Home::new();
+    let home = TestDir::new();
     let pending = r#"<lrm_resource id="a" class="ocf" provider="pacemaker" type="Dummy"><lrm_rsc_op id="a_last_0" operation_key="a_start_0" operation="start" transition-key="3:3:0:u" transition-magic="-1:193;3:3:0:u" call-id="-1" rc-code="193" op-status="-1" interval="0"/></lrm_resource>"#;
     let leaves = r#"<transient_attributes id="1"><instance_attributes id="t"><nvpair id="x" name="shutdown" value="1767225500"/></instance_attributes></transient_attributes><lrm id="1">"#;
     let histories = format!("<lrm_resources>{pending}</lrm_resources>");
-    home.put(&STOPPED.replace("<lrm_resources/>", &histories).replace(r#"<lrm id="1">"#, leaves));
+    home.set_cib(
+        &STOPPED.replace("<lrm_resources/>", &histories).replace(r#"<lrm id="1">"#, leaves),
+    );
     let text = home.tool("crm_simulate -x cib.xml --output-as=xml", &[]);
     assert!(text.contains(r#"role="Starting""#) && !text.contains(r#"pending="S"#), "{text}");
     assert!(text.contains(r#"shutdown="true" expected_up="false""#), "{text}");
@@ -371,7 +373,7 @@ fn an_input_that_is_no_document_is_refused_and_a_live_check_takes_what_other_too
 }
 
 /// A clone with notifications enabled.
-const TOLD: &str = r#"<clone id="m"><meta_attributes id="mm"><nvpair id="mn" name="notify" value="true"/></meta_attributes><primitive id="a" class="ocf" provider="pacemaker" type="Dummy"/></clone>"#;
+const NOTIFYING_CLONE: &str = r#"<clone id="m"><meta_attributes id="mm"><nvpair id="mn" name="notify" value="true"/></meta_attributes><primitive id="a" class="ocf" provider="pacemaker" type="Dummy"/></clone>"#;
 
 /// A standalone primitive.
 const SINGLE: &str = r#"<primitive id="a" class="ocf" provider="pacemaker" type="Dummy"/>"#;
@@ -387,11 +389,15 @@ fn a_stop_that_was_made_to_fail_is_still_told_to_the_others() {
     let (head, rest) = STOPPED.split_once("<status>").expect("a status");
     let (_, tail) = rest.split_once("</status>").expect("its end");
     let head = head
-        .replace(SINGLE, TOLD)
+        .replace(SINGLE, NOTIFYING_CLONE)
         .replace("<constraints/>", r#"<constraints><rsc_location id="l" rsc="m" node="alder" score="-INFINITY"/></constraints>"#)
         .replace("</nodes>", r#"<node id="2" uname="birch"/></nodes>"#);
-    let home = Home::new();
-    home.put(&format!("{head}<status>{}{}</status>{tail}", state(1, "alder"), state(2, "birch")));
+    let home = TestDir::new();
+    home.set_cib(&format!(
+        "{head}<status>{}{}</status>{tail}",
+        state(1, "alder"),
+        state(2, "birch")
+    ));
     let text = home.tool("crm_simulate -x cib.xml -S -F a_stop_0@alder=1", &[]);
     let (_, after) = text.split_once("Pretending action").expect("a failure");
     assert!(after.contains("  * Resource action: a               notify on birch\n"), "{text}");
@@ -400,9 +406,9 @@ fn a_stop_that_was_made_to_fail_is_still_told_to_the_others() {
 
 #[test]
 fn an_instance_is_listed_with_what_is_under_way_even_where_it_does_not_run() {
-    let home = Home::new();
+    let home = TestDir::new();
     let stopping = r#"<lrm_resources><lrm_resource id="a" class="ocf" provider="pacemaker" type="Dummy"><lrm_rsc_op id="a_last_0" operation_key="a_stop_0" operation="stop" crm_feature_set="3.16.1" transition-key="3:3:0:u" transition-magic="-1:193;3:3:0:u" call-id="-1" rc-code="193" op-status="-1" interval="0"/></lrm_resource></lrm_resources>"#;
-    home.put(&STOPPED.replace(SINGLE, TOLD).replace("<lrm_resources/>", stopping));
+    home.set_cib(&STOPPED.replace(SINGLE, NOTIFYING_CLONE).replace("<lrm_resources/>", stopping));
     let text = home.tool("crm_simulate -x cib.xml", &[]);
     let listed = "Clone Set: m [a]:\n      * a\t(ocf:pacemaker:Dummy):\t Stopping alder\n      * Stopped: [ alder ]\n";
     assert!(text.contains(listed), "{text}");
@@ -412,8 +418,8 @@ fn an_instance_is_listed_with_what_is_under_way_even_where_it_does_not_run() {
 fn in_xml_a_clone_without_a_wish_of_its_own_has_that_of_its_instances() {
     let wish = r#"<meta_attributes id="aw"><nvpair id="awt" name="target-role" value="Stopped"/></meta_attributes></primitive>"#;
     let clone = format!(r#"<clone id="k">{}{wish}</clone>"#, SINGLE.replace("/>", ">"));
-    let home = Home::new();
-    home.put(&STOPPED.replace(SINGLE, &clone));
+    let home = TestDir::new();
+    home.set_cib(&STOPPED.replace(SINGLE, &clone));
     let text = home.tool("crm_simulate -x cib.xml --output-as=xml", &[]);
     let line = text.lines().find(|line| line.contains(r#"<clone id="k""#)).expect("a clone");
     assert!(line.contains(r#"disabled="false""#), "{line}");
@@ -431,31 +437,34 @@ fn many(count: usize) -> String {
 
 #[test]
 fn a_simulation_that_cannot_fit_into_memory_is_refused_with_the_limit() {
-    let home = Home::new();
+    let home = TestDir::new();
     let line = format!("ulimit -v 400000; {} crm_simulate -x cib.xml -S", crate::program::path());
-    home.put(&many(80_000));
-    let told = home.shell(&line);
-    assert!(told.starts_with("crm_simulate: 80000 resources need about "), "{told:.300}");
-    assert!(told.ends_with("but the limit of this process (ulimit -v) is 390 MB\n"), "{told:.300}");
-    home.put(&many(3_000));
+    home.set_cib(&many(80_000));
+    let output = home.shell(&line);
+    assert!(output.starts_with("crm_simulate: 80000 resources need about "), "{output:.300}");
+    assert!(
+        output.ends_with("but the limit of this process (ulimit -v) is 390 MB\n"),
+        "{output:.300}"
+    );
+    home.set_cib(&many(3_000));
     assert_eq!(home.shell(&line).matches("Started alder").count(), 3_000);
 }
 
 #[test]
 fn the_time_may_be_an_age() {
-    let told = stopped().tool("crm_simulate -x cib.xml -R -t 2h", &[]);
-    assert!(told.starts_with("Setting effective cluster time: 2h\n"), "{told}");
+    let output = stopped().tool("crm_simulate -x cib.xml -R -t 2h", &[]);
+    assert!(output.starts_with("Setting effective cluster time: 2h\n"), "{output}");
 }
 
 #[test]
 fn a_colocation_of_two_tags_is_reported_as_ignored() {
-    let home = Home::new();
+    let home = TestDir::new();
     let constraint = r#"<constraints><rsc_colocation id="c" rsc="t" with-rsc="u" score="5"/></constraints>
         <tags><tag id="t"><obj_ref id="r0"/></tag><tag id="u"><obj_ref id="r1"/></tag></tags>"#;
-    home.put(&many(2).replace("<constraints/>", constraint));
-    let told = home.tool("crm_verify -V -x cib.xml", &[]);
+    home.set_cib(&many(2).replace("<constraints/>", constraint));
+    let output = home.tool("crm_verify -V -x cib.xml", &[]);
     assert!(
-        told.contains("is ignored, because two templates or tags cannot be colocated"),
-        "{told}"
+        output.contains("is ignored, because two templates or tags cannot be colocated"),
+        "{output}"
     );
 }

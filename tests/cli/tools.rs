@@ -1,7 +1,7 @@
 //! Tests the output formats and exit statuses of the smaller tools that agents and scripts depend
 //! on. The expected output comes from Pacemaker 2.1.5.
 
-use super::home::Home;
+use super::home::TestDir;
 
 /// A two-node CIB with running resources, a promotion score and a node attribute.
 const RUNNING: &str = r#"<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9" epoch="8" num_updates="2" admin_epoch="0" cib-last-written="Sat Nov 21 01:00:00 2026" update-origin="ser1" update-client="cibadmin" update-user="root" have-quorum="1" dc-uuid="1">
@@ -49,9 +49,9 @@ const RUNNING: &str = r#"<cib crm_feature_set="3.16.1" validate-with="pacemaker-
 </cib>
 "#;
 
-fn running() -> Home {
-    let home = Home::new();
-    home.put(RUNNING);
+fn running() -> TestDir {
+    let home = TestDir::new();
+    home.set_cib(RUNNING);
     home
 }
 
@@ -158,17 +158,17 @@ fn standby_is_an_attribute_of_a_node() {
 /// `crm_failcount` prints `INFINITY`.
 #[test]
 fn endless_failures_are_counted_as_a_million() {
-    let home = Home::new();
+    let home = TestDir::new();
     let before = r#"<nvpair id="status-1-master-PP""#;
     let count = r#"<nvpair id="f" name="fail-count-A#start_0" value="INFINITY"/>"#;
-    home.put(&RUNNING.replace(before, &format!("{count}{before}")));
+    home.set_cib(&RUNNING.replace(before, &format!("{count}{before}")));
     for (line, expected) in [
         ("crm_mon -1 --failcounts", " fail-count=1000000"),
         ("crm_mon -1 --failcounts --output-as=xml", " fail-count=\"1000000\""),
         ("crm_failcount -G -r A -N ser1", " value=INFINITY\n"),
     ] {
-        let said = home.tool(line, &[]);
-        assert!(said.contains(expected), "{line}: {said}");
+        let output = home.tool(line, &[]);
+        assert!(output.contains(expected), "{line}: {output}");
     }
 }
 
@@ -215,7 +215,7 @@ fn the_state_in_xml_has_name_and_id_first_in_a_line() {
 
 #[test]
 fn without_a_cluster_tools_say_so_and_exit_102() {
-    let home = Home::new();
+    let home = TestDir::new();
     let nowhere = [("CIB_file", ""), ("SYSTOLE_ROOT", "/nonexistent")];
     for line in [
         "crm_node -l",
@@ -225,10 +225,10 @@ fn without_a_cluster_tools_say_so_and_exit_102() {
         "crm_resource -W -r A",
         "crm_mon -1",
     ] {
-        let said = home.tool(line, &nowhere);
+        let output = home.tool(line, &nowhere);
         assert!(
-            said.contains("running on this node") && said.ends_with("exit 102\n"),
-            "{line}: {said}"
+            output.contains("running on this node") && output.ends_with("exit 102\n"),
+            "{line}: {output}"
         );
     }
     assert!(home.tool("pacemakerd -$", &nowhere).starts_with("Pacemaker 3."));
@@ -242,29 +242,29 @@ fn what_leaves_a_node_in_doubt_or_makes_no_sense_is_not_valid() {
         r#"id="2" uname="ser2" in_ccm="true" crmd="online" join="member""#,
         r#"id="2" uname="ser2" in_ccm="true" crmd="offline" join="down""#,
     );
-    home.put(&lost);
-    let said = home.tool("crm_verify -x cib.xml", &[]);
-    assert!(said.starts_with("cib.xml: warning: node `ser2` is unclean: "), "{said}");
+    home.set_cib(&lost);
+    let output = home.tool("crm_verify -x cib.xml", &[]);
+    assert!(output.starts_with("cib.xml: warning: node `ser2` is unclean: "), "{output}");
     assert!(
-        said.ends_with(
+        output.ends_with(
             "crm_verify: Warnings found during check: config may not be valid\nexit 78\n"
         ),
-        "{said}"
+        "{output}"
     );
     assert_eq!(home.tool("crm_verify -q -x cib.xml", &[]), "exit 78\n");
-    home.put(&RUNNING.replace(
+    home.set_cib(&RUNNING.replace(
         r#"type="Dummy"/>"#,
         r#"type="Dummy"><meta_attributes id="A-m"><nvpair id="A-m-r" name="target-role" value="Sleeping"/></meta_attributes></primitive>"#,
     ));
-    let said = home.tool("crm_verify -x cib.xml", &[]);
-    assert!(said.contains("Ignoring 'target-role' for A because 'Sleeping' is no role; use"));
-    assert!(said.ends_with("exit 78\n"), "{said}");
+    let output = home.tool("crm_verify -x cib.xml", &[]);
+    assert!(output.contains("Ignoring 'target-role' for A because 'Sleeping' is no role; use"));
+    assert!(output.ends_with("exit 78\n"), "{output}");
 }
 
 #[test]
 fn bonds_tell_the_role_they_need_and_a_promoted_place_is_the_one_that_is_left() {
     let home = running();
-    home.put(&RUNNING.replace(
+    home.set_cib(&RUNNING.replace(
         "<constraints/>",
         r#"<constraints><rsc_colocation id="c" rsc="A" with-rsc="P" score="INFINITY" with-rsc-role="Promoted"/></constraints>"#,
     ));
@@ -300,7 +300,7 @@ fn bonds_tell_the_role_they_need_and_a_promoted_place_is_the_one_that_is_left() 
 
 #[test]
 fn a_change_for_the_cluster_of_another_host_is_not_made_here() {
-    let home = Home::new();
+    let home = TestDir::new();
     for (name, value) in [("CIB_server", "far.example"), ("CIB_port", "9898")] {
         let elsewhere = [("CIB_file", ""), ("SYSTOLE_ROOT", "nowhere"), (name, value)];
         for line in [
@@ -312,9 +312,9 @@ fn a_change_for_the_cluster_of_another_host_is_not_made_here() {
             "pcs property set maintenance-mode=true",
             "pcs config backup kept",
         ] {
-            let said = home.tool(line, &elsewhere);
+            let output = home.tool(line, &elsewhere);
             let why = format!("{name} is set and names the cluster of another host");
-            assert!(said.contains(&why) && said.contains("exit "), "{line}: {said}");
+            assert!(output.contains(&why) && output.contains("exit "), "{line}: {output}");
         }
         // The variable has no effect when the tool works on a file.
         assert_eq!(home.tool("crm_attribute -n x -v 1", &[(name, value)]), "");

@@ -1,10 +1,10 @@
 //! Tests that secrets are masked and that ACLs apply to events, files and pcsd.
 
-use crate::world::{Told, World, want};
+use crate::world::{TestResult, World, ensure};
 
-pub(crate) const STORIES: &[(&str, fn() -> Told)] =
+pub(crate) const TESTS: &[(&str, fn() -> TestResult)] =
     &[("secrets_are_masked_and_access_lists_hold", || {
-        World::tell_fenced(2, secrets_and_access_lists)
+        World::with_fencing(2, secrets_and_access_lists)
     })];
 
 /// An agent that prints its private parameter `pin` when it fails.
@@ -32,16 +32,16 @@ const SECRET: &str = "hush";
 const READ_FILES: &str =
     "sh -c 'cat /var/log/pacemaker/pacemaker.log /var/lib/pacemaker/pengine/* >/dev/null'";
 
-fn lacks(world: &World, number: usize, line: &str, needles: &[&str]) -> Told {
-    let text = world.run(number, line)?.both();
+fn lacks(world: &World, number: usize, line: &str, needles: &[&str]) -> TestResult {
+    let text = world.run(number, line)?.combined();
     let found = text.lines().find(|line| needles.iter().any(|needle| line.contains(needle)));
-    want(found.is_none(), || format!("`{line}` shows: {}", found.unwrap_or_default()))
+    ensure(found.is_none(), || format!("`{line}` shows: {}", found.unwrap_or_default()))
 }
 
-fn secrets_and_access_lists(world: &mut World) -> Told {
+fn secrets_and_access_lists(world: &mut World) -> TestResult {
     for number in 0..world.count() {
         let directory = "/usr/lib/ocf/resource.d/test";
-        world.does(
+        world.run_ok(
             number,
             &format!(
                 "mount -t tmpfs tmpfs {directory} && cat >{directory}/vault <<'END'\n{AGENT}\nEND\n\
@@ -50,28 +50,28 @@ fn secrets_and_access_lists(world: &mut World) -> Told {
             ),
         )?;
     }
-    world.does(
+    world.run_ok(
         0,
         "pcs resource create vault ocf:test:vault pin=hush-1 api_token=hush-2 note=first",
     )?;
-    world.does(0, "pcs resource create payroll ocf:test:vault")?;
-    world.started(0, "vault")?;
-    world.started(0, "payroll")?;
+    world.run_ok(0, "pcs resource create payroll ocf:test:vault")?;
+    world.wait_started(0, "vault")?;
+    world.wait_started(0, "payroll")?;
     let dc = world.dc(0)?;
     access_lists(world, dc, 1 - dc)?;
     masking(world, dc)
 }
 
-fn access_lists(world: &World, dc: usize, other: usize) -> Told {
-    world.does(dc, &format!("systole as-user bob {READ_FILES}"))?;
-    world.does(
+fn access_lists(world: &World, dc: usize, other: usize) -> TestResult {
+    world.run_ok(dc, &format!("systole as-user bob {READ_FILES}"))?;
+    world.run_ok(
         dc,
         "pcs acl role create limited read xpath /cib deny xpath //instance_attributes deny id payroll && \
          pcs acl user create anna limited && pcs acl enable",
     )?;
     world.catch_up(other, dc)?;
     for file in ["/var/log/pacemaker/pacemaker.log", "/var/lib/pacemaker/pengine"] {
-        world.until_says(
+        world.until_output(
             dc,
             &format!("systole as-user bob head -c1 {file}"),
             &["Permission denied"],
@@ -79,59 +79,67 @@ fn access_lists(world: &World, dc: usize, other: usize) -> Told {
     }
 
     // Repeat a change until it appears in the event stream, which proves that the stream is open.
-    world.does(other, "systole as-user anna /proc/self/exe events --json >/run/events 2>&1 &")?;
+    world.run_ok(other, "systole as-user anna /proc/self/exe events --json >/run/events 2>&1 &")?;
     let change = "pcs resource meta vault round=$(date +%N); cat /run/events";
-    world.until_says(other, change, &["root changed the configuration", "vault: round="])?;
-    world.does(dc, "pcs resource update vault note=second && pcs resource disable payroll")?;
-    world.does(dc, "pcs resource meta vault last=1")?;
-    world.until_says(other, "cat /run/events", &["vault: last=1", "start of vault"])?;
+    world.until_output(other, change, &["root changed the configuration", "vault: round="])?;
+    world.run_ok(dc, "pcs resource update vault note=second && pcs resource disable payroll")?;
+    world.run_ok(dc, "pcs resource meta vault last=1")?;
+    world.until_output(other, "cat /run/events", &["vault: last=1", "start of vault"])?;
     lacks(world, other, "cat /run/events", &["second", "payroll", SECRET])?;
 
     let ask =
         |user: &str, request: &str| format!("systole as-user {user} python3 /run/ask.py {request}");
-    world.says(other, &ask("anna", "cluster_status_plaintext"), &["200 OK", "vault"])?;
+    world.expect_output(other, &ask("anna", "cluster_status_plaintext"), &["200 OK", "vault"])?;
     lacks(world, other, &ask("anna", "cluster_status_plaintext"), &["payroll"])?;
-    world.says(other, &ask("root", "cluster_status_plaintext"), &["payroll"])?;
-    world.says(other, &ask("bob", "cluster_status_plaintext"), &["400 Bad Request", "`bob`"])?;
-    world.says(other, &ask("anna", "repetitions?resource=vault"), &["200 OK"])?;
-    world.says(other, &ask("anna", "open_disks"), &["403", "not permitted by the access lists"])?;
-    world.refuses(
+    world.expect_output(other, &ask("root", "cluster_status_plaintext"), &["payroll"])?;
+    world.expect_output(
+        other,
+        &ask("bob", "cluster_status_plaintext"),
+        &["400 Bad Request", "`bob`"],
+    )?;
+    world.expect_output(other, &ask("anna", "repetitions?resource=vault"), &["200 OK"])?;
+    world.expect_output(
+        other,
+        &ask("anna", "open_disks"),
+        &["403", "not permitted by the access lists"],
+    )?;
+    world.expect_failure(
         other,
         "systole as-user anna /proc/self/exe pcs cluster stop --all",
         &["as root"],
     )?;
     let remove = format!("'remove_nodes_from_cib?data_json=%5B%22{}%22%5D'", world.name(dc));
-    world.says(other, &ask("anna", &remove), &["400 Bad Request", "`anna`"])?;
+    world.expect_output(other, &ask("anna", &remove), &["400 Bad Request", "`anna`"])?;
 
-    world.does(dc, "pcs acl user delete anna")?;
-    world.until_says(other, "cat /run/events", &["do not let user `anna`"])?;
-    world.does(dc, "pcs acl disable")?;
+    world.run_ok(dc, "pcs acl user delete anna")?;
+    world.until_output(other, "cat /run/events", &["do not let user `anna`"])?;
+    world.run_ok(dc, "pcs acl disable")?;
     let read = format!("systole as-user bob {READ_FILES}");
-    world.until(dc, &read, "files that the group can read", |said| said.code == 0)
+    world.until(dc, &read, "files that the group can read", |output| output.code == 0)
 }
 
-fn masking(world: &World, dc: usize) -> Told {
-    world.does(
+fn masking(world: &World, dc: usize) -> TestResult {
+    world.run_ok(
         dc,
         "pcs resource update vault pin=hush-3 api_token=hush-4 url=db://user:hush-5@db note=third",
     )?;
-    world.does(dc, "pcs alert create id=chat path=/bin/true")?;
-    world.does(dc, "pcs alert recipient add chat id=room value=https://localhost/hush-6")?;
-    world.does(dc, "pcs alert recipient update room value=https://localhost/hush-7")?;
-    world.does(
+    world.run_ok(dc, "pcs alert create id=chat path=/bin/true")?;
+    world.run_ok(dc, "pcs alert recipient add chat id=room value=https://localhost/hush-6")?;
+    world.run_ok(dc, "pcs alert recipient update room value=https://localhost/hush-7")?;
+    world.run_ok(
         dc,
         "pcs stonith update $(pcs stonith status | awk '{ print $2; exit }') pcmk_delay_max=1",
     )?;
-    world.until_says(
+    world.until_output(
         dc,
         "pcs status history",
         &["note=third", "db://user:******@db", "pcmk_delay_max=1"],
     )?;
-    let home = world.started(dc, "vault")?;
-    world.does(home, "touch /run/refuse && pcs resource update vault note=fourth")?;
-    world.until_says(dc, "pcs status", &["****** refused"])?;
-    world.until_says(home, "cat /var/log/pacemaker/pacemaker.log", &["tried ******"])?;
-    world.says(
+    let home = world.wait_started(dc, "vault")?;
+    world.run_ok(home, "touch /run/refuse && pcs resource update vault note=fourth")?;
+    world.until_output(dc, "pcs status", &["****** refused"])?;
+    world.until_output(home, "cat /var/log/pacemaker/pacemaker.log", &["tried ******"])?;
+    world.expect_output(
         dc,
         "pcs cluster report /run/report && tar -tjf /run/report.tar.bz2",
         &["pengine/"],
@@ -143,8 +151,8 @@ fn masking(world: &World, dc: usize) -> Told {
         "cat /var/log/pacemaker/pacemaker.log /var/lib/pacemaker/events/*",
         "tar -xjOf /run/report.tar.bz2",
     ] {
-        world.says(dc, line, &["******"])?;
+        world.expect_output(dc, line, &["******"])?;
         lacks(world, dc, line, &[SECRET])?;
     }
-    world.says(dc, "pcs resource config vault", &["pin=hush-3"]).map(drop)
+    world.expect_output(dc, "pcs resource config vault", &["pin=hush-3"]).map(drop)
 }

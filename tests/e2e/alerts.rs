@@ -1,18 +1,18 @@
 //! Tests that alert agents receive cluster events, including Pacemaker's sample agents set up as
 //! its manual describes.
 
-use crate::world::{Told, World, want};
+use crate::world::{TestResult, World, ensure};
 
-pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
+pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
     ("the_sample_alert_writes_down_operations_lost_nodes_and_fencings", || {
-        World::tell_fenced(3, sample)
+        World::with_fencing(3, sample)
     }),
-    ("an_alert_of_our_own_needs_no_script", || World::tell_fenced(3, own)),
+    ("an_alert_of_our_own_needs_no_script", || World::with_fencing(3, own)),
     (
         "every_kind_of_alert_tells_of_a_failure_a_fencing_and_a_failover_without_its_reporter",
-        || World::tell_fenced(3, every_kind),
+        || World::with_fencing(3, every_kind),
     ),
-    (OVER_TLS, || World::tell_formed(2, 1, over_tls)),
+    (OVER_TLS, || World::with_cluster(2, 1, over_tls)),
 ];
 
 const OVER_TLS: &str = "alerts_reach_nginx_and_a_mail_server_over_tls_and_report_a_recovery";
@@ -37,49 +37,49 @@ pub(crate) fn missing(story: &str) -> Option<String> {
         .then(|| format!("{SAMPLE} is not there; on Debian: apt-get install pacemaker-cli-utils"))
 }
 
-fn sample(world: &mut World) -> Told {
+fn sample(world: &mut World) -> TestResult {
     for number in 0..world.count() {
-        world.does(number, &format!("install --mode=0755 {SAMPLE} {AGENT}"))?;
-        world.does(
+        world.run_ok(number, &format!("install --mode=0755 {SAMPLE} {AGENT}"))?;
+        world.run_ok(
             number,
             &format!("touch {LOG} && chown hacluster:haclient {LOG} && chmod 600 {LOG}"),
         )?;
     }
-    world.does(0, &format!("pcs alert create id=alert_file path={AGENT}"))?;
-    world.does(0, &format!("pcs alert recipient add alert_file id=my-file value={LOG}"))?;
-    world.does(0, "pcs resource create one ocf:test:journal")?;
-    let home = world.started(0, "one")?;
+    world.run_ok(0, &format!("pcs alert create id=alert_file path={AGENT}"))?;
+    world.run_ok(0, &format!("pcs alert recipient add alert_file id=my-file value={LOG}"))?;
+    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
+    let home = world.wait_started(0, "one")?;
     let name = world.name(home).to_owned();
     let read = format!("cat {LOG}");
     // An operation's alert is sent on the node where the operation ran.
-    world.until_says(home, &read, &["start", "one"])?;
+    world.until_output(home, &read, &["start", "one"])?;
     world.crash(home)?;
     for observer in (0..3).filter(|number| *number != home) {
-        world.until_says(observer, &read, &[&name, "lost", "reboot"])?;
+        world.until_output(observer, &read, &[&name, "lost", "reboot"])?;
     }
     let observer = (home + 1) % 3;
-    world.does(observer, "pcs alert delete alert_file").map(drop)
+    world.run_ok(observer, "pcs alert delete alert_file").map(drop)
 }
 
-fn own(world: &mut World) -> Told {
-    world.does(0, "pcs alert create id=note path=systole:file")?;
-    world.does(0, "pcs alert recipient add note value=/tmp/events")?;
-    world.does(0, "pcs alert create id=gone path=/nowhere/alert")?;
-    world.does(0, "pcs resource create one ocf:test:journal")?;
-    let home = world.started(0, "one")?;
-    world.until_says(0, "pcs status", &["the alert gone", "(/nowhere/alert) failed"])?;
-    world.does(0, "pcs alert delete gone")?;
+fn own(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs alert create id=note path=systole:file")?;
+    world.run_ok(0, "pcs alert recipient add note value=/tmp/events")?;
+    world.run_ok(0, "pcs alert create id=gone path=/nowhere/alert")?;
+    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
+    let home = world.wait_started(0, "one")?;
+    world.until_output(0, "pcs status", &["the alert gone", "(/nowhere/alert) failed"])?;
+    world.run_ok(0, "pcs alert delete gone")?;
     let name = world.name(home).to_owned();
-    world.until_says(home, "cat /tmp/events", &[&format!("start of one on {name} ok")])?;
+    world.until_output(home, "cat /tmp/events", &[&format!("start of one on {name} ok")])?;
     world.crash(home)?;
     let observer = (home + 1) % 3;
-    world.started(observer, "one")?;
+    world.wait_started(observer, "one")?;
     let lost = format!("{name} is lost");
     // Each node writes its own file.
     for number in (0..3).filter(|number| *number != home) {
-        world.until_says(number, "cat /tmp/events || true", &[&lost])?;
-        let lines = world.does(number, "cat /tmp/events")?.stdout.matches(&lost).count();
-        want(lines == 1, || format!("told {lines} times"))?;
+        world.until_output(number, "cat /tmp/events || true", &[&lost])?;
+        let lines = world.run_ok(number, "cat /tmp/events")?.stdout.matches(&lost).count();
+        ensure(lines == 1, || format!("told {lines} times"))?;
     }
     Ok(())
 }
@@ -126,38 +126,39 @@ const ALERTS: [(&str, &str, &str); 5] = [
     ("webhook", "path=systole:webhook", "http://172.25.0.3:8080/"),
 ];
 
-fn every_kind(world: &mut World) -> Told {
+fn every_kind(world: &mut World) -> TestResult {
     world.host(2).write_file("/run/servers.py", SERVERS)?;
-    world.does(2, "setsid python3 /run/servers.py >/dev/null 2>&1 </dev/null &")?;
-    world.until_says(2, "ss -Hltn", &[":2525", ":8080"])?;
+    world.run_ok(2, "setsid python3 /run/servers.py >/dev/null 2>&1 </dev/null &")?;
+    world.until_output(2, "ss -Hltn", &[":2525", ":8080"])?;
     for number in 0..world.count() {
-        world.does(number, SAMPLES)?;
+        world.run_ok(number, SAMPLES)?;
     }
     for (id, what, recipient) in ALERTS {
-        world.does(0, &format!("pcs alert create id={id} {what}"))?;
-        world.does(0, &format!("pcs alert recipient add {id} value={recipient}"))?;
+        world.run_ok(0, &format!("pcs alert create id={id} {what}"))?;
+        world.run_ok(0, &format!("pcs alert recipient add {id} value={recipient}"))?;
     }
-    world.does(0, "pcs resource create one ocf:test:journal op monitor interval=1s --disabled")?;
-    world.does(0, "pcs constraint location one prefers ser1=100 ser3=50")?;
-    world.does(0, "pcs resource enable one")?;
-    world.started_on(0, "one", 0)?;
+    world
+        .run_ok(0, "pcs resource create one ocf:test:journal op monitor interval=1s --disabled")?;
+    world.run_ok(0, "pcs constraint location one prefers ser1=100 ser3=50")?;
+    world.run_ok(0, "pcs resource enable one")?;
+    world.wait_started_on(0, "one", 0)?;
     // The sample agents write files on the reporting node. Systole's agents send to the servers.
     let told = |world: &World, reporter: usize, patterns: &[&str]| {
         ALERTS.iter().try_for_each(|(id, what, _)| {
             let host = if what.contains("systole:") { 2 } else { reporter };
             patterns.iter().try_for_each(|pattern| {
                 let line = format!("grep -E '{pattern}' /tmp/{id} || ! cat /tmp/{id}");
-                world.until(host, &line, "an alert", |said| said.code == 0)
+                world.until(host, &line, "an alert", |output| output.code == 0)
             })
         })
     };
-    world.does(0, "rm /run/test-one")?;
+    world.run_ok(0, "rm /run/test-one")?;
     told(world, 0, &["not running"])?;
     world.until_idle(0)?;
-    world.does(2, "truncate -s 0 /tmp/file /tmp/smtp /tmp/snmp /tmp/mail /tmp/webhook; chmod 666 /tmp/smtp /tmp/snmp")?;
+    world.run_ok(2, "truncate -s 0 /tmp/file /tmp/smtp /tmp/snmp /tmp/mail /tmp/webhook; chmod 666 /tmp/smtp /tmp/snmp")?;
     // Crash the first member, because it normally sends the cluster-wide alerts.
     world.crash(0)?;
-    world.started_on(2, "one", 2)?;
+    world.wait_started_on(2, "one", 2)?;
     told(world, 2, &["ser1.*lost", "reboot.*ser1|ser1.*reboot", "start.*one|one.*start"])
 }
 
@@ -225,19 +226,19 @@ keep('ready')
 threading.Event().wait()
 "#;
 
-fn over_tls(world: &mut World) -> Told {
-    world.does(0, "mkdir /run/tls")?;
+fn over_tls(world: &mut World) -> TestResult {
+    world.run_ok(0, "mkdir /run/tls")?;
     world.host(0).write_file("/run/tls/nginx.conf", NGINX)?;
     world.host(0).write_file("/run/tls/mail.py", MAIL_SERVERS)?;
-    world.does(0, TLS_SETUP)?;
-    world.until_says(0, "cat /run/tls/mails /run/tls/mail.log || true", &["ready"])?;
+    world.run_ok(0, TLS_SETUP)?;
+    world.until_output(0, "cat /run/tls/mails /run/tls/mail.log || true", &["ready"])?;
     let ca = "SSL_CERT_FILE=/run/tls/ca.pem";
     let (starttls, tls) = ("smtp_security=starttls", "smtp_security=tls");
-    world.does(
+    world.run_ok(
         0,
         "pcs alert create id=hook path=systole:webhook options webhook_authorization=key",
     )?;
-    world.does(
+    world.run_ok(
         0,
         "pcs alert create id=mail path=systole:mail options smtp_server=ser1 smtp_password=sesame",
     )?;
@@ -254,14 +255,14 @@ fn over_tls(world: &mut World) -> Told {
         format!("mail id=unknown value=d@lab.test options smtp_user=untrusted {starttls}"),
         "mail id=clear value=e@lab.test options smtp_user=clear".to_owned(),
     ] {
-        world.does(0, &format!("pcs alert recipient add {recipient}"))?;
+        world.run_ok(0, &format!("pcs alert recipient add {recipient}"))?;
     }
-    world.does(0, "pcs resource create one ocf:pacemaker:Dummy state=/run/one op monitor interval=1s on-fail=ignore --disabled")?;
-    world.does(0, "pcs constraint location one prefers ser1 && pcs resource enable one")?;
+    world.run_ok(0, "pcs resource create one ocf:pacemaker:Dummy state=/run/one op monitor interval=1s on-fail=ignore --disabled")?;
+    world.run_ok(0, "pcs constraint location one prefers ser1 && pcs resource enable one")?;
     let requests = "cat /run/tls/requests";
-    world.until_says(0, requests, &["POST /trusted key {", "start of one on ser1 ok"])?;
+    world.until_output(0, requests, &["POST /trusted key {", "start of one on ser1 ok"])?;
     let mails = ["ser1 to root@ser1", "to a@lab.test", "to b@lab.test", "Message-ID: <"];
-    world.until_says(0, "cat /run/tls/mails", &mails)?;
+    world.until_output(0, "cat /run/tls/mails", &mails)?;
     for (recipient, reason) in [
         ("hook/moved", "301"),
         ("hook/misnamed", "certificate"),
@@ -270,22 +271,22 @@ fn over_tls(world: &mut World) -> Told {
         ("mail/unknown", "certificate"),
         ("mail/clear", "smtp_security=none"),
     ] {
-        world.until_says(
+        world.until_output(
             0,
             &format!("pcs status --full | grep 'alert {recipient} ' || true"),
             &[reason],
         )?;
     }
-    world.refuses(
+    world.expect_failure(
         0,
         "grep -E 'followed|misnamed|untrusted|of clear|to [cde]@' /run/tls/requests /run/tls/mails",
         &[],
     )?;
     // A monitor fails and then succeeds again, without a restart in between.
     let last = "grep /trusted /run/tls/requests | tail -1";
-    world.until_says(0, last, &["monitor of one on ser1 ok"])?;
-    world.does(0, "mv /run/one /run/one.away")?;
-    world.until_says(0, last, &["monitor of one on ser1 failed"])?;
-    world.does(0, "mv /run/one.away /run/one")?;
-    world.until_says(0, last, &["monitor of one on ser1 ok"])
+    world.until_output(0, last, &["monitor of one on ser1 ok"])?;
+    world.run_ok(0, "mv /run/one /run/one.away")?;
+    world.until_output(0, last, &["monitor of one on ser1 failed"])?;
+    world.run_ok(0, "mv /run/one.away /run/one")?;
+    world.until_output(0, last, &["monitor of one on ser1 ok"])
 }

@@ -6,15 +6,15 @@
 
 use regex::Regex;
 
-use crate::world::{Told, World, want};
+use crate::world::{TestResult, World, ensure};
 
-pub(crate) const STORIES: &[(&str, fn() -> Told)] =
-    &[("the_page_with_the_questions_of_a_night_is_true", || World::tell_formed(3, 1, page))];
+pub(crate) const TESTS: &[(&str, fn() -> TestResult)] =
+    &[("the_page_with_the_questions_of_a_night_is_true", || World::with_cluster(3, 1, page))];
 
 const PAGE: &str = include_str!("../../docs/answers.md");
 
 /// The timestamp in the page's commands. The test replaces it with a time from its own run.
-const THEN: &str = "2026-12-22 03:14:07";
+const EXAMPLE_TIME: &str = "2026-12-22 03:14:07";
 
 const CREATE: [&str; 8] = [
     "pcs resource create web ocf:heartbeat:Dummy op monitor interval=1s meta migration-threshold=1 --disabled",
@@ -27,23 +27,24 @@ const CREATE: [&str; 8] = [
     "pcs resource create backup ocf:heartbeat:Dummy --wait",
 ];
 
-fn page(world: &mut World) -> Told {
+fn page(world: &mut World) -> TestResult {
     for line in CREATE {
-        world.does(0, line)?;
+        world.run_ok(0, line)?;
     }
-    world.started_on(0, "web", 0)?;
-    world.does(0, "rm /run/resource-agents/Dummy-web.state")?;
-    world.started_on(0, "web", 1)?;
+    world.wait_started_on(0, "web", 0)?;
+    world.run_ok(0, "rm /run/resource-agents/Dummy-web.state")?;
+    world.wait_started_on(0, "web", 1)?;
     world.until_idle(0)?;
-    let then = world.does(0, "sleep 1.1; date '+%F %T'; sleep 1.1")?.stdout.trim().to_owned();
-    world.does(0, "pcs resource disable backup --wait")?;
+    let then = world.run_ok(0, "sleep 1.1; date '+%F %T'; sleep 1.1")?.stdout.trim().to_owned();
+    world.run_ok(0, "pcs resource disable backup --wait")?;
     let examples = examples();
-    want(examples.len() >= 8, || format!("the page has too few examples: {examples:?}"))?;
+    ensure(examples.len() >= 8, || format!("the page has too few examples: {examples:?}"))?;
     for (command, shown) in examples {
         let wanted = Regex::new(&pattern(&shown)).map_err(|error| error.to_string())?;
         let what = format!("what the page shows:\n{}", shown.join("\n"));
-        world
-            .until(2, &command.replace(THEN, &then), &what, |said| wanted.is_match(&said.stdout))?;
+        world.until(2, &command.replace(EXAMPLE_TIME, &then), &what, |output| {
+            wanted.is_match(&output.stdout)
+        })?;
     }
     Ok(())
 }

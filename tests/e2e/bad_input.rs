@@ -1,27 +1,27 @@
 //! Tests that an error message names the problem, its location and the fix, and that a failed
 //! command leaves no partial changes.
 
-use crate::world::{Told, World, want};
+use crate::world::{TestResult, World, ensure};
 
-pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
+pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
     ("a_command_that_is_wrong_is_refused_with_one_clear_sentence", || {
-        World::tell_formed(3, 1, wrong_words)
+        World::with_cluster(3, 1, invalid_commands)
     }),
     ("a_configuration_that_is_wrong_is_named_with_its_line", || {
-        World::tell(3, 1, wrong_configuration)
+        World::with_hosts(3, 1, wrong_configuration)
     }),
     ("a_host_that_cannot_be_reached_is_named_and_nothing_is_set_up", || {
-        World::tell(3, 1, unreachable)
+        World::with_hosts(3, 1, unreachable)
     }),
-    ("a_full_disk_stops_no_service_and_is_named", || World::tell_formed(3, 1, full_disk)),
-    ("a_torn_tail_of_the_log_is_repaired_and_logged", || World::tell_formed(3, 1, torn_tail)),
+    ("a_full_disk_stops_no_service_and_is_named", || World::with_cluster(3, 1, full_disk)),
+    ("a_torn_tail_of_the_log_is_repaired_and_logged", || World::with_cluster(3, 1, torn_tail)),
 ];
 
-fn wrong_words(world: &mut World) -> Told {
-    world.does(0, "pcs resource create good ocf:test:journal")?;
-    world.started(0, "good")?;
+fn invalid_commands(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs resource create good ocf:test:journal")?;
+    world.wait_started(0, "good")?;
     world.until_idle(0)?;
-    let before = world.does(0, "pcs cluster cib")?.stdout;
+    let before = world.run_ok(0, "pcs cluster cib")?.stdout;
     let create = "pcs --hints=always resource create bad";
     for (line, needles) in [
         (format!("{create} ocf:heartbeat:IPadr2 ip=172.25.0.100"), &["IPadr2", "IPaddr2"][..]),
@@ -58,100 +58,112 @@ fn wrong_words(world: &mut World) -> Told {
             &["line 1", "is never closed"],
         ),
     ] {
-        let said = world.refuses(0, &line, needles)?;
-        want(!said.both().contains("panicked"), || format!("{line}\n{}", said.both()))?;
+        let output = world.expect_failure(0, &line, needles)?;
+        ensure(!output.combined().contains("panicked"), || {
+            format!("{line}\n{}", output.combined())
+        })?;
     }
-    let after = world.does(0, "pcs cluster cib")?.stdout;
+    let after = world.run_ok(0, "pcs cluster cib")?.stdout;
     let configuration = |text: &str| {
         let begin = text.find("<configuration").unwrap_or(0);
         let end = text.find("</configuration>").unwrap_or(text.len());
         text[begin..end].to_owned()
     };
-    want(configuration(&before) == configuration(&after), || {
+    ensure(configuration(&before) == configuration(&after), || {
         format!("something was half done:\n{before}\n{after}")
     })
 }
 
-fn wrong_configuration(world: &mut World) -> Told {
+fn wrong_configuration(world: &mut World) -> TestResult {
     world.cluster.set_up("mycluster")?;
     let file = "/etc/corosync/corosync.conf";
-    let good = world.does(0, &format!("cat {file}"))?.stdout;
+    let good = world.run_ok(0, &format!("cat {file}"))?.stdout;
     let number = good.lines().position(|line| line.contains("token:")).unwrap_or(0) + 1;
 
     // Misspell a key in `corosync.conf`.
-    world.does(0, &format!("sed -i 's/token:/tokn:/' {file}"))?;
-    world.refuses(0, "pcs cluster start", &["tokn", "corosync.conf", &number.to_string()])?;
+    world.run_ok(0, &format!("sed -i 's/token:/tokn:/' {file}"))?;
+    world.expect_failure(
+        0,
+        "pcs cluster start",
+        &["tokn", "corosync.conf", &number.to_string()],
+    )?;
     world.host(0).write_file(file, &good)?;
 
     // Occupy the cluster's port.
-    world.does(
+    world.run_ok(
         0,
         "(python3 -c 'import socket,time; s=socket.socket(socket.AF_INET,socket.SOCK_DGRAM); \
          s.bind((\"0.0.0.0\",5405)); time.sleep(600)' >/dev/null 2>&1 & echo $! > /run/squatter)",
     )?;
-    world.until_says(0, "ss -Hlun sport = :5405", &["5405"])?;
-    world.refuses(0, "pcs cluster start", &["5405", "use"])?;
-    world.does(0, "kill $(cat /run/squatter)")?;
-    world.until_silent(0, "ss -Hlun sport = :5405", "5405")?;
+    world.until_output(0, "ss -Hlun sport = :5405", &["5405"])?;
+    world.expect_failure(0, "pcs cluster start", &["5405", "use"])?;
+    world.run_ok(0, "kill $(cat /run/squatter)")?;
+    world.until_absent(0, "ss -Hlun sport = :5405", "5405")?;
 
     // Give one node a different authkey. The status must report the key mismatch, not just a silent
     // node.
-    world.does(
+    world.run_ok(
         2,
         "cp /etc/corosync/authkey /run/key; head -c 256 /dev/urandom > /etc/corosync/authkey",
     )?;
     for node in 0..3 {
-        world.does(node, "pcs cluster start")?;
+        world.run_ok(node, "pcs cluster start")?;
     }
-    world.online(0, 2)?;
-    world.until_says(0, "pcs status", &["authkey"])?;
-    world.until_says(2, "pcs status", &["authkey"])?;
-    world.does(2, "cp /run/key /etc/corosync/authkey; pcs cluster kill; pcs cluster start")?;
-    world.online(0, 3)
+    world.wait_online(0, 2)?;
+    world.until_output(0, "pcs status", &["authkey"])?;
+    world.until_output(2, "pcs status", &["authkey"])?;
+    world.run_ok(2, "cp /run/key /etc/corosync/authkey; pcs cluster kill; pcs cluster start")?;
+    world.wait_online(0, 3)
 }
 
-fn unreachable(world: &mut World) -> Told {
+fn unreachable(world: &mut World) -> TestResult {
     world.crash(2)?;
     let auth = format!("pcs host auth ser1 ser2 ser3 -u hacluster -p {}", lab::cluster::PASSWORD);
-    world.refuses(0, &auth, &["ser3"])?;
-    world.refuses(0, "pcs cluster setup mycluster ser1 ser2 ser3", &["ser3"])?;
+    world.expect_failure(0, &auth, &["ser3"])?;
+    world.expect_failure(0, "pcs cluster setup mycluster ser1 ser2 ser3", &["ser3"])?;
     let left = world.run(0, "ls /etc/corosync/corosync.conf")?;
-    want(left.code != 0, || "a cluster was half set up".to_owned())?;
+    ensure(left.code != 0, || "a cluster was half set up".to_owned())?;
     world.cluster.reboot(2)?;
-    world.does(0, &auth)?;
+    world.run_ok(0, &auth)?;
     world.crash(2)?;
-    world.refuses(0, "pcs cluster setup mycluster ser1 ser2 ser3", &["ser3"])?;
+    world.expect_failure(0, "pcs cluster setup mycluster ser1 ser2 ser3", &["ser3"])?;
     for number in 0..2 {
         let left = world.run(number, "ls /etc/corosync/corosync.conf")?;
-        want(left.code != 0, || "a cluster was half set up".to_owned())?;
+        ensure(left.code != 0, || "a cluster was half set up".to_owned())?;
     }
     Ok(())
 }
 
-fn full_disk(world: &mut World) -> Told {
-    world.does(0, "pcs resource create good ocf:test:journal")?;
-    let home = world.started(0, "good")?;
+fn full_disk(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs resource create good ocf:test:journal")?;
+    let home = world.wait_started(0, "good")?;
     let victim = (home + 1) % 3;
     let before = world.journal.length()?;
-    world.does(victim, "pcs cluster stop")?;
-    world.on_a_small_disk(victim)?;
-    world.online(home, 3)?;
+    world.run_ok(victim, "pcs cluster stop")?;
+    world.start_on_small_disk(victim)?;
+    world.wait_online(home, 3)?;
     world.fill_the_disk(victim)?;
     for round in 0..20 {
-        world
-            .does(home, &format!("pcs property set cluster-recheck-interval={}min", 20 + round))?;
+        world.run_ok(
+            home,
+            &format!("pcs property set cluster-recheck-interval={}min", 20 + round),
+        )?;
     }
-    world.until_says(home, "cibadmin -Q", &["39min"])?;
-    world.until_says(victim, "pcs status", &["cib.xml", "No space left", "/var/lib/pacemaker"])?;
+    world.until_output(home, "cibadmin -Q", &["39min"])?;
+    world.until_output(
+        victim,
+        "pcs status",
+        &["cib.xml", "No space left", "/var/lib/pacemaker"],
+    )?;
     // The node must recover automatically once disk space is available.
-    world.does(victim, "rm /var/lib/pacemaker/full")?;
-    world.until_silent(victim, "pcs status", "No space left")?;
+    world.run_ok(victim, "rm /var/lib/pacemaker/full")?;
+    world.until_absent(victim, "pcs status", "No space left")?;
     world.fill_the_disk(victim)?;
     // Use up the space reserved for the replicated log, so that this node can no longer vote. Each
     // change is retried: on a busy machine a slow disk can cause a DC handover, during which
     // changes fail or have an unknown outcome.
     for round in 0..10 {
-        world.does(
+        world.run_ok(
             home,
             &format!(
                 "(echo '<crm_config><cluster_property_set id=\"big\"><nvpair id=\"big-1\" \
@@ -162,27 +174,27 @@ fn full_disk(world: &mut World) -> Told {
             ),
         )?;
     }
-    world.until_says(victim, "pcs status", &["no part in the log", "no space is left"])?;
+    world.until_output(victim, "pcs status", &["no part in the log", "no space is left"])?;
     // The disk is still full after a restart of the node daemon.
     let killed = world.host(victim).kill(&World::role("node"))?;
-    want(killed == 1, || format!("{killed} node daemons"))?;
-    world.until_says(victim, "pcs status", &["no part in the log", "no space is left"])?;
-    world.online(home, 3)?;
-    world.until_says(home, "pcs status", &["good", "Started"])?;
-    want(world.journal.length()? == before, || "the full disk touched a service".to_owned())?;
+    ensure(killed == 1, || format!("{killed} node daemons"))?;
+    world.until_output(victim, "pcs status", &["no part in the log", "no space is left"])?;
+    world.wait_online(home, 3)?;
+    world.until_output(home, "pcs status", &["good", "Started"])?;
+    ensure(world.journal.length()? == before, || "the full disk touched a service".to_owned())?;
     // Once space is available, the node resumes replication automatically.
-    world.does(victim, "rm /var/lib/pacemaker/full")?;
-    world.until_says(victim, "cibadmin -Q --local", &["39min", "99999"])?;
-    world.until_silent(victim, "pcs status", "No space left")?;
-    world.online(home, 3)?;
-    want(world.journal.length()? == before, || "its return touched a service".to_owned())
+    world.run_ok(victim, "rm /var/lib/pacemaker/full")?;
+    world.until_output(victim, "cibadmin -Q --local", &["39min", "99999"])?;
+    world.until_absent(victim, "pcs status", "No space left")?;
+    world.wait_online(home, 3)?;
+    ensure(world.journal.length()? == before, || "its return touched a service".to_owned())
 }
 
-fn torn_tail(world: &mut World) -> Told {
+fn torn_tail(world: &mut World) -> TestResult {
     for round in 0..3 {
-        world.does(0, &format!("pcs property set cluster-recheck-interval={}min", 20 + round))?;
+        world.run_ok(0, &format!("pcs property set cluster-recheck-interval={}min", 20 + round))?;
     }
-    world.until_says(2, "cibadmin -Q --local", &["22min"])?;
+    world.until_output(2, "cibadmin -Q --local", &["22min"])?;
     world.crash(2)?;
     // Simulate a power loss that leaves a partial record at the end of the newest segment.
     let disk = world.cluster.lab.directory().join("ser3/own-var-lib-pacemaker");
@@ -195,7 +207,7 @@ fn torn_tail(world: &mut World) -> Told {
     segments.sort_unstable();
     let newest = segments.last().and_then(|line| line.split_once(' '));
     let Some((_, path)) = newest else {
-        return crate::world::wrong(format!(
+        return crate::world::fail_test(format!(
             "there is no raft segment in {}:\n{text}",
             disk.display()
         ));
@@ -206,24 +218,28 @@ fn torn_tail(world: &mut World) -> Told {
     std::fs::write(&path, &bytes[..written - 3])?;
     // The crashed node may have been the DC. A change made before its loss is detected would have
     // an unknown outcome.
-    world.online(0, 2)?;
-    world.does(0, "pcs property set cluster-recheck-interval=30min")?;
+    world.wait_online(0, 2)?;
+    world.run_ok(0, "pcs property set cluster-recheck-interval=30min")?;
     world.cluster.reboot(2)?;
-    world.online(0, 3)?;
-    world.until_says(2, "cibadmin -Q --local", &["30min"])?;
+    world.wait_online(0, 3)?;
+    world.until_output(2, "cibadmin -Q --local", &["30min"])?;
     world.wait("the repair to be logged", || Ok(world.log(2).contains("cut short by a crash")))?;
 
     // Corruption of synced data must be reported, not silently truncated like an incomplete write.
-    world.does(2, "pcs cluster stop")?;
-    let whole = world.does(2, "find /var/lib/pacemaker/cib -name 'log-0*'")?.stdout;
+    world.run_ok(2, "pcs cluster stop")?;
+    let whole = world.run_ok(2, "find /var/lib/pacemaker/cib -name 'log-0*'")?.stdout;
     let segment = whole.trim();
-    world.does(
+    world.run_ok(
         2,
         &format!("printf 'XX' | dd of={segment} bs=1 seek=200 conv=notrunc status=none"),
     )?;
-    world.refuses(2, "pcs cluster start", &["damaged at byte", segment, "other nodes are well"])?;
-    world.does(2, "mv /var/lib/pacemaker/cib/raft /var/lib/pacemaker/raft.broken")?;
-    world.does(2, "pcs cluster start")?;
-    world.online(0, 3)?;
-    world.until_says(2, "cibadmin -Q --local", &["30min"])
+    world.expect_failure(
+        2,
+        "pcs cluster start",
+        &["damaged at byte", segment, "other nodes are well"],
+    )?;
+    world.run_ok(2, "mv /var/lib/pacemaker/cib/raft /var/lib/pacemaker/raft.broken")?;
+    world.run_ok(2, "pcs cluster start")?;
+    world.wait_online(0, 3)?;
+    world.until_output(2, "cibadmin -Q --local", &["30min"])
 }

@@ -4,17 +4,19 @@ use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::time::Instant;
 
-use lab::web_client::{WebClient, ask};
+use lab::web_client::{WebClient, fetch_page};
 
-use crate::world::{Told, World, want};
+use crate::world::{TestResult, World, ensure};
 
-pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
+pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
     ("requests_are_balanced_and_go_on_without_a_server_and_without_a_director", || {
-        World::tell(4, 1, balance)
+        World::with_hosts(4, 1, balance)
     }),
-    ("the_next_director_knows_the_servers_and_waits_for_no_check", || World::tell(4, 1, hand_over)),
+    ("the_next_director_knows_the_servers_and_waits_for_no_check", || {
+        World::with_hosts(4, 1, hand_over)
+    }),
     ("a_director_keeps_advertised_routes_and_notices_a_udp_server_without_power", || {
-        World::tell(3, 1, datagrams)
+        World::with_hosts(3, 1, datagrams)
     }),
 ];
 
@@ -26,77 +28,77 @@ pub(crate) const REAL_SERVER: &str =
     "OCF_RESOURCE_INSTANCE=vip OCF_RESKEY_ip=172.25.0.100 systole agent ocf:systole:realserver";
 
 /// Starts a web server on `host` that serves `text`.
-pub(crate) fn serve(world: &World, host: usize, port: u16, text: &str) -> Told {
+pub(crate) fn serve(world: &World, host: usize, port: u16, text: &str) -> TestResult {
     let line = format!(
         "mkdir -p /tmp/{port} && echo {text} > /tmp/{port}/index.html && cd /tmp/{port} && \
          (setsid python3 -m http.server {port} >/dev/null 2>&1 </dev/null & echo $! > /run/{port}.pid)"
     );
-    world.does(host, &line)?;
-    world.until(host, &format!("ss -Hltn sport = :{port}"), "the web server to listen", |said| {
-        said.stdout.contains("LISTEN")
+    world.run_ok(host, &line)?;
+    world.until(host, &format!("ss -Hltn sport = :{port}"), "the web server to listen", |output| {
+        output.stdout.contains("LISTEN")
     })
 }
 
-pub(crate) fn end(world: &World, host: usize, port: u16) -> Told {
-    world.does(host, &format!("kill $(cat /run/{port}.pid)")).map(drop)
+pub(crate) fn stop_server(world: &World, host: usize, port: u16) -> TestResult {
+    world.run_ok(host, &format!("kill $(cat /run/{port}.pid)")).map(drop)
 }
 
 /// Sends 12 requests and returns the servers that responded, or `None` if any request failed.
-fn answering() -> Told<Option<BTreeSet<String>>> {
+fn responding_servers() -> TestResult<Option<BTreeSet<String>>> {
     let address: SocketAddr = ADDRESS.parse().map_err(|error| format!("{error}"))?;
-    Ok((0..12).map(|_| ask(address).ok()).collect())
+    Ok((0..12).map(|_| fetch_page(address).ok()).collect())
 }
 
 /// Waits until exactly the given servers respond.
-pub(crate) fn answered_by(world: &World, servers: &[&str]) -> Told {
+pub(crate) fn wait_for_servers(world: &World, servers: &[&str]) -> TestResult {
     let wanted: BTreeSet<String> = servers.iter().map(|name| (*name).to_owned()).collect();
     let what = format!("answers by {}", servers.join(" and "));
-    world.wait(&what, || Ok(answering()?.as_ref() == Some(&wanted)))
+    world.wait(&what, || Ok(responding_servers()?.as_ref() == Some(&wanted)))
 }
 
 /// Forms a cluster from the first two hosts and starts web servers on the other two.
-fn set_up(world: &World) -> Told {
+fn set_up(world: &World) -> TestResult {
     for line in [
         "pcs host auth ser1 ser2 -u hacluster -p laboratory",
         "pcs cluster setup balancer ser1 ser2 totem token=1000",
         "pcs cluster start --all --wait",
         "pcs cluster enable --all",
     ] {
-        world.does(0, line)?;
+        world.run_ok(0, line)?;
     }
-    world.online(0, 2)?;
-    world.does(0, "pcs property set stonith-enabled=false")?;
+    world.wait_online(0, 2)?;
+    world.run_ok(0, "pcs property set stonith-enabled=false")?;
     for (host, name) in [(2, "ser3"), (3, "ser4")] {
         serve(world, host, 80, name)?;
     }
     Ok(())
 }
 
-fn balance(world: &mut World) -> Told {
+fn balance(world: &mut World) -> TestResult {
     set_up(world)?;
     let refused = "pcs director create web 172.25.0.100:80 server=172.25.0.3 scheduler=sed";
-    world.refuses(0, refused, &["scheduler=sed needs the kernel's balancer"])?;
-    world.does(
+    world.expect_failure(0, refused, &["scheduler=sed needs the kernel's balancer"])?;
+    world.run_ok(
         0,
         "pcs director create web 172.25.0.100:80 server=172.25.0.3 server=172.25.0.4 check=http:/ \
          interval=200ms timeout=1s scheduler=rr --wait",
     )?;
-    let home = world.started(0, "web")?;
+    let home = world.wait_started(0, "web")?;
     let other = 1 - home;
-    answered_by(world, &["ser3", "ser4"])?;
+    wait_for_servers(world, &["ser3", "ser4"])?;
 
     // A stopped server is taken out of rotation, and all nodes report it as down.
-    world.does(0, "pcs alert create id=note path=systole:file")?;
-    world.does(0, "pcs alert recipient add note value=/tmp/events")?;
-    end(world, 2, 80)?;
+    world.run_ok(0, "pcs alert create id=note path=systole:file")?;
+    world.run_ok(0, "pcs alert recipient add note value=/tmp/events")?;
+    stop_server(world, 2, 80)?;
     for host in [home, other] {
-        world.until_says(
+        world.until_output(
             host,
             "pcs director status",
             &["172.25.0.3  down", "refuses connections"],
         )?;
     }
-    answered_by(world, &["ser4"])?;
+    wait_for_servers(world, &["ser4"])?;
     world.wait("a log line about the server", || {
         Ok(world.log(home).contains("server 172.25.0.3 is down"))
     })?;
@@ -105,131 +107,140 @@ fn balance(world: &mut World) -> Told {
         Ok(told(home)?.code == 0 || told(other)?.code == 0)
     })?;
     serve(world, 2, 80, "ser3")?;
-    answered_by(world, &["ser3", "ser4"])?;
-    world.until_says(other, "pcs director status", &["172.25.0.3  up", "answers again"])?;
+    wait_for_servers(world, &["ser3", "ser4"])?;
+    world.until_output(other, "pcs director status", &["172.25.0.3  up", "answers again"])?;
 
     // Draining a server must not fail any request.
     let client = WebClient::start(ADDRESS.parse().map_err(|error| format!("{error}"))?);
     let began = Instant::now();
-    world.does(other, "pcs director drain web 172.25.0.4")?;
-    answered_by(world, &["ser3"])?;
-    world.until_says(home, "pcs director status", &["172.25.0.4  drained"])?;
-    world.does(other, "pcs director enable web 172.25.0.4")?;
-    answered_by(world, &["ser3", "ser4"])?;
-    let seen = client.seen(began);
-    want(seen.failed == 0, || format!("requests failed while a server was drained: {seen:?}"))?;
-    want(world.started(0, "web")? == home, || "a change of servers moved the director".into())?;
-
-    world.does(other, "pcs resource update web persistence=60s")?;
-    world.wait("one server to keep its client", || {
-        Ok(answering()?.is_some_and(|servers| servers.len() == 1))
+    world.run_ok(other, "pcs director drain web 172.25.0.4")?;
+    wait_for_servers(world, &["ser3"])?;
+    world.until_output(home, "pcs director status", &["172.25.0.4  drained"])?;
+    world.run_ok(other, "pcs director enable web 172.25.0.4")?;
+    wait_for_servers(world, &["ser3", "ser4"])?;
+    let seen = client.stats(began);
+    ensure(seen.failed == 0, || format!("requests failed while a server was drained: {seen:?}"))?;
+    ensure(world.wait_started(0, "web")? == home, || {
+        "a change of servers moved the director".into()
     })?;
-    world.does(other, "pcs resource update web persistence=")?;
-    answered_by(world, &["ser3", "ser4"])?;
+
+    world.run_ok(other, "pcs resource update web persistence=60s")?;
+    world.wait("one server to keep its client", || {
+        Ok(responding_servers()?.is_some_and(|servers| servers.len() == 1))
+    })?;
+    world.run_ok(other, "pcs resource update web persistence=")?;
+    wait_for_servers(world, &["ser3", "ser4"])?;
 
     // With direct routing, the servers respond directly to the clients.
     for host in [2, 3] {
-        world.does(host, &format!("{REAL_SERVER} start"))?;
-        world.does(host, &format!("{REAL_SERVER} monitor"))?;
+        world.run_ok(host, &format!("{REAL_SERVER} start"))?;
+        world.run_ok(host, &format!("{REAL_SERVER} monitor"))?;
     }
-    world.does(other, "pcs resource update web forward=dr backend=nftables")?;
-    world.until_says(home, "nft list table netdev systole_web", &["fwd ip to 172.25.0.3"])?;
-    answered_by(world, &["ser3", "ser4"])?;
+    world.run_ok(other, "pcs resource update web forward=dr backend=nftables")?;
+    world.until_output(home, "nft list table netdev systole_web", &["fwd ip to 172.25.0.3"])?;
+    wait_for_servers(world, &["ser3", "ser4"])?;
 
     // Simulate another tool that removes all nftables rules.
-    world.does(home, "nft flush ruleset")?;
-    answered_by(world, &["ser3", "ser4"])?;
+    world.run_ok(home, "nft flush ruleset")?;
+    wait_for_servers(world, &["ser3", "ser4"])?;
 
     // The other director must take over.
     world.crash(home)?;
-    world.started_on(other, "web", other)?;
-    answered_by(world, &["ser3", "ser4"])?;
+    world.wait_started_on(other, "web", other)?;
+    wait_for_servers(world, &["ser3", "ser4"])?;
 
-    world.does(other, "pcs resource update web forward=")?;
+    world.run_ok(other, "pcs resource update web forward=")?;
     world.wait("the rules for unchanged packets to go", || {
         Ok(world.run(other, "nft list table netdev systole_web")?.code != 0)
     })?;
     for host in [2, 3] {
-        world.does(host, &format!("{REAL_SERVER} stop"))?;
-        world.refuses(host, &format!("{REAL_SERVER} monitor"), &[])?;
+        world.run_ok(host, &format!("{REAL_SERVER} stop"))?;
+        world.expect_failure(host, &format!("{REAL_SERVER} monitor"), &[])?;
     }
-    answered_by(world, &["ser3", "ser4"])?;
+    wait_for_servers(world, &["ser3", "ser4"])?;
 
     // If all servers are down, the sorry server responds.
     serve(world, 3, 81, "sorry")?;
     let scripts = "quorum_down='touch /tmp/too-few' quorum_up='rm -f /tmp/too-few'";
-    world.does(other, &format!("pcs resource update web sorry=172.25.0.4:81 {scripts} --wait"))?;
-    end(world, 2, 80)?;
-    end(world, 3, 80)?;
-    answered_by(world, &["sorry"])?;
-    world.until_says(other, "ls /tmp", &["too-few"])?;
+    world
+        .run_ok(other, &format!("pcs resource update web sorry=172.25.0.4:81 {scripts} --wait"))?;
+    stop_server(world, 2, 80)?;
+    stop_server(world, 3, 80)?;
+    wait_for_servers(world, &["sorry"])?;
+    world.until_output(other, "ls /tmp", &["too-few"])?;
     serve(world, 2, 80, "ser3")?;
-    answered_by(world, &["ser3"])?;
-    world.until_silent(other, "ls /tmp", "too-few")?;
-    world.does(other, "pcs director delete web")?;
-    world.refuses(other, "nft list table ip systole_web", &[])?;
-    world.says(other, "pcs resource config", &[]).and_then(|said| {
-        want(!said.stdout.contains("web"), || format!("something is left:\n{}", said.stdout))
+    wait_for_servers(world, &["ser3"])?;
+    world.until_absent(other, "ls /tmp", "too-few")?;
+    world.run_ok(other, "pcs director delete web")?;
+    world.expect_failure(other, "nft list table ip systole_web", &[])?;
+    world.expect_output(other, "pcs resource config", &[]).and_then(|output| {
+        ensure(!output.stdout.contains("web"), || format!("something is left:\n{}", output.stdout))
     })
 }
 
-fn hand_over(world: &mut World) -> Told {
+fn hand_over(world: &mut World) -> TestResult {
     set_up(world)?;
     // On a node with the file `/tmp/hang`, every check hangs.
     let script = "while [ -e /tmp/hang ]; do sleep 1; done; [ ! -e /tmp/dead-$1 ]";
     for host in [0, 1] {
-        world.does(host, &format!("echo '{script}' > /etc/check && chmod +x /etc/check"))?;
+        world.run_ok(host, &format!("echo '{script}' > /etc/check && chmod +x /etc/check"))?;
     }
-    world.does(
+    world.run_ok(
         0,
         "pcs director create web 172.25.0.100:80 server=172.25.0.3 server=172.25.0.4 \
          check='exec:/etc/check %h' interval=200ms timeout=1h return=1h scheduler=rr --wait",
     )?;
-    world.does(0, "pcs resource update web op monitor interval=1s --wait")?;
-    let home = world.started(0, "web")?;
+    world.run_ok(0, "pcs resource update web op monitor interval=1s --wait")?;
+    let home = world.wait_started(0, "web")?;
     let other = 1 - home;
-    answered_by(world, &["ser3", "ser4"])?;
-    world.refuses(home, "pgrep -f 'etc/chec[k] %h'", &[])?;
+    wait_for_servers(world, &["ser3", "ser4"])?;
+    world.expect_failure(home, "pgrep -f 'etc/chec[k] %h'", &[])?;
 
-    world.does(home, "nft flush table ip systole_web")?;
-    answered_by(world, &["ser3", "ser4"])?;
+    world.run_ok(home, "nft flush table ip systole_web")?;
+    wait_for_servers(world, &["ser3", "ser4"])?;
 
     let chain = "'{ type filter hook forward priority 0; policy drop; }'";
-    world
-        .does(home, &format!("nft add table inet wall && nft add chain inet wall gate {chain}"))?;
-    world.does(home, "nft add rule inet wall gate ct state established accept")?;
+    world.run_ok(
+        home,
+        &format!("nft add table inet wall && nft add chain inet wall gate {chain}"),
+    )?;
+    world.run_ok(home, "nft add rule inet wall gate ct state established accept")?;
     let warning = "chain gate of table inet wall drops the connections";
-    world.until_says(other, "pcs director status", &[warning])?;
-    world.refuses(other, "pcs cluster doctor", &[warning])?;
-    world.does(home, "nft add rule inet wall gate ct status dnat accept")?;
-    world.until_silent(other, "pcs director status", warning)?;
-    answered_by(world, &["ser3", "ser4"])?;
+    world.until_output(other, "pcs director status", &[warning])?;
+    world.expect_failure(other, "pcs cluster doctor", &[warning])?;
+    world.run_ok(home, "nft add rule inet wall gate ct status dnat accept")?;
+    world.until_absent(other, "pcs director status", warning)?;
+    wait_for_servers(world, &["ser3", "ser4"])?;
 
-    world.does(home, "touch /tmp/dead-172.25.0.4")?;
-    world.until_says(other, "pcs director status", &["172.25.0.4  down", "its check ends"])?;
-    world.until_says(other, "attrd_updater -n servers-of-web -Q -A", &[" ud\""])?;
-    world.does(other, "touch /tmp/hang")?;
+    world.run_ok(home, "touch /tmp/dead-172.25.0.4")?;
+    world.until_output(other, "pcs director status", &["172.25.0.4  down", "its check ends"])?;
+    world.until_output(other, "attrd_updater -n servers-of-web -Q -A", &[" ud\""])?;
+    world.run_ok(other, "touch /tmp/hang")?;
     world.crash(home)?;
-    world.started_on(other, "web-ip", other)?;
-    answered_by(world, &["ser3"])?;
-    world.says(other, "pcs director status", &["down under the previous director"])?;
-    world.does(other, "rm /tmp/hang")?;
-    world.until_says(
+    world.wait_started_on(other, "web-ip", other)?;
+    wait_for_servers(world, &["ser3"])?;
+    world.expect_output(other, "pcs director status", &["down under the previous director"])?;
+    world.run_ok(other, "rm /tmp/hang")?;
+    world.until_output(
         other,
         "pcs director status",
         &["172.25.0.4  down", "answers, and gets clients at"],
     )?;
 
     // A missing program must be reported immediately.
-    world.does(
+    world.run_ok(
         other,
         "pcs resource disable web --wait && mount --bind /dev/null $(command -v nft)",
     )?;
     let package = ["install the package nftables"];
-    world.refuses(other, "pcs director create more 172.25.0.101:80 server=172.25.0.3", &package)?;
-    world.refuses(other, "systole demo --balancer", &package)?;
-    world.does(other, "pcs resource enable web")?;
-    world.until_says(other, "pcs director status", &["it did not start on", "nft"])
+    world.expect_failure(
+        other,
+        "pcs director create more 172.25.0.101:80 server=172.25.0.3",
+        &package,
+    )?;
+    world.expect_failure(other, "systole demo --balancer", &package)?;
+    world.run_ok(other, "pcs resource enable web")?;
+    world.until_output(other, "pcs director status", &["it did not start on", "nft"])
 }
 
 /// A command that sends a router advertisement on `eth0`.
@@ -239,34 +250,34 @@ const ADVERTISE: &str = "python3 -c \"from socket import *; s = socket(AF_INET6,
 
 /// Tests UDP balancing with the agent alone, without a cluster. The server states are read from the
 /// agent's log.
-fn datagrams(world: &mut World) -> Told {
+fn datagrams(world: &mut World) -> TestResult {
     for host in [0, 1] {
-        world.does(host, "echo 0 > /proc/sys/net/ipv6/conf/eth0/disable_ipv6")?;
+        world.run_ok(host, "echo 0 > /proc/sys/net/ipv6/conf/eth0/disable_ipv6")?;
     }
-    world.does(
+    world.run_ok(
         0,
         "cd /proc/sys/net/ipv6/conf && echo 0 > all/forwarding && echo 1 > eth0/accept_ra",
     )?;
     world.wait("an advertised route", || {
         world.run(1, ADVERTISE)?;
-        Ok(world.does(0, "ip -6 route show default")?.stdout.contains("proto ra"))
+        Ok(world.run_ok(0, "ip -6 route show default")?.stdout.contains("proto ra"))
     })?;
     let listen = "python3 -c \"from socket import *; import time; s = socket(AF_INET, SOCK_DGRAM); \
                   s.bind(('', 514)); time.sleep(3600)\"";
-    world.does(2, &format!("(setsid {listen} >/dev/null 2>&1 </dev/null &)"))?;
+    world.run_ok(2, &format!("(setsid {listen} >/dev/null 2>&1 </dev/null &)"))?;
     // No host has 172.25.0.77.
     let agent = "OCF_RESOURCE_INSTANCE=logs OCF_RESKEY_virtual='172.25.0.100:514 [fd00::100]:514' \
                  OCF_RESKEY_server='172.25.0.3 172.25.0.77 fd00::3,check=none' OCF_RESKEY_protocol=udp \
                  OCF_RESKEY_interval=200ms OCF_RESKEY_timeout=1s OCF_RESKEY_retries=0 \
                  systole agent ocf:systole:director";
-    world.does(0, &format!("{agent} start"))?;
-    world.says(0, "ip -6 route show default", &["proto ra"])?;
+    world.run_ok(0, &format!("{agent} start"))?;
+    world.expect_output(0, "ip -6 route show default", &["proto ra"])?;
     let rules = "nft list table ip systole_logs";
-    world.until_says(0, rules, &["dnat to 172.25.0.3:514"])?;
+    world.until_output(0, rules, &["dnat to 172.25.0.3:514"])?;
     world.wait("the absent server to be down", || {
         Ok(world.log(0).contains("server 172.25.0.77 is down: it cannot be reached"))
     })?;
     world.crash(2)?;
-    world.until_silent(0, rules, "dnat to")?;
-    world.does(0, &format!("{agent} stop")).map(drop)
+    world.until_absent(0, rules, "dnat to")?;
+    world.run_ok(0, &format!("{agent} stop")).map(drop)
 }

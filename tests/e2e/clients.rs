@@ -2,13 +2,13 @@
 //!
 //! Both clients call pcsd or the Pacemaker and corosync tools, and parse their output.
 
-use crate::steps::{Step, does, refuses, take};
-use crate::world::{Told, World};
+use crate::steps::{Step, execute, fails, succeeds};
+use crate::world::{TestResult, World};
 
-pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
-    (CRMSH, || World::tell_formed(3, 1, |world| with_tools(world, &[CRM_CONFIGURE, CRM_RUN]))),
+pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
+    (CRMSH, || World::with_cluster(3, 1, |world| with_tools(world, &[CRM_CONFIGURE, CRM_RUN]))),
     (PCS, || {
-        World::tell_formed(3, 1, |world| {
+        World::with_cluster(3, 1, |world| {
             with_tools(world, &[PCS_RESOURCES, PCS_CONSTRAINTS, PCS_WHOLE, PCS_FENCING, PCS_HOSTS])
         })
     }),
@@ -29,9 +29,9 @@ pub(crate) fn missing(story: &str) -> Option<String> {
 ///
 /// The overlay is needed because the clients call some tools by their full path. `/usr/sbin/pcs`
 /// remains the distribution's pcs.
-fn with_tools(world: &World, tables: &[&[Step]]) -> Told {
+fn with_tools(world: &World, tables: &[&[Step]]) -> TestResult {
     for number in 0..world.count() {
-        world.does(
+        world.run_ok(
             number,
             "mkdir -p /run/sbin /run/lib/pacemaker /etc/corosync/uidgid.d && \
              cp -P \"$(dirname \"$(command -v cibadmin)\")\"/* /run/sbin/ && rm /run/sbin/pcs && \
@@ -40,24 +40,24 @@ fn with_tools(world: &World, tables: &[&[Step]]) -> Told {
              mount -t overlay -o lowerdir=/run/sbin:/usr/sbin overlay /usr/sbin",
         )?;
     }
-    tables.iter().try_for_each(|table| take(world, table))
+    tables.iter().try_for_each(|table| execute(world, table))
 }
 
 const CRM_CONFIGURE: &[Step] = &[
-    does(0, "crm configure property no-quorum-policy=freeze", &[]).then(
+    succeeds(0, "crm configure property no-quorum-policy=freeze", &[]).then(
         1,
         "pcs property config",
         &["no-quorum-policy=freeze"],
     ),
-    does(0, "crm configure primitive a ocf:heartbeat:Dummy op monitor interval=10s timeout=20s", &[])
+    succeeds(0, "crm configure primitive a ocf:heartbeat:Dummy op monitor interval=10s timeout=20s", &[])
         .then(1, "crm_resource -W -r a", &["is running on"]),
-    does(0, "crm configure primitive b ocf:heartbeat:Dummy params state=/run/b.state", &[]),
-    does(0, "crm configure group web a b", &[]).then(
+    succeeds(0, "crm configure primitive b ocf:heartbeat:Dummy params state=/run/b.state", &[]),
+    succeeds(0, "crm configure group web a b", &[]).then(
         1,
         "pcs resource status",
         &["Resource Group: web"],
     ),
-    does(
+    succeeds(
         0,
         "cat > /run/more <<'END'
 primitive ip IPaddr2 params ip=172.25.0.100 cidr_netmask=24 nic=eth0 op monitor interval=10s timeout=20s
@@ -72,7 +72,7 @@ crm configure load update /run/more",
         &[],
     )
     .then(1, "pcs status", &["Promoted: [ ser", "IPaddr2):\t Started ser"]),
-    does(
+    succeeds(
         1,
         "crm configure show",
         &[
@@ -87,75 +87,85 @@ crm configure load update /run/more",
             "resource-stickiness=10",
         ],
     ),
-    does(0, "crm configure show xml web", &["<group id=\"web\">"]),
-    does(0, "crm configure verify", &[]),
-    does(0, "crm cib new trial && crm -c trial configure primitive c Dummy && crm cib commit trial", &[
+    succeeds(0, "crm configure show xml web", &["<group id=\"web\">"]),
+    succeeds(0, "crm configure verify", &[]),
+    succeeds(0, "crm cib new trial && crm -c trial configure primitive c Dummy && crm cib commit trial", &[
     ])
     .then(1, "crm_resource -W -r c", &["is running on"]),
-    does(0, "crm -F -w resource stop c && crm configure delete c", &[]).gone(
+    succeeds(0, "crm -F -w resource stop c && crm configure delete c", &[]).then_absent(
         1,
         "pcs resource config",
         "Resource: c ",
     ),
-    refuses(0, "crm configure show c", &["object c does not exist"]),
+    fails(0, "crm configure show c", &["object c does not exist"]),
 ];
 
-const CRM_RUN: &[Step] = &[
-    does(0, "crm status", &["Online: [ ser1 ser2 ser3 ]", "Resource Group: web", "Promoted: [ "]),
-    does(0, "crm status full", &["Node ser1: online", "Operations:"]),
-    // With `-w`, crmsh returns only after the cluster has applied the change.
-    does(0, "crm -w resource stop web; crm resource status a", &["a is NOT running"]),
-    does(0, "crm -w resource start web; crm resource status a", &["a is running on"]),
-    does(0, "crm resource move web ser3", &["Move constraint created for web to ser3"]).then(
-        1,
-        "crm_resource -W -r b",
-        &["running on: ser3"],
-    ),
-    does(0, "crm resource constraints web", &["ser3"]),
-    does(0, "crm resource clear web", &["Removed migration constraints for web"]),
-    does(0, "crm node standby ser3", &["standby node ser3"])
-        .then(1, "pcs status nodes", &[" Standby: ser3"])
-        .gone(1, "crm_resource -W -r b", "running on: ser3"),
-    does(0, "crm node online ser3", &["online node ser3"]).then(
-        1,
-        "pcs status nodes",
-        &["Online: ser1 ser2 ser3"],
-    ),
-    does(0, "crm node attribute ser2 set rack 4; crm node attribute ser2 show rack", &["value=4"]),
-    does(0, "crm resource cleanup a", &["Cleaned up a on ser1"]),
-    does(0, "crm resource restart web", &["ordering web to stop", "ordering web to start"]),
-];
+const CRM_RUN: &[Step] =
+    &[
+        succeeds(
+            0,
+            "crm status",
+            &["Online: [ ser1 ser2 ser3 ]", "Resource Group: web", "Promoted: [ "],
+        ),
+        succeeds(0, "crm status full", &["Node ser1: online", "Operations:"]),
+        // With `-w`, crmsh returns only after the cluster has applied the change.
+        succeeds(0, "crm -w resource stop web; crm resource status a", &["a is NOT running"]),
+        succeeds(0, "crm -w resource start web; crm resource status a", &["a is running on"]),
+        succeeds(0, "crm resource move web ser3", &["Move constraint created for web to ser3"])
+            .then(1, "crm_resource -W -r b", &["running on: ser3"]),
+        succeeds(0, "crm resource constraints web", &["ser3"]),
+        succeeds(0, "crm resource clear web", &["Removed migration constraints for web"]),
+        succeeds(0, "crm node standby ser3", &["standby node ser3"])
+            .then(1, "pcs status nodes", &[" Standby: ser3"])
+            .then_absent(1, "crm_resource -W -r b", "running on: ser3"),
+        succeeds(0, "crm node online ser3", &["online node ser3"]).then(
+            1,
+            "pcs status nodes",
+            &["Online: ser1 ser2 ser3"],
+        ),
+        succeeds(
+            0,
+            "crm node attribute ser2 set rack 4; crm node attribute ser2 show rack",
+            &["value=4"],
+        ),
+        succeeds(0, "crm resource cleanup a", &["Cleaned up a on ser1"]),
+        succeeds(0, "crm resource restart web", &["ordering web to stop", "ordering web to start"]),
+    ];
 
 const PCS_RESOURCES: &[Step] = &[
-    does(0, "/usr/sbin/pcs --version", &["0.1"]),
-    does(
+    succeeds(0, "/usr/sbin/pcs --version", &["0.1"]),
+    succeeds(
         0,
         "/usr/sbin/pcs resource create a ocf:heartbeat:Dummy --wait=60",
         &["resource 'a' is running on node 'ser"],
     )
     .then(1, "pcs resource config a", &["Resource: a "]),
-    does(0, "/usr/sbin/pcs resource create b ocf:heartbeat:Dummy --group web", &[]),
-    does(0, "/usr/sbin/pcs resource create s ocf:heartbeat:Stateful promotable notify=true", &[])
-        .then(1, "pcs status", &["Promoted: [ ser"]),
-    does(0, "/usr/sbin/pcs resource move a ser3", &[]).then(
+    succeeds(0, "/usr/sbin/pcs resource create b ocf:heartbeat:Dummy --group web", &[]),
+    succeeds(
+        0,
+        "/usr/sbin/pcs resource create s ocf:heartbeat:Stateful promotable notify=true",
+        &[],
+    )
+    .then(1, "pcs status", &["Promoted: [ ser"]),
+    succeeds(0, "/usr/sbin/pcs resource move a ser3", &[]).then(
         1,
         "crm_resource -W -r a",
         &["running on: "],
     ),
-    does(0, "/usr/sbin/pcs resource disable a --wait=60", &["'a' is not running on any node"]),
-    does(0, "/usr/sbin/pcs resource enable a --wait=60", &["'a' is running on node"]),
-    does(
+    succeeds(0, "/usr/sbin/pcs resource disable a --wait=60", &["'a' is not running on any node"]),
+    succeeds(0, "/usr/sbin/pcs resource enable a --wait=60", &["'a' is running on node"]),
+    succeeds(
         0,
         "/usr/sbin/pcs resource config",
         &["Resource: a (class=ocf provider=heartbeat type=Dummy)"],
     ),
-    does(0, "/usr/sbin/pcs node standby ser3 --wait=60", &[]).then(
+    succeeds(0, "/usr/sbin/pcs node standby ser3 --wait=60", &[]).then(
         1,
         "pcs status nodes",
         &[" Standby: ser3"],
     ),
-    does(0, "/usr/sbin/pcs node unstandby ser3", &[]),
-    does(0, "/usr/sbin/pcs property set no-quorum-policy=freeze", &[]).then(
+    succeeds(0, "/usr/sbin/pcs node unstandby ser3", &[]),
+    succeeds(0, "/usr/sbin/pcs property set no-quorum-policy=freeze", &[]).then(
         1,
         "pcs property config",
         &["no-quorum-policy=freeze"],
@@ -163,15 +173,15 @@ const PCS_RESOURCES: &[Step] = &[
 ];
 
 const PCS_CONSTRAINTS: &[Step] = &[
-    does(0, "/usr/sbin/pcs constraint location a prefers ser2=100", &[]).then(
+    succeeds(0, "/usr/sbin/pcs constraint location a prefers ser2=100", &[]).then(
         1,
         "pcs constraint location",
         &["resource 'a' prefers node 'ser2' with score 100"],
     ),
-    does(0, "/usr/sbin/pcs constraint location a avoids ser1", &[]),
-    does(0, "/usr/sbin/pcs constraint location b rule score=50 '#uname' eq ser2", &[]),
-    does(0, "/usr/sbin/pcs constraint order a then b", &[]),
-    does(
+    succeeds(0, "/usr/sbin/pcs constraint location a avoids ser1", &[]),
+    succeeds(0, "/usr/sbin/pcs constraint location b rule score=50 '#uname' eq ser2", &[]),
+    succeeds(0, "/usr/sbin/pcs constraint order a then b", &[]),
+    succeeds(
         0,
         "/usr/sbin/pcs constraint --full",
         &[
@@ -181,96 +191,98 @@ const PCS_CONSTRAINTS: &[Step] = &[
             "start a then start b",
         ],
     ),
-    does(0, "/usr/sbin/pcs constraint delete location-a-ser2-100", &[]).gone(
+    succeeds(0, "/usr/sbin/pcs constraint delete location-a-ser2-100", &[]).then_absent(
         1,
         "pcs constraint location",
         "prefers node 'ser2' with score 100",
     ),
-    does(0, "/usr/sbin/pcs tag create both a b", &[]).then(
+    succeeds(0, "/usr/sbin/pcs tag create both a b", &[]).then(
         1,
         "pcs tag config",
         &["both", "a", "b"],
     ),
-    does(0, "/usr/sbin/pcs tag update both remove b", &[]),
-    does(0, "/usr/sbin/pcs tag config", &["both\n  a\n"]),
-    does(0, "/usr/sbin/pcs tag remove both", &[]).gone(1, "pcs tag config", "both"),
+    succeeds(0, "/usr/sbin/pcs tag update both remove b", &[]),
+    succeeds(0, "/usr/sbin/pcs tag config", &["both\n  a\n"]),
+    succeeds(0, "/usr/sbin/pcs tag remove both", &[]).then_absent(1, "pcs tag config", "both"),
 ];
 
 const PCS_WHOLE: &[Step] = &[
-    does(
+    succeeds(
         0,
         "cd /run && /usr/sbin/pcs cluster cib new && cp new old && /usr/sbin/pcs -f new resource create c \
          ocf:heartbeat:Dummy && /usr/sbin/pcs cluster cib-push new diff-against=old --wait=60",
         &["CIB updated"],
     )
     .then(1, "pcs resource status c", &["Started"]),
-    does(
+    succeeds(
         0,
         "cd /run && /usr/sbin/pcs cluster cib new && /usr/sbin/pcs -f new resource delete c && \
          /usr/sbin/pcs cluster cib-push new --config",
         &["CIB updated"],
     )
-    .gone(1, "pcs resource config", "Resource: c "),
-    does(0, "cd /run && /usr/sbin/pcs cluster cib new && /usr/sbin/pcs cluster cib-push new", &[
+    .then_absent(1, "pcs resource config", "Resource: c "),
+    succeeds(0, "cd /run && /usr/sbin/pcs cluster cib new && /usr/sbin/pcs cluster cib-push new", &[
         "CIB updated",
     ]),
-    does(0, "/usr/sbin/pcs status --full", &[
+    succeeds(0, "/usr/sbin/pcs status --full", &[
         "Cluster name: mycluster",
         "Node ser1 (1): online",
         "Resource Group: web",
         "ser2: Online",
     ]),
-    does(0, "/usr/sbin/pcs cluster status", &["Online: [ ser1 ser2 ser3 ]", "ser3: Online"]),
-    does(0, "/usr/sbin/pcs config", &["Cluster Name: mycluster", "Resource: a ", "no-quorum-policy"]),
+    succeeds(0, "/usr/sbin/pcs cluster status", &["Online: [ ser1 ser2 ser3 ]", "ser3: Online"]),
+    succeeds(0, "/usr/sbin/pcs config", &["Cluster Name: mycluster", "Resource: a ", "no-quorum-policy"]),
 ];
 
-const PCS_FENCING: &[Step] = &[
-    does(0, "/usr/sbin/pcs stonith list", &[]),
-    refuses(
-        0,
-        "/usr/sbin/pcs stonith create f fence_nowhere",
-        &["'stonith:fence_nowhere' is not installed"],
-    ),
-    does(0, "/usr/sbin/pcs stonith create f fence_nowhere ip=172.25.0.9 --force", &[]).then(
-        1,
-        "pcs stonith config",
-        &["Resource: f (class=stonith type=fence_nowhere)"],
-    ),
-    does(0, "/usr/sbin/pcs stonith level add 1 ser1 f --force", &[]),
-    does(0, "/usr/sbin/pcs stonith level", &["Target: ser1", "Level 1 - f"]),
-    does(0, "/usr/sbin/pcs stonith delete f", &[]).gone(1, "pcs stonith config", "Resource: f "),
-];
+const PCS_FENCING: &[Step] =
+    &[
+        succeeds(0, "/usr/sbin/pcs stonith list", &[]),
+        fails(
+            0,
+            "/usr/sbin/pcs stonith create f fence_nowhere",
+            &["'stonith:fence_nowhere' is not installed"],
+        ),
+        succeeds(0, "/usr/sbin/pcs stonith create f fence_nowhere ip=172.25.0.9 --force", &[])
+            .then(1, "pcs stonith config", &["Resource: f (class=stonith type=fence_nowhere)"]),
+        succeeds(0, "/usr/sbin/pcs stonith level add 1 ser1 f --force", &[]),
+        succeeds(0, "/usr/sbin/pcs stonith level", &["Target: ser1", "Level 1 - f"]),
+        succeeds(0, "/usr/sbin/pcs stonith delete f", &[]).then_absent(
+            1,
+            "pcs stonith config",
+            "Resource: f ",
+        ),
+    ];
 
 const PCS_HOSTS: &[Step] = &[
-    does(0, "/usr/sbin/pcs quorum config", &["Options:"]),
-    does(0, "/usr/sbin/pcs quorum status", &["Quorate:          Yes", "ser1 (local)"]),
-    does(0, "/usr/sbin/pcs quorum expected-votes 3", &[]),
-    refuses(0, "/usr/sbin/pcs quorum update wait_for_all=1", &["ser2: corosync is running"]),
-    does(
+    succeeds(0, "/usr/sbin/pcs quorum config", &["Options:"]),
+    succeeds(0, "/usr/sbin/pcs quorum status", &["Quorate:          Yes", "ser1 (local)"]),
+    succeeds(0, "/usr/sbin/pcs quorum expected-votes 3", &[]),
+    fails(0, "/usr/sbin/pcs quorum update wait_for_all=1", &["ser2: corosync is running"]),
+    succeeds(
         0,
         "/usr/sbin/pcs cluster config update totem token=1100",
         &["Corosync configuration reloaded"],
     )
     .then(2, "grep 'is read again' /var/log/pacemaker/pacemaker.log", &["read again"]),
-    does(0, "/usr/sbin/pcs cluster stop ser3", &["ser3: Cluster stopped"])
+    succeeds(0, "/usr/sbin/pcs cluster stop ser3", &["ser3: Cluster stopped"])
         .then(0, "pcs quorum status", &["Total votes:      2"])
         .then(1, "pcs quorum status", &["Total votes:      2"]),
-    refuses(0, "/usr/sbin/pcs cluster stop ser2", &["will cause a loss of the quorum"]),
-    does(0, "/usr/sbin/pcs cluster stop --all", &["ser2: Cluster stopped"]),
-    does(0, "/usr/sbin/pcs quorum update wait_for_all=1", &["ser2: Succeeded"]),
-    does(1, "/usr/sbin/pcs quorum config", &["wait_for_all: 1"]),
-    does(0, "/usr/sbin/pcs cluster start --all --wait=90", &["ser3: Started"]).then(
+    fails(0, "/usr/sbin/pcs cluster stop ser2", &["will cause a loss of the quorum"]),
+    succeeds(0, "/usr/sbin/pcs cluster stop --all", &["ser2: Cluster stopped"]),
+    succeeds(0, "/usr/sbin/pcs quorum update wait_for_all=1", &["ser2: Succeeded"]),
+    succeeds(1, "/usr/sbin/pcs quorum config", &["wait_for_all: 1"]),
+    succeeds(0, "/usr/sbin/pcs cluster start --all --wait=90", &["ser3: Started"]).then(
         1,
         "pcs status nodes",
         &["Online: ser1 ser2 ser3"],
     ),
-    does(0, "/usr/sbin/pcs cluster node remove ser3", &[]).then(
+    succeeds(0, "/usr/sbin/pcs cluster node remove ser3", &[]).then(
         1,
         "pcs status nodes",
         &["Online: ser1 ser2\n"],
     ),
-    does(0, "/usr/sbin/pcs cluster destroy --all", &["ser2: Cluster destroyed"]),
-    does(
+    succeeds(0, "/usr/sbin/pcs cluster destroy --all", &["ser2: Cluster destroyed"]),
+    succeeds(
         0,
         "/usr/sbin/pcs cluster setup new ser1 ser2 ser3 --start --wait=90",
         &["Cluster has been successfully set up"],

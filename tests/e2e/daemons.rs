@@ -4,71 +4,73 @@ use std::time::{Duration, Instant};
 
 use nix::sys::signal::{Signal, kill};
 
-use crate::world::{Told, World, pause, want};
+use crate::world::{TestResult, World, ensure, pause};
 
-pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
+pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
     ("a_killed_node_daemon_is_back_before_any_peer_declares_a_loss", || {
-        World::tell_formed(3, 1, killed_daemon)
+        World::with_cluster(3, 1, killed_daemon)
     }),
     ("a_node_daemon_kept_from_restarting_for_five_seconds_is_a_lost_node", || {
-        World::tell_formed(3, 1, missing_daemon)
+        World::with_cluster(3, 1, missing_daemon)
     }),
     ("a_killed_executor_neither_repeats_nor_loses_a_start_in_flight", || {
-        World::tell_formed(3, 1, killed_executor)
+        World::with_cluster(3, 1, killed_executor)
     }),
     ("a_scheduler_that_hangs_or_dies_stops_nothing_and_the_next_good_change_heals", || {
-        World::tell_formed(3, 1, broken_scheduler)
+        World::with_cluster(3, 1, broken_scheduler)
     }),
 ];
 
 /// The text that a node daemon logs when it declares a peer lost.
-const LOSS: &str = "is lost: silent";
+const NODE_LOST_MESSAGE: &str = "is lost: silent";
 
-fn daemon(world: &World, number: usize) -> Told<Option<i32>> {
+fn daemon(world: &World, number: usize) -> TestResult<Option<i32>> {
     let found = world.host(number).processes_like(&World::role("node"))?;
     Ok(found.first().map(|pid| pid.as_raw()))
 }
 
 /// Creates one resource per node with a preference for that node, and waits until each runs there.
-fn one_for_each(world: &World) -> Told {
+fn create_resource_per_node(world: &World) -> TestResult {
     for number in 0..world.count() {
         let (resource, name) = (format!("r{}", number + 1), world.name(number));
-        world.does(0, &format!("pcs resource create {resource} ocf:test:journal"))?;
-        world.does(0, &format!("pcs constraint location {resource} prefers {name}=100"))?;
+        world.run_ok(0, &format!("pcs resource create {resource} ocf:test:journal"))?;
+        world.run_ok(0, &format!("pcs constraint location {resource} prefers {name}=100"))?;
     }
     for number in 0..world.count() {
-        world.started_on(0, &format!("r{}", number + 1), number)?;
+        world.wait_started_on(0, &format!("r{}", number + 1), number)?;
     }
     world.until_idle(0)
 }
 
-fn killed_daemon(world: &mut World) -> Told {
-    one_for_each(world)?;
+fn killed_daemon(world: &mut World) -> TestResult {
+    create_resource_per_node(world)?;
     // Monitoring tools find the daemons by these process names.
-    world.does(0, "pgrep -x corosync && pgrep -x pacemakerd")?;
+    world.run_ok(0, "pgrep -x corosync && pgrep -x pacemakerd")?;
     let before = world.journal.entries()?;
     for number in 0..world.count() {
         let old = daemon(world, number)?;
         let killed = world.host(number).kill(&World::role("node"))?;
-        want(killed == 1, || format!("{killed} node daemons on {}", world.name(number)))?;
+        ensure(killed == 1, || format!("{killed} node daemons on {}", world.name(number)))?;
         world.wait("a new node daemon", || {
             let new = daemon(world, number)?;
             Ok(new.is_some() && new != old)
         })?;
-        world.online(number, world.count())?;
+        world.wait_online(number, world.count())?;
         world.until_idle(number)?;
     }
     for number in 0..world.count() {
         let log = world.log(number);
-        want(!log.contains(LOSS), || format!("{} declared a loss", world.name(number)))?;
-        world.started_on(0, &format!("r{}", number + 1), number)?;
+        ensure(!log.contains(NODE_LOST_MESSAGE), || {
+            format!("{} declared a loss", world.name(number))
+        })?;
+        world.wait_started_on(0, &format!("r{}", number + 1), number)?;
     }
     let after = world.journal.entries()?;
-    want(after == before, || format!("resources were touched: {:?}", &after[before.len()..]))
+    ensure(after == before, || format!("resources were touched: {:?}", &after[before.len()..]))
 }
 
-fn missing_daemon(world: &mut World) -> Told {
-    one_for_each(world)?;
+fn missing_daemon(world: &mut World) -> TestResult {
+    create_resource_per_node(world)?;
     let dc = world.dc(0)?;
     let victim = (dc + 1) % world.count();
     let resource = format!("r{}", victim + 1);
@@ -80,7 +82,7 @@ fn missing_daemon(world: &mut World) -> Told {
     world.host(victim).kill(&World::role("node"))?;
     let began = Instant::now();
     world.wait("the resource to be recovered elsewhere", || {
-        Ok(world.cluster.home_of(dc, &resource)?.is_some_and(|home| home != victim))
+        Ok(world.cluster.host_of(dc, &resource)?.is_some_and(|home| home != victim))
     })?;
     let lost = format!("{} is lost", world.name(victim));
     world.wait("the DC to say that the node is lost", || Ok(world.log(dc).contains(&lost)))?;
@@ -88,77 +90,79 @@ fn missing_daemon(world: &mut World) -> Told {
     for pid in &supervisors {
         kill(*pid, Signal::SIGCONT).map_err(std::io::Error::from)?;
     }
-    world.online(dc, world.count())?;
-    world.started_on(dc, &resource, victim)?;
+    world.wait_online(dc, world.count())?;
+    world.wait_started_on(dc, &resource, victim)?;
     world.until_idle(dc)?;
     // The node had no daemon for a token timeout and stopped its resources, so only one copy may be
     // active now.
     let active = (0..world.count())
         .filter(|number| {
             let state = format!("test -e /run/test-{resource}");
-            world.run(*number, &state).is_ok_and(|said| said.code == 0)
+            world.run(*number, &state).is_ok_and(|output| output.code == 0)
         })
         .count();
-    want(active == 1, || format!("{resource} is active on {active} nodes"))
+    ensure(active == 1, || format!("{resource} is active on {active} nodes"))
 }
 
-fn killed_executor(world: &mut World) -> Told {
-    world.does(0, "pcs resource create slow ocf:test:journal start_time=3")?;
+fn killed_executor(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs resource create slow ocf:test:journal start_time=3")?;
     world.wait("the start to be under way", || {
         Ok(world.journal.count("slow", "start begin")? == 1)
     })?;
     let entries = world.journal.entries()?;
     let host = entries.iter().find(|entry| entry.what == "start begin").map(|e| e.host.clone());
     let number = (0..world.count()).find(|number| Some(world.name(*number)) == host.as_deref());
-    let Some(number) = number else { return crate::world::wrong("nobody starts it") };
+    let Some(number) = number else { return crate::world::fail_test("nobody starts it") };
     let killed = world.host(number).kill(&World::role("lrmd"))?;
-    want(killed > 0, || "there is no executor to kill".to_owned())?;
-    world.started_on(0, "slow", number)?;
+    ensure(killed > 0, || "there is no executor to kill".to_owned())?;
+    world.wait_started_on(0, "slow", number)?;
     world.until_idle(0)?;
-    let story = world.journal.of("slow")?;
+    let story = world.journal.entries_of("slow")?;
     let name = world.name(number);
     let whole = [format!("{name}: start begin"), format!("{name}: start end")];
-    want(story == whole, || format!("the start was repeated or lost: {story:?}"))?;
+    ensure(story == whole, || format!("the start was repeated or lost: {story:?}"))?;
     // The new executor must be able to stop the resource that its predecessor started.
-    world.does(0, "pcs resource disable slow")?;
+    world.run_ok(0, "pcs resource disable slow")?;
     world.wait("the stop", || Ok(world.journal.count("slow", "stop end")? == 1))
 }
 
-fn broken_scheduler(world: &mut World) -> Told {
-    one_for_each(world)?;
+fn broken_scheduler(world: &mut World) -> TestResult {
+    create_resource_per_node(world)?;
     let dc = world.dc(0)?;
     let before = world.journal.entries()?;
     let engines = world.host(dc).processes_like(&World::role("pengine"))?;
-    want(!engines.is_empty(), || "the DC has no scheduler".to_owned())?;
+    ensure(!engines.is_empty(), || "the DC has no scheduler".to_owned())?;
     for pid in &engines {
         kill(*pid, Signal::SIGSTOP).map_err(std::io::Error::from)?;
     }
-    world.does(dc, "pcs resource create unlucky ocf:test:journal")?;
+    world.run_ok(dc, "pcs resource create unlucky ocf:test:journal")?;
     pause(Duration::from_secs(3));
     // A hung scheduler must not cause the loss of any node.
     for number in 0..world.count() {
-        world.online(number, world.count())?;
+        world.wait_online(number, world.count())?;
     }
     for pid in &engines {
         // The node daemon may already have killed the scheduler after a timeout.
         let _sent = kill(*pid, Signal::SIGKILL);
     }
-    world.started(dc, "unlucky")?;
+    world.wait_started(dc, "unlucky")?;
     for _ in 0..5 {
         world.host(dc).kill(&World::role("pengine"))?;
-        world.does(dc, "pcs property set cluster-recheck-interval=11min")?;
+        world.run_ok(dc, "pcs property set cluster-recheck-interval=11min")?;
         world.host(dc).kill(&World::role("pengine"))?;
-        world.does(dc, "pcs property set cluster-recheck-interval=12min")?;
+        world.run_ok(dc, "pcs property set cluster-recheck-interval=12min")?;
     }
-    world.does(dc, "pcs resource create lucky ocf:test:journal")?;
-    world.started(dc, "lucky")?;
+    world.run_ok(dc, "pcs resource create lucky ocf:test:journal")?;
+    world.wait_started(dc, "lucky")?;
     world.until_idle(dc)?;
     for number in 0..world.count() {
-        world.online(number, world.count())?;
+        world.wait_online(number, world.count())?;
         let log = world.log(number);
-        want(!log.contains(LOSS), || format!("{} declared a loss", world.name(number)))?;
+        ensure(!log.contains(NODE_LOST_MESSAGE), || {
+            format!("{} declared a loss", world.name(number))
+        })?;
     }
     let after = world.journal.entries()?;
     let touched = after[before.len()..].iter().find(|entry| !entry.resource.ends_with("lucky"));
-    want(touched.is_none(), || format!("the scheduler's death touched {touched:?}"))
+    ensure(touched.is_none(), || format!("the scheduler's death touched {touched:?}"))
 }

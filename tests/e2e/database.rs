@@ -5,11 +5,11 @@
 
 use std::process::Stdio;
 
-use crate::world::{Told, World, want};
+use crate::world::{TestResult, World, ensure};
 
-pub(crate) const STORIES: &[(&str, fn() -> Told)] =
+pub(crate) const TESTS: &[(&str, fn() -> TestResult)] =
     &[("a_replicated_database_is_promoted_elsewhere_and_loses_no_row", || {
-        World::tell_formed(3, 1, replicated)
+        World::with_cluster(3, 1, replicated)
     })];
 
 /// The virtual address of the current primary.
@@ -44,7 +44,7 @@ host replication all 172.25.0.0/24 trust
 ";
 
 /// Returns the `bin` directory of the newest installed PostgreSQL server.
-fn programs() -> Option<String> {
+fn server_bin_directory() -> Option<String> {
     let listed = std::fs::read_dir("/usr/lib/postgresql").into_iter().flatten().flatten();
     let versions = listed.filter_map(|entry| entry.file_name().to_str()?.parse::<u32>().ok());
     versions.max().map(|version| format!("/usr/lib/postgresql/{version}/bin"))
@@ -52,20 +52,20 @@ fn programs() -> Option<String> {
 
 /// Returns the missing prerequisite of a test and how to install it, or `None` if the test can run.
 pub(crate) fn missing(story: &str) -> Option<String> {
-    let mine = STORIES.iter().any(|(name, _)| *name == story);
-    (mine && programs().is_none()).then(|| {
+    let mine = TESTS.iter().any(|(name, _)| *name == story);
+    (mine && server_bin_directory().is_none()).then(|| {
         "PostgreSQL's server is not installed; on Debian: apt-get install postgresql".to_owned()
     })
 }
 
 /// Runs a shell command on a host as the user `postgres`.
-fn as_postgres(world: &World, number: usize, line: &str) -> Told<String> {
+fn as_postgres(world: &World, number: usize, line: &str) -> TestResult<String> {
     let line = line.replace('\'', r"'\''");
-    Ok(world.does(number, &format!("cd /; su postgres -s /bin/sh -c '{line}'"))?.stdout)
+    Ok(world.run_ok(number, &format!("cd /; su postgres -s /bin/sh -c '{line}'"))?.stdout)
 }
 
-fn replicated(world: &mut World) -> Told {
-    let bin = programs().unwrap_or_default();
+fn replicated(world: &mut World) -> TestResult {
+    let bin = server_bin_directory().unwrap_or_default();
     for number in 0..world.count() {
         prepare_host(world, number)?;
     }
@@ -81,8 +81,8 @@ fn replicated(world: &mut World) -> Told {
     as_postgres(world, 0, &format!("{bin}/pg_ctl -w -s -D {DATA} stop"))?;
 
     configure(world, &bin)?;
-    let primary = promoted(world, 0)?;
-    follow(world, primary, 2)?;
+    let primary = wait_for_primary(world, 0)?;
+    wait_for_standbys(world, primary, 2)?;
     let client = (primary + 1) % world.count();
     query(world, client, "create table rows (id bigint primary key)")?;
     lose_the_primary(world, primary, client)?;
@@ -93,28 +93,28 @@ fn replicated(world: &mut World) -> Told {
     world.cluster.reboot(primary)?;
     prepare_host(world, primary)?;
     let failed = format!("pgsql start on {old}");
-    world.until_says(client, "pcs status", &["Failed Resource Actions", &failed])?;
+    world.until_output(client, "pcs status", &["Failed Resource Actions", &failed])?;
     // Wait first, because the agent writes to the data directory again on the stop notification.
     world.until_idle(client)?;
     as_postgres(world, primary, &format!("rm -rf {DATA} {SCRATCH}/PGSQL.lock"))?;
     copy_from(world, &bin, primary, ADDRESS)?;
-    world.does(client, "pcs resource cleanup pgsql")?;
-    let now = promoted(world, client)?;
-    want(now != primary, || "the old primary was promoted again".to_owned())?;
-    follow(world, now, 2)?;
+    world.run_ok(client, "pcs resource cleanup pgsql")?;
+    let now = wait_for_primary(world, client)?;
+    ensure(now != primary, || "the old primary was promoted again".to_owned())?;
+    wait_for_standbys(world, now, 2)?;
     query(world, client, "insert into rows values (-1)")?;
     world.until(
         primary,
         "psql -U postgres -h /run/postgresql -Atc 'select id from rows where id < 0'",
         "the old primary to have the new row",
-        |said| said.stdout.trim() == "-1",
+        |output| output.stdout.trim() == "-1",
     )
 }
 
 /// Creates the directories that package installation and boot would create on a real host.
-fn prepare_host(world: &World, number: usize) -> Told {
+fn prepare_host(world: &World, number: usize) -> TestResult {
     world
-        .does(
+        .run_ok(
             number,
             &format!(
                 "install -d -o postgres -g postgres -m 2775 /run/postgresql && install -d \
@@ -125,7 +125,7 @@ fn prepare_host(world: &World, number: usize) -> Told {
         .map(drop)
 }
 
-fn copy_from(world: &World, bin: &str, number: usize, source: &str) -> Told {
+fn copy_from(world: &World, bin: &str, number: usize, source: &str) -> TestResult {
     let line = format!(
         "{bin}/pg_basebackup -h {source} -U postgres -D {DATA} -X stream --no-sync -c fast"
     );
@@ -133,7 +133,7 @@ fn copy_from(world: &World, bin: &str, number: usize, source: &str) -> Told {
 }
 
 /// Runs the configuration commands from the guides for the `pgsql` agent, in current pcs syntax.
-fn configure(world: &World, bin: &str) -> Told {
+fn configure(world: &World, bin: &str) -> TestResult {
     let names = world.cluster.names();
     for line in [
         "pcs cluster cib /run/pgsql_cfg",
@@ -168,41 +168,41 @@ fn configure(world: &World, bin: &str) -> Told {
          symmetrical=false score=0",
         "pcs cluster cib-push /run/pgsql_cfg --config",
     ] {
-        world.does(0, line)?;
+        world.run_ok(0, line)?;
     }
     Ok(())
 }
 
 /// Waits until clients can reach a primary, and returns its host number.
-fn promoted(world: &World, number: usize) -> Told<usize> {
+fn wait_for_primary(world: &World, number: usize) -> TestResult<usize> {
     world.until(
         number,
         &format!("psql -U postgres -h {ADDRESS} -Atc 'select pg_is_in_recovery()'"),
         "the database to have a primary",
-        |said| said.stdout.trim() == "f",
+        |output| output.stdout.trim() == "f",
     )?;
-    world.started(number, "vip-master")
+    world.wait_started(number, "vip-master")
 }
 
 /// Waits until `count` standbys stream from the primary and one of them is synchronous.
-fn follow(world: &World, primary: usize, count: usize) -> Told {
-    world.until_says(primary, "pcs status --full", &["STREAMING|SYNC", "HS:sync"])?;
+fn wait_for_standbys(world: &World, primary: usize, count: usize) -> TestResult {
+    world.until_output(primary, "pcs status --full", &["STREAMING|SYNC", "HS:sync"])?;
     world.until(
         primary,
         "psql -U postgres -h /run/postgresql -Atc \
          \"select count(*) from pg_stat_replication where state = 'streaming'\"",
         &format!("{count} standbys to follow"),
-        |said| said.stdout.trim() == count.to_string(),
+        |output| output.stdout.trim() == count.to_string(),
     )
 }
 
-fn query(world: &World, number: usize, sql: &str) -> Told<String> {
+fn query(world: &World, number: usize, sql: &str) -> TestResult<String> {
     let line = format!("psql -U postgres -h {ADDRESS} -v ON_ERROR_STOP=1 -Atqc \"{sql}\"");
-    Ok(world.does(number, &line)?.stdout)
+    Ok(world.run_ok(number, &line)?.stdout)
 }
 
 /// Powers off the primary while a client writes, and checks that no acknowledged row is lost.
-fn lose_the_primary(world: &mut World, primary: usize, client: usize) -> Told {
+fn lose_the_primary(world: &mut World, primary: usize, client: usize) -> TestResult {
     let writer = format!(
         "n=0; while [ ! -e /run/enough ]; do n=$((n+1)); PGCONNECT_TIMEOUT=2 timeout 5 psql -U postgres \
          -h {ADDRESS} -Atqc \"insert into rows values ($n)\" && echo $n >> /run/promised; done"
@@ -214,21 +214,21 @@ fn lose_the_primary(world: &mut World, primary: usize, client: usize) -> Told {
         .stdout(Stdio::null())
         .stderr(Stdio::null())
         .spawn()?;
-    let promised = |world: &World| -> Told<usize> {
+    let promised = |world: &World| -> TestResult<usize> {
         Ok(world.run(client, "cat /run/promised")?.stdout.lines().count())
     };
     world.wait("rows to be written", || Ok(promised(world)? > 20))?;
     world.crash(primary)?;
     let before = promised(world)?;
     world.wait("rows to be written again", || Ok(promised(world)? > before + 20))?;
-    world.does(client, "touch /run/enough")?;
+    world.run_ok(client, "touch /run/enough")?;
     writer.wait()?;
-    world.moved(client, "vip-master", primary)?;
-    let now = promoted(world, client)?;
-    want(now != primary, || "the lost host is said to be the primary".to_owned())?;
-    let promised = world.does(client, "sort -n /run/promised")?.stdout;
+    world.wait_moved(client, "vip-master", primary)?;
+    let now = wait_for_primary(world, client)?;
+    ensure(now != primary, || "the lost host is said to be the primary".to_owned())?;
+    let promised = world.run_ok(client, "sort -n /run/promised")?.stdout;
     let held = query(world, client, "select id from rows order by id")?;
     let held: std::collections::BTreeSet<&str> = held.lines().collect();
     let lost: Vec<&str> = promised.lines().filter(|id| !held.contains(id)).collect();
-    want(lost.is_empty(), || format!("rows were acknowledged and are lost: {lost:?}"))
+    ensure(lost.is_empty(), || format!("rows were acknowledged and are lost: {lost:?}"))
 }

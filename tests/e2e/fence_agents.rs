@@ -3,17 +3,17 @@
 
 use std::time::Duration;
 
-use crate::world::{Told, World, want};
+use crate::world::{TestResult, World, ensure};
 
-pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
+pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
     ("an_agent_that_outlives_its_node_daemon_fences_once", || {
-        World::tell_fenced(3, outlives_daemon)
+        World::with_fencing(3, outlives_daemon)
     }),
     ("doctor_and_fencer_agree_on_which_nodes_a_device_can_fence", || {
-        World::tell_fenced(3, coverage)
+        World::with_fencing(3, coverage)
     }),
     ("a_failing_device_is_tried_again_and_its_messages_show_no_secret", || {
-        World::tell_fenced(2, failing_device)
+        World::with_fencing(2, failing_device)
     }),
 ];
 
@@ -28,7 +28,7 @@ echo "$input" | /usr/sbin/fence_lab
 
 /// A fence agent that ignores its arguments, always fails and prints its `pin` parameter. Only the
 /// metadata marks `pin` as secret.
-const TALKATIVE_AGENT: &str = r#"#!/bin/sh
+const LEAKING_AGENT: &str = r#"#!/bin/sh
 input=$(cat)
 case "$input" in
 *metadata*) echo '<resource-agent name="fence_talk"><parameters><parameter name="plug"/>
@@ -40,56 +40,57 @@ echo "Failed: wrong number $(echo "$input" | sed -n 's/^pin=//p')" >&2
 exit 1
 "#;
 
-fn outlives_daemon(world: &mut World) -> Told {
-    world.does(0, "pcs constraint location power prefers ser1")?;
-    world.does(0, "pcs resource create one ocf:test:journal --disabled")?;
-    world.does(0, "pcs constraint location one prefers ser3 && pcs resource enable one")?;
-    world.started_on(0, "power", 0)?;
-    world.started_on(0, "one", 2)?;
+fn outlives_daemon(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs constraint location power prefers ser1")?;
+    world.run_ok(0, "pcs resource create one ocf:test:journal --disabled")?;
+    world.run_ok(0, "pcs constraint location one prefers ser3 && pcs resource enable one")?;
+    world.wait_started_on(0, "power", 0)?;
+    world.wait_started_on(0, "one", 2)?;
     world.until_idle(0)?;
     world.power.slow_down(Duration::from_secs(5))?;
     world.crash(2)?;
-    world.until_says(0, "ls /run/systole/fence-runs", &[".call"])?;
+    world.until_output(0, "ls /run/systole/fence-runs", &[".call"])?;
     world.host(0).kill("systole node")?;
-    world.moved(1, "one", 2)?;
-    world.until_silent(0, "ls /run/systole/fence-runs", ".call")?;
+    world.wait_moved(1, "one", 2)?;
+    world.until_absent(0, "ls /run/systole/fence-runs", ".call")?;
     let count = || -> usize {
         (0..2).map(|host| world.log(host).matches("'reboot' is done").count()).sum()
     };
     world.wait("the end of the agent to be logged", || Ok(count() > 0))?;
     let runs = count();
     let log = world.log(0);
-    want(runs == 1 && log.contains("was started before this node daemon"), || {
+    ensure(runs == 1 && log.contains("was started before this node daemon"), || {
         format!("{runs} runs:\n{log}")
     })?;
-    world.never_twice()
+    world.check_never_active_twice()
 }
 
-fn coverage(world: &mut World) -> Told {
+fn coverage(world: &mut World) -> TestResult {
     let file = "/usr/sbin/fence_cloud";
-    world.does(0, &format!("cat >{file} <<'AGENT'\n{CLOUD_AGENT}AGENT\nchmod 755 {file}"))?;
-    world.does(0, &format!("printf '4710,ser1\\n4711,ser2\\n' >{file}.list"))?;
-    world.does(0, "pcs stonith create cloud fence_cloud && pcs stonith delete power")?;
-    world.until_says(0, "stonith_admin --list ser2", &["cloud"])?;
-    world.until_silent(0, "stonith_admin --list ser3", "power")?;
-    let doctor = world.refuses(0, "pcs cluster doctor", &["no fence device can fence ser3"])?;
-    want(!doctor.stdout.contains("can fence ser2"), || doctor.stdout.clone())?;
-    world.refuses(0, "pcs stonith fence ser3", &["no fence device is for ser3"])?;
+    world.run_ok(0, &format!("cat >{file} <<'AGENT'\n{CLOUD_AGENT}AGENT\nchmod 755 {file}"))?;
+    world.run_ok(0, &format!("printf '4710,ser1\\n4711,ser2\\n' >{file}.list"))?;
+    world.run_ok(0, "pcs stonith create cloud fence_cloud && pcs stonith delete power")?;
+    world.until_output(0, "stonith_admin --list ser2", &["cloud"])?;
+    world.until_absent(0, "stonith_admin --list ser3", "power")?;
+    let doctor =
+        world.expect_failure(0, "pcs cluster doctor", &["no fence device can fence ser3"])?;
+    ensure(!doctor.stdout.contains("can fence ser2"), || doctor.stdout.clone())?;
+    world.expect_failure(0, "pcs stonith fence ser3", &["no fence device is for ser3"])?;
     // Make `list` fail, so that the fencer falls back to querying the status of each target.
-    world.does(0, &format!("rm {file}.list && pcs stonith update cloud pcmk_list_retries=1"))?;
+    world.run_ok(0, &format!("rm {file}.list && pcs stonith update cloud pcmk_list_retries=1"))?;
     let doctor = world.run(0, "pcs cluster doctor")?;
-    want(!doctor.stdout.contains("no fence device can fence"), || doctor.stdout.clone())?;
-    world.says(0, "pcs stonith fence ser3", &["fenced"]).map(drop)
+    ensure(!doctor.stdout.contains("no fence device can fence"), || doctor.stdout.clone())?;
+    world.expect_output(0, "pcs stonith fence ser3", &["fenced"]).map(drop)
 }
 
-fn failing_device(world: &mut World) -> Told {
+fn failing_device(world: &mut World) -> TestResult {
     let file = "/usr/sbin/fence_talk";
-    world.does(0, &format!("cat >{file} <<'AGENT'\n{TALKATIVE_AGENT}AGENT\nchmod 755 {file}"))?;
+    world.run_ok(0, &format!("cat >{file} <<'AGENT'\n{LEAKING_AGENT}AGENT\nchmod 755 {file}"))?;
     let options = "pin=seven-four-one pcmk_host_list=ser2 pcmk_monitor_retries=3";
-    world.does(0, &format!("pcs stonith create talk fence_talk {options} --disabled"))?;
-    world.does(0, "pcs constraint location talk prefers ser1 && pcs stonith enable talk")?;
-    world.until_says(0, "pcs status", &["wrong number ******"])?;
-    world.says(0, "echo tried $(wc -l </run/monitors) times", &["tried 3 times"])?;
-    world.does(0, "pcs stonith delete power")?;
-    world.refuses(0, "pcs stonith fence ser2", &["wrong number ******"]).map(drop)
+    world.run_ok(0, &format!("pcs stonith create talk fence_talk {options} --disabled"))?;
+    world.run_ok(0, "pcs constraint location talk prefers ser1 && pcs stonith enable talk")?;
+    world.until_output(0, "pcs status", &["wrong number ******"])?;
+    world.expect_output(0, "echo tried $(wc -l </run/monitors) times", &["tried 3 times"])?;
+    world.run_ok(0, "pcs stonith delete power")?;
+    world.expect_failure(0, "pcs stonith fence ser2", &["wrong number ******"]).map(drop)
 }

@@ -3,241 +3,261 @@
 
 use std::time::Duration;
 
-use crate::world::{Told, World, pause, want};
+use crate::world::{TestResult, World, ensure, pause};
 
-pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
+pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
     ("a_lost_node_of_a_pair_is_fenced_before_its_resource_moves_and_comes_back", || {
-        World::tell_fenced(2, lost_node)
+        World::with_fencing(2, lost_node)
     }),
     ("the_survivor_of_a_pair_keeps_its_resources_when_its_daemon_dies_during_the_fencing", || {
-        World::tell_fenced(2, survivor_restarts)
+        World::with_fencing(2, survivor_restarts)
     }),
     ("a_lost_node_of_three_is_fenced_before_its_resource_moves_and_comes_back", || {
-        World::tell_fenced(3, lost_node)
+        World::with_fencing(3, lost_node)
     }),
     ("of_sixteen_nodes_only_the_one_without_power_is_fenced", || {
-        World::tell_fenced(16, one_of_sixteen)
+        World::with_fencing(16, one_of_sixteen)
     }),
     ("while_the_fence_device_is_broken_nothing_moves_until_an_operator_confirms", || {
-        World::tell_fenced(2, broken_device)
+        World::with_fencing(2, broken_device)
     }),
     ("a_resource_that_cannot_be_stopped_has_one_node_fenced_and_not_all", || {
-        World::tell_fenced(3, failed_stop)
+        World::with_fencing(3, failed_stop)
     }),
     ("a_cut_cable_has_one_half_of_a_pair_fenced_and_the_other_serves", || {
-        World::tell_fenced(2, cut_cable)
+        World::with_fencing(2, cut_cable)
     }),
     ("an_interface_that_is_switched_off_is_a_lost_node_like_any_other", || {
-        World::tell_fenced(3, interface_down)
+        World::with_fencing(3, interface_down)
     }),
     ("both_halves_of_a_pair_shoot_with_slow_devices_and_the_cluster_is_whole_again", || {
-        World::tell_fenced(2, both_shoot)
+        World::with_fencing(2, fence_race)
     }),
     (
         "a_node_that_dies_while_it_joins_and_one_that_is_fenced_while_it_boots_hold_nobody_up",
-        || World::tell_fenced(3, dies_while_it_joins),
+        || World::with_fencing(3, dies_while_it_joins),
     ),
     ("with_no_quorum_policy_fence_a_node_that_is_cut_off_fences_itself", || {
-        World::tell_fenced(3, fences_itself)
+        World::with_fencing(3, fences_itself)
     }),
-    ("people_fence_nodes_and_read_the_history", || World::tell_fenced(3, people)),
+    ("people_fence_nodes_and_read_the_history", || World::with_fencing(3, manual_fencing)),
     ("a_node_that_was_confirmed_off_by_mistake_serves_again_and_is_fenced_when_it_is_lost", || {
-        World::tell_fenced(3, confirmed_by_mistake)
+        World::with_fencing(3, confirmed_by_mistake)
     }),
     ("a_fence_device_without_power_is_named_and_the_next_one_is_tried", || {
-        World::tell_fenced(3, device_without_power)
+        World::with_fencing(3, device_without_power)
     }),
     ("a_device_on_the_wrong_outlet_is_not_believed_while_the_node_answers", || {
-        World::tell_fenced(3, wrong_outlet)
+        World::with_fencing(3, wrong_outlet)
     }),
     ("a_device_gets_other_disks_while_resources_run_on_them", || {
-        World::tell_fenced(2, other_disks)
+        World::with_fencing(2, other_disks)
     }),
     ("a_host_that_is_taken_out_of_a_cluster_or_into_one_keeps_its_power", || {
-        World::tell_fenced(3, taken_out_and_in)
+        World::with_fencing(3, taken_out_and_in)
     }),
     ("a_lost_node_that_is_removed_must_be_off_before_its_resource_starts_elsewhere", || {
-        World::tell_fenced(3, removed_while_lost)
+        World::with_fencing(3, removed_while_lost)
     }),
 ];
 
-fn removed_while_lost(world: &mut World) -> Told {
-    world.does(0, "pcs resource create one ocf:test:journal")?;
-    let home = world.started(0, "one")?;
+fn removed_while_lost(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
+    let home = world.wait_started(0, "one")?;
     let (other, name) = ((home + 1) % 3, world.name(home).to_owned());
-    world.started_on(other, "one", home)?;
-    world.power.break_down(true)?;
+    world.wait_started_on(other, "one", home)?;
+    world.power.set_broken(true)?;
     world.host(home).cut(0)?;
-    world.until_says(other, "pcs status", &["must be confirmed off"])?;
-    world.does(other, &format!("pcs cluster node remove {name} --skip-offline"))?;
-    world.until_says(other, "pcs status", &["UNCLEAN", "must be confirmed off"])?;
-    world.says(other, "pcs resource status one", &[&format!("Started {name}")])?;
-    want(world.journal.count("one", "start end")? == 1, || "it was started twice".to_owned())?;
+    world.until_output(other, "pcs status", &["must be confirmed off"])?;
+    world.run_ok(other, &format!("pcs cluster node remove {name} --skip-offline"))?;
+    world.until_output(other, "pcs status", &["UNCLEAN", "must be confirmed off"])?;
+    world.expect_output(other, "pcs resource status one", &[&format!("Started {name}")])?;
+    ensure(world.journal.count("one", "start end")? == 1, || "it was started twice".to_owned())?;
     world.crash(home)?;
-    world.says(other, &format!("pcs stonith confirm {name} --force"), &["confirmed fenced"])?;
-    world.until_says(other, "pcs resource status one", &["Started"])?;
-    world.never_twice()
+    world.expect_output(
+        other,
+        &format!("pcs stonith confirm {name} --force"),
+        &["confirmed fenced"],
+    )?;
+    world.until_output(other, "pcs resource status one", &["Started"])?;
+    world.check_never_active_twice()
 }
 
-fn taken_out_and_in(world: &mut World) -> Told {
+fn taken_out_and_in(world: &mut World) -> TestResult {
     for add in ["pcs cluster node add ser3", "pcs cluster node add ser3 --start --wait=60"] {
-        world.does(0, "pcs cluster node remove ser3")?;
+        world.run_ok(0, "pcs cluster node remove ser3")?;
         world.until_idle(0)?;
-        world.does(0, add)?;
+        world.run_ok(0, add)?;
         world.until_idle(0)?;
-        world.says(0, "pcs stonith history", &["No fencing is remembered"])?;
+        world.expect_output(0, "pcs stonith history", &["No fencing is remembered"])?;
     }
-    world.online(0, 3)
+    world.wait_online(0, 3)
 }
 
-fn lost_node(world: &mut World) -> Told {
-    world.does(0, "pcs resource create one ocf:test:journal")?;
+fn lost_node(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
     for _ in 0..2 {
-        let home = world.started(0, "one")?;
+        let home = world.wait_started(0, "one")?;
         let rest = world.count() - 1;
         let observer = (home + 1) % world.count();
         let name = world.name(home).to_owned();
         world.crash(home)?;
-        world.moved(observer, "one", home)?;
-        world.until_says(
+        world.wait_moved(observer, "one", home)?;
+        world.until_output(
             observer,
             "pcs stonith history",
             &[&format!("reboot of {name} successful")],
         )?;
-        let status = world.does(observer, "pcs status")?;
-        want(!status.stdout.contains("UNSAFE") && !status.stdout.contains("UNCLEAN"), || {
+        let status = world.run_ok(observer, "pcs status")?;
+        ensure(!status.stdout.contains("UNSAFE") && !status.stdout.contains("UNCLEAN"), || {
             format!("a fenced node is no risk:\n{}", status.stdout)
         })?;
-        world.online(observer, rest)?;
-        world.does(observer, "pcs resource update one op monitor interval=15s")?;
+        world.wait_online(observer, rest)?;
+        world.run_ok(observer, "pcs resource update one op monitor interval=15s")?;
         world.cluster.reboot(home)?;
-        world.online(observer, world.count())?;
+        world.wait_online(observer, world.count())?;
         world.until_idle(observer)?;
         // The next round queries this node for the resource's location.
         world.until_idle(0)?;
-        world.never_twice()?;
+        world.check_never_active_twice()?;
     }
     Ok(())
 }
 
-fn one_of_sixteen(world: &mut World) -> Told {
-    world.does(0, "pcs resource create one ocf:test:journal")?;
-    let home = world.started(0, "one")?;
+fn one_of_sixteen(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
+    let home = world.wait_started(0, "one")?;
     world.until_idle(0)?;
     let observer = (home + 1) % world.count();
     let name = world.name(home).to_owned();
     world.crash(home)?;
-    world.moved(observer, "one", home)?;
-    world.online(observer, 15)?;
-    world.until_says(
+    world.wait_moved(observer, "one", home)?;
+    world.wait_online(observer, 15)?;
+    world.until_output(
         observer,
         "pcs stonith history",
         &[&format!("reboot of {name} successful")],
     )?;
-    let history = world.says(observer, "pcs stonith history", &[&name])?.stdout;
+    let history = world.expect_output(observer, "pcs stonith history", &[&name])?.stdout;
     let fenced = history.lines().filter(|line| line.contains("successful")).count();
-    want(fenced == 1, || format!("others were fenced, too:\n{history}"))?;
+    ensure(fenced == 1, || format!("others were fenced, too:\n{history}"))?;
     world.cluster.reboot(home)?;
-    world.online(observer, 16)?;
-    world.never_twice()
+    world.wait_online(observer, 16)?;
+    world.check_never_active_twice()
 }
 
-fn broken_device(world: &mut World) -> Told {
-    world.does(0, "pcs resource create one ocf:test:journal")?;
-    let home = world.started(0, "one")?;
+fn broken_device(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
+    let home = world.wait_started(0, "one")?;
     let (other, name) = (1 - home, world.name(home).to_owned());
-    world.refuses(other, &format!("pcs stonith confirm {name} --force"), &["heartbeats arrive"])?;
-    world.power.break_down(true)?;
+    world.expect_failure(
+        other,
+        &format!("pcs stonith confirm {name} --force"),
+        &["heartbeats arrive"],
+    )?;
+    world.power.set_broken(true)?;
     world.crash(home)?;
-    world.until_says(
+    world.until_output(
         other,
         "pcs status",
         &["Failed Fencing Actions", "the power switch does not answer", "must be confirmed off"],
     )?;
-    want(world.journal.count("one", "start end")? == 1, || "it was started twice".to_owned())?;
-    world.refuses(other, "pcs resource create two ocf:test:journal", &["must be confirmed off"])?;
-    world.says(other, &format!("pcs stonith confirm {name} --force"), &["confirmed fenced"])?;
-    world.started_on(other, "one", other)?;
-    world.power.break_down(false)?;
+    ensure(world.journal.count("one", "start end")? == 1, || "it was started twice".to_owned())?;
+    world.expect_failure(
+        other,
+        "pcs resource create two ocf:test:journal",
+        &["must be confirmed off"],
+    )?;
+    world.expect_output(
+        other,
+        &format!("pcs stonith confirm {name} --force"),
+        &["confirmed fenced"],
+    )?;
+    world.wait_started_on(other, "one", other)?;
+    world.power.set_broken(false)?;
     world.cluster.reboot(home)?;
-    world.online(other, 2)?;
-    world.never_twice()
+    world.wait_online(other, 2)?;
+    world.check_never_active_twice()
 }
 
-fn confirmed_by_mistake(world: &mut World) -> Told {
-    world.power.break_down(true)?;
+fn confirmed_by_mistake(world: &mut World) -> TestResult {
+    world.power.set_broken(true)?;
     world.host(2).cut(0)?;
-    world.until_says(0, "pcs status", &["must be confirmed off"])?;
-    world.says(0, "pcs stonith confirm ser3 --force", &["confirmed fenced"])?;
-    world.host(2).mend(0)?;
-    world.online(0, 3)?;
-    world.until_says(1, "pcs status", &["ser3 was never off"])?;
+    world.until_output(0, "pcs status", &["must be confirmed off"])?;
+    world.expect_output(0, "pcs stonith confirm ser3 --force", &["confirmed fenced"])?;
+    world.host(2).reconnect(0)?;
+    world.wait_online(0, 3)?;
+    world.until_output(1, "pcs status", &["ser3 was never off"])?;
     for history in ["pcs stonith history show ser3", "stonith_admin --history ser3 --verbose"] {
-        world.until_says(1, history, &["off of ser3 successful (wrong: ser3 was never off"])?;
+        world.until_output(1, history, &["off of ser3 successful (wrong: ser3 was never off"])?;
     }
-    world.does(0, "pcs resource create one ocf:test:journal")?;
-    world.does(0, "pcs constraint location one prefers ser3")?;
-    world.started_on(0, "one", 2)?;
+    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
+    world.run_ok(0, "pcs constraint location one prefers ser3")?;
+    world.wait_started_on(0, "one", 2)?;
     // The earlier confirmation must not count for this new loss of the node.
-    world.power.break_down(false)?;
+    world.power.set_broken(false)?;
     world.host(2).cut(0)?;
-    world.moved(0, "one", 2)?;
-    want(!world.host(2).is_up(), || "it was not fenced".to_owned())?;
-    world.never_twice()
+    world.wait_moved(0, "one", 2)?;
+    ensure(!world.host(2).is_up(), || "it was not fenced".to_owned())?;
+    world.check_never_active_twice()
 }
 
-fn failed_stop(world: &mut World) -> Told {
-    world.does(0, "pcs resource create one ocf:test:journal stop_fails=1")?;
-    let home = world.started(0, "one")?;
+fn failed_stop(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs resource create one ocf:test:journal stop_fails=1")?;
+    let home = world.wait_started(0, "one")?;
     let (observer, name) = ((home + 1) % 3, world.name(home).to_owned());
-    world.does(observer, &format!("pcs node standby {name}"))?;
-    world.until_says(
+    world.run_ok(observer, &format!("pcs node standby {name}"))?;
+    world.until_output(
         observer,
         "pcs stonith history",
         &[&format!("reboot of {name} successful")],
     )?;
-    world.moved(observer, "one", home)?;
+    world.wait_moved(observer, "one", home)?;
     // One broken agent must not get one node after another fenced.
-    let next = world.started(observer, "one")?;
+    let next = world.wait_started(observer, "one")?;
     let last = 3 - home - next;
-    world.does(last, &format!("pcs node standby {}", world.name(next)))?;
-    world.until_says(last, "pcs status", &["Pending Fencing Actions", "run 'pcs stonith fence"])?;
-    want(world.host(next).is_up(), || "it was fenced all the same".to_owned())?;
-    world.says(last, &format!("pcs stonith fence {}", world.name(next)), &["fenced"])?;
-    world.never_twice()
+    world.run_ok(last, &format!("pcs node standby {}", world.name(next)))?;
+    world.until_output(
+        last,
+        "pcs status",
+        &["Pending Fencing Actions", "run 'pcs stonith fence"],
+    )?;
+    ensure(world.host(next).is_up(), || "it was fenced all the same".to_owned())?;
+    world.expect_output(last, &format!("pcs stonith fence {}", world.name(next)), &["fenced"])?;
+    world.check_never_active_twice()
 }
 
-fn cut_cable(world: &mut World) -> Told {
+fn cut_cable(world: &mut World) -> TestResult {
     // Give the nodes different fencing delays, or they might fence each other simultaneously.
-    world.does(0, "pcs stonith update power pcmk_delay_base='ser1:0s;ser2:2s'")?;
-    world.does(0, "pcs resource create one ocf:test:journal")?;
-    world.started(0, "one")?;
+    world.run_ok(0, "pcs stonith update power pcmk_delay_base='ser1:0s;ser2:2s'")?;
+    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
+    world.wait_started(0, "one")?;
     world.until_idle(0)?;
     world.host(0).cut(0)?;
     // ser1 is fenced without a delay, so ser2 survives.
-    world.started_on(1, "one", 1)?;
+    world.wait_started_on(1, "one", 1)?;
     world.wait("the other half to be without power", || Ok(!world.host(0).is_up()))?;
     world.cluster.reboot(0)?;
-    world.online(1, 2)?;
+    world.wait_online(1, 2)?;
     world.until_idle(1)?;
-    world.never_twice()
+    world.check_never_active_twice()
 }
 
-fn interface_down(world: &mut World) -> Told {
-    world.does(0, "pcs resource create one ocf:test:journal")?;
-    let home = world.started(0, "one")?;
+fn interface_down(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
+    let home = world.wait_started(0, "one")?;
     let observer = (home + 1) % 3;
-    world.does(home, "ip link set eth0 down")?;
-    world.moved(observer, "one", home)?;
-    want(!world.host(home).is_up(), || "it was not fenced".to_owned())?;
-    world.never_twice()
+    world.run_ok(home, "ip link set eth0 down")?;
+    world.wait_moved(observer, "one", home)?;
+    ensure(!world.host(home).is_up(), || "it was not fenced".to_owned())?;
+    world.check_never_active_twice()
 }
 
 /// Tests a fence race without delays. The node that survives or reboots must run the resource.
-fn both_shoot(world: &mut World) -> Told {
+fn fence_race(world: &mut World) -> TestResult {
     world.power.slow_down(Duration::from_secs(1))?;
-    world.does(0, "pcs resource create one ocf:test:journal")?;
-    world.started(0, "one")?;
+    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
+    world.wait_started(0, "one")?;
     world.until_idle(0)?;
     world.host(0).cut(0)?;
     world.wait("a node to be without power", || Ok((0..2).any(|n| !world.host(n).is_up())))?;
@@ -249,42 +269,42 @@ fn both_shoot(world: &mut World) -> Told {
         }
     }
     if world.host(0).is_up() {
-        world.host(0).mend(0)?;
+        world.host(0).reconnect(0)?;
     }
-    world.online(0, 2)?;
-    world.started(1, "one")?;
-    world.never_twice()
+    world.wait_online(0, 2)?;
+    world.wait_started(1, "one")?;
+    world.check_never_active_twice()
 }
 
-fn dies_while_it_joins(world: &mut World) -> Told {
-    world.does(0, "pcs resource create one ocf:test:journal")?;
-    world.does(0, "pcs constraint location one avoids ser3")?;
-    world.started(0, "one")?;
+fn dies_while_it_joins(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
+    world.run_ok(0, "pcs constraint location one avoids ser3")?;
+    world.wait_started(0, "one")?;
     for fenced in [false, true] {
         world.crash(2)?;
-        world.online(0, 2)?;
+        world.wait_online(0, 2)?;
         world.cluster.reboot(2)?;
         // The node's daemons are starting at this point.
         if fenced {
-            world.does(0, "pcs stonith fence ser3")?;
+            world.run_ok(0, "pcs stonith fence ser3")?;
         } else {
             pause(Duration::from_millis(150));
             world.crash(2)?;
         }
-        world.does(0, "pcs resource update one op monitor interval=21s")?;
+        world.run_ok(0, "pcs resource update one op monitor interval=21s")?;
         world.until_idle(0)?;
-        world.online(0, 2)?;
+        world.wait_online(0, 2)?;
         switch_on(world, 2)?;
     }
     world.until_idle(0)?;
-    world.never_twice()
+    world.check_never_active_twice()
 }
 
 /// Reboots a host until it is online.
 ///
 /// A fencing aimed at the previous boot may power the host off again, and the lab's power switch
 /// does not turn it back on.
-fn switch_on(world: &mut World, number: usize) -> Told {
+fn switch_on(world: &mut World, number: usize) -> TestResult {
     let mut is_online = false;
     while !is_online {
         if let Err(failed) = world.cluster.reboot(number) {
@@ -302,13 +322,13 @@ fn switch_on(world: &mut World, number: usize) -> Told {
     Ok(())
 }
 
-fn fences_itself(world: &mut World) -> Told {
-    world.does(0, "pcs property set no-quorum-policy=fence")?;
+fn fences_itself(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs property set no-quorum-policy=fence")?;
     // Delay the other nodes' device, so that the isolated node fences itself first.
-    world.does(0, "pcs stonith update power pcmk_host_list='ser1 ser2 ser3' pcmk_delay_base='ser1:60s;ser2:60s;ser3:60s'")?;
-    world.does(0, "pcs stonith create own fence_lab pcmk_host_list=ser3 --disabled")?;
-    world.does(0, "pcs constraint location own avoids ser1 ser2 && pcs stonith enable own")?;
-    world.started_on(0, "own", 2)?;
+    world.run_ok(0, "pcs stonith update power pcmk_host_list='ser1 ser2 ser3' pcmk_delay_base='ser1:60s;ser2:60s;ser3:60s'")?;
+    world.run_ok(0, "pcs stonith create own fence_lab pcmk_host_list=ser3 --disabled")?;
+    world.run_ok(0, "pcs constraint location own avoids ser1 ser2 && pcs stonith enable own")?;
+    world.wait_started_on(0, "own", 2)?;
     world.until_idle(0)?;
     world.host(2).cut(0)?;
     world.wait("the node that is cut off to be without power", || Ok(!world.host(2).is_up()))?;
@@ -316,64 +336,64 @@ fn fences_itself(world: &mut World) -> Told {
 }
 
 /// Tests a fence device that shares its node's power supply, as a BMC does.
-fn device_without_power(world: &mut World) -> Told {
-    world.does(0, "pcs stonith create board fence_lab on_board=1")?;
-    world.does(0, "pcs stonith delete power")?;
-    world.does(0, "pcs resource create one ocf:test:journal")?;
-    let home = world.started(0, "one")?;
+fn device_without_power(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs stonith create board fence_lab on_board=1")?;
+    world.run_ok(0, "pcs stonith delete power")?;
+    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
+    let home = world.wait_started(0, "one")?;
     let (observer, name) = ((home + 1) % 3, world.name(home).to_owned());
     world.until_idle(0)?;
     world.crash(home)?;
     let why = format!("the board of {name} has no power");
-    world.until_says(observer, "pcs status", &["Failed Fencing Actions", &why])?;
-    want(world.journal.count("one", "start end")? == 1, || {
+    world.until_output(observer, "pcs status", &["Failed Fencing Actions", &why])?;
+    ensure(world.journal.count("one", "start end")? == 1, || {
         "nobody knows that it is off".to_owned()
     })?;
     // A device with independent power lets the fencing succeed.
-    world.does(observer, "pcs stonith create outlets fence_lab")?;
-    world.does(observer, &format!("pcs stonith level add 1 {name} board"))?;
-    world.does(observer, &format!("pcs stonith level add 2 {name} outlets"))?;
-    world.moved(observer, "one", home)?;
-    world.until_says(
+    world.run_ok(observer, "pcs stonith create outlets fence_lab")?;
+    world.run_ok(observer, &format!("pcs stonith level add 1 {name} board"))?;
+    world.run_ok(observer, &format!("pcs stonith level add 2 {name} outlets"))?;
+    world.wait_moved(observer, "one", home)?;
+    world.until_output(
         observer,
         "pcs stonith history",
         &[&format!("reboot of {name} successful")],
     )?;
-    world.never_twice()
+    world.check_never_active_twice()
 }
 
 /// Tests a fence device that switches an outlet to which no cluster node is connected.
-fn wrong_outlet(world: &mut World) -> Told {
-    world.does(
+fn wrong_outlet(world: &mut World) -> TestResult {
+    world.run_ok(
         0,
         "pcs stonith create pdu fence_lab pcmk_host_map='ser1:7;ser2:7;ser3:7' pcmk_reboot_timeout=5s",
     )?;
-    world.does(0, "pcs stonith delete power")?;
-    world.does(0, "pcs resource create one ocf:test:journal stop_fails=1")?;
-    let home = world.started(0, "one")?;
+    world.run_ok(0, "pcs stonith delete power")?;
+    world.run_ok(0, "pcs resource create one ocf:test:journal stop_fails=1")?;
+    let home = world.wait_started(0, "one")?;
     let (observer, name) = ((home + 1) % 3, world.name(home).to_owned());
-    world.does(observer, &format!("pcs node standby {name}"))?;
+    world.run_ok(observer, &format!("pcs node standby {name}"))?;
     let why = format!("but {name} still answers");
-    world.until_says(observer, "pcs stonith history", &["pdu on ", "confirms 'reboot'", &why])?;
-    world.until_says(observer, "pcs status", &["pdu is not used", "pcs stonith update"])?;
-    want(world.journal.count("one", "start end")? == 1, || {
+    world.until_output(observer, "pcs stonith history", &["pdu on ", "confirms 'reboot'", &why])?;
+    world.until_output(observer, "pcs status", &["pdu is not used", "pcs stonith update"])?;
+    ensure(world.journal.count("one", "start end")? == 1, || {
         format!("it was started elsewhere, and {name} is not off")
     })?;
     // Add a device that switches the correct outlet.
-    world.does(observer, "pcs stonith create outlets fence_lab")?;
-    world.moved(observer, "one", home)?;
-    want(!world.host(home).is_up(), || "it was not fenced".to_owned())?;
-    world.never_twice()
+    world.run_ok(observer, "pcs stonith create outlets fence_lab")?;
+    world.wait_moved(observer, "one", home)?;
+    ensure(!world.host(home).is_up(), || "it was not fenced".to_owned())?;
+    world.check_never_active_twice()
 }
 
-fn people(world: &mut World) -> Told {
-    world.says(0, "stonith_admin --list ser2", &["power", "1 fence device found"])?;
-    world.says(0, "stonith_admin --list-targets power", &["ser1", "ser2", "ser3"])?;
-    world.does(0, "stonith_admin --query power")?;
-    world.says(0, "stonith_admin --last ser3", &["Node ser3 has never been fenced"])?;
-    world.says(0, "pcs stonith fence ser3", &["Node: ser3 fenced"])?;
+fn manual_fencing(world: &mut World) -> TestResult {
+    world.expect_output(0, "stonith_admin --list ser2", &["power", "1 fence device found"])?;
+    world.expect_output(0, "stonith_admin --list-targets power", &["ser1", "ser2", "ser3"])?;
+    world.run_ok(0, "stonith_admin --query power")?;
+    world.expect_output(0, "stonith_admin --last ser3", &["Node ser3 has never been fenced"])?;
+    world.expect_output(0, "pcs stonith fence ser3", &["Node: ser3 fenced"])?;
     world.wait("ser3 to be without power", || Ok(!world.host(2).is_up()))?;
-    world.online(0, 2)?;
+    world.wait_online(0, 2)?;
     for (node, line, words) in [
         (1, "stonith_admin --history ser3", &["reboot of ser3 successful", "1 event found"][..]),
         (0, "stonith_admin --last ser3", &["Node ser3 last fenced at: "]),
@@ -381,28 +401,28 @@ fn people(world: &mut World) -> Told {
         (0, "crm_mon -1 --fence-history", &["Fencing History:", "reboot of ser3 successful"]),
         (0, "crm_mon --output-as=xml", &["<fence_event action=\"reboot\" target=\"ser3\""]),
     ] {
-        world.until_says(node, line, words)?;
+        world.until_output(node, line, words)?;
     }
     world.cluster.reboot(2)?;
-    world.online(0, 3)?;
+    world.wait_online(0, 3)?;
     world.power.slow_down(Duration::from_millis(100))?;
-    world.refuses(0, "pcs stonith fence nosuch", &["unable to fence 'nosuch'"])?;
+    world.expect_failure(0, "pcs stonith fence nosuch", &["unable to fence 'nosuch'"])?;
     // The history must survive a restart of all nodes. A node that misses the cleanup must not
     // restore the history.
-    world.does(0, "pcs cluster stop --all")?;
-    world.does(0, "pcs cluster start --all --wait=60")?;
+    world.run_ok(0, "pcs cluster stop --all")?;
+    world.run_ok(0, "pcs cluster start --all --wait=60")?;
     for node in 0..3 {
-        world.until_says(
+        world.until_output(
             node,
             "pcs stonith history",
             &["reboot of ser3 successful", "power on "],
         )?;
     }
-    world.does(2, "pcs cluster stop")?;
-    world.does(0, "pcs stonith history cleanup")?;
-    world.does(2, "pcs cluster start --wait=60")?;
+    world.run_ok(2, "pcs cluster stop")?;
+    world.run_ok(0, "pcs stonith history cleanup")?;
+    world.run_ok(2, "pcs cluster start --wait=60")?;
     for node in [2, 1, 0] {
-        world.until_says(node, "pcs stonith history", &["No fencing is remembered"])?;
+        world.until_output(node, "pcs stonith history", &["No fencing is remembered"])?;
     }
     Ok(())
 }
@@ -435,75 +455,85 @@ on)
 esac
 "#;
 
-fn other_disks(world: &mut World) -> Told {
+fn other_disks(world: &mut World) -> TestResult {
     let file = "/usr/sbin/fence_scsi";
-    world.does(0, &format!("cat >{file} <<'AGENT'\n{DISK_AGENT}AGENT\nchmod 755 {file}"))?;
-    world
-        .does(0, "pcs stonith create disks fence_scsi devices=/dev/a pcmk_host_list='ser1 ser2'")?;
-    world.does(0, "pcs resource create one ocf:test:journal meta requires=unfencing")?;
-    world.started(0, "one")?;
+    world.run_ok(0, &format!("cat >{file} <<'AGENT'\n{DISK_AGENT}AGENT\nchmod 755 {file}"))?;
+    world.run_ok(
+        0,
+        "pcs stonith create disks fence_scsi devices=/dev/a pcmk_host_list='ser1 ser2'",
+    )?;
+    world.run_ok(0, "pcs resource create one ocf:test:journal meta requires=unfencing")?;
+    world.wait_started(0, "one")?;
     world.until_idle(0)?;
     let starts = |world: &World| world.journal.count("one", "start end");
     let before = starts(world)?;
     let change = "pcs stonith update-scsi-devices disks";
     let opened = ["ser1: has access to /dev/b", "ser2: has access to /dev/b"];
-    world.says(0, &format!("{change} add /dev/b"), &opened)?;
+    world.expect_output(0, &format!("{change} add /dev/b"), &opened)?;
     world.catch_up(1, 0)?;
-    world.does(1, &format!("{change} remove /dev/a"))?;
+    world.run_ok(1, &format!("{change} remove /dev/a"))?;
     world.catch_up(0, 1)?;
-    world.refuses(0, &format!("{change} add /dev/locked"), &["ser1", "/dev/locked is locked"])?;
-    world.refuses(0, &format!("{change} remove /dev/b"), &["at least one disk"])?;
-    world.refuses(0, "pcs stonith update-scsi-devices power set /dev/b", &["'fence_lab'"])?;
+    world.expect_failure(
+        0,
+        &format!("{change} add /dev/locked"),
+        &["ser1", "/dev/locked is locked"],
+    )?;
+    world.expect_failure(0, &format!("{change} remove /dev/b"), &["at least one disk"])?;
+    world.expect_failure(
+        0,
+        "pcs stonith update-scsi-devices power set /dev/b",
+        &["'fence_lab'"],
+    )?;
     world.until_idle(0)?;
-    world.says(0, "pcs stonith config disks", &["devices=/dev/b\n"])?;
+    world.expect_output(0, "pcs stonith config disks", &["devices=/dev/b\n"])?;
     for host in 0..2 {
-        world.says(host, "tail -n 2 /run/disks", &["/dev/a\n/dev/b\n"])?;
+        world.expect_output(host, "tail -n 2 /run/disks", &["/dev/a\n/dev/b\n"])?;
     }
     let after = starts(world)?;
-    want(after == before, || "a resource on the disks was restarted".to_owned())?;
+    ensure(after == before, || "a resource on the disks was restarted".to_owned())?;
     // If pcs cannot reach a node, the cluster itself must unfence that node.
     let closed = "nft add table inet t && nft add chain inet t in '{ type filter hook input priority 0; }' && \
                   nft add rule inet t in tcp dport 2224 reject";
-    world.does(1, closed)?;
-    world.refuses(0, &format!("{change} add /dev/d"), &["ser2", "--skip-offline"])?;
-    world.says(
+    world.run_ok(1, closed)?;
+    world.expect_failure(0, &format!("{change} add /dev/d"), &["ser2", "--skip-offline"])?;
+    world.expect_output(
         0,
         &format!("{change} add /dev/d --skip-offline"),
         &["ser1: has access to /dev/d"],
     )?;
-    world.until_says(1, "tail -n 1 /run/disks", &["/dev/b,/dev/d"])?;
+    world.until_output(1, "tail -n 1 /run/disks", &["/dev/b,/dev/d"])?;
     world.until_idle(0)?;
     let before = starts(world)?;
     // A plain `pcs stonith update` unfences the nodes and restarts the resources that use the
     // disks.
-    world.does(0, "pcs stonith update disks devices=/dev/b,/dev/c")?;
+    world.run_ok(0, "pcs stonith update disks devices=/dev/b,/dev/c")?;
     world.wait("the resource to be started again", || Ok(starts(world)? > before))?;
-    world.never_twice()
+    world.check_never_active_twice()
 }
 
-fn survivor_restarts(world: &mut World) -> Told {
+fn survivor_restarts(world: &mut World) -> TestResult {
     for (resource, home) in [("stays", 0), ("moves", 1)] {
-        world.does(0, &format!("pcs resource create {resource} ocf:test:journal --disabled"))?;
-        world.does(
+        world.run_ok(0, &format!("pcs resource create {resource} ocf:test:journal --disabled"))?;
+        world.run_ok(
             0,
             &format!("pcs constraint location {resource} prefers {}=50", world.name(home)),
         )?;
-        world.does(0, &format!("pcs resource enable {resource}"))?;
-        world.started_on(0, resource, home)?;
+        world.run_ok(0, &format!("pcs resource enable {resource}"))?;
+        world.wait_started_on(0, resource, home)?;
     }
-    world.power.break_down(true)?;
+    world.power.set_broken(true)?;
     world.crash(1)?;
-    world.until_says(0, "pcs status", &["UNCLEAN"])?;
+    world.until_output(0, "pcs status", &["UNCLEAN"])?;
     world.host(0).kill(&World::role("node"))?;
-    world.power.break_down(false)?;
+    world.power.set_broken(false)?;
     // The restarted daemon has not synchronized with the other node's replicated log, so an
     // operator must approve the takeover.
-    world.until_says(0, "pcs status", &["pcs quorum unblock"])?;
+    world.until_output(0, "pcs status", &["pcs quorum unblock"])?;
     world.wait("the take-over", || Ok(world.run(0, "pcs quorum unblock --force")?.code == 0))?;
-    world.started_on(0, "moves", 0)?;
-    let story = world.journal.of("stays")?;
-    want(world.journal.count("stays", "stop begin")? == 0, || {
+    world.wait_started_on(0, "moves", 0)?;
+    let story = world.journal.entries_of("stays")?;
+    ensure(world.journal.count("stays", "stop begin")? == 0, || {
         format!("it was stopped: {story:?}")
     })?;
-    world.never_twice()
+    world.check_never_active_twice()
 }

@@ -1,17 +1,19 @@
 //! Tests that a single `pcs import` migrates a legacy setup, and that the service then survives the
 //! loss of the active node.
 
-use crate::balancer::{REAL_SERVER, answered_by, end, serve};
-use crate::world::{Told, World};
+use crate::balancer::{REAL_SERVER, serve, stop_server, wait_for_servers};
+use crate::world::{TestResult, World};
 
-pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
-    ("a_heartbeat_pair_with_ldirectord_moves_in", || World::tell(4, 1, heartbeat)),
-    ("a_heartbeat_pair_with_its_own_script_moves_in", || World::tell(2, 2, own_script)),
-    ("a_keepalived_pair_with_virtual_servers_moves_in", || World::tell(4, 2, virtual_servers)),
-    ("after_a_split_notify_backup_waits_until_the_address_is_gone", || {
-        World::tell(2, 1, split_with_scripts)
+pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
+    ("a_heartbeat_pair_with_ldirectord_moves_in", || World::with_hosts(4, 1, heartbeat)),
+    ("a_heartbeat_pair_with_its_own_script_moves_in", || World::with_hosts(2, 2, own_script)),
+    ("a_keepalived_pair_with_virtual_servers_moves_in", || {
+        World::with_hosts(4, 2, virtual_servers)
     }),
-    ("a_keepalived_pair_with_haproxy_moves_in", || World::tell(2, 1, proxy)),
+    ("after_a_split_notify_backup_waits_until_the_address_is_gone", || {
+        World::with_hosts(2, 1, split_with_scripts)
+    }),
+    ("a_keepalived_pair_with_haproxy_moves_in", || World::with_hosts(2, 1, proxy)),
 ];
 
 /// Returns the missing prerequisite of a test and how to install it, or `None` if the test can run.
@@ -21,19 +23,19 @@ pub(crate) fn missing(story: &str) -> Option<String> {
 }
 
 /// Writes a file on the first host.
-fn write(world: &World, path: &str, text: &str) -> Told {
+fn write(world: &World, path: &str, text: &str) -> TestResult {
     world
-        .does(0, &format!("mkdir -p $(dirname {path}) && cat > {path} <<'END'\n{text}END"))
+        .run_ok(0, &format!("mkdir -p $(dirname {path}) && cat > {path} <<'END'\n{text}END"))
         .map(drop)
 }
 
 /// Imports `files` and waits until `group` runs on the first node, which the files prefer.
-fn import(world: &World, files: &str, group: &str) -> Told {
-    world.does(0, &format!("echo laboratory | pcs import --apply {files}"))?;
-    world.started_on(1, group, 0)
+fn import(world: &World, files: &str, group: &str) -> TestResult {
+    world.run_ok(0, &format!("echo laboratory | pcs import --apply {files}"))?;
+    world.wait_started_on(1, group, 0)
 }
 
-fn heartbeat(world: &mut World) -> Told {
+fn heartbeat(world: &mut World) -> TestResult {
     write(
         world,
         "/run/ha.d/ha.cf",
@@ -53,45 +55,45 @@ fn heartbeat(world: &mut World) -> Told {
          \treceive=\"ser\"\n\tscheduler=rr\n\tprotocol=tcp\n\tchecktype=negotiate\n",
     )?;
     for (host, name) in [(2, "ser3"), (3, "ser4")] {
-        world.does(host, &format!("{REAL_SERVER} start"))?;
+        world.run_ok(host, &format!("{REAL_SERVER} start"))?;
         serve(world, host, 80, name)?;
     }
     import(world, "/run/ha.d", "ip-172.25.0.100")?;
-    answered_by(world, &["ser3", "ser4"])?;
-    end(world, 2, 80)?;
-    answered_by(world, &["ser4"])?;
+    wait_for_servers(world, &["ser3", "ser4"])?;
+    stop_server(world, 2, 80)?;
+    wait_for_servers(world, &["ser4"])?;
     serve(world, 2, 80, "ser3")?;
     world.crash(0)?;
-    answered_by(world, &["ser3", "ser4"])
+    wait_for_servers(world, &["ser3", "ser4"])
 }
 
 /// Tests that a custom script gets its arguments on the active node only, and that the Heartbeat
 /// link becomes a second cluster link.
-fn own_script(world: &mut World) -> Told {
+fn own_script(world: &mut World) -> TestResult {
     let script = "#!/bin/sh\necho \"$*\" >> /run/calls\ncase $3 in\nstart) touch /run/$1-$2;;\nstop) rm -f /run/$1-$2;;\n\
                   status) [ -e /run/$1-$2 ] && echo running || echo not running;;\nesac\n";
     for host in [0, 1] {
-        world.does(host, "mkdir -p /run/ha.d/resource.d")?;
+        world.run_ok(host, "mkdir -p /run/ha.d/resource.d")?;
         world.host(host).write_file("/run/script", script)?;
-        world.does(host, "install /run/script /run/ha.d/resource.d/database")?;
+        world.run_ok(host, "install /run/script /run/ha.d/resource.d/database")?;
     }
     write(world, "/run/ha.d/ha.cf", "deadtime 2\nucast eth1 172.25.1.2\nnode ser1 ser2\n")?;
     write(world, "/run/ha.d/haresources", "ser1 172.25.0.100/24 database::shop::5432\n")?;
     import(world, "/run/ha.d ser1=172.25.1.1 ser2=172.25.1.2", "database")?;
-    world.says(
+    world.expect_output(
         0,
         "cat /etc/corosync/corosync.conf",
         &["ring0_addr: ser1", "ring1_addr: 172.25.1.1"],
     )?;
-    world.says(0, "cat /run/calls", &["shop 5432 status", "shop 5432 start"])?;
-    world.does(1, "test ! -e /run/shop-5432")?;
-    world.does(0, "pcs node standby ser1")?;
-    world.started_on(1, "database", 1)?;
-    world.does(0, "test ! -e /run/shop-5432")?;
-    world.does(1, "test -e /run/shop-5432").map(drop)
+    world.expect_output(0, "cat /run/calls", &["shop 5432 status", "shop 5432 start"])?;
+    world.run_ok(1, "test ! -e /run/shop-5432")?;
+    world.run_ok(0, "pcs node standby ser1")?;
+    world.wait_started_on(1, "database", 1)?;
+    world.run_ok(0, "test ! -e /run/shop-5432")?;
+    world.run_ok(1, "test -e /run/shop-5432").map(drop)
 }
 
-fn virtual_servers(world: &mut World) -> Told {
+fn virtual_servers(world: &mut World) -> TestResult {
     let file = |state: &str, priority: u32| {
         format!(
             "! Configuration File for keepalived\nvrrp_instance VI_1 {{\n    state {state}\n    interface eth0\n\
@@ -107,16 +109,16 @@ fn virtual_servers(world: &mut World) -> Told {
     write(world, "/run/two.conf", &file("BACKUP", 100))?;
     for (host, name) in [(2, "ser3"), (3, "ser4")] {
         // The real servers reach the client through the director.
-        world.does(host, "ip route add 172.25.0.254/32 via 172.25.1.100")?;
+        world.run_ok(host, "ip route add 172.25.0.254/32 via 172.25.1.100")?;
         serve(world, host, 80, name)?;
     }
     import(world, "ser1=/run/one.conf ser2=/run/two.conf", "ip-172.25.0.100")?;
-    answered_by(world, &["ser3", "ser4"])?;
+    wait_for_servers(world, &["ser3", "ser4"])?;
     world.crash(0)?;
-    answered_by(world, &["ser3", "ser4"])
+    wait_for_servers(world, &["ser3", "ser4"])
 }
 
-fn proxy(world: &mut World) -> Told {
+fn proxy(world: &mut World) -> TestResult {
     let file = |priority: u32| {
         format!(
             "vrrp_script chk_proxy {{\n    script \"pgrep -x haproxy\"\n    interval 1\n    fall 1\n}}\n\
@@ -133,22 +135,22 @@ fn proxy(world: &mut World) -> Told {
     for (host, name) in [(0, "ser1"), (1, "ser2")] {
         serve(world, host, 8080, name)?;
         world.host(host).write_file("/run/haproxy.cfg", proxy)?;
-        world.does(host, start)?;
+        world.run_ok(host, start)?;
     }
     import(world, "ser1=/run/one.conf ser2=/run/two.conf", "ip-172.25.0.100")?;
-    answered_by(world, &["ser1"])?;
+    wait_for_servers(world, &["ser1"])?;
     // The address must move away from a node whose proxy has stopped.
-    end(world, 0, 80)?;
-    answered_by(world, &["ser2"])?;
-    world.does(0, start)?;
-    answered_by(world, &["ser1"])?;
+    stop_server(world, 0, 80)?;
+    wait_for_servers(world, &["ser2"])?;
+    world.run_ok(0, start)?;
+    wait_for_servers(world, &["ser1"])?;
     world.crash(0)?;
-    answered_by(world, &["ser2"])
+    wait_for_servers(world, &["ser2"])
 }
 
 /// Tests a split in which both nodes become master. The losing node must remove its address before
 /// its notify script runs.
-fn split_with_scripts(world: &mut World) -> Told {
+fn split_with_scripts(world: &mut World) -> TestResult {
     let file = |priority: u32| {
         format!(
             "vrrp_instance VI_1 {{\n interface eth0\n virtual_router_id 61\n dont_track_primary\n priority {priority}\n advert_int 0.4\n\
@@ -162,19 +164,21 @@ fn split_with_scripts(world: &mut World) -> Told {
     write(world, "/run/one.conf", &file(130))?;
     write(world, "/run/two.conf", &file(100))?;
     import(world, "ser1=/run/one.conf ser2=/run/two.conf", "ip-172.25.0.100")?;
-    world.until_says(0, "cat /run/calls", &["MASTER 1"])?;
+    world.until_output(0, "cat /run/calls", &["MASTER 1"])?;
     world.host(0).cut(0)?;
-    world.until_says(1, "cat /run/calls", &["MASTER 1"])?;
-    world.host(0).mend(0)?;
-    let calls = |host| Told::Ok(world.run(host, "cat /run/calls")?.stdout);
+    world.until_output(1, "cat /run/calls", &["MASTER 1"])?;
+    world.host(0).reconnect(0)?;
+    let calls = |host| TestResult::Ok(world.run(host, "cat /run/calls")?.stdout);
     world.wait("one master and one backup", || {
         let last = [calls(0)?, calls(1)?].map(|all| all.lines().last().unwrap_or("").to_owned());
         Ok(last[0] == "MASTER 1" && last[1].starts_with("BACKUP"))
     })?;
     let all = calls(0)? + &calls(1)?;
-    crate::world::want(!all.contains("BACKUP 1"), || format!("a backup had the address:\n{all}"))?;
+    crate::world::ensure(!all.contains("BACKUP 1"), || {
+        format!("a backup had the address:\n{all}")
+    })?;
     // On a node that starts alone, the status must explain how to take over.
-    world.does(0, "pcs cluster stop --all")?;
-    world.does(1, "pcs cluster start")?;
-    world.until_says(1, "pcs status", &["type 'pcs quorum unblock'"])
+    world.run_ok(0, "pcs cluster stop --all")?;
+    world.run_ok(1, "pcs cluster start")?;
+    world.until_output(1, "pcs status", &["type 'pcs quorum unblock'"])
 }

@@ -1,10 +1,10 @@
 //! Tests of very large configuration changes, such as a script might make.
 
-use crate::world::{Told, World, want};
+use crate::world::{TestResult, World, ensure};
 
-pub(crate) const STORIES: &[(&str, fn() -> Told)] =
+pub(crate) const TESTS: &[(&str, fn() -> TestResult)] =
     &[("changes_of_ten_megabytes_are_made_and_the_dc_stays", || {
-        World::tell_formed(3, 1, ten_megabytes)
+        World::with_cluster(3, 1, ten_megabytes)
     })];
 
 /// Counts how often a node became the DC.
@@ -12,16 +12,16 @@ fn elections(world: &World) -> usize {
     (0..world.count()).map(|number| world.log(number).matches(" is DC").count()).sum()
 }
 
-fn ten_megabytes(world: &mut World) -> Told {
-    world.does(0, "pcs resource create good ocf:test:journal")?;
-    world.started(0, "good")?;
+fn ten_megabytes(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs resource create good ocf:test:journal")?;
+    world.wait_started(0, "good")?;
     world.until_idle(0)?;
     let (dc, before) = (world.dc(0)?, elections(world));
-    want(before > 0, || "the logs do not say who is DC".to_owned())?;
+    ensure(before > 0, || "the logs do not say who is DC".to_owned())?;
     // Submit one change on the DC and one on each other node.
     for (round, letter) in ["a", "b", "c"].into_iter().enumerate() {
         let host = (dc + round) % 3;
-        world.does(
+        world.run_ok(
             host,
             &format!(
                 "(printf '<crm_config><cluster_property_set id=\"big\"><nvpair id=\"big-1\" \
@@ -30,8 +30,8 @@ fn ten_megabytes(world: &mut World) -> Told {
                  cibadmin --modify --allow-create --scope crm_config --xml-file /run/big.xml"
             ),
         )?;
-        world.does((host + 1) % 3, &format!("pcs property set cluster-delay={}s", 61 + round))?;
+        world.run_ok((host + 1) % 3, &format!("pcs property set cluster-delay={}s", 61 + round))?;
     }
     world.until_idle(0)?;
-    want(world.dc(0)? == dc && elections(world) == before, || "another DC was elected".to_owned())
+    ensure(world.dc(0)? == dc && elections(world) == before, || "another DC was elected".to_owned())
 }

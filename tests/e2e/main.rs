@@ -18,8 +18,8 @@ mod answers_page;
 mod bad_input;
 mod balancer;
 mod clients;
+mod clones;
 mod commands;
-mod copies;
 mod crashes;
 mod daemons;
 mod database;
@@ -34,9 +34,9 @@ mod hosts_steps;
 mod imported;
 mod isolation;
 mod keepalived;
-mod keeping;
 mod large;
-mod moving;
+mod maintenance;
+mod migration;
 mod on_disk;
 mod own_agents;
 mod partition;
@@ -57,69 +57,69 @@ use std::time::Duration;
 
 use libtest_mimic::{Arguments, Completion, Failed, Trial};
 
-use world::Told;
+use world::TestResult;
 
 /// The time after which a test is considered hung. `ROUND_TIME_MAX` is added for each
 /// crash-and-reboot round.
-const STORY_TIME_MAX: Duration = Duration::from_secs(420);
+const TEST_TIME_MAX: Duration = Duration::from_secs(420);
 const ROUND_TIME_MAX: Duration = Duration::from_secs(20);
 
 /// The command-line option that makes this program run the named test inside a lab.
-const STORY: &str = "--tell";
+const RUN_TEST_OPTION: &str = "--tell";
 
 /// An end-to-end test.
-struct Story {
+struct TestCase {
     name: &'static str,
-    tell: fn() -> Told,
+    function: fn() -> TestResult,
 }
 
-fn stories() -> Vec<Story> {
-    let rooms = [
-        moving::STORIES,
-        tutorial::STORIES,
-        clients::STORIES,
-        commands::STORIES,
-        absent_steps::STORIES,
-        document_steps::STORIES,
-        hosts_steps::STORIES,
-        daemons::STORIES,
-        copies::STORIES,
-        database::STORIES,
-        crashes::STORIES,
-        failures::STORIES,
-        fence_agents::STORIES,
-        fencing::STORIES,
-        half_alive::STORIES,
-        quorum::STORIES,
-        access::STORIES,
-        alerts::STORIES,
-        answers::STORIES,
-        answers_page::STORIES,
-        history::STORIES,
-        own_agents::STORIES,
-        balancer::STORIES,
-        imported::STORIES,
+fn stories() -> Vec<TestCase> {
+    let modules = [
+        migration::TESTS,
+        tutorial::TESTS,
+        clients::TESTS,
+        commands::TESTS,
+        absent_steps::TESTS,
+        document_steps::TESTS,
+        hosts_steps::TESTS,
+        daemons::TESTS,
+        clones::TESTS,
+        database::TESTS,
+        crashes::TESTS,
+        failures::TESTS,
+        fence_agents::TESTS,
+        fencing::TESTS,
+        half_alive::TESTS,
+        quorum::TESTS,
+        access::TESTS,
+        alerts::TESTS,
+        answers::TESTS,
+        answers_page::TESTS,
+        history::TESTS,
+        own_agents::TESTS,
+        balancer::TESTS,
+        imported::TESTS,
         keepalived::stories(),
-        shared_disk::STORIES,
-        watchdog::STORIES,
-        partition::STORIES,
-        absence::STORIES,
-        fields::STORIES,
-        isolation::STORIES,
-        keeping::STORIES,
-        large::STORIES,
-        bad_input::STORIES,
-        stopping::STORIES,
-        on_disk::STORIES,
+        shared_disk::TESTS,
+        watchdog::TESTS,
+        partition::TESTS,
+        absence::TESTS,
+        fields::TESTS,
+        isolation::TESTS,
+        maintenance::TESTS,
+        large::TESTS,
+        bad_input::TESTS,
+        stopping::TESTS,
+        on_disk::TESTS,
     ];
-    let all = rooms.into_iter().flatten();
-    all.map(|&(name, tell)| Story { name, tell }).collect()
+    let all = modules.into_iter().flatten();
+    all.map(|&(name, function)| TestCase { name, function }).collect()
 }
 
 fn main() -> ExitCode {
     let words: Vec<OsString> = std::env::args_os().skip(1).collect();
     if let [word, name] = words.as_slice()
-        && word == STORY
+        && word == RUN_TEST_OPTION
     {
         return inside(&name.to_string_lossy());
     }
@@ -131,7 +131,7 @@ fn main() -> ExitCode {
     arguments.test_threads.get_or_insert(at_once);
     let missing = world::missing();
     let check = Trial::test("the_journal_notices_what_is_active_twice", || {
-        lab::journal::check_the_check().map_err(|trouble| Failed::from(trouble.to_string()))
+        lab::journal::self_test().map_err(|error| Failed::from(error.to_string()))
     });
     let complete = Trial::test("every_command_of_pcs_has_a_step", || {
         let absent = absent_steps::TABLES;
@@ -139,10 +139,10 @@ fn main() -> ExitCode {
         let checked = steps::check_the_check();
         checked
             .and_then(|()| steps::check_complete(&tables, absent))
-            .map_err(|trouble| Failed::from(trouble.0))
+            .map_err(|error| Failed::from(error.0))
     });
     let documented = Trial::test("differences_from_keepalived_are_documented", || {
-        keepalived::check_documentation().map_err(|trouble| Failed::from(trouble.0))
+        keepalived::check_documentation().map_err(|error| Failed::from(error.0))
     });
     let trials = stories()
         .into_iter()
@@ -155,7 +155,7 @@ fn main() -> ExitCode {
                     .or_else(|| imported::missing(name))
                     .or_else(|| keepalived::missing(name))
                     .or_else(|| own_agents::missing(name))
-                    .or_else(|| moving::missing(name))
+                    .or_else(|| migration::missing(name))
             };
             let missing = missing.clone().or_else(needed);
             Trial::ignorable_test(name, move || match missing {
@@ -184,7 +184,7 @@ fn enter(name: &str) -> Result<(), Failed> {
                 // In the lab, a shared disk is a regular file.
                 "SYSTOLE_SBD_FILES=512".into(),
                 program.into(),
-                STORY.into(),
+                RUN_TEST_OPTION.into(),
                 name.into(),
             ],
             true,
@@ -209,12 +209,15 @@ fn inside(name: &str) -> ExitCode {
     let Some(story) = stories.iter().find(|story| story.name == name) else {
         return ExitCode::FAILURE;
     };
-    let rounds = u32::try_from(crashes::rounds_wanted()).unwrap_or(u32::MAX);
-    world::limit(STORY_TIME_MAX.saturating_add(ROUND_TIME_MAX.saturating_mul(rounds)), report);
-    match (story.tell)() {
+    let rounds = u32::try_from(crashes::round_count()).unwrap_or(u32::MAX);
+    world::start_test_timeout(
+        TEST_TIME_MAX.saturating_add(ROUND_TIME_MAX.saturating_mul(rounds)),
+        report,
+    );
+    match (story.function)() {
         Ok(()) => ExitCode::SUCCESS,
-        Err(trouble) => {
-            report(&trouble.0);
+        Err(error) => {
+            report(&error.0);
             ExitCode::FAILURE
         }
     }

@@ -1,50 +1,50 @@
 //! Tests of files other than the replicated log: unwritable log files, and a `cib.xml` left by
 //! Pacemaker or an administrator.
 
-use crate::world::{Told, World, want};
+use crate::world::{TestResult, World, ensure};
 
-pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
-    ("a_full_log_ends_no_daemon_and_nothing_runs_twice", || World::tell_formed(2, 1, full_log)),
-    ("the_newest_configuration_of_pacemaker_is_taken_over", || World::tell(2, 1, taken_over)),
-    ("deleted_files_are_written_again", || World::tell_formed(2, 1, deleted_files)),
+pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
+    ("a_full_log_ends_no_daemon_and_nothing_runs_twice", || World::with_cluster(2, 1, full_log)),
+    ("the_newest_configuration_of_pacemaker_is_taken_over", || World::with_hosts(2, 1, taken_over)),
+    ("deleted_files_are_written_again", || World::with_cluster(2, 1, deleted_files)),
     ("the_settings_of_a_host_take_effect_when_its_daemons_start", || {
-        World::tell_formed(2, 1, settings)
+        World::with_cluster(2, 1, settings)
     }),
 ];
 
-fn full_log(world: &mut World) -> Told {
+fn full_log(world: &mut World) -> TestResult {
     let (other, full) = (0, 1);
-    world.does(other, "pcs resource create r ocf:test:journal op monitor interval=1s")?;
-    world.does(other, "pcs constraint location r prefers ser2=100")?;
-    world.started_on(other, "r", full)?;
+    world.run_ok(other, "pcs resource create r ocf:test:journal op monitor interval=1s")?;
+    world.run_ok(other, "pcs constraint location r prefers ser2=100")?;
+    world.wait_started_on(other, "r", full)?;
     let daemons = "cat /run/systole/node.pid /run/systole/lrmd.pid";
-    let before = world.does(full, daemons)?.stdout;
+    let before = world.run_ok(full, daemons)?.stdout;
     for log in ["pacemaker", "pcsd"] {
         let line = format!(
             "mount -t tmpfs -o size=16k,mode=755 none /var/log/{log}; \
              cat /dev/zero > /var/log/{log}/filler 2>/dev/null; true"
         );
-        world.does(full, &line)?;
+        world.run_ok(full, &line)?;
     }
     // Make both daemons write log messages.
     let work = "crm_resource --refresh --resource r && pcs cluster reload corosync";
-    world.does(full, work)?;
-    world.until_says(full, "pcs status", &["nothing can be logged in /var/log/pacemaker"])?;
-    world.until_says(other, "pcs status", &["ser2: nothing can be logged"])?;
+    world.run_ok(full, work)?;
+    world.until_output(full, "pcs status", &["nothing can be logged in /var/log/pacemaker"])?;
+    world.until_output(other, "pcs status", &["ser2: nothing can be logged"])?;
     world.until_idle(other)?;
-    world.does(full, &format!("rm /var/log/*/filler; {work}"))?;
+    world.run_ok(full, &format!("rm /var/log/*/filler; {work}"))?;
     let log = "cat /var/log/pacemaker/pacemaker.log";
-    world.until_says(full, log, &["before this one could not be written"])?;
-    world.until_silent(full, "pcs status", "nothing can be logged")?;
-    world.until_silent(other, "pcs status", "nothing can be logged")?;
-    let after = world.does(full, daemons)?.stdout;
-    want(before == after, || format!("daemons have died: {before} are {after} now"))?;
-    world.started_on(other, "r", full)?;
-    world.never_twice()
+    world.until_output(full, log, &["before this one could not be written"])?;
+    world.until_absent(full, "pcs status", "nothing can be logged")?;
+    world.until_absent(other, "pcs status", "nothing can be logged")?;
+    let after = world.run_ok(full, daemons)?.stdout;
+    ensure(before == after, || format!("daemons have died: {before} are {after} now"))?;
+    world.wait_started_on(other, "r", full)?;
+    world.check_never_active_twice()
 }
 
 /// Writes a `cib.xml` like one left behind by Pacemaker.
-fn leave(world: &World, number: usize, epoch: u32, resource: &str) -> Told {
+fn write_pacemaker_cib(world: &World, number: usize, epoch: u32, resource: &str) -> TestResult {
     let text = format!(
         "<cib crm_feature_set=\"3.16.2\" validate-with=\"pacemaker-3.8\" epoch=\"{epoch}\" \
          num_updates=\"0\" admin_epoch=\"0\"><configuration><crm_config><cluster_property_set \
@@ -56,76 +56,76 @@ fn leave(world: &World, number: usize, epoch: u32, resource: &str) -> Told {
     let directory = "/var/lib/pacemaker/cib";
     let line =
         format!("rm -rf {directory}; mkdir {directory}; echo '{text}' > {directory}/cib.xml");
-    world.does(number, &line).map(drop)
+    world.run_ok(number, &line).map(drop)
 }
 
-fn taken_over(world: &mut World) -> Told {
+fn taken_over(world: &mut World) -> TestResult {
     world.cluster.set_up("mycluster")?;
-    leave(world, 0, 40, "older")?;
-    leave(world, 1, 57, "newer")?;
+    write_pacemaker_cib(world, 0, 40, "older")?;
+    write_pacemaker_cib(world, 1, 57, "newer")?;
     world.cluster.start_all()?;
-    world.started(0, "newer")?;
-    world.until_says(0, "pcs status", &["cib.xml (version 0.40.0) of this node is not used"])?;
-    world.says(0, "cat /var/lib/pacemaker/cib/cib-found-*.xml", &["older"])?;
-    world.never_twice()?;
-    let started = world.journal.of("older")?;
-    want(started.is_empty(), || format!("the older one was used: {started:?}"))?;
+    world.wait_started(0, "newer")?;
+    world.until_output(0, "pcs status", &["cib.xml (version 0.40.0) of this node is not used"])?;
+    world.expect_output(0, "cat /var/lib/pacemaker/cib/cib-found-*.xml", &["older"])?;
+    world.check_never_active_twice()?;
+    let started = world.journal.entries_of("older")?;
+    ensure(started.is_empty(), || format!("the older one was used: {started:?}"))?;
     let open = "find /var/lib/pacemaker /var/log/pacemaker -type f -perm /o+r";
-    let open = world.does(0, open)?.stdout;
-    want(open.is_empty(), || format!("everybody can read {open}"))?;
+    let open = world.run_ok(0, open)?.stdout;
+    ensure(open.is_empty(), || format!("everybody can read {open}"))?;
 
-    world.does(0, "pcs cluster stop --all")?;
-    world.does(0, "sed -i s/newer/edited/ /var/lib/pacemaker/cib/cib.xml")?;
+    world.run_ok(0, "pcs cluster stop --all")?;
+    world.run_ok(0, "sed -i s/newer/edited/ /var/lib/pacemaker/cib/cib.xml")?;
     world.cluster.start_all()?;
-    world.until_says(
+    world.until_output(
         0,
         "pcs status",
         &["cib.xml was changed while the cluster did not run here"],
     )?;
-    world.says(0, "cat /var/lib/pacemaker/cib/cib-edited-*.xml", &["edited"])?;
-    world.started(0, "newer").map(drop)
+    world.expect_output(0, "cat /var/lib/pacemaker/cib/cib-edited-*.xml", &["edited"])?;
+    world.wait_started(0, "newer").map(drop)
 }
 
-fn settings(world: &mut World) -> Told {
-    world.does(1, "pcs cluster stop")?;
+fn settings(world: &mut World) -> TestResult {
+    world.run_ok(1, "pcs cluster stop")?;
     let text = "PCMK_node_start_state=standby\nSYSTOLE_LOG=info,lrmd=debug\n";
     world.host(1).write_file("/etc/default/pacemaker", text)?;
-    world.does(
+    world.run_ok(
         1,
         "sed -i 's|logfile: /.*|logfile: /var/log/ring.log|' /etc/corosync/corosync.conf",
     )?;
-    world.does(1, "pcs cluster start --wait")?;
-    world.until_says(0, "pcs node attribute ser2", &["standby=on"])?;
-    world.until_says(1, "cat /var/log/ring.log", &["a new view"])?;
-    world.does(0, "pcs resource create web ocf:systole:check command=true")?;
+    world.run_ok(1, "pcs cluster start --wait")?;
+    world.until_output(0, "pcs node attribute ser2", &["standby=on"])?;
+    world.until_output(1, "cat /var/log/ring.log", &["a new view"])?;
+    world.run_ok(0, "pcs resource create web ocf:systole:check command=true")?;
     world.wait("details of the executor", || Ok(world.log(1).contains("DEBUG lrmd")))?;
-    want(!world.log(0).contains("DEBUG"), || "the other host logs details, too".to_owned())
+    ensure(!world.log(0).contains("DEBUG"), || "the other host logs details, too".to_owned())
 }
 
-fn deleted_files(world: &mut World) -> Told {
-    world.does(0, "pcs resource create before ocf:test:journal --wait")?;
+fn deleted_files(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs resource create before ocf:test:journal --wait")?;
     let files = "stat -c '%n %a %U' /etc/corosync/* /var/lib/pacemaker/cib/raft";
     for node in 0..2 {
-        let listed = world.does(node, files)?.stdout;
-        world.does(
+        let listed = world.run_ok(node, files)?.stdout;
+        world.run_ok(
             node,
             "rm -rf /etc/corosync/corosync.conf /etc/corosync/authkey /var/lib/pacemaker/cib",
         )?;
-        world.until(node, files, "the same files", |said| said.stdout == listed)?;
+        world.until(node, files, "the same files", |output| output.stdout == listed)?;
     }
-    world.until_says(
+    world.until_output(
         0,
         "pcs status",
         &["/etc/corosync/corosync.conf", "the log of the configuration was deleted"],
     )?;
-    world.does(0, "pcs resource create after ocf:test:journal --wait")?;
-    world.does(0, "pcs cluster stop --all")?;
+    world.run_ok(0, "pcs resource create after ocf:test:journal --wait")?;
+    world.run_ok(0, "pcs cluster stop --all")?;
     // Delete the CIB files, so that the configuration can only come from the replicated log.
     for node in 0..2 {
-        world.does(node, "rm -f /var/lib/pacemaker/cib/cib*")?;
+        world.run_ok(node, "rm -f /var/lib/pacemaker/cib/cib*")?;
     }
     world.cluster.start_all()?;
-    world.started(0, "before")?;
-    world.started(0, "after")?;
-    world.never_twice()
+    world.wait_started(0, "before")?;
+    world.wait_started(0, "after")?;
+    world.check_never_active_twice()
 }

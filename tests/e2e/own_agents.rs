@@ -1,12 +1,12 @@
 //! Tests of the built-in resource agents on hosts with no other agents installed.
 
-use crate::world::{Told, World, want};
+use crate::world::{TestResult, World, ensure};
 
-pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
+pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
     ("without_installed_agents_our_own_serve_and_tell_of_the_node", || {
-        World::tell_without_installed_agents(own)
+        World::without_installed_agents(own)
     }),
-    (TESTER, || World::tell_formed(2, 1, tested)),
+    (TESTER, || World::with_cluster(2, 1, tested)),
 ];
 
 const TESTER: &str = "ocf_tester_passes_each_of_our_agents";
@@ -45,9 +45,9 @@ status) test -e /run/service.on && echo running;;
 esac
 ";
 
-fn tested(world: &mut World) -> Told {
+fn tested(world: &mut World) -> TestResult {
     world.host(0).write_file("/run/service", SCRIPT)?;
-    world.does(0, "chmod 755 /run/service")?;
+    world.run_ok(0, "chmod 755 /run/service")?;
     let mut failed = Vec::new();
     for (provider, name) in agents::list() {
         // These two agents cannot start without IPVS or a disk, respectively.
@@ -66,7 +66,7 @@ fn tested(world: &mut World) -> Told {
         )?;
         let given =
             PARAMETERS.iter().find(|(known, _)| *known == name).map_or("", |(_, given)| given);
-        let said =
+        let output =
             world.run(0, &format!("chmod 755 {file} && ocf-tester -n tried {given} {file}"))?;
         // `ocf-tester` uses the OCF 1.0 DTD, so it rejects the metadata of all OCF 1.1 agents,
         // including Pacemaker's.
@@ -77,20 +77,24 @@ fn tested(world: &mut World) -> Told {
             true => &["does not conform to ra-api-1.dtd", "failed 1 tests"],
             false => &["passed all tests"],
         };
-        if !wanted.iter().all(|words| said.both().contains(words)) {
-            failed.push(said.both());
+        if !wanted.iter().all(|words| output.combined().contains(words)) {
+            failed.push(output.combined());
         }
     }
-    want(failed.is_empty(), || failed.join("\n"))
+    ensure(failed.is_empty(), || failed.join("\n"))
 }
 
-fn own(world: &mut World) -> Told {
-    world.says(0, "pcs resource agents ocf:pacemaker", &["HealthCPU", "SysInfo", "ifspeed"])?;
+fn own(world: &mut World) -> TestResult {
+    world.expect_output(
+        0,
+        "pcs resource agents ocf:pacemaker",
+        &["HealthCPU", "SysInfo", "ifspeed"],
+    )?;
     let create = "pcs resource create";
     let note = "echo '#!/bin/sh\necho $CRM_notify_task of $CRM_notify_rsc for $CRM_notify_recipient >> /run/notes' \
                 > /run/note; chmod +x /run/note";
     for host in 0..world.count() {
-        world.does(host, note)?;
+        world.run_ok(host, note)?;
     }
     for line in [
         "ip ocf:heartbeat:IPaddr2 ip=172.25.0.100 cidr_netmask=24 op monitor interval=2s",
@@ -101,24 +105,24 @@ fn own(world: &mut World) -> Told {
         "page ocf:pacemaker:ClusterMon htmlfile=/run/cluster.html update=1 \
          extra_options='-E /run/note -e me' op monitor interval=2s",
     ] {
-        world.does(0, &format!("{create} {line}"))?;
+        world.run_ok(0, &format!("{create} {line}"))?;
     }
-    let home = world.started(0, "ip")?;
-    world.says(home, "ip -o address show dev eth0", &["172.25.0.100/24"])?;
+    let home = world.wait_started(0, "ip")?;
+    world.expect_output(home, "ip -o address show dev eth0", &["172.25.0.100/24"])?;
     // The disk health must be red, because no disk has a petabyte free.
     let told = ["#health_disk", "red", "ram_total", "tmp_free", "#health-cpu", "#health-iowait"];
-    world.until_says(0, "pcs node attribute; crm_mon -1A", &told)?;
-    world.until_says(0, "crm_mon -1A", &["ifspeed", "10000"])?;
-    let home = world.started(0, "page")?;
-    world.does(home, "pgrep -fa '[c]rm_mon .*cluster.html'")?;
-    world.until_says(home, "cat /run/cluster.html", &["<html", "2 nodes configured"])?;
-    world.does(0, "pcs resource create told ocf:pacemaker:Dummy")?;
-    world.until_says(home, "cat /run/notes", &["start of told for me"])?;
-    world.does(0, "pcs resource disable page --wait=20")?;
-    world.refuses(home, "pgrep -fa '[c]rm_mon .*cluster.html'", &[])?;
-    world.does(0, "pcs resource disable ip --wait=20")?;
+    world.until_output(0, "pcs node attribute; crm_mon -1A", &told)?;
+    world.until_output(0, "crm_mon -1A", &["ifspeed", "10000"])?;
+    let home = world.wait_started(0, "page")?;
+    world.run_ok(home, "pgrep -fa '[c]rm_mon .*cluster.html'")?;
+    world.until_output(home, "cat /run/cluster.html", &["<html", "2 nodes configured"])?;
+    world.run_ok(0, "pcs resource create told ocf:pacemaker:Dummy")?;
+    world.until_output(home, "cat /run/notes", &["start of told for me"])?;
+    world.run_ok(0, "pcs resource disable page --wait=20")?;
+    world.expect_failure(home, "pgrep -fa '[c]rm_mon .*cluster.html'", &[])?;
+    world.run_ok(0, "pcs resource disable ip --wait=20")?;
     for host in 0..world.count() {
-        world.refuses(host, "ip -o address show dev eth0 | grep 172.25.0.100", &[])?;
+        world.expect_failure(host, "ip -o address show dev eth0 | grep 172.25.0.100", &[])?;
     }
     Ok(())
 }

@@ -2,33 +2,35 @@
 
 use std::time::Duration;
 
-use crate::world::{Told, World, pause, want};
+use crate::world::{TestResult, World, ensure, pause};
 
-pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
+pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
     ("a_node_cut_off_stops_its_group_in_reverse_order_and_says_why", || {
-        World::tell_formed(3, 1, cut_off)
+        World::with_cluster(3, 1, cut_off)
     }),
-    ("with_freeze_a_node_cut_off_stops_nothing", || World::tell_formed(3, 1, frozen)),
+    ("with_freeze_a_node_cut_off_stops_nothing", || World::with_cluster(3, 1, frozen)),
     ("what_one_half_of_a_pair_changed_alone_is_kept_and_can_be_applied_again", || {
-        World::tell_formed(2, 1, changed_apart)
+        World::with_cluster(2, 1, changed_apart)
     }),
-    ("a_cable_that_is_away_for_a_moment_costs_no_member", || World::tell_formed(3, 1, loose_cable)),
+    ("a_cable_that_is_away_for_a_moment_costs_no_member", || {
+        World::with_cluster(3, 1, loose_cable)
+    }),
     ("names_that_are_not_found_when_corosync_conf_is_read_again_cost_no_member", || {
-        World::tell_formed(3, 1, names_not_found)
+        World::with_cluster(3, 1, names_not_found)
     }),
     ("an_agent_that_hangs_on_one_node_delays_nothing_elsewhere", || {
-        World::tell_formed(3, 1, hanging_agent)
+        World::with_cluster(3, 1, hanging_agent)
     }),
 ];
 
 const MEMBERS: [&str; 3] = ["a", "b", "c"];
 
 /// Creates a group of three resources and returns the number of the host that runs it.
-fn group(world: &World) -> Told<usize> {
+fn group(world: &World) -> TestResult<usize> {
     for member in MEMBERS {
-        world.does(0, &format!("pcs resource create {member} ocf:test:journal --group three"))?;
+        world.run_ok(0, &format!("pcs resource create {member} ocf:test:journal --group three"))?;
     }
-    let home = world.started(0, "c")?;
+    let home = world.wait_started(0, "c")?;
     // Wait on every node, because a node that is disconnected later shows only the state it has
     // received.
     (0..world.count()).try_for_each(|number| world.until_idle(number))?;
@@ -36,23 +38,23 @@ fn group(world: &World) -> Told<usize> {
 }
 
 /// Returns a host's journal entries from index `since`, formatted as `RESOURCE ACTION begin|end`.
-fn done_on(world: &World, name: &str, since: usize) -> Told<Vec<String>> {
+fn done_on(world: &World, name: &str, since: usize) -> TestResult<Vec<String>> {
     let entries = world.journal.entries()?.into_iter().skip(since);
     let there = entries.filter(|entry| entry.host == name);
     Ok(there.map(|entry| format!("{} {}", entry.resource, entry.what)).collect())
 }
 
-fn cut_off(world: &mut World) -> Told {
+fn cut_off(world: &mut World) -> TestResult {
     let home = group(world)?;
     let name = world.name(home).to_owned();
     // An isolated node cannot know whether the group still runs on the other node.
     let other = (home + 1) % world.count();
     world.host(other).cut(0)?;
     let last_known = format!("Started {name} (UNCLEAN)");
-    world.until_says(other, "pcs status", &["WITHOUT quorum", "OFFLINE", &last_known])?;
-    world.says(other, "crm_mon -1", &[&last_known])?;
-    world.host(other).mend(0)?;
-    world.online(other, world.count())?;
+    world.until_output(other, "pcs status", &["WITHOUT quorum", "OFFLINE", &last_known])?;
+    world.expect_output(other, "crm_mon -1", &[&last_known])?;
+    world.host(other).reconnect(0)?;
+    world.wait_online(other, world.count())?;
     world.until_idle(home)?;
     let before = world.journal.length()?;
     world.host(home).cut(0)?;
@@ -62,72 +64,72 @@ fn cut_off(world: &mut World) -> Told {
     let done = done_on(world, &name, before)?;
     let reverse =
         ["c stop begin", "c stop end", "b stop begin", "b stop end", "a stop begin", "a stop end"];
-    want(done == reverse, || format!("not stopped in reverse order: {done:?}"))?;
+    ensure(done == reverse, || format!("not stopped in reverse order: {done:?}"))?;
     // The isolated node must still respond and report the missing quorum.
-    world.until_says(home, "pcs status", &["WITHOUT quorum", "OFFLINE"])?;
-    world.until_says(home, "pcs status", &["Stopped"])?;
-    world.online(other, world.count() - 1)?;
-    world.moved(other, "c", home)?;
-    world.host(home).mend(0)?;
-    world.online(other, world.count())?;
-    world.online(home, world.count())?;
+    world.until_output(home, "pcs status", &["WITHOUT quorum", "OFFLINE"])?;
+    world.until_output(home, "pcs status", &["Stopped"])?;
+    world.wait_online(other, world.count() - 1)?;
+    world.wait_moved(other, "c", home)?;
+    world.host(home).reconnect(0)?;
+    world.wait_online(other, world.count())?;
+    world.wait_online(home, world.count())?;
     world.until_idle(other)?;
-    world.until_says(home, "pcs status", &["partition with quorum", "three"])?;
+    world.until_output(home, "pcs status", &["partition with quorum", "three"])?;
     Ok(())
 }
 
-fn frozen(world: &mut World) -> Told {
-    world.does(0, "pcs property set no-quorum-policy=freeze")?;
+fn frozen(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs property set no-quorum-policy=freeze")?;
     let home = group(world)?;
     let name = world.name(home).to_owned();
     let before = world.journal.length()?;
     world.host(home).cut(0)?;
-    world.until_says(home, "pcs status", &["WITHOUT quorum"])?;
+    world.until_output(home, "pcs status", &["WITHOUT quorum"])?;
     // Wait long enough to see unwanted stops. Without `freeze` they occur within one token timeout.
     pause(Duration::from_secs(5));
     let done = done_on(world, &name, before)?;
-    want(done.is_empty(), || format!("frozen, and yet: {done:?}"))?;
-    world.says(home, "pcs status", &["Started"])?;
+    ensure(done.is_empty(), || format!("frozen, and yet: {done:?}"))?;
+    world.expect_output(home, "pcs status", &["Started"])?;
     Ok(())
 }
 
-fn changed_apart(world: &mut World) -> Told {
-    world.does(0, "pcs resource create shared ocf:heartbeat:Dummy")?;
+fn changed_apart(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs resource create shared ocf:heartbeat:Dummy")?;
     world.until_idle(0)?;
     // A split without configuration changes loses nothing and must not cause a warning.
     world.host(0).cut(0)?;
     for half in [0, 1] {
-        world.until_says(half, "pcs status", &["UNSAFE"])?;
+        world.until_output(half, "pcs status", &["UNSAFE"])?;
     }
-    world.host(0).mend(0)?;
-    world.online(0, 2)?;
+    world.host(0).reconnect(0)?;
+    world.wait_online(0, 2)?;
     world.until_idle(0)?;
     for half in [0, 1] {
-        world.online(half, 2)?;
+        world.wait_online(half, 2)?;
         world.until_idle(half)?;
-        let status = world.does(half, "pcs status")?;
-        want(!status.stdout.contains("apart from each other"), || status.stdout.clone())?;
+        let status = world.run_ok(half, "pcs status")?;
+        ensure(!status.stdout.contains("apart from each other"), || status.stdout.clone())?;
     }
     world.host(0).cut(0)?;
     for half in [0, 1] {
-        world.until_says(half, "pcs status", &["UNSAFE"])?;
-        world.does(half, &format!("pcs resource create own{half} ocf:heartbeat:Dummy"))?;
+        world.until_output(half, "pcs status", &["UNSAFE"])?;
+        world.run_ok(half, &format!("pcs resource create own{half} ocf:heartbeat:Dummy"))?;
     }
-    world.does(1, "pcs resource create more ocf:heartbeat:Dummy")?;
-    world.host(0).mend(0)?;
-    world.online(0, 2)?;
+    world.run_ok(1, "pcs resource create more ocf:heartbeat:Dummy")?;
+    world.host(0).reconnect(0)?;
+    world.wait_online(0, 2)?;
     // The node with fewer changes discards its changes.
-    world.until_silent(0, "pcs resource config", "own0")?;
-    world.until_says(0, "pcs status", &["cibadmin --patch"])?;
+    world.until_absent(0, "pcs resource config", "own0")?;
+    world.until_output(0, "pcs status", &["cibadmin --patch"])?;
     let file = "$(ls /var/lib/pacemaker/cib/cib-diverged-*.patch)";
-    world.does(0, &format!("cibadmin --patch --xml-file {file}"))?;
-    world.until_says(1, "pcs resource config", &["shared", "own0", "own1", "more"]).map(drop)
+    world.run_ok(0, &format!("cibadmin --patch --xml-file {file}"))?;
+    world.until_output(1, "pcs resource config", &["shared", "own0", "own1", "more"]).map(drop)
 }
 
-fn loose_cable(world: &mut World) -> Told {
-    world.does(1, "pcs cluster config update totem token=8000")?;
+fn loose_cable(world: &mut World) -> TestResult {
+    world.run_ok(1, "pcs cluster config update totem token=8000")?;
     // Stop the kernel from retrying an unanswered ARP request on its own.
-    world.does(0, "echo 600000 > /proc/sys/net/ipv4/neigh/eth0/retrans_time_ms")?;
+    world.run_ok(0, "echo 600000 > /proc/sys/net/ipv4/neigh/eth0/retrans_time_ms")?;
     let (first, other) = (world.name(0).to_owned(), 1);
     let heard = |state: &str| {
         let told = format!("link 0 to {first} is {state}");
@@ -136,52 +138,52 @@ fn loose_cable(world: &mut World) -> Told {
     let (down, up) = (heard("down"), heard("up"));
     world.host(0).cut(0)?;
     world.wait("the cut to be noticed", || Ok(heard("down") > down))?;
-    world.host(0).mend(0)?;
+    world.host(0).reconnect(0)?;
     world.wait("the node to be heard again", || Ok(heard("up") > up))?;
     let lost = world.log(other).contains(&format!("{first} is lost"));
-    want(!lost, || "the node was lost".to_owned())
+    ensure(!lost, || "the node was lost".to_owned())
 }
 
-fn hanging_agent(world: &mut World) -> Told {
+fn hanging_agent(world: &mut World) -> TestResult {
     let there = world.count() - 1;
     let name = world.name(there).to_owned();
-    world.does(
+    world.run_ok(
         0,
         &format!("pcs resource create hangs ocf:test:journal start_time=55 slow_on={name}"),
     )?;
-    world.does(0, &format!("pcs constraint location hangs prefers {name}"))?;
+    world.run_ok(0, &format!("pcs constraint location hangs prefers {name}"))?;
     world.wait("the agent to hang", || {
         let done = done_on(world, &name, 0)?;
         Ok(done.iter().any(|done| done == "hangs start begin"))
     })?;
     for number in 0..there {
         let resource = format!("quick{}", number + 1);
-        world.does(0, &format!("pcs resource create {resource} ocf:test:journal"))?;
+        world.run_ok(0, &format!("pcs resource create {resource} ocf:test:journal"))?;
         let elsewhere = world.name(number).to_owned();
-        world.does(0, &format!("pcs constraint location {resource} prefers {elsewhere}"))?;
-        world.started_on(0, &resource, number)?;
-        world.does(0, &format!("pcs resource disable {resource}"))?;
+        world.run_ok(0, &format!("pcs constraint location {resource} prefers {elsewhere}"))?;
+        world.wait_started_on(0, &resource, number)?;
+        world.run_ok(0, &format!("pcs resource disable {resource}"))?;
         world.wait("a stop", || Ok(world.journal.count(&resource, "stop end")? >= 1))?;
     }
     let ended = done_on(world, &name, 0)?.iter().any(|done| done == "hangs start end");
-    want(!ended, || "the agent had stopped hanging before the others were through".to_owned())
+    ensure(!ended, || "the agent had stopped hanging before the others were through".to_owned())
 }
 
 /// Tests reloading a `corosync.conf` whose host names cannot be resolved.
-fn names_not_found(world: &mut World) -> Told {
-    world.does(0, "pcs resource create one ocf:test:journal")?;
-    let home = world.started(0, "one")?;
+fn names_not_found(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
+    let home = world.wait_started(0, "one")?;
     let begun = world.journal.length()?;
     let other = world.name((home + 1) % 3).to_owned();
-    world.does(home, &format!("mv /etc/hosts /etc/hosts-away && ! getent hosts {other}"))?;
-    world.does(home, "corosync-cfgtool -R")?;
+    world.run_ok(home, &format!("mv /etc/hosts /etc/hosts-away && ! getent hosts {other}"))?;
+    world.run_ok(home, "corosync-cfgtool -R")?;
     world.wait("the file to be read", || Ok(world.log(home).contains("is read again")))?;
     // Wait longer than the token timeout.
     pause(Duration::from_secs(3));
     for number in 0..3 {
-        world.says(number, "crm_node -p", &["ser1", "ser2", "ser3"])?;
+        world.expect_output(number, "crm_node -p", &["ser1", "ser2", "ser3"])?;
     }
-    world.does(home, "mv /etc/hosts-away /etc/hosts")?;
+    world.run_ok(home, "mv /etc/hosts-away /etc/hosts")?;
     let after = world.journal.entries()?.split_off(begun);
-    want(after.is_empty(), || format!("something was done: {after:?}"))
+    ensure(after.is_empty(), || format!("something was done: {after:?}"))
 }

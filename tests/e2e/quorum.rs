@@ -2,162 +2,174 @@
 
 use std::time::Duration;
 
-use crate::world::{Told, World, pause, want};
+use crate::world::{TestResult, World, ensure, pause};
 
-pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
+pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
     ("after_both_of_a_pair_were_off_unblock_fences_the_one_that_is_missing", || {
-        World::tell_fenced(2, both_off)
+        World::with_fencing(2, both_off)
     }),
     ("where_nobody_can_be_fenced_unblock_wants_the_word_of_the_operator", || {
-        World::tell_fenced(2, nobody_to_ask)
+        World::with_fencing(2, nobody_to_ask)
     }),
     ("what_is_left_of_a_pair_fences_the_other_half_when_an_operator_says_so", || {
-        World::tell_fenced(2, other_half)
+        World::with_fencing(2, other_half)
     }),
     ("a_node_that_is_cut_off_from_two_others_may_not_fence_them", || {
-        World::tell_fenced(3, cut_off)
+        World::with_fencing(3, cut_off)
     }),
     ("a_majority_that_is_lost_for_ever_is_given_up_by_an_operator", || {
-        World::tell_fenced(3, lost_for_ever)
+        World::with_fencing(3, lost_for_ever)
     }),
     ("what_is_left_of_three_can_be_put_into_maintenance_until_the_others_are_back", || {
-        World::tell_fenced(3, two_burnt)
+        World::with_fencing(3, two_burnt)
     }),
 ];
 
-fn both_off(world: &mut World) -> Told {
-    world.does(0, "pcs resource create one ocf:test:journal")?;
-    world.started(0, "one")?;
+fn both_off(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
+    world.wait_started(0, "one")?;
     world.until_idle(0)?;
     for number in [0, 1] {
         world.crash(number)?;
     }
     world.cluster.reboot(0)?;
-    world.until_says(0, "pcs status", &["WITHOUT quorum", "ser2"])?;
+    world.until_output(0, "pcs status", &["WITHOUT quorum", "ser2"])?;
     let refused = world.run(0, "pcs resource create two ocf:test:journal")?;
-    want(refused.code != 0, || "it did not wait for the other one".to_owned())?;
-    world.says(0, "pcs quorum unblock", &["Fencing ser2", "Waiting for nodes canceled"])?;
-    world.started_on(0, "one", 0)?;
-    world.does(0, "pcs resource create two ocf:test:journal")?;
+    ensure(refused.code != 0, || "it did not wait for the other one".to_owned())?;
+    world.expect_output(
+        0,
+        "pcs quorum unblock",
+        &["Fencing ser2", "Waiting for nodes canceled"],
+    )?;
+    world.wait_started_on(0, "one", 0)?;
+    world.run_ok(0, "pcs resource create two ocf:test:journal")?;
     world.cluster.reboot(1)?;
-    world.online(0, 2)?;
-    world.never_twice()
+    world.wait_online(0, 2)?;
+    world.check_never_active_twice()
 }
 
-fn nobody_to_ask(world: &mut World) -> Told {
-    world.does(0, "pcs resource create one ocf:test:journal")?;
-    world.started(0, "one")?;
+fn nobody_to_ask(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
+    world.wait_started(0, "one")?;
     world.until_idle(0)?;
     for number in [0, 1] {
         world.crash(number)?;
     }
-    world.power.break_down(true)?;
+    world.power.set_broken(true)?;
     world.cluster.reboot(0)?;
-    world.until_says(0, "pcs status", &["WITHOUT quorum", "ser2"])?;
+    world.until_output(0, "pcs status", &["WITHOUT quorum", "ser2"])?;
     let why = ["Unable to fence 'ser2'", "the power switch does not answer", "--force"];
-    world.refuses(0, "pcs quorum unblock", &why)?;
-    want(world.journal.count("one", "start end")? == 1, || "it was started again".to_owned())?;
-    world.says(0, "pcs quorum unblock --force", &["Waiting for nodes canceled"])?;
-    world.started_on(0, "one", 0)?;
-    world.does(0, "pcs resource create two ocf:test:journal")?;
-    world.power.break_down(false)?;
+    world.expect_failure(0, "pcs quorum unblock", &why)?;
+    ensure(world.journal.count("one", "start end")? == 1, || "it was started again".to_owned())?;
+    world.expect_output(0, "pcs quorum unblock --force", &["Waiting for nodes canceled"])?;
+    world.wait_started_on(0, "one", 0)?;
+    world.run_ok(0, "pcs resource create two ocf:test:journal")?;
+    world.power.set_broken(false)?;
     world.cluster.reboot(1)?;
-    world.online(0, 2)?;
-    world.never_twice()
+    world.wait_online(0, 2)?;
+    world.check_never_active_twice()
 }
 
-fn other_half(world: &mut World) -> Told {
-    world.does(0, "pcs property set stonith-max-attempts=1")?;
-    world.does(0, "pcs resource create one ocf:test:journal")?;
-    let home = world.started(0, "one")?;
+fn other_half(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs property set stonith-max-attempts=1")?;
+    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
+    let home = world.wait_started(0, "one")?;
     let (left, name) = (1 - home, world.name(home).to_owned());
     // Without a delay, the peer would fence this node as soon as the power switch works again.
     let delays = format!("pcmk_delay_base='{name}:0s;{}:600s'", world.name(left));
-    world.does(0, &format!("pcs stonith update power {delays}"))?;
+    world.run_ok(0, &format!("pcs stonith update power {delays}"))?;
     world.until_idle(0)?;
-    world.power.break_down(true)?;
+    world.power.set_broken(true)?;
     world.host(home).cut(0)?;
-    world.until_says(left, "pcs status", &["must be confirmed off"])?;
-    world.until_says(left, "pcs stonith history", &["the power switch does not answer"])?;
-    world.power.break_down(false)?;
+    world.until_output(left, "pcs status", &["must be confirmed off"])?;
+    world.until_output(left, "pcs stonith history", &["the power switch does not answer"])?;
+    world.power.set_broken(false)?;
     let fences = format!("Fencing {name}");
-    world.says(left, "pcs quorum unblock", &[&fences, "Waiting for nodes canceled"])?;
-    want(!world.host(home).is_up(), || "the other half was not fenced".to_owned())?;
-    world.started_on(left, "one", left)?;
-    let status = world.does(left, "pcs status")?;
-    want(!status.stdout.contains("UNSAFE"), || format!("it is off:\n{}", status.stdout))?;
-    world.never_twice()
+    world.expect_output(left, "pcs quorum unblock", &[&fences, "Waiting for nodes canceled"])?;
+    ensure(!world.host(home).is_up(), || "the other half was not fenced".to_owned())?;
+    world.wait_started_on(left, "one", left)?;
+    let status = world.run_ok(left, "pcs status")?;
+    ensure(!status.stdout.contains("UNSAFE"), || format!("it is off:\n{}", status.stdout))?;
+    world.check_never_active_twice()
 }
 
-fn cut_off(world: &mut World) -> Told {
+fn cut_off(world: &mut World) -> TestResult {
     // Without a delay, the other nodes would fence this node before the test could continue.
-    world.does(0, "pcs stonith update power pcmk_delay_base='ser1:60s;ser2:0s;ser3:0s'")?;
+    world.run_ok(0, "pcs stonith update power pcmk_delay_base='ser1:60s;ser2:0s;ser3:0s'")?;
     world.until_idle(0)?;
     world.host(0).cut(0)?;
-    world.until_says(0, "pcs status", &["WITHOUT quorum"])?;
+    world.until_output(0, "pcs status", &["WITHOUT quorum"])?;
     for line in ["pcs quorum unblock", "pcs quorum unblock --force"] {
         let why = ["2 of the 3 nodes", "ser2, ser3", "repair the network", "pcs quorum recover"];
-        world.refuses(0, line, &why)?;
+        world.expect_failure(0, line, &why)?;
     }
     pause(Duration::from_secs(1));
-    want((1..3).all(|number| world.host(number).is_up()), || "they were fenced".to_owned())?;
-    world.online(1, 2)?;
-    world.does(1, "pcs resource create one ocf:test:journal").map(drop)
+    ensure((1..3).all(|number| world.host(number).is_up()), || "they were fenced".to_owned())?;
+    world.wait_online(1, 2)?;
+    world.run_ok(1, "pcs resource create one ocf:test:journal").map(drop)
 }
 
-fn lost_for_ever(world: &mut World) -> Told {
-    world.does(0, "pcs resource create one ocf:test:journal")?;
-    world.started(0, "one")?;
+fn lost_for_ever(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
+    world.wait_started(0, "one")?;
     world.until_idle(0)?;
     for number in [1, 2] {
         world.crash(number)?;
     }
-    world.until_says(0, "pcs status", &["WITHOUT quorum"])?;
-    world.refuses(0, "pcs quorum recover ser2 --force", &["ser3 is not here, too"])?;
-    world.refuses(0, "pcs quorum recover ser1 ser2 ser3 --force", &["ser1 is not lost"])?;
-    world.says(0, "pcs quorum recover ser2 ser3 --force", &["goes on without ser2 ser3"])?;
-    world.started_on(0, "one", 0)?;
-    world.does(0, "pcs resource create two ocf:test:journal")?;
-    world.does(0, "pcs cluster node remove ser3 --skip-offline")?;
+    world.until_output(0, "pcs status", &["WITHOUT quorum"])?;
+    world.expect_failure(0, "pcs quorum recover ser2 --force", &["ser3 is not here, too"])?;
+    world.expect_failure(0, "pcs quorum recover ser1 ser2 ser3 --force", &["ser1 is not lost"])?;
+    world.expect_output(
+        0,
+        "pcs quorum recover ser2 ser3 --force",
+        &["goes on without ser2 ser3"],
+    )?;
+    world.wait_started_on(0, "one", 0)?;
+    world.run_ok(0, "pcs resource create two ocf:test:journal")?;
+    world.run_ok(0, "pcs cluster node remove ser3 --skip-offline")?;
     // A node that was assumed lost comes back and must adopt the current configuration.
     world.cluster.reboot(1)?;
-    world.online(0, 2)?;
-    world.until_says(1, "pcs resource config", &["two"])?;
-    world.never_twice()
+    world.wait_online(0, 2)?;
+    world.until_output(1, "pcs resource config", &["two"])?;
+    world.check_never_active_twice()
 }
 
-fn two_burnt(world: &mut World) -> Told {
+fn two_burnt(world: &mut World) -> TestResult {
     const DECIDED: &str = "maintenance-mode=true was decided without quorum";
-    world.does(0, "pcs resource create one ocf:test:journal")?;
-    world.does(0, "pcs constraint location one prefers ser1")?;
-    world.started_on(0, "one", 0)?;
+    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
+    world.run_ok(0, "pcs constraint location one prefers ser1")?;
+    world.wait_started_on(0, "one", 0)?;
     world.until_idle(0)?;
     let stops = world.journal.count("one", "stop end")? + 1;
     for number in [1, 2] {
         world.crash(number)?;
     }
-    world.until_says(0, "pcs status", &["WITHOUT quorum"])?;
+    world.until_output(0, "pcs status", &["WITHOUT quorum"])?;
     world.wait("a stop", || Ok(world.journal.count("one", "stop end")? == stops))?;
-    world.refuses(0, "pcs resource disable one --force", &["no quorum"])?;
-    world.refuses(0, "pcs property set maintenance-mode=true", &["no quorum", "--force"])?;
-    world.says(0, "pcs property set maintenance-mode=true --force", &["There is no quorum"])?;
-    world.until_says(0, "pcs status", &["Resource management is DISABLED", DECIDED])?;
+    world.expect_failure(0, "pcs resource disable one --force", &["no quorum"])?;
+    world.expect_failure(0, "pcs property set maintenance-mode=true", &["no quorum", "--force"])?;
+    world.expect_output(
+        0,
+        "pcs property set maintenance-mode=true --force",
+        &["There is no quorum"],
+    )?;
+    world.until_output(0, "pcs status", &["Resource management is DISABLED", DECIDED])?;
     // An operator starts a critical resource manually, and the cluster must not stop it.
-    world.does(0, "pcs resource debug-start one")?;
+    world.run_ok(0, "pcs resource debug-start one")?;
     world.host(0).kill(&World::role("node"))?;
-    world.until_says(0, "pcs status", &["WITHOUT quorum", DECIDED])?;
+    world.until_output(0, "pcs status", &["WITHOUT quorum", DECIDED])?;
     for number in [1, 2] {
         world.cluster.reboot(number)?;
     }
-    world.online(0, 3)?;
-    world.until_silent(0, "pcs status", DECIDED)?;
-    world.until_says(1, "pcs property config", &["maintenance-mode=true"])?;
+    world.wait_online(0, 3)?;
+    world.until_absent(0, "pcs status", DECIDED)?;
+    world.until_output(1, "pcs property config", &["maintenance-mode=true"])?;
     world.until_idle(0)?;
-    want(world.journal.count("one", "stop end")? == stops, || "it was stopped".to_owned())?;
-    world.does(0, "pcs resource refresh one")?;
+    ensure(world.journal.count("one", "stop end")? == stops, || "it was stopped".to_owned())?;
+    world.run_ok(0, "pcs resource refresh one")?;
     world.until_idle(0)?;
-    world.does(0, "pcs property set maintenance-mode=false")?;
-    world.started_on(0, "one", 0)?;
-    want(world.journal.count("one", "stop end")? == stops, || "it was stopped".to_owned())?;
-    world.never_twice()
+    world.run_ok(0, "pcs property set maintenance-mode=false")?;
+    world.wait_started_on(0, "one", 0)?;
+    ensure(world.journal.count("one", "stop end")? == stops, || "it was stopped".to_owned())?;
+    world.check_never_active_twice()
 }

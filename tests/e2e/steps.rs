@@ -3,7 +3,7 @@
 //! Each step has a command line, a host, the expected output and optional postconditions. A
 //! separate test checks that the tables cover every pcs command.
 
-use crate::world::{Told, World, want, wrong};
+use crate::world::{TestResult, World, ensure, fail_test};
 
 /// A command with its host, expected result and postconditions.
 #[derive(Clone, Copy, Debug)]
@@ -11,37 +11,45 @@ pub(crate) struct Step {
     on: usize,
     line: &'static str,
     code: i32,
-    says: &'static [&'static str],
-    then: [Option<Then>; 2],
+    expected: &'static [&'static str],
+    then: [Option<Postcondition>; 2],
 }
 
 /// A condition on a command's output that must eventually hold after a step.
 #[derive(Clone, Copy, Debug)]
-struct Then {
+struct Postcondition {
     on: usize,
     line: &'static str,
-    says: &'static [&'static str],
-    silent: Option<&'static str>,
+    expected: &'static [&'static str],
+    absent: Option<&'static str>,
 }
 
 /// Creates a step whose command must succeed.
-pub(crate) const fn does(on: usize, line: &'static str, says: &'static [&'static str]) -> Step {
-    answers(on, line, 0, says)
+pub(crate) const fn succeeds(
+    on: usize,
+    line: &'static str,
+    expected: &'static [&'static str],
+) -> Step {
+    exits_with(on, line, 0, expected)
 }
 
 /// Creates a step whose command must fail with exit status 1.
-pub(crate) const fn refuses(on: usize, line: &'static str, says: &'static [&'static str]) -> Step {
-    answers(on, line, 1, says)
+pub(crate) const fn fails(
+    on: usize,
+    line: &'static str,
+    expected: &'static [&'static str],
+) -> Step {
+    exits_with(on, line, 1, expected)
 }
 
 /// Creates a step whose command must exit with `code`.
-pub(crate) const fn answers(
+pub(crate) const fn exits_with(
     on: usize,
     line: &'static str,
     code: i32,
-    says: &'static [&'static str],
+    expected: &'static [&'static str],
 ) -> Step {
-    Step { on, line, code, says, then: [None; 2] }
+    Step { on, line, code, expected, then: [None; 2] }
 }
 
 impl Step {
@@ -51,57 +59,62 @@ impl Step {
         self,
         on: usize,
         line: &'static str,
-        says: &'static [&'static str],
+        expected: &'static [&'static str],
     ) -> Self {
-        self.and(Then { on, line, says, silent: None })
+        self.and(Postcondition { on, line, expected, absent: None })
     }
 
     /// Adds the postcondition that the output of `line` on host `on` eventually no longer contains
     /// `needle`.
-    pub(crate) const fn gone(self, on: usize, line: &'static str, needle: &'static str) -> Self {
-        self.and(Then { on, line, says: &[], silent: Some(needle) })
+    pub(crate) const fn then_absent(
+        self,
+        on: usize,
+        line: &'static str,
+        needle: &'static str,
+    ) -> Self {
+        self.and(Postcondition { on, line, expected: &[], absent: Some(needle) })
     }
 
-    const fn and(mut self, then: Then) -> Self {
+    const fn and(mut self, then: Postcondition) -> Self {
         let place = if self.then[0].is_none() { 0 } else { 1 };
         self.then[place] = Some(then);
         self
     }
 
-    fn take(&self, world: &World) -> Told {
-        let said = world.run(self.on, self.line)?;
-        let told = || format!("{}# {}\n{}", world.name(self.on), self.line, said.both());
-        want(said.code == self.code, || {
-            format!("ended with {}, not with {}:\n{}", said.code, self.code, told())
+    fn execute(&self, world: &World) -> TestResult {
+        let output = world.run(self.on, self.line)?;
+        let told = || format!("{}# {}\n{}", world.name(self.on), self.line, output.combined());
+        ensure(output.code == self.code, || {
+            format!("ended with {}, not with {}:\n{}", output.code, self.code, told())
         })?;
-        let text = said.both();
-        for needle in self.says {
-            want(text.contains(needle), || format!("does not say `{needle}`:\n{}", told()))?;
+        let text = output.combined();
+        for needle in self.expected {
+            ensure(text.contains(needle), || format!("does not say `{needle}`:\n{}", told()))?;
         }
-        want(!text.contains("panicked"), told)?;
+        ensure(!text.contains("panicked"), told)?;
         self.then.iter().flatten().try_for_each(|then| self.wait(world, then))
     }
 
-    fn wait(&self, world: &World, then: &Then) -> Told {
-        let what = then.silent.map_or_else(
-            || format!("`{}` after `{}`", then.says.join("` and `"), self.line),
+    fn wait(&self, world: &World, then: &Postcondition) -> TestResult {
+        let what = then.absent.map_or_else(
+            || format!("`{}` after `{}`", then.expected.join("` and `"), self.line),
             |needle| format!("no `{needle}` after `{}`", self.line),
         );
-        world.until(then.on, then.line, &what, |said| {
-            let text = said.both();
-            then.says.iter().all(|needle| text.contains(needle))
-                && then.silent.is_none_or(|needle| !text.contains(needle))
+        world.until(then.on, then.line, &what, |output| {
+            let text = output.combined();
+            then.expected.iter().all(|needle| text.contains(needle))
+                && then.absent.is_none_or(|needle| !text.contains(needle))
         })
     }
 }
 
 /// Runs the steps in order.
-pub(crate) fn take(world: &World, steps: &[Step]) -> Told {
-    steps.iter().try_for_each(|step| step.take(world))
+pub(crate) fn execute(world: &World, steps: &[Step]) -> TestResult {
+    steps.iter().try_for_each(|step| step.execute(world))
 }
 
 /// Returns `true` if a step runs `command`. A placeholder such as `<id>` matches any word.
-fn is_typed(steps: &[&[Step]], command: &str) -> bool {
+fn is_covered(steps: &[&[Step]], command: &str) -> bool {
     let typed = |part: &str| {
         let part = part.trim().trim_start_matches("PATH=/run/bin:$PATH ");
         let mut words = part.split([' ', ')']);
@@ -116,28 +129,33 @@ fn is_typed(steps: &[&[Step]], command: &str) -> bool {
 
 /// Checks that every pcs command has a step, and that every command that contacts other hosts also
 /// has a step with a node down.
-pub(crate) fn check_complete(all: &[&[Step]], with_a_node_down: &[&[Step]]) -> Told {
+pub(crate) fn check_complete(all: &[&[Step]], with_a_node_down: &[&[Step]]) -> TestResult {
     let mut missing = Vec::new();
-    let others = crate::absent_steps::TELL_OTHERS;
+    let others = crate::absent_steps::MULTI_HOST_COMMANDS;
     for (command, arguments) in pcs_cli::commands() {
-        if !is_typed(all, &command) {
+        if !is_covered(all, &command) {
             missing.push(format!("pcs {command}"));
         }
         // A command with one of these options contacts other hosts.
         let told = ["--skip-offline", "--request-timeout"];
         let told = told.iter().any(|option| arguments.contains(option));
-        if (told || others.contains(&command.as_str())) && !is_typed(with_a_node_down, &command) {
+        if (told || others.contains(&command.as_str())) && !is_covered(with_a_node_down, &command) {
             missing.push(format!("pcs {command}, with a node down"));
         }
     }
-    if missing.is_empty() { Ok(()) } else { wrong(format!("no step for:\n{}", missing.join("\n"))) }
+    if missing.is_empty() {
+        Ok(())
+    } else {
+        fail_test(format!("no step for:\n{}", missing.join("\n")))
+    }
 }
 
 /// Tests that the coverage check detects missing steps.
-pub(crate) fn check_the_check() -> Told {
-    let steps = [does(0, "pcs tag create a b; pcs tag", &[]), does(0, "pcs acl enabled", &[])];
+pub(crate) fn check_the_check() -> TestResult {
+    let steps =
+        [succeeds(0, "pcs tag create a b; pcs tag", &[]), succeeds(0, "pcs acl enabled", &[])];
     for (command, typed) in [("tag create", true), ("tag", true), ("acl enable", false)] {
-        want(is_typed(&[&steps], command) == typed, || format!("misjudged: {command}"))?;
+        ensure(is_covered(&[&steps], command) == typed, || format!("misjudged: {command}"))?;
     }
-    want(check_complete(&[&steps], &[]).is_err(), || "two steps are not all".to_owned())
+    ensure(check_complete(&[&steps], &[]).is_err(), || "two steps are not all".to_owned())
 }

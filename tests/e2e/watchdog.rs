@@ -4,147 +4,153 @@
 //! tests a real watchdog and systemd.
 
 use crate::shared_disk::{all_are_guarded, make_disk};
-use crate::world::{Told, World, want};
+use crate::world::{TestResult, World, ensure};
 
-pub(crate) const STORIES: &[(&str, fn() -> Told)] = &[
+pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
     ("a_pair_with_watchdogs_survives_the_orderly_stop_of_either_node", || {
-        World::tell(2, 1, orderly_stops)
+        World::with_hosts(2, 1, orderly_stops)
     }),
-    ("fence_devices_of_pacemakers_own_package_keep_working", || World::tell(2, 1, built_in_agents)),
+    ("fence_devices_of_pacemakers_own_package_keep_working", || {
+        World::with_hosts(2, 1, built_in_agents)
+    }),
     ("an_enabled_sbd_is_tied_loosely_to_the_node_daemon_and_must_have_started", || {
-        World::tell(1, 1, under_systemd)
+        World::with_hosts(1, 1, under_systemd)
     }),
 ];
 
 const SOURCES: &str = env!("CARGO_MANIFEST_DIR");
 
-fn both_are_guarded(world: &World) -> Told {
-    world.online(0, 2)?;
+fn both_are_guarded(world: &World) -> TestResult {
+    world.wait_online(0, 2)?;
     all_are_guarded(world)?;
     world.until_idle(0)
 }
 
-fn orderly_stops(world: &mut World) -> Told {
-    world.does(0, "touch /var/lib/watchdog; echo 1 > /var/lib/watchdog.nowayout")?;
-    world.does(1, "touch /var/lib/watchdog")?;
+fn orderly_stops(world: &mut World) -> TestResult {
+    world.run_ok(0, "touch /var/lib/watchdog; echo 1 > /var/lib/watchdog.nowayout")?;
+    world.run_ok(1, "touch /var/lib/watchdog")?;
     world.cluster.set_up("mycluster")?;
     let warnings = ["on ser1 cannot be switched off", "also resets the other node"];
     let enable = "pcs stonith sbd enable watchdog=/var/lib/watchdog SBD_WATCHDOG_TIMEOUT=8";
-    world.says(0, enable, &warnings)?;
+    world.expect_output(0, enable, &warnings)?;
     world.cluster.start_all()?;
-    world.does(0, "pcs resource create one ocf:test:journal")?;
-    world.started(0, "one")?;
+    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
+    world.wait_started(0, "one")?;
     both_are_guarded(world)?;
-    world.refuses(0, "pcs cluster doctor", &warnings)?;
+    world.expect_failure(0, "pcs cluster doctor", &warnings)?;
 
     // The tie breaker is ser1, because it has the lower node id.
-    world.does(0, "pcs cluster stop")?;
-    world.started_on(1, "one", 1)?;
-    world.until_says(0, "pgrep -l -x sbd-feeder", &["sbd-feeder"])?;
+    world.run_ok(0, "pcs cluster stop")?;
+    world.wait_started_on(1, "one", 1)?;
+    world.until_output(0, "pgrep -l -x sbd-feeder", &["sbd-feeder"])?;
     world.host(0).cut(0)?;
-    world.does(0, "pcs cluster start")?;
-    world.until_says(0, "pcs status", &["WITHOUT quorum"])?;
-    world.refuses(0, "pgrep -x sbd-feeder", &[])?;
+    world.run_ok(0, "pcs cluster start")?;
+    world.until_output(0, "pcs status", &["WITHOUT quorum"])?;
+    world.expect_failure(0, "pgrep -x sbd-feeder", &[])?;
     // An error in the sbd settings must have no effect until the cluster is next started.
-    world
-        .does(1, "cp /etc/default/sbd /run/sbd; echo SBD_WATCHDOG_DEV=/none >> /etc/default/sbd")?;
+    world.run_ok(
+        1,
+        "cp /etc/default/sbd /run/sbd; echo SBD_WATCHDOG_DEV=/none >> /etc/default/sbd",
+    )?;
     world.host(1).kill("sbd watch")?;
     world.host(1).kill(&World::role("node"))?;
-    world.does(1, "truncate -s 0 /var/lib/watchdog")?;
-    world.until_says(1, "pcs status", &["partition with quorum"])?;
-    world.until_says(1, "test -s /var/lib/watchdog && echo fed", &["fed"])?;
-    world.does(1, "cp /run/sbd /etc/default/sbd")?;
-    world.host(0).mend(0)?;
+    world.run_ok(1, "truncate -s 0 /var/lib/watchdog")?;
+    world.until_output(1, "pcs status", &["partition with quorum"])?;
+    world.until_output(1, "test -s /var/lib/watchdog && echo fed", &["fed"])?;
+    world.run_ok(1, "cp /run/sbd /etc/default/sbd")?;
+    world.host(0).reconnect(0)?;
     both_are_guarded(world)?;
 
-    world.does(1, "pcs cluster stop")?;
-    world.started_on(0, "one", 0)?;
-    world.does(1, "pcs cluster start")?;
+    world.run_ok(1, "pcs cluster stop")?;
+    world.wait_started_on(0, "one", 0)?;
+    world.run_ok(1, "pcs cluster start")?;
     both_are_guarded(world)?;
-    want(world.host(0).is_up() && world.host(1).is_up(), || "a host was reset".to_owned())?;
+    ensure(world.host(0).is_up() && world.host(1).is_up(), || "a host was reset".to_owned())?;
 
     // The tie breaker is ser1 again, so a real partition resets ser2.
     world.host(1).cut(0)?;
     world.wait("the reset of ser2", || Ok(!world.host(1).is_up()))?;
-    world.started_on(0, "one", 0)?;
-    world.never_twice()
+    world.wait_started_on(0, "one", 0)?;
+    world.check_never_active_twice()
 }
 
 /// A fence agent that records its action and the value of `SBD_DEVICE`.
-const NOTING_AGENT: &str = r#"#!/bin/sh
+const RECORDING_AGENT: &str = r#"#!/bin/sh
 action=$(sed -n 's/^action=//p')
 echo "$action $SBD_DEVICE" >> /run/noted
 [ "$action" != metadata ] || echo '<resource-agent name="fence_noting"><actions><action name="off"/></actions></resource-agent>'
 "#;
 
-fn built_in_agents(world: &mut World) -> Told {
+fn built_in_agents(world: &mut World) -> TestResult {
     let disk = make_disk(world)?;
     for number in 0..2 {
-        world.does(number, "touch /var/lib/watchdog; mkdir /run/sbin")?;
-        world.host(number).write_file("/run/sbin/fence_noting", NOTING_AGENT)?;
+        world.run_ok(number, "touch /var/lib/watchdog; mkdir /run/sbin")?;
+        world.host(number).write_file("/run/sbin/fence_noting", RECORDING_AGENT)?;
         let install = "chmod +x /run/sbin/*; mount -t overlay -o lowerdir=/run/sbin:/usr/sbin overlay /usr/sbin";
-        world.does(number, install)?;
+        world.run_ok(number, install)?;
     }
     world.cluster.set_up("mycluster")?;
-    world.does(0, &format!("pcs stonith sbd enable watchdog=/var/lib/watchdog device={disk}"))?;
+    world.run_ok(0, &format!("pcs stonith sbd enable watchdog=/var/lib/watchdog device={disk}"))?;
     world.cluster.start_all()?;
     for (id, kind) in
         [("disk", "external/sbd"), ("dog", "fence_watchdog"), ("old", "external/gone")]
     {
         let xml = format!(r#"<primitive id="{id}" class="stonith" type="{kind}"/>"#);
-        world.does(0, &format!("cibadmin --create --scope resources --xml-text '{xml}'"))?;
+        world.run_ok(0, &format!("cibadmin --create --scope resources --xml-text '{xml}'"))?;
     }
-    world.started(0, "disk")?;
-    world.started(0, "dog")?;
+    world.wait_started(0, "disk")?;
+    world.wait_started(0, "dog")?;
     let remedy = "replace the device: pcs stonith create";
-    world.until_says(0, "pcs status --full", &["external/gone is not installed", remedy])?;
-    let doctor = world.refuses(0, "pcs cluster doctor", &["stonith:external/gone", remedy])?.both();
-    want(!doctor.contains("agent stonith:external/sbd"), || doctor)?;
-    world.does(0, "pcs stonith delete old")?;
+    world.until_output(0, "pcs status --full", &["external/gone is not installed", remedy])?;
+    let doctor = world
+        .expect_failure(0, "pcs cluster doctor", &["stonith:external/gone", remedy])?
+        .combined();
+    ensure(!doctor.contains("agent stonith:external/sbd"), || doctor)?;
+    world.run_ok(0, "pcs stonith delete old")?;
 
-    world.does(0, "pcs stonith create noting fence_noting pcmk_host_list=outsider --force")?;
-    let home = world.started(0, "noting")?;
-    world.says(home, "cat /run/noted", &[&format!("monitor {disk}")])?;
-    world.does(home, "stonith_admin --fence outsider")?;
+    world.run_ok(0, "pcs stonith create noting fence_noting pcmk_host_list=outsider --force")?;
+    let home = world.wait_started(0, "noting")?;
+    world.expect_output(home, "cat /run/noted", &[&format!("monitor {disk}")])?;
+    world.run_ok(home, "stonith_admin --fence outsider")?;
     let noted = [world.run(0, "cat /run/noted")?.stdout, world.run(1, "cat /run/noted")?.stdout];
-    want(noted.concat().contains(&format!("off {disk}")), || noted.concat())?;
+    ensure(noted.concat().contains(&format!("off {disk}")), || noted.concat())?;
 
     both_are_guarded(world)?;
-    world.does(0, "pcs cluster stop")?;
-    world.started_on(1, "disk", 1)?;
-    world.does(0, "pcs cluster start")?;
+    world.run_ok(0, "pcs cluster stop")?;
+    world.wait_started_on(1, "disk", 1)?;
+    world.run_ok(0, "pcs cluster start")?;
     both_are_guarded(world)?;
-    world.does(0, "pcs stonith fence ser2")?;
-    want(!world.host(1).is_up(), || "ser2 was not reset".to_owned())?;
-    world.says(0, "sbd list", &["ser2\treset\tser1"]).map(drop)
+    world.run_ok(0, "pcs stonith fence ser2")?;
+    ensure(!world.host(1).is_up(), || "ser2 was not reset".to_owned())?;
+    world.expect_output(0, "sbd list", &["ser2\treset\tser1"]).map(drop)
 }
 
-fn under_systemd(world: &mut World) -> Told {
+fn under_systemd(world: &mut World) -> TestResult {
     let units = format!("{SOURCES}/pcsd/units");
     // These dependency types would make systemd propagate an automatic restart.
     let strict = "^(Requires|RequiredBy|Requisite|BindsTo|PartOf|PropagatesStopTo)=";
     let found = world.run(0, &format!("grep -E '{strict}' {units}/*.service"))?;
-    want(found.code == 1, || found.both())?;
+    ensure(found.code == 1, || found.combined())?;
 
     world.cluster.set_up("mycluster")?;
     let links = "/etc/systemd/system";
-    world.does(
+    world.run_ok(
         0,
         &format!(
             "for unit in pacemaker corosync; do mkdir -p {links}/$unit.service.requires; \
              ln -sf /lib/systemd/system/sbd.service {links}/$unit.service.requires/; done"
         ),
     )?;
-    world.does(0, &format!("sh {SOURCES}/packaging/after-install upgrade"))?;
-    let found = world.does(0, &format!("find {links} -name sbd.service"))?.stdout;
-    want(found.trim() == format!("{links}/pacemaker.service.wants/sbd.service"), || found)?;
+    world.run_ok(0, &format!("sh {SOURCES}/packaging/after-install upgrade"))?;
+    let found = world.run_ok(0, &format!("find {links} -name sbd.service"))?.stdout;
+    ensure(found.trim() == format!("{links}/pacemaker.service.wants/sbd.service"), || found)?;
 
     let failed = "#!/bin/sh\necho ActiveState=failed; echo StatusText=there is no watchdog\n";
-    world.does(0, "mkdir -p /run/systemd/system /run/bin")?;
+    world.run_ok(0, "mkdir -p /run/systemd/system /run/bin")?;
     world.host(0).write_file("/run/bin/systemctl", failed)?;
     let start =
         "chmod +x /run/bin/systemctl; PATH=/run/bin:$PATH timeout 60 systole node; echo status $?";
-    world.says(0, start, &["status 100"])?;
+    world.expect_output(0, start, &["status 100"])?;
     let log = world.log(0);
-    want(log.contains("sbd is enabled but has not started (there is no watchdog)"), || log)
+    ensure(log.contains("sbd is enabled but has not started (there is no watchdog)"), || log)
 }

@@ -7,45 +7,45 @@ use std::process::Command;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use lab::{Cluster, ClusterPlan, Host, Journal, LabError, PowerSwitch, Said};
+use lab::{Cluster, ClusterPlan, CommandOutput, Host, Journal, LabError, PowerSwitch};
 
 /// The result of an end-to-end test or helper.
-pub(crate) type Told<T = ()> = Result<T, Trouble>;
+pub(crate) type TestResult<T = ()> = Result<T, TestError>;
 
 /// The failure message of a test.
 #[derive(Debug)]
-pub(crate) struct Trouble(pub(crate) String);
+pub(crate) struct TestError(pub(crate) String);
 
-impl From<LabError> for Trouble {
+impl From<LabError> for TestError {
     fn from(error: LabError) -> Self {
         Self(model::with_causes(&error))
     }
 }
 
-impl From<std::io::Error> for Trouble {
+impl From<std::io::Error> for TestError {
     fn from(error: std::io::Error) -> Self {
         Self(error.to_string())
     }
 }
 
-impl From<String> for Trouble {
+impl From<String> for TestError {
     fn from(text: String) -> Self {
         Self(text)
     }
 }
 
 /// Returns a test failure with the given message.
-pub(crate) fn wrong<T>(text: impl Into<String>) -> Told<T> {
-    Err(Trouble(text.into()))
+pub(crate) fn fail_test<T>(text: impl Into<String>) -> TestResult<T> {
+    Err(TestError(text.into()))
 }
 
 /// Returns a test failure with the message from `text` if the condition is false.
-pub(crate) fn want(so: bool, text: impl FnOnce() -> String) -> Told {
-    if so { Ok(()) } else { Err(Trouble(text())) }
+pub(crate) fn ensure(so: bool, text: impl FnOnce() -> String) -> TestResult {
+    if so { Ok(()) } else { Err(TestError(text())) }
 }
 
 /// The timeout for all waits. It is generous so that tests pass on a busy machine.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(90);
+pub(crate) const WAIT_TIMEOUT: Duration = Duration::from_secs(90);
 
 /// Returns a missing prerequisite of the lab and how to install it, or `None` if the tests can run.
 pub(crate) fn missing() -> Option<String> {
@@ -72,7 +72,7 @@ pub(crate) fn missing() -> Option<String> {
 static DIRECTORY: Mutex<Option<PathBuf>> = Mutex::new(None);
 
 /// Starts a thread that reports a failure and aborts the process, and thus the lab, after `time`.
-pub(crate) fn limit(time: Duration, report: fn(&str)) {
+pub(crate) fn start_test_timeout(time: Duration, report: fn(&str)) {
     std::thread::spawn(move || {
         pause(time);
         let directory = DIRECTORY.lock().unwrap_or_else(PoisonError::into_inner).clone();
@@ -87,7 +87,10 @@ pub(crate) fn limit(time: Duration, report: fn(&str)) {
 /// Lists the lab's processes with their states and wait channels.
 fn processes() -> String {
     let listed = Command::new("ps").args(["-eo", "pid,ppid,stat,wchan:24,etimes,args"]).output();
-    listed.map_or_else(|e| e.to_string(), |said| String::from_utf8_lossy(&said.stdout).into_owned())
+    listed.map_or_else(
+        |e| e.to_string(),
+        |output| String::from_utf8_lossy(&output.stdout).into_owned(),
+    )
 }
 
 /// The fixture of one test: the lab hosts, their power switch and the test agent's journal.
@@ -100,72 +103,86 @@ pub(crate) struct World {
 
 impl World {
     /// Boots hosts that run pcsd but have no cluster yet.
-    pub(crate) fn boot(nodes: u8, links: u8) -> Told<Self> {
+    pub(crate) fn boot(nodes: u8, links: u8) -> TestResult<Self> {
         Self::boot_with(ClusterPlan { nodes, links, token_ms: Some(1000), own_agents: false })
     }
 
-    fn boot_with(plan: ClusterPlan) -> Told<Self> {
+    fn boot_with(plan: ClusterPlan) -> TestResult<Self> {
         let directory = lab::enter::directory();
         *DIRECTORY.lock().unwrap_or_else(PoisonError::into_inner) = Some(directory.clone());
         let journal = Journal::install(&directory)?;
         let noted = journal.clone();
         // Ignore write errors, because an unwritable journal fails the test anyway.
-        let power = PowerSwitch::install(&directory, move |host| drop(noted.lost(host)))?;
+        let power =
+            PowerSwitch::install(&directory, move |host| drop(noted.record_host_lost(host)))?;
         let program = PathBuf::from(crate::program::path());
         let cluster = match Cluster::boot(plan, &program, &directory) {
             Ok(cluster) => cluster,
             Err(error) => {
-                let Trouble(text) = error.into();
-                return wrong(format!("{text}\n{}", logs(&directory)));
+                let TestError(text) = error.into();
+                return fail_test(format!("{text}\n{}", logs(&directory)));
             }
         };
         Ok(Self { cluster, journal, power, directory })
     }
 
     /// Runs a test on freshly booted hosts. A failure message includes the hosts' logs.
-    pub(crate) fn tell(nodes: u8, links: u8, story: impl FnOnce(&mut Self) -> Told) -> Told {
-        Self::boot(nodes, links)?.told(story)
+    pub(crate) fn with_hosts(
+        nodes: u8,
+        links: u8,
+        test: impl FnOnce(&mut Self) -> TestResult,
+    ) -> TestResult {
+        Self::boot(nodes, links)?.run_test(test)
     }
 
-    fn told(mut self, story: impl FnOnce(&mut Self) -> Told) -> Told {
+    fn run_test(mut self, test: impl FnOnce(&mut Self) -> TestResult) -> TestResult {
         // Put the failure message last, because truncated output usually keeps the end.
-        story(&mut self)
-            .or_else(|Trouble(text)| wrong(format!("{}\n{text}", logs(&self.directory))))
+        test(&mut self)
+            .or_else(|TestError(text)| fail_test(format!("{}\n{text}", logs(&self.directory))))
     }
 
-    fn form(&self) -> Told {
+    fn form(&self) -> TestResult {
         self.cluster.set_up("mycluster")?;
         self.cluster.start_all()?;
-        self.does(0, "pcs cluster enable --all")?;
-        self.does(0, "pcs property set stonith-enabled=false").map(drop)
+        self.run_ok(0, "pcs cluster enable --all")?;
+        self.run_ok(0, "pcs property set stonith-enabled=false").map(drop)
     }
 
     /// Runs a test on a running two-node cluster that has only the built-in resource agents.
-    pub(crate) fn tell_without_installed_agents(story: impl FnOnce(&mut Self) -> Told) -> Told {
+    pub(crate) fn without_installed_agents(
+        test: impl FnOnce(&mut Self) -> TestResult,
+    ) -> TestResult {
         let plan = ClusterPlan { nodes: 2, links: 1, token_ms: Some(1000), own_agents: true };
-        Self::boot_with(plan)?.told(|world| {
+        Self::boot_with(plan)?.run_test(|world| {
             world.form()?;
-            story(world)
+            test(world)
         })
     }
 
     /// Runs a test on a running cluster that starts at boot and has fencing disabled.
-    pub(crate) fn tell_formed(nodes: u8, links: u8, story: impl FnOnce(&mut Self) -> Told) -> Told {
-        Self::tell(nodes, links, |world| {
+    pub(crate) fn with_cluster(
+        nodes: u8,
+        links: u8,
+        test: impl FnOnce(&mut Self) -> TestResult,
+    ) -> TestResult {
+        Self::with_hosts(nodes, links, |world| {
             world.form()?;
-            story(world)
+            test(world)
         })
     }
 
     /// Runs a test on a running cluster with a fence device for all nodes.
-    pub(crate) fn tell_fenced(nodes: u8, story: impl FnOnce(&mut Self) -> Told) -> Told {
-        Self::tell(nodes, 1, |world| {
+    pub(crate) fn with_fencing(
+        nodes: u8,
+        test: impl FnOnce(&mut Self) -> TestResult,
+    ) -> TestResult {
+        Self::with_hosts(nodes, 1, |world| {
             world.cluster.set_up("mycluster")?;
             world.cluster.start_all()?;
-            world.does(0, "pcs cluster enable --all")?;
-            world.does(0, "pcs stonith create power fence_lab")?;
-            world.started(0, "power")?;
-            story(world)
+            world.run_ok(0, "pcs cluster enable --all")?;
+            world.run_ok(0, "pcs stonith create power fence_lab")?;
+            world.wait_started(0, "power")?;
+            test(world)
         })
     }
 
@@ -183,50 +200,71 @@ impl World {
     }
 
     /// Runs a command on a host without checking its exit status.
-    pub(crate) fn run(&self, number: usize, line: &str) -> Told<Said> {
-        let said = self.cluster.run(number, line)?;
+    pub(crate) fn run(&self, number: usize, line: &str) -> TestResult<CommandOutput> {
+        let output = self.cluster.run(number, line)?;
         if std::env::var_os("SYSTOLE_E2E_SHOW").is_some() {
-            show(&format!("{}# {line}\n{}", self.name(number), said.both()));
+            show(&format!("{}# {line}\n{}", self.name(number), output.combined()));
         }
-        Ok(said)
+        Ok(output)
     }
 
     /// Runs a command that must succeed.
-    pub(crate) fn does(&self, number: usize, line: &str) -> Told<Said> {
-        let said = self.run(number, line)?;
-        want(said.code == 0, || {
-            format!("{}# {line}\nfailed with {}:\n{}", self.name(number), said.code, said.both())
+    pub(crate) fn run_ok(&self, number: usize, line: &str) -> TestResult<CommandOutput> {
+        let output = self.run(number, line)?;
+        ensure(output.code == 0, || {
+            format!(
+                "{}# {line}\nfailed with {}:\n{}",
+                self.name(number),
+                output.code,
+                output.combined()
+            )
         })?;
-        Ok(said)
+        Ok(output)
     }
 
     /// Runs a command that must succeed and print all `needles`.
-    pub(crate) fn says(&self, number: usize, line: &str, needles: &[&str]) -> Told<Said> {
-        let said = self.does(number, line)?;
-        self.holds(number, line, &said, needles)?;
-        Ok(said)
+    pub(crate) fn expect_output(
+        &self,
+        number: usize,
+        line: &str,
+        needles: &[&str],
+    ) -> TestResult<CommandOutput> {
+        let output = self.run_ok(number, line)?;
+        self.check_output(number, line, &output, needles)?;
+        Ok(output)
     }
 
     /// Runs a command that must fail and print all `needles`.
-    pub(crate) fn refuses(&self, number: usize, line: &str, needles: &[&str]) -> Told<Said> {
-        let said = self.run(number, line)?;
-        want(said.code > 0, || {
+    pub(crate) fn expect_failure(
+        &self,
+        number: usize,
+        line: &str,
+        needles: &[&str],
+    ) -> TestResult<CommandOutput> {
+        let output = self.run(number, line)?;
+        ensure(output.code > 0, || {
             format!(
                 "{}# {line}\nshould have failed, but its status is {}:\n{}",
                 self.name(number),
-                said.code,
-                said.both()
+                output.code,
+                output.combined()
             )
         })?;
-        self.holds(number, line, &said, needles)?;
-        Ok(said)
+        self.check_output(number, line, &output, needles)?;
+        Ok(output)
     }
 
-    fn holds(&self, number: usize, line: &str, said: &Said, needles: &[&str]) -> Told {
-        let text = said.both();
+    fn check_output(
+        &self,
+        number: usize,
+        line: &str,
+        output: &CommandOutput,
+        needles: &[&str],
+    ) -> TestResult {
+        let text = output.combined();
         let absent = needles.iter().find(|needle| !text.contains(*needle));
         absent.map_or(Ok(()), |needle| {
-            wrong(format!("{}# {line}\ndoes not say `{needle}`:\n{text}", self.name(number)))
+            fail_test(format!("{}# {line}\ndoes not say `{needle}`:\n{text}", self.name(number)))
         })
     }
 
@@ -236,118 +274,124 @@ impl World {
         number: usize,
         line: &str,
         what: &str,
-        is_it: impl FnMut(&Said) -> bool,
-    ) -> Told {
-        Ok(self.cluster.wait(number, PATIENCE, what, is_it, line)?)
+        predicate: impl FnMut(&CommandOutput) -> bool,
+    ) -> TestResult {
+        Ok(self.cluster.wait(number, WAIT_TIMEOUT, what, predicate, line)?)
     }
 
     /// Repeats a command until its output contains all `needles`.
-    pub(crate) fn until_says(&self, number: usize, line: &str, needles: &[&str]) -> Told {
+    pub(crate) fn until_output(&self, number: usize, line: &str, needles: &[&str]) -> TestResult {
         let all = needles.join("` and `");
-        self.until(number, line, &format!("`{all}`"), |said| {
-            let text = said.both();
+        self.until(number, line, &format!("`{all}`"), |output| {
+            let text = output.combined();
             needles.iter().all(|needle| text.contains(needle))
         })
     }
 
     /// Repeats a command until its output no longer contains `needle`.
-    pub(crate) fn until_silent(&self, number: usize, line: &str, needle: &str) -> Told {
-        self.until(number, line, &format!("no `{needle}`"), |said| !said.both().contains(needle))
+    pub(crate) fn until_absent(&self, number: usize, line: &str, needle: &str) -> TestResult {
+        self.until(number, line, &format!("no `{needle}`"), |output| {
+            !output.combined().contains(needle)
+        })
     }
 
     /// Waits until the condition is true. `what` describes the condition in the timeout message.
-    pub(crate) fn wait(&self, what: &str, mut is_so: impl FnMut() -> Told<bool>) -> Told {
-        wait_until(what, PATIENCE, &mut is_so)
+    pub(crate) fn wait(
+        &self,
+        what: &str,
+        mut condition: impl FnMut() -> TestResult<bool>,
+    ) -> TestResult {
+        wait_until(what, WAIT_TIMEOUT, &mut condition)
     }
 
     /// Returns the host that runs `resource`, or `None` if it is stopped or has a pending
     /// operation.
     ///
     /// Pacemaker's tools already report a resource as running while its start is pending.
-    fn at_home(&self, number: usize, resource: &str) -> Told<Option<usize>> {
-        let home = self.cluster.home_of(number, resource)?;
+    fn settled_location(&self, number: usize, resource: &str) -> TestResult<Option<usize>> {
+        let home = self.cluster.host_of(number, resource)?;
         let operations = self.run(number, &format!("crm_resource -O -r {resource}"))?;
         Ok(home.filter(|_| !operations.stdout.contains("): pending")))
     }
 
     /// Waits until `resource` has finished starting, and returns the number of its host.
-    pub(crate) fn started(&self, number: usize, resource: &str) -> Told<usize> {
+    pub(crate) fn wait_started(&self, number: usize, resource: &str) -> TestResult<usize> {
         let mut home = None;
         self.wait(&format!("{resource} to run"), || {
-            home = self.at_home(number, resource)?;
+            home = self.settled_location(number, resource)?;
             Ok(home.is_some())
         })?;
-        home.ok_or_else(|| Trouble(format!("{resource} runs nowhere")))
+        home.ok_or_else(|| TestError(format!("{resource} runs nowhere")))
     }
 
     /// Waits until `resource` has finished starting on the host `home`.
-    pub(crate) fn started_on(&self, number: usize, resource: &str, home: usize) -> Told {
+    pub(crate) fn wait_started_on(&self, number: usize, resource: &str, home: usize) -> TestResult {
         self.wait(&format!("{resource} to run on {}", self.name(home)), || {
-            Ok(self.at_home(number, resource)? == Some(home))
+            Ok(self.settled_location(number, resource)? == Some(home))
         })
     }
 
     /// Waits until `resource` has finished starting on a host other than `from`.
-    pub(crate) fn moved(&self, number: usize, resource: &str, from: usize) -> Told {
+    pub(crate) fn wait_moved(&self, number: usize, resource: &str, from: usize) -> TestResult {
         self.wait(&format!("{resource} to run elsewhere than on {}", self.name(from)), || {
-            Ok(self.at_home(number, resource)?.is_some_and(|now| now != from))
+            Ok(self.settled_location(number, resource)?.is_some_and(|now| now != from))
         })
     }
 
     /// Moves a stopped node's state directory to a 16 MiB tmpfs and starts the node.
-    pub(crate) fn on_a_small_disk(&self, number: usize) -> Told {
-        self.does(
+    pub(crate) fn start_on_small_disk(&self, number: usize) -> TestResult {
+        self.run_ok(
             number,
             "cp -a /var/lib/pacemaker /run/copy && mount -t tmpfs -o size=16m,mode=755 none \
              /var/lib/pacemaker && cp -a /run/copy/. /var/lib/pacemaker/",
         )?;
-        self.does(number, "pcs cluster start").map(drop)
+        self.run_ok(number, "pcs cluster start").map(drop)
     }
 
     /// Fills the file system that holds `/var/lib/pacemaker` on a host.
-    pub(crate) fn fill_the_disk(&self, number: usize) -> Told {
+    pub(crate) fn fill_the_disk(&self, number: usize) -> TestResult {
         self.run(number, "head -c 20m /dev/zero > /var/lib/pacemaker/full 2>/dev/null").map(drop)
     }
 
     /// Waits until the given node sees no pending actions or scheduler runs.
-    pub(crate) fn until_idle(&self, number: usize) -> Told {
-        self.does(number, "crm_resource --wait --timeout 60s").map(drop)
+    pub(crate) fn until_idle(&self, number: usize) -> TestResult {
+        self.run_ok(number, "crm_resource --wait --timeout 60s").map(drop)
     }
 
     /// Waits until two nodes have the same configuration.
     ///
     /// A change is acknowledged once a majority has it, so an immediate query on another node may
     /// return stale data.
-    pub(crate) fn catch_up(&self, number: usize, with: usize) -> Told {
-        let of = |host| self.does(host, "cibadmin -Q --scope configuration").map(|s| s.stdout);
+    pub(crate) fn catch_up(&self, number: usize, with: usize) -> TestResult {
+        let of = |host| self.run_ok(host, "cibadmin -Q --scope configuration").map(|s| s.stdout);
         self.wait("the same configuration on both", || Ok(of(number)? == of(with)?))
     }
 
     /// Waits until the given node sees `count` nodes online and a DC.
-    pub(crate) fn online(&self, number: usize, count: usize) -> Told {
-        self.cluster.wait_online(number, count, PATIENCE)?;
+    pub(crate) fn wait_online(&self, number: usize, count: usize) -> TestResult {
+        self.cluster.wait_online(number, count, WAIT_TIMEOUT)?;
         self.wait("a DC", || Ok(self.cluster.dc(number)?.is_some()))
     }
 
     /// Waits until the given node sees a DC, and returns the DC's host number.
-    pub(crate) fn dc(&self, number: usize) -> Told<usize> {
+    pub(crate) fn dc(&self, number: usize) -> TestResult<usize> {
         let mut dc = None;
         self.wait("a DC", || {
             dc = self.cluster.dc(number)?;
             Ok(dc.is_some())
         })?;
-        dc.ok_or_else(|| Trouble("there is no DC".to_owned()))
+        dc.ok_or_else(|| TestError("there is no DC".to_owned()))
     }
 
     /// Simulates a power loss of a host and records it in the journal.
-    pub(crate) fn crash(&mut self, number: usize) -> Told {
+    pub(crate) fn crash(&mut self, number: usize) -> TestResult {
         let name = self.name(number).to_owned();
         let journal = &self.journal;
-        Ok(self.cluster.lab.host(&name)?.crash_and(|| journal.lost(&name))??)
+        Ok(self.cluster.lab.host(&name)?.crash_and(|| journal.record_host_lost(&name))??)
     }
 
     /// Checks that no resource was ever active on two hosts at once.
-    pub(crate) fn never_twice(&self) -> Told {
+    pub(crate) fn check_never_active_twice(&self) -> TestResult {
         Ok(self.journal.check_never_twice()?)
     }
 
@@ -366,13 +410,13 @@ impl World {
 /// Polls a condition until it is true or the timeout expires.
 pub(crate) fn wait_until(
     what: &str,
-    patience: Duration,
-    is_so: &mut dyn FnMut() -> Told<bool>,
-) -> Told {
-    let deadline = Instant::now() + patience;
-    while !is_so()? {
+    timeout: Duration,
+    condition: &mut dyn FnMut() -> TestResult<bool>,
+) -> TestResult {
+    let deadline = Instant::now() + timeout;
+    while !condition()? {
         if Instant::now() > deadline {
-            return wrong(format!("waited {} s for {what}", patience.as_secs()));
+            return fail_test(format!("waited {} s for {what}", timeout.as_secs()));
         }
         pause(Duration::from_millis(20));
     }

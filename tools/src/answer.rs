@@ -11,13 +11,13 @@ use super::options::Options;
 
 /// The stdout, stderr and exit status of a tool.
 #[derive(Debug, Default)]
-pub(crate) struct Answer {
+pub(crate) struct ToolOutput {
     pub(crate) out: String,
     pub(crate) err: String,
     pub(crate) code: Option<ExitCode>,
 }
 
-impl Answer {
+impl ToolOutput {
     /// Creates a successful result that prints `out` to stdout.
     pub(crate) fn text(out: impl Into<String>) -> Self {
         Self { out: out.into(), ..Self::default() }
@@ -31,16 +31,16 @@ impl Answer {
     /// Writes the output and returns the exit status.
     pub(crate) fn print(self) -> ExitCode {
         let code = self.code.unwrap_or(ExitCode::Ok);
-        let told = std::io::stderr().lock().write_all(self.err.as_bytes());
+        let stderr_result = std::io::stderr().lock().write_all(self.err.as_bytes());
         let mut stdout = std::io::stdout().lock();
         let written = stdout.write_all(self.out.as_bytes()).and_then(|()| stdout.flush());
-        match written.and(told) {
+        match written.and(stderr_result) {
             // A broken pipe, as with `| head`, is not an error.
             Err(error)
                 if error.kind() != std::io::ErrorKind::BrokenPipe && code == ExitCode::Ok =>
             {
                 // If stderr itself has failed, only the exit status can report the error.
-                let _untold = writeln!(std::io::stderr(), "the output is not complete: {error}");
+                let _ignored = writeln!(std::io::stderr(), "the output is not complete: {error}");
                 ExitCode::IoErr
             }
             _ => code,

@@ -9,7 +9,7 @@ use wire::tools::{AttributeReply, AttributeRequest};
 
 use client::live::{Live, LiveError};
 
-use super::answer::Answer;
+use super::answer::ToolOutput;
 use super::frame;
 use super::options::{Options, Spec, Takes};
 
@@ -47,14 +47,14 @@ pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).unwrap_or_else(|answer| answer).print()
 }
 
-fn answer(arguments: &[String]) -> Result<Answer, Answer> {
+fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     let options = frame::options(TOOL, arguments, &SPECS, USAGE)?;
     let xml = frame::wants_xml(&options)?;
-    asked(&options, arguments, xml).map_err(|answer| frame::failed(TOOL, arguments, xml, answer))
+    execute(&options, arguments, xml).map_err(|answer| frame::failed(TOOL, arguments, xml, answer))
 }
 
-fn asked(options: &Options, arguments: &[String], xml: bool) -> Result<Answer, Answer> {
-    let written = options.last_of(&[
+fn execute(options: &Options, arguments: &[String], xml: bool) -> Result<ToolOutput, ToolOutput> {
+    let operation = options.last_of(&[
         "update",
         "value",
         "update-both",
@@ -63,14 +63,14 @@ fn asked(options: &Options, arguments: &[String], xml: bool) -> Result<Answer, A
         "delete",
         "refresh",
     ]);
-    if written == Some("refresh") {
+    if operation == Some("refresh") {
         // A refresh has nothing to do, because every member always holds all values.
         Live::connect(TOOL).map_err(|error| unreachable(&error))?;
-        return Ok(Answer::default());
+        return Ok(ToolOutput::default());
     }
     check_wait(TOOL, options)?;
     if options.has("utilization") {
-        return Err(Answer::fail(
+        return Err(ToolOutput::fail(
             ExitCode::UnimplementFeature,
             format!(
                 "{TOOL}: utilization attributes are part of the configuration here; set them with \
@@ -80,27 +80,27 @@ fn asked(options: &Options, arguments: &[String], xml: bool) -> Result<Answer, A
     }
     let name = options.value("name").unwrap_or_default();
     let pattern = options.value("pattern").filter(|_| name.is_empty());
-    if let (Some(pattern), Some(written)) = (pattern, written.filter(|verb| *verb != "query")) {
-        return change_matching(options, written, pattern);
+    if let (Some(pattern), Some(operation)) = (pattern, operation.filter(|verb| *verb != "query")) {
+        return change_matching(options, operation, pattern);
     }
     if name.is_empty() {
-        return Err(Answer::fail(
+        return Err(ToolOutput::fail(
             ExitCode::Usage,
             "attrd_updater: Command requires --name argument",
         ));
     }
     let mut live = Live::connect(TOOL).map_err(|error| unreachable(&error))?;
-    let request = request(options, written, name)?;
+    let request = request(options, operation, name)?;
     if request.verb == Verb::Query as i32 {
         let reply = live.attributes(request).map_err(|error| unreachable(&error))?;
         return values(name, &reply, xml, arguments);
     }
-    change(&mut live, request).map(|()| Answer::default())
+    change(&mut live, request).map(|()| ToolOutput::default())
 }
 
 /// Validates `--wait`. Only `no` and `local` are supported, because a change is acknowledged once
 /// the local node has it.
-pub(crate) fn check_wait(tool: &str, options: &Options) -> Result<(), Answer> {
+pub(crate) fn check_wait(tool: &str, options: &Options) -> Result<(), ToolOutput> {
     let why = match options.value("wait") {
         None | Some("no" | "local") => return Ok(()),
         Some("cluster") => {
@@ -108,13 +108,17 @@ pub(crate) fn check_wait(tool: &str, options: &Options) -> Result<(), Answer> {
         }
         Some(other) => format!("`{other}` is nothing to wait for; use no or local"),
     };
-    Err(Answer::fail(ExitCode::Usage, format!("{tool}: {why}")))
+    Err(ToolOutput::fail(ExitCode::Usage, format!("{tool}: {why}")))
 }
 
 /// Updates or deletes all attributes of a node whose names match `pattern`.
-fn change_matching(options: &Options, written: &str, pattern: &str) -> Result<Answer, Answer> {
+fn change_matching(
+    options: &Options,
+    operation: &str,
+    pattern: &str,
+) -> Result<ToolOutput, ToolOutput> {
     let names = regex::Regex::new(pattern).map_err(|error| {
-        Answer::fail(
+        ToolOutput::fail(
             ExitCode::Usage,
             format!("{TOOL}: `{pattern}` is not a valid pattern: {error}"),
         )
@@ -123,9 +127,9 @@ fn change_matching(options: &Options, written: &str, pattern: &str) -> Result<An
     let all = request(options, Some("query"), "")?;
     let all = live.attributes(all).map_err(|error| unreachable(&error))?;
     for value in all.values.iter().filter(|value| names.is_match(&value.name)) {
-        change(&mut live, request(options, Some(written), &value.name)?)?;
+        change(&mut live, request(options, Some(operation), &value.name)?)?;
     }
-    Ok(Answer::default())
+    Ok(ToolOutput::default())
 }
 
 /// Returns the target node: `--node`, or else the node of the calling resource agent. An empty
@@ -141,12 +145,15 @@ pub(crate) fn node_of(options: &Options) -> String {
 
 fn request(
     options: &Options,
-    written: Option<&str>,
+    operation: Option<&str>,
     name: &str,
-) -> Result<AttributeRequest, Answer> {
+) -> Result<AttributeRequest, ToolOutput> {
     let delay = options.value("delay").map(|text| {
         frame::milliseconds(text).ok_or_else(|| {
-            Answer::fail(ExitCode::Usage, format!("{TOOL}: invalid delay `{text}`; write 5 or 5s"))
+            ToolOutput::fail(
+                ExitCode::Usage,
+                format!("{TOOL}: invalid delay `{text}`; write 5 or 5s"),
+            )
         })
     });
     let mut request = AttributeRequest {
@@ -157,7 +164,7 @@ fn request(
         set: options.value("set").unwrap_or_default().to_owned(),
         ..AttributeRequest::default()
     };
-    match written {
+    match operation {
         None | Some("query") => {
             request.verb = Verb::Query as i32;
             if options.has("all") {
@@ -166,7 +173,7 @@ fn request(
         }
         Some("delete") => request.verb = Verb::Delete as i32,
         Some("update-delay") => {
-            return Err(Answer::fail(
+            return Err(ToolOutput::fail(
                 ExitCode::UnimplementFeature,
                 format!(
                     "{TOOL}: a delay holds for the update that brings it; give both with \
@@ -183,22 +190,23 @@ fn request(
 }
 
 /// Sends a request to set or delete a transient attribute.
-pub(crate) fn change(live: &mut Live, request: AttributeRequest) -> Result<(), Answer> {
+pub(crate) fn change(live: &mut Live, request: AttributeRequest) -> Result<(), ToolOutput> {
     let value = if request.verb == Verb::Delete as i32 { "(null)" } else { request.value.as_str() };
     let what = format!("{}={value}", request.name);
     let reply = live.attributes(request).map_err(|error| {
-        Answer::fail(error.code(), format!("{TOOL}: Could not update {what}: {error}"))
+        ToolOutput::fail(error.code(), format!("{TOOL}: Could not update {what}: {error}"))
     })?;
     match ExitCode::from_code(reply.code) {
         ExitCode::Ok => Ok(()),
-        code => {
-            Err(Answer::fail(code, format!("{TOOL}: Could not update {what}: {}", reply.message)))
-        }
+        code => Err(ToolOutput::fail(
+            code,
+            format!("{TOOL}: Could not update {what}: {}", reply.message),
+        )),
     }
 }
 
-fn unreachable(error: &LiveError) -> Answer {
-    Answer::fail(error.code(), format!("{TOOL}: Could not connect to attrd: {error}"))
+fn unreachable(error: &LiveError) -> ToolOutput {
+    ToolOutput::fail(error.code(), format!("{TOOL}: Could not connect to attrd: {error}"))
 }
 
 fn values(
@@ -206,13 +214,13 @@ fn values(
     reply: &AttributeReply,
     xml: bool,
     arguments: &[String],
-) -> Result<Answer, Answer> {
+) -> Result<ToolOutput, ToolOutput> {
     let code = ExitCode::from_code(reply.code);
     if code != ExitCode::Ok || reply.values.is_empty() {
         let why =
             if reply.message.is_empty() { "attribute does not exist" } else { &reply.message };
         let code = if code == ExitCode::Ok { ExitCode::NoSuch } else { code };
-        return Err(Answer::fail(code, format!("Could not query value of {name}: {why}")));
+        return Err(ToolOutput::fail(code, format!("Could not query value of {name}: {why}")));
     }
     if xml {
         let parts = reply.values.iter().map(|value| {
@@ -223,7 +231,7 @@ fn values(
         });
         return Ok(frame::xml(TOOL, arguments, parts.collect()));
     }
-    Ok(Answer::text(reply.values.iter().fold(String::new(), |mut out, value| {
+    Ok(ToolOutput::text(reply.values.iter().fold(String::new(), |mut out, value| {
         let _infallible = writeln!(
             out,
             "name=\"{}\" host=\"{}\" value=\"{}\"",
@@ -292,11 +300,14 @@ mod tests {
     #[test]
     fn an_update_says_which_value_where_and_how_soon() {
         let words = options(&["-n", "pingd", "-B", "1000", "-d", "5s", "-N", "ser2", "-p"]);
-        let asked = request(&words, Some("update-both"), "pingd").unwrap();
-        assert_eq!((asked.verb, asked.value.as_str()), (Verb::Update as i32, "1000"));
-        assert_eq!((asked.node.as_str(), asked.dampen_ms, asked.private), ("ser2", 5000, true));
-        let asked = request(&options(&["-n", "a", "-Q", "-A"]), Some("query"), "a").unwrap();
-        assert_eq!((asked.verb, asked.node.as_str()), (Verb::Query as i32, "*"));
+        let execute = request(&words, Some("update-both"), "pingd").unwrap();
+        assert_eq!((execute.verb, execute.value.as_str()), (Verb::Update as i32, "1000"));
+        assert_eq!(
+            (execute.node.as_str(), execute.dampen_ms, execute.private),
+            ("ser2", 5000, true)
+        );
+        let execute = request(&options(&["-n", "a", "-Q", "-A"]), Some("query"), "a").unwrap();
+        assert_eq!((execute.verb, execute.node.as_str()), (Verb::Query as i32, "*"));
     }
 
     #[test]

@@ -6,10 +6,10 @@ use wire::tools::action::{Kind, Target};
 use client::cib_source::CibSource;
 use client::live::Live;
 
-use super::answer::Answer;
+use super::answer::ToolOutput;
 use super::frame;
 use super::options::{Options, Spec, Takes};
-use super::resource_call::{find, none};
+use super::resource_call::{find, operation_failed};
 use super::{attrd_updater, crm_attribute};
 
 /// Runs `crm_master`.
@@ -64,7 +64,7 @@ Options:
 ";
 
 /// Returns the given options as arguments for `crm_attribute`.
-fn passed(options: &Options, names: &[&'static str]) -> Vec<String> {
+fn forwarded_options(options: &Options, names: &[&'static str]) -> Vec<String> {
     names
         .iter()
         .filter(|name| options.has(name))
@@ -75,20 +75,20 @@ fn passed(options: &Options, names: &[&'static str]) -> Vec<String> {
         .collect()
 }
 
-fn master(arguments: &[String]) -> Result<Answer, Answer> {
+fn master(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     let options = frame::options("crm_master", arguments, &MASTER, MASTER_USAGE)?;
     let given = options.value("resource").map(str::to_owned);
     let resource = given.or_else(|| std::env::var("OCF_RESOURCE_INSTANCE").ok());
     let Some(resource) = resource.filter(|resource| !resource.is_empty()) else {
-        return Err(Answer {
+        return Err(ToolOutput {
             err: format!("error: No resource specified\n\n{MASTER_USAGE}"),
             code: Some(ExitCode::Error),
-            ..Answer::default()
+            ..ToolOutput::default()
         });
     };
     let names = ["query", "delete", "update", "lifetime", "node", "default", "id", "quiet"];
     let mut words = vec![format!("--promotion={resource}")];
-    words.extend(passed(&options, &names));
+    words.extend(forwarded_options(&options, &names));
     // Scripts expect `crm_master` to default to `forever`, but `crm_attribute --promotion` defaults
     // to `reboot`.
     if !options.has("lifetime") {
@@ -128,10 +128,10 @@ Options:
  -q, --quiet            Show the value only
 ";
 
-fn standby(arguments: &[String]) -> Result<Answer, Answer> {
+fn standby(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     let options = frame::options("crm_standby", arguments, &STANDBY, STANDBY_USAGE)?;
     let mut words = vec!["--name=standby".to_owned()];
-    words.extend(passed(&options, &["node", "id", "quiet"]));
+    words.extend(forwarded_options(&options, &["node", "id", "quiet"]));
     let with = |lifetime: &str, more: &[String]| {
         let mut all = words.clone();
         all.push(format!("--lifetime={lifetime}"));
@@ -141,7 +141,7 @@ fn standby(arguments: &[String]) -> Result<Answer, Answer> {
     let lifetime = options.value("lifetime");
     match options.last_of(&["query", "update", "delete"]) {
         Some("update") => {
-            let value = passed(&options, &["update"]);
+            let value = forwarded_options(&options, &["update"]);
             with(lifetime.unwrap_or("forever"), &value)
         }
         Some("query") | None => {
@@ -169,11 +169,11 @@ fn standby(arguments: &[String]) -> Result<Answer, Answer> {
     }
 }
 
-fn usage(error: &str, text: &str) -> Answer {
-    Answer {
+fn usage(error: &str, text: &str) -> ToolOutput {
+    ToolOutput {
         err: format!("error: {error}\n\n{text}"),
         code: Some(ExitCode::Usage),
-        ..Answer::default()
+        ..ToolOutput::default()
     }
 }
 
@@ -211,7 +211,7 @@ Options:
  -q, --quiet            Show the value only
 ";
 
-fn failcount(arguments: &[String]) -> Result<Answer, Answer> {
+fn failcount(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     let options = frame::options("crm_failcount", arguments, &FAILCOUNT, FAILCOUNT_USAGE)?;
     let command = options.last_of(&["query", "delete", "update"]);
     let Some(command) = command else {
@@ -231,14 +231,14 @@ fn failcount(arguments: &[String]) -> Result<Answer, Answer> {
     };
     let operation = options.value("operation");
     let fail = |error: &client::cib_source::SourceError| {
-        Answer::fail(error.code(), format!("crm_failcount: {}", error.chain()))
+        ToolOutput::fail(error.code(), format!("crm_failcount: {}", error.chain()))
     };
     let mut source = CibSource::open().map_err(|error| fail(&error))?;
     let node = node(&options, source.is_live())?;
     if command != "query" {
         if !source.is_live() {
             let document = source.query().map_err(|error| fail(&error))?;
-            if super::attribute_place::node_id(&document, &node).is_none() {
+            if super::attribute_selector::node_id(&document, &node).is_none() {
                 return Err(not_found("Node", &node));
             }
             if find(&document, resource).is_none() {
@@ -246,13 +246,13 @@ fn failcount(arguments: &[String]) -> Result<Answer, Answer> {
             }
             let text =
                 format!("Dry run: skipping clean-up of {resource} on {node} due to CIB_file\n");
-            return Ok(Answer::text(text));
+            return Ok(ToolOutput::text(text));
         }
-        return forget(resource, &node, operation, interval);
+        return clear_failures(resource, &node, operation, interval);
     }
     let document = source.query().map_err(|error| fail(&error))?;
-    if super::attribute_place::node_id(&document, &node).is_none() {
-        return Err(Answer::fail(
+    if super::attribute_selector::node_id(&document, &node).is_none() {
+        return Err(ToolOutput::fail(
             ExitCode::NoSuch,
             format!("crm_failcount: Could not map name={node} to a UUID"),
         ));
@@ -267,18 +267,18 @@ fn failcount(arguments: &[String]) -> Result<Answer, Answer> {
     let total = total.and_then(|count| i64::try_from(count).ok());
     let total = total.map_or(model::Score::INFINITY, model::Score::new);
     if options.has("quiet") {
-        return Ok(Answer::text(format!("{total}\n")));
+        return Ok(ToolOutput::text(format!("{total}\n")));
     }
     let which =
         operation.map(|name| format!("#{name}_{}", interval.unwrap_or(0))).unwrap_or_default();
-    Ok(Answer::text(format!("scope=status  name=fail-count-{resource}{which} value={total}\n")))
+    Ok(ToolOutput::text(format!("scope=status  name=fail-count-{resource}{which} value={total}\n")))
 }
 
-fn not_found(kind: &str, name: &str) -> Answer {
-    none(ExitCode::NoSuch, &format!("{kind} '{name}' not found"))
+fn not_found(kind: &str, name: &str) -> ToolOutput {
+    operation_failed(ExitCode::NoSuch, &format!("{kind} '{name}' not found"))
 }
 
-fn node(options: &Options, live: bool) -> Result<String, Answer> {
+fn node(options: &Options, live: bool) -> Result<String, ToolOutput> {
     let node = attrd_updater::node_of(options);
     if !node.is_empty() {
         return Ok(node);
@@ -289,15 +289,15 @@ fn node(options: &Options, live: bool) -> Result<String, Answer> {
     Live::connect("crm_failcount")
         .and_then(|mut live| live.info())
         .map(|info| info.local_node)
-        .map_err(|error| Answer::fail(error.code(), format!("crm_failcount: {error}")))
+        .map_err(|error| ToolOutput::fail(error.code(), format!("crm_failcount: {error}")))
 }
 
-fn forget(
+fn clear_failures(
     resource: &str,
     node: &str,
     operation: Option<&str>,
     interval: Option<u64>,
-) -> Result<Answer, Answer> {
+) -> Result<ToolOutput, ToolOutput> {
     let kind = Kind::Cleanup(Target {
         resource: resource.to_owned(),
         node: node.to_owned(),
@@ -306,10 +306,10 @@ fn forget(
     });
     let done = Live::connect("crm_failcount")
         .and_then(|mut live| live.act(kind))
-        .map_err(|error| Answer::fail(error.code(), format!("crm_failcount: {error}")))?;
+        .map_err(|error| ToolOutput::fail(error.code(), format!("crm_failcount: {error}")))?;
     match ExitCode::from_code(done.code) {
-        ExitCode::Ok => Ok(Answer::text(format!("Cleaned up {resource} on {node}\n"))),
-        code => Err(Answer::fail(code, format!("crm_failcount: {}", done.message))),
+        ExitCode::Ok => Ok(ToolOutput::text(format!("Cleaned up {resource} on {node}\n"))),
+        code => Err(ToolOutput::fail(code, format!("crm_failcount: {}", done.message))),
     }
 }
 

@@ -10,7 +10,7 @@ use model::ExitCode;
 use client::cib_source::{CibSource, SourceError};
 
 use super::access_view::{self, Style};
-use super::answer::{Answer, VERSION, xml_input};
+use super::answer::{ToolOutput, VERSION, xml_input};
 use super::options::{Options, Spec, Takes};
 use super::pacemakerd::{BUILD, FEATURES};
 
@@ -32,7 +32,7 @@ const SPECS: [Spec; 35] = [
     ('a', "empty", Takes::Nothing),
     ('5', "md5-sum", Takes::Nothing),
     ('6', "md5-sum-versioned", Takes::Nothing),
-    ('S', "show-access", Takes::Maybe),
+    ('S', "show-access", Takes::Optional),
     ('f', "force", Takes::Nothing),
     ('t', "timeout", Takes::Value),
     ('U', "user", Takes::Value),
@@ -73,23 +73,23 @@ pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).print()
 }
 
-fn answer(arguments: &[String]) -> Answer {
+fn answer(arguments: &[String]) -> ToolOutput {
     let options = match Options::parse(arguments, &SPECS) {
         Ok(options) => options,
         Err(error) => return usage(&format!("cibadmin: {error}\n")),
     };
     if options.has("help") {
-        return Answer::text(USAGE);
+        return ToolOutput::text(USAGE);
     }
     if options.has("version") {
-        return Answer::text(VERSION);
+        return ToolOutput::text(VERSION);
     }
     if options.has("features") {
-        return Answer::text(format!("{BUILD}: {FEATURES}\n"));
+        return ToolOutput::text(format!("{BUILD}: {FEATURES}\n"));
     }
     let Some(command) = options.last_of(&COMMANDS) else { return usage("") };
     if matches!(command, "erase" | "delete-all" | "upgrade") && !options.has("force") {
-        return Answer::fail(
+        return ToolOutput::fail(
             ExitCode::Unsafe,
             "The supplied command is considered dangerous.  To prevent accidental destruction of \
              the cluster, the --force flag is required in order to proceed.",
@@ -103,40 +103,44 @@ fn answer(arguments: &[String]) -> Answer {
     }
     let xml = match xml_input(&options).transpose() {
         Ok(xml) => xml,
-        Err(error) => return Answer::fail(ExitCode::Config, error),
+        Err(error) => return ToolOutput::fail(ExitCode::Config, error),
     };
     match command {
         "md5-sum" | "md5-sum-versioned" => sum(command, xml.as_ref()),
         "query" => query(&options),
         _ => match request(command, &options, xml) {
             Ok(request) => change(&options, &request),
-            Err(error) => Answer::fail(ExitCode::Usage, error),
+            Err(error) => ToolOutput::fail(ExitCode::Usage, error),
         },
     }
 }
 
-fn usage(first: &str) -> Answer {
-    Answer { err: format!("{first}{USAGE}"), code: Some(ExitCode::Usage), ..Answer::default() }
+fn usage(first: &str) -> ToolOutput {
+    ToolOutput {
+        err: format!("{first}{USAGE}"),
+        code: Some(ExitCode::Usage),
+        ..ToolOutput::default()
+    }
 }
 
-fn empty(options: &Options) -> Answer {
+fn empty(options: &Options) -> ToolOutput {
     let mut document = edit::empty();
     if let Some(schema) = options.words.first() {
         document.set("validate-with", schema.as_str());
     }
-    Answer::text(document.to_xml())
+    ToolOutput::text(document.to_xml())
 }
 
-fn sum(command: &str, xml: Option<&Element>) -> Answer {
+fn sum(command: &str, xml: Option<&Element>) -> ToolOutput {
     let Some(xml) = xml else {
-        return Answer::fail(ExitCode::Usage, "Please supply XML to process with -X, -x or -p");
+        return ToolOutput::fail(ExitCode::Usage, "Please supply XML to process with -X, -x or -p");
     };
     let (label, digest) = if command == "md5-sum" {
         ("Digest: ".to_owned(), digest::v1(xml))
     } else {
         (format!("Versioned ({}) digest: ", edit::FEATURE_SET), digest::v2(xml))
     };
-    Answer { out: format!("{digest}\n"), err: label, code: None }
+    ToolOutput { out: format!("{digest}\n"), err: label, code: None }
 }
 
 fn target(options: &Options) -> Target {
@@ -180,20 +184,21 @@ fn request(command: &str, options: &Options, xml: Option<Element>) -> Result<Req
     })
 }
 
-fn change(options: &Options, request: &Request) -> Answer {
+fn change(options: &Options, request: &Request) -> ToolOutput {
     let mut source = match CibSource::open() {
         Ok(source) => source,
         Err(error) => return not_connected(&error),
     };
-    let changed = allowed(options, &mut source, request).and_then(|()| source.send(request));
+    let changed =
+        check_file_acls(options, &mut source, request).and_then(|()| source.send(request));
     match changed {
-        Ok(()) => Answer::default(),
+        Ok(()) => ToolOutput::default(),
         Err(error) => failed(&error, Some(request)),
     }
 }
 
 /// Checks the ACLs for a change to a CIB file. A live cluster does this check itself.
-fn allowed(
+fn check_file_acls(
     options: &Options,
     source: &mut CibSource,
     request: &Request,
@@ -211,9 +216,9 @@ fn allowed(
     }
 }
 
-fn not_connected(error: &SourceError) -> Answer {
+fn not_connected(error: &SourceError) -> ToolOutput {
     let code = error.code();
-    Answer::fail(
+    ToolOutput::fail(
         code,
         format!(
             "Could not connect to the CIB: {}\nInit failed, could not perform requested operations",
@@ -223,7 +228,7 @@ fn not_connected(error: &SourceError) -> Answer {
 }
 
 /// Returns Pacemaker's error text for an exit status. Scripts match on these strings.
-fn call_failed(code: ExitCode) -> &'static str {
+fn error_text(code: ExitCode) -> &'static str {
     match code {
         ExitCode::NoSuch => "No such device or address",
         ExitCode::Exists => "File exists",
@@ -238,13 +243,13 @@ fn call_failed(code: ExitCode) -> &'static str {
     }
 }
 
-fn failed(error: &SourceError, request: Option<&Request>) -> Answer {
+fn failed(error: &SourceError, request: Option<&Request>) -> ToolOutput {
     let reason = match error {
         SourceError::File { .. } | SourceError::NotXml { .. } => return not_connected(error),
-        _ => call_failed(error.code()),
+        _ => error_text(error.code()),
     };
     let mut answer =
-        Answer::fail(error.code(), format!("Call failed: {reason} ({})", error.chain()));
+        ToolOutput::fail(error.code(), format!("Call failed: {reason} ({})", error.chain()));
     if let (ExitCode::Exists, Some(Request::Create { xml, .. })) = (error.code(), request) {
         let mut update = Element::new("failed_update");
         if let Some(id) = xml.id() {
@@ -259,7 +264,7 @@ fn failed(error: &SourceError, request: Option<&Request>) -> Answer {
     answer
 }
 
-fn query(options: &Options) -> Answer {
+fn query(options: &Options) -> ToolOutput {
     let document = match CibSource::open().map(|mut source| source.query()) {
         Ok(Ok(document)) => document,
         Ok(Err(error)) => return failed(&error, None),
@@ -269,7 +274,7 @@ fn query(options: &Options) -> Answer {
         return show_access(options, &document);
     }
     let Some(document) = permissions(options, &document).readable(&document) else {
-        return Answer::fail(ExitCode::InsufficientPriv, "Call failed: Permission denied");
+        return ToolOutput::fail(ExitCode::InsufficientPriv, "Call failed: Permission denied");
     };
     let bare = |element: &Element| {
         if options.has("no-children") { element.without_content() } else { element.clone() }
@@ -277,22 +282,22 @@ fn query(options: &Options) -> Answer {
     match target(options) {
         Target::XPath(text) => {
             let shown = match (options.has("node-path"), options.has("no-children")) {
-                (true, true) => Shown::Ids,
-                (true, false) => Shown::Paths,
-                (false, _) => Shown::Elements,
+                (true, true) => XPathOutput::Ids,
+                (true, false) => XPathOutput::Paths,
+                (false, _) => XPathOutput::Elements,
             };
             query_xpath(&document, &text, shown, &bare)
         }
         Target::Section(name) => match edit::section(&document, &name) {
-            Some(section) => Answer::text(bare(section).to_xml()),
+            Some(section) => ToolOutput::text(bare(section).to_xml()),
             None => no_such(&format!("the configuration has no section `{name}`")),
         },
-        Target::Document => Answer::text(bare(&document).to_xml()),
+        Target::Document => ToolOutput::text(bare(&document).to_xml()),
     }
 }
 
 /// Returns the CIB annotated with a user's access rights.
-fn show_access(options: &Options, document: &Element) -> Answer {
+fn show_access(options: &Options, document: &Element) -> ToolOutput {
     let Some(style) = Style::read(options.value("show-access")) else {
         let value = options.value("show-access").unwrap_or_default();
         return usage(&format!(
@@ -300,16 +305,19 @@ fn show_access(options: &Options, document: &Element) -> Answer {
         ));
     };
     let Some(user) = user(options) else {
-        return Answer::fail(ExitCode::Usage, "The supplied command requires -U user specified.");
+        return ToolOutput::fail(
+            ExitCode::Usage,
+            "The supplied command requires -U user specified.",
+        );
     };
     if target(options) != Target::Document {
         let text =
             "cibadmin: --show-access shows the whole configuration; leave out --scope and --xpath";
-        return Answer::fail(ExitCode::Usage, text);
+        return ToolOutput::fail(ExitCode::Usage, text);
     }
     match acl::grants(document, &user, &groups(&user)) {
-        Some(grants) => Answer::text(access_view::print(document, &user, &grants, style)),
-        None => Answer::fail(
+        Some(grants) => ToolOutput::text(access_view::print(document, &user, &grants, style)),
+        None => ToolOutput::fail(
             ExitCode::Config,
             format!("cibadmin: access lists do not bind {user}, who may read and write everything"),
         ),
@@ -342,14 +350,14 @@ fn groups(user: &str) -> Vec<String> {
         .collect()
 }
 
-fn no_such(why: &str) -> Answer {
-    let reason = call_failed(ExitCode::NoSuch);
-    Answer::fail(ExitCode::NoSuch, format!("Call failed: {reason} ({why})"))
+fn no_such(why: &str) -> ToolOutput {
+    let reason = error_text(ExitCode::NoSuch);
+    ToolOutput::fail(ExitCode::NoSuch, format!("Call failed: {reason} ({why})"))
 }
 
 /// The output format for XPath matches.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Shown {
+enum XPathOutput {
     Elements,
     Paths,
     /// The ids of the matching elements. Elements without an id are skipped.
@@ -359,32 +367,32 @@ enum Shown {
 fn query_xpath(
     document: &Element,
     text: &str,
-    shown: Shown,
+    shown: XPathOutput,
     bare: &impl Fn(&Element) -> Element,
-) -> Answer {
+) -> ToolOutput {
     let found = match xpath::select(document, text) {
         Ok(found) => found,
         Err(error) => return no_such(&error.to_string()),
     };
     match found.as_slice() {
         [] => no_such(&format!("the XPath {text} finds nothing")),
-        _ if shown == Shown::Ids => {
+        _ if shown == XPathOutput::Ids => {
             let ids = found.iter().filter_map(|one| one.element.id());
-            Answer::text(ids.map(|id| format!("{id}\n")).collect::<String>())
+            ToolOutput::text(ids.map(|id| format!("{id}\n")).collect::<String>())
         }
-        _ if shown == Shown::Paths => {
-            Answer::text(found.iter().fold(String::new(), |mut out, one| {
+        _ if shown == XPathOutput::Paths => {
+            ToolOutput::text(found.iter().fold(String::new(), |mut out, one| {
                 let _infallible = writeln!(out, "{}", one.path());
                 out
             }))
         }
-        [one] => Answer::text(bare(one.element).to_xml()),
+        [one] => ToolOutput::text(bare(one.element).to_xml()),
         many => {
             let mut all = Element::new("xpath-query");
             for one in many {
                 all.push(bare(one.element));
             }
-            Answer::text(all.to_xml())
+            ToolOutput::text(all.to_xml())
         }
     }
 }
@@ -452,31 +460,31 @@ mod tests {
 
     use super::{USAGE, answer};
 
-    fn say(words: &[&str]) -> super::Answer {
+    fn run_with(words: &[&str]) -> super::ToolOutput {
         answer(&words.iter().map(|w| (*w).to_owned()).collect::<Vec<_>>())
     }
 
     #[test]
     fn wrong_usage_exits_64_and_dangerous_commands_want_force() {
-        assert_eq!(say(&[]).code, Some(ExitCode::Usage));
-        assert_eq!(say(&["--foo"]).code, Some(ExitCode::Usage));
-        assert_eq!(say(&["--create"]).code, Some(ExitCode::Usage));
+        assert_eq!(run_with(&[]).code, Some(ExitCode::Usage));
+        assert_eq!(run_with(&["--foo"]).code, Some(ExitCode::Usage));
+        assert_eq!(run_with(&["--create"]).code, Some(ExitCode::Usage));
         for command in ["-E", "-u", "-d"] {
-            assert_eq!(say(&[command]).code, Some(ExitCode::Unsafe));
+            assert_eq!(run_with(&[command]).code, Some(ExitCode::Unsafe));
         }
-        assert_eq!(say(&["--create", "-X", "<a"]).code, Some(ExitCode::Config));
-        assert_eq!(say(&["-?"]).out, USAGE);
+        assert_eq!(run_with(&["--create", "-X", "<a"]).code, Some(ExitCode::Config));
+        assert_eq!(run_with(&["-?"]).out, USAGE);
     }
 
     #[test]
     fn an_empty_document_names_the_schema_that_was_asked_for() {
-        assert!(say(&["--empty"]).out.contains(upgrade::CURRENT));
-        assert!(say(&["--empty", "pacemaker-3.0"]).out.contains("\"pacemaker-3.0\""));
+        assert!(run_with(&["--empty"]).out.contains(upgrade::CURRENT));
+        assert!(run_with(&["--empty", "pacemaker-3.0"]).out.contains("\"pacemaker-3.0\""));
     }
 
     #[test]
     fn sums_are_those_of_the_established_tool() {
-        let sum = say(&["-5", "-X", "<parameters/>"]);
+        let sum = run_with(&["-5", "-X", "<parameters/>"]);
         assert_eq!(sum.out, "f2317cad3d54cec5d7d7aa7d0bf35cf8\n");
         assert_eq!(sum.err, "Digest: ");
     }

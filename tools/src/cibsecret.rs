@@ -12,13 +12,13 @@ use cib::Element;
 use cib::edit::{Request as Edit, Target};
 use exec::secrets::{MARK, SecretError, Secrets};
 use model::ExitCode;
-use pcs::cluster::protocol::{FileKind, FileRequest, FilesAnswer, Request};
+use pcs::cluster::protocol::{FileKind, FileRequest, FilesResponse, Request};
 
 use client::cib_source::CibSource;
 use client::hosts;
-use client::peers::{Fields, RemoteHost, ask_all, block_on};
+use client::peers::{Fields, RemoteHost, block_on, send_to_all};
 
-use super::answer::{Answer, VERSION};
+use super::answer::{ToolOutput, VERSION};
 use super::options::{Options, Spec, Takes};
 use super::resource_parameters::pair_id;
 
@@ -32,29 +32,29 @@ const SPECS: [Spec; 4] = [
 ];
 
 /// The timeout for a request to another node's pcsd.
-const LIMIT: Duration = Duration::from_secs(60);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Runs `cibsecret`.
 pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).unwrap_or_else(|answer| answer).print()
 }
 
-fn fail(code: ExitCode, text: impl std::fmt::Display) -> Answer {
-    Answer::fail(code, format!("{TOOL}: {text}"))
+fn fail(code: ExitCode, text: impl std::fmt::Display) -> ToolOutput {
+    ToolOutput::fail(code, format!("{TOOL}: {text}"))
 }
 
-fn usage() -> Answer {
-    Answer { err: USAGE.to_owned(), code: Some(ExitCode::Usage), ..Answer::default() }
+fn usage() -> ToolOutput {
+    ToolOutput { err: USAGE.to_owned(), code: Some(ExitCode::Usage), ..ToolOutput::default() }
 }
 
-fn answer(arguments: &[String]) -> Result<Answer, Answer> {
+fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     let options =
         Options::parse(arguments, &SPECS).map_err(|error| fail(ExitCode::Usage, error))?;
     if options.has("help") {
-        return Ok(Answer::text(USAGE));
+        return Ok(ToolOutput::text(USAGE));
     }
     if options.has("version") {
-        return Ok(Answer::text(VERSION));
+        return Ok(ToolOutput::text(VERSION));
     }
     let without_cib = options.has("no-cib");
     let words: Vec<&str> = options.words.iter().map(String::as_str).collect();
@@ -65,13 +65,13 @@ fn answer(arguments: &[String]) -> Result<Answer, Answer> {
             Err(fail(ExitCode::Usage, format!("-C can't be used with {}", words[0])))
         }
         [command, resource, parameter, value @ ..] => {
-            let mut call = Call { secrets, resource, parameter, document: None };
+            let mut call = SecretCommand { secrets, resource, parameter, document: None };
             if !without_cib {
-                call.document = Some(Document::open(resource)?);
+                call.document = Some(ResourceConfig::open(resource)?);
             }
             match (*command, value) {
                 ("set", [value]) => call.set(value),
-                ("get", []) => Ok(Answer::text(format!("{}\n", call.value()?))),
+                ("get", []) => Ok(ToolOutput::text(format!("{}\n", call.value()?))),
                 ("check", []) => call.check(),
                 ("stash", []) => call.stash(),
                 ("unstash", []) => call.unstash(),
@@ -84,13 +84,13 @@ fn answer(arguments: &[String]) -> Result<Answer, Answer> {
 }
 
 /// A resource's XML element and the CIB source from which it was read.
-struct Document {
+struct ResourceConfig {
     source: CibSource,
     element: Element,
 }
 
-impl Document {
-    fn open(resource: &str) -> Result<Self, Answer> {
+impl ResourceConfig {
+    fn open(resource: &str) -> Result<Self, ToolOutput> {
         let cluster = |error: client::cib_source::SourceError| {
             fail(error.code(), format!("Could not connect to the CIB: {}", error.chain()))
         };
@@ -117,7 +117,7 @@ impl Document {
         pairs.find(|(_, pair)| pair.get("name") == Some(parameter))
     }
 
-    fn set(&mut self, parameter: &str, value: &str) -> Result<(), Answer> {
+    fn set(&mut self, parameter: &str, value: &str) -> Result<(), ToolOutput> {
         let id = self.element.id().unwrap_or_default();
         let (set, pair) = match self.pair(parameter) {
             Some((set, pair)) => (set.id().map(str::to_owned), pair.id().map(str::to_owned)),
@@ -136,69 +136,69 @@ impl Document {
         self.change(&Edit::Modify { target, xml, allow_create: false })
     }
 
-    fn delete(&mut self, parameter: &str) -> Result<(), Answer> {
+    fn delete(&mut self, parameter: &str) -> Result<(), ToolOutput> {
         let Some((_, pair)) = self.pair(parameter) else { return Ok(()) };
         let xml = Element::new("nvpair").with("id", pair.id().unwrap_or_default());
         let target = Target::Section("resources".to_owned());
         self.change(&Edit::Delete { target, xml: Some(xml) })
     }
 
-    fn change(&mut self, edit: &Edit) -> Result<(), Answer> {
+    fn change(&mut self, edit: &Edit) -> Result<(), ToolOutput> {
         let failed = |error: client::cib_source::SourceError| fail(error.code(), error.chain());
         self.source.send(edit).map_err(failed)
     }
 }
 
 /// A command that operates on one resource parameter.
-struct Call<'a> {
+struct SecretCommand<'a> {
     secrets: Secrets,
     resource: &'a str,
     parameter: &'a str,
     /// The resource in the CIB, or `None` with `--no-cib`.
-    document: Option<Document>,
+    document: Option<ResourceConfig>,
 }
 
-impl Call<'_> {
-    fn value(&self) -> Result<String, Answer> {
-        self.secrets.read(self.resource, self.parameter).map_err(|error| refused(&error))
+impl SecretCommand<'_> {
+    fn value(&self) -> Result<String, ToolOutput> {
+        self.secrets.read(self.resource, self.parameter).map_err(|error| secret_failure(&error))
     }
 
     /// Stores a secret on all nodes. Returns warnings about the nodes that failed.
-    fn keep(&self, value: &str) -> Result<String, Answer> {
+    fn store_secret(&self, value: &str) -> Result<String, ToolOutput> {
         let kept = self.secrets.write(self.resource, self.parameter, value);
-        kept.map_err(|error| refused(&error))?;
+        kept.map_err(|error| secret_failure(&error))?;
         let name = format!("{}/{}", self.resource, self.parameter);
-        Ok(everywhere(Request::PutFile, &[(name, value.to_owned())]))
+        Ok(send_to_peers(Request::PutFile, &[(name, value.to_owned())]))
     }
 
     /// Deletes a secret on all nodes. Returns warnings about the nodes that failed.
-    fn forget(&self) -> Result<String, Answer> {
+    fn remove_secret(&self) -> Result<String, ToolOutput> {
         let was = self.secrets.remove(self.resource, self.parameter);
-        let _whether_it_was_here = was.map_err(|error| refused(&error))?;
+        let _whether_it_was_here = was.map_err(|error| secret_failure(&error))?;
         let name = format!("{}/{}", self.resource, self.parameter);
-        Ok(everywhere(Request::RemoveFile, &[(name, String::new())]))
+        Ok(send_to_peers(Request::RemoveFile, &[(name, String::new())]))
     }
 
-    fn set(&mut self, value: &str) -> Result<Answer, Answer> {
+    fn set(&mut self, value: &str) -> Result<ToolOutput, ToolOutput> {
         // Store the secret first, so that the placeholder in the CIB never refers to a missing
         // value.
-        let remark = self.keep(value)?;
+        let warnings = self.store_secret(value)?;
         if let Some(document) = &mut self.document
             && document.value(self.parameter) != Some(MARK)
         {
             document.set(self.parameter, MARK)?;
         }
-        Ok(Answer { err: remark, ..Answer::default() })
+        Ok(ToolOutput { err: warnings, ..ToolOutput::default() })
     }
 
-    fn check(&self) -> Result<Answer, Answer> {
+    fn check(&self) -> Result<ToolOutput, ToolOutput> {
         if let Some(document) = &self.document {
-            self.is_secret(document)?;
+            self.check_is_secret(document)?;
         }
-        self.value().map(|_| Answer::default())
+        self.value().map(|_| ToolOutput::default())
     }
 
-    fn stash(&mut self) -> Result<Answer, Answer> {
+    fn stash(&mut self) -> Result<ToolOutput, ToolOutput> {
         let (resource, parameter) = (self.resource, self.parameter);
         let Some(value) = self.document.as_ref().and_then(|document| document.value(parameter))
         else {
@@ -217,34 +217,34 @@ impl Call<'_> {
         self.set(&value)
     }
 
-    fn unstash(&mut self) -> Result<Answer, Answer> {
+    fn unstash(&mut self) -> Result<ToolOutput, ToolOutput> {
         let value = self.value()?;
         if let Some(document) = &mut self.document {
             match document.value(self.parameter) {
                 Some(MARK) => document.set(self.parameter, &value)?,
                 // The parameter was changed or removed in the CIB in the meantime.
-                _ => self.is_secret_now()?,
+                _ => self.check_still_secret()?,
             }
         }
-        let remark = self.forget()?;
-        Ok(Answer { err: remark, ..Answer::default() })
+        let warnings = self.remove_secret()?;
+        Ok(ToolOutput { err: warnings, ..ToolOutput::default() })
     }
 
-    fn delete(&mut self) -> Result<Answer, Answer> {
+    fn delete(&mut self) -> Result<ToolOutput, ToolOutput> {
         // Update the CIB first, so that the placeholder never refers to a missing value.
         if let Some(document) = &mut self.document {
             document.delete(self.parameter)?;
         }
-        let remark = self.forget()?;
-        Ok(Answer { err: remark, ..Answer::default() })
+        let warnings = self.remove_secret()?;
+        Ok(ToolOutput { err: warnings, ..ToolOutput::default() })
     }
 
-    fn is_secret_now(&self) -> Result<(), Answer> {
-        self.document.as_ref().map_or(Ok(()), |document| self.is_secret(document))
+    fn check_still_secret(&self) -> Result<(), ToolOutput> {
+        self.document.as_ref().map_or(Ok(()), |document| self.check_is_secret(document))
     }
 
     /// Returns an error unless the parameter's value in the CIB is the secret placeholder.
-    fn is_secret(&self, document: &Document) -> Result<(), Answer> {
+    fn check_is_secret(&self, document: &ResourceConfig) -> Result<(), ToolOutput> {
         let (resource, parameter) = (self.resource, self.parameter);
         match document.value(parameter) {
             Some(MARK) => Ok(()),
@@ -262,7 +262,7 @@ impl Call<'_> {
     }
 }
 
-fn refused(error: &SecretError) -> Answer {
+fn secret_failure(error: &SecretError) -> ToolOutput {
     let code = match error {
         SecretError::Missing { .. } => ExitCode::NoSuch,
         SecretError::Mismatch { .. } => ExitCode::Digest,
@@ -273,27 +273,27 @@ fn refused(error: &SecretError) -> Answer {
 }
 
 /// Copies all local secrets to the other nodes.
-fn sync(secrets: &Secrets) -> Result<Answer, Answer> {
+fn sync(secrets: &Secrets) -> Result<ToolOutput, ToolOutput> {
     let mut values = Vec::new();
     for (resource, parameter) in secrets.all() {
-        let value = secrets.read(&resource, &parameter).map_err(|error| refused(&error))?;
+        let value = secrets.read(&resource, &parameter).map_err(|error| secret_failure(&error))?;
         values.push((format!("{resource}/{parameter}"), value));
     }
     if values.is_empty() {
-        return Ok(Answer {
+        return Ok(ToolOutput {
             err: format!("{TOOL}: this node has no secrets\n"),
-            ..Answer::default()
+            ..ToolOutput::default()
         });
     }
-    let err = everywhere(Request::PutFile, &values);
+    let err = send_to_peers(Request::PutFile, &values);
     let code = (!err.is_empty()).then_some(ExitCode::Error);
-    Ok(Answer { err, code, ..Answer::default() })
+    Ok(ToolOutput { err, code, ..ToolOutput::default() })
 }
 
 /// Sends a request to store or delete secrets to the other nodes. Returns warnings about the nodes
 /// that failed.
-fn everywhere(request: Request, values: &[(String, String)]) -> String {
-    let (peers, mut missing) = match others() {
+fn send_to_peers(request: Request, values: &[(String, String)]) -> String {
+    let (peers, mut missing) = match peer_hosts() {
         Ok(found) => found,
         Err(why) => return format!("{TOOL}: WARNING: {why}; the other nodes were not told\n"),
     };
@@ -308,13 +308,13 @@ fn everywhere(request: Request, values: &[(String, String)]) -> String {
         Err(error) => return format!("{TOOL}: WARNING: {error}\n"),
     };
     let fields = |_: &RemoteHost| -> Fields { vec![("data_json", data.clone())] };
-    let asked = block_on(ask_all(&peers, request, fields, LIMIT, |name, answer| {
+    let asked = block_on(send_to_all(&peers, request, fields, REQUEST_TIMEOUT, |name, answer| {
         let files = answer.map_err(|trouble| trouble.text(name)).and_then(|answer| {
-            serde_json::from_str::<FilesAnswer>(&answer.body).map_err(|error| error.to_string())
+            serde_json::from_str::<FilesResponse>(&answer.body).map_err(|error| error.to_string())
         });
         match files {
             Ok(answer) => {
-                let bad = answer.files.into_values().filter(|file| !file.code.is_good());
+                let bad = answer.files.into_values().filter(|file| !file.code.is_success());
                 missing.extend(bad.map(|file| format!("{name}: {}", file.message)));
             }
             Err(why) => missing.push(format!("{name}: {why}")),
@@ -324,19 +324,19 @@ fn everywhere(request: Request, values: &[(String, String)]) -> String {
         missing.push(failure);
     }
     missing.sort();
-    let mut remark: String =
+    let mut warnings: String =
         missing.iter().map(|why| format!("{TOOL}: WARNING: {why}\n")).collect();
-    if !remark.is_empty() {
-        remark.push_str(&format!(
+    if !warnings.is_empty() {
+        warnings.push_str(&format!(
             "{TOOL}: run '{TOOL} sync' here before the cluster is started on these nodes\n"
         ));
     }
-    remark
+    warnings
 }
 
 /// Returns the nodes to contact, and an error message for each node that has no token. Both are
 /// empty if there is no `corosync.conf`.
-fn others() -> Result<(Vec<RemoteHost>, Vec<String>), String> {
+fn peer_hosts() -> Result<(Vec<RemoteHost>, Vec<String>), String> {
     let path = hosts::paths().corosync_conf();
     let bytes = match std::fs::read(&path) {
         Ok(bytes) => bytes,

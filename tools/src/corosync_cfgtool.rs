@@ -7,7 +7,7 @@ use wire::tools::action::{Kind, Leave, Reload};
 
 use client::live::{Live, LiveError};
 
-use super::answer::Answer;
+use super::answer::ToolOutput;
 use super::frame;
 use super::options::{Options, Spec, Takes};
 
@@ -33,7 +33,7 @@ pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).unwrap_or_else(|answer| answer).print()
 }
 
-fn answer(arguments: &[String]) -> Result<Answer, Answer> {
+fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     let options = frame::corosync_options(TOOL, arguments, &SPECS, USAGE)?;
     let command = options.last_of(&[
         "status",
@@ -46,18 +46,18 @@ fn answer(arguments: &[String]) -> Result<Answer, Answer> {
     ]);
     match command {
         Some("status") => Ok(status(&options, &group()?)),
-        Some("nodes") => Ok(Answer::text(corosync_text::nodes(&group()?))),
+        Some("nodes") => Ok(ToolOutput::text(corosync_text::nodes(&group()?))),
         Some("address") => addresses(options.value("address").unwrap_or_default(), &group()?),
         Some("reload") => act("Reloading corosync.conf...\n", Kind::Reload(Reload { all: true })),
         Some("shutdown") => act("Shutting down corosync\n", Kind::Leave(Leave { all: false })),
         Some("reopen-logs") => {
             // There is no log file to reopen, so only check that the daemon is running.
             group()?;
-            Ok(Answer::text("Reopening logging files...\nDone\n"))
+            Ok(ToolOutput::text("Reopening logging files...\nDone\n"))
         }
         Some(_) => {
             let node = options.value("kill").unwrap_or_default();
-            Err(Answer::fail(
+            Err(ToolOutput::fail(
                 ExitCode::Error,
                 format!(
                     "{TOOL}: a node is not killed from here; `pcs cluster stop` stops node {node} \
@@ -65,24 +65,24 @@ fn answer(arguments: &[String]) -> Result<Answer, Answer> {
                 ),
             ))
         }
-        None => Err(Answer::fail(ExitCode::Error, USAGE.trim_end())),
+        None => Err(ToolOutput::fail(ExitCode::Error, USAGE.trim_end())),
     }
 }
 
 #[allow(clippy::needless_pass_by_value, reason = "for map_err")]
-fn not_connected(error: LiveError) -> Answer {
-    Answer::fail(
+fn not_connected(error: LiveError) -> ToolOutput {
+    ToolOutput::fail(
         ExitCode::Error,
         format!("Could not initialize corosync configuration API error 2 ({error})"),
     )
 }
 
-fn group() -> Result<GroupStatus, Answer> {
+fn group() -> Result<GroupStatus, ToolOutput> {
     let info = Live::connect(TOOL).and_then(|mut live| live.info()).map_err(not_connected)?;
     Ok(info.membership)
 }
 
-fn status(options: &Options, group: &GroupStatus) -> Answer {
+fn status(options: &Options, group: &GroupStatus) -> ToolOutput {
     let mut group = group.clone();
     if let Some(wanted) = options.value("interface") {
         let own = group.node(group.local).map(|node| node.links.clone()).unwrap_or_default();
@@ -97,26 +97,26 @@ fn status(options: &Options, group: &GroupStatus) -> Answer {
         }
     }
     if !options.has("brief") {
-        return Answer::text(corosync_text::links(&group));
+        return ToolOutput::text(corosync_text::links(&group));
     }
     let code = if corosync_text::has_faulty_link(&group) { ExitCode::Error } else { ExitCode::Ok };
-    Answer { out: corosync_text::links_brief(&group), err: String::new(), code: Some(code) }
+    ToolOutput { out: corosync_text::links_brief(&group), err: String::new(), code: Some(code) }
 }
 
-fn addresses(id: &str, group: &GroupStatus) -> Result<Answer, Answer> {
+fn addresses(id: &str, group: &GroupStatus) -> Result<ToolOutput, ToolOutput> {
     let node = group.nodes.iter().find(|node| node.id.to_string() == id).ok_or_else(|| {
-        Answer::fail(ExitCode::Error, format!("{TOOL}: corosync.conf has no node with id {id}"))
+        ToolOutput::fail(ExitCode::Error, format!("{TOOL}: corosync.conf has no node with id {id}"))
     })?;
     let addresses: String = node.links.iter().map(|link| format!("{} ", link.address)).collect();
-    Ok(Answer::text(format!("{}\n", addresses.trim_end())))
+    Ok(ToolOutput::text(format!("{}\n", addresses.trim_end())))
 }
 
-fn act(first: &str, kind: Kind) -> Result<Answer, Answer> {
+fn act(first: &str, kind: Kind) -> Result<ToolOutput, ToolOutput> {
     let outcome = Live::connect(TOOL).and_then(|mut live| live.act(kind)).map_err(not_connected)?;
     if ExitCode::from_code(outcome.code) == ExitCode::Ok {
-        return Ok(Answer::text(format!("{first}Done\n")));
+        return Ok(ToolOutput::text(format!("{first}Done\n")));
     }
-    let mut answer = Answer::fail(ExitCode::Error, format!("{TOOL}: {}", outcome.message));
+    let mut answer = ToolOutput::fail(ExitCode::Error, format!("{TOOL}: {}", outcome.message));
     first.clone_into(&mut answer.out);
     Err(answer)
 }

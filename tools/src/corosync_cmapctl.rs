@@ -8,7 +8,7 @@ use status::corosync_text::{self, CmapEntry};
 
 use client::live::Live;
 
-use super::answer::Answer;
+use super::answer::ToolOutput;
 use super::frame;
 use super::options::{Options, Spec, Takes};
 
@@ -34,11 +34,11 @@ pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).unwrap_or_else(|answer| answer).print()
 }
 
-fn answer(arguments: &[String]) -> Result<Answer, Answer> {
+fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     let options = frame::corosync_options(TOOL, arguments, &SPECS, USAGE)?;
     let changing = ["set", "clear", "file", "delete", "delete-prefix"];
     if options.last_of(&changing).is_some() {
-        return Err(Answer::fail(
+        return Err(ToolOutput::fail(
             ExitCode::Error,
             format!(
                 "{TOOL}: settings are changed in corosync.conf only; `pcs cluster reload corosync` \
@@ -47,13 +47,13 @@ fn answer(arguments: &[String]) -> Result<Answer, Answer> {
         ));
     }
     if options.last_of(&["track", "track-prefix"]).is_some() {
-        return Err(Answer::fail(
+        return Err(ToolOutput::fail(
             ExitCode::Error,
             format!("{TOOL}: changes are followed with `systole events`"),
         ));
     }
     if let Some(map) = options.value("map").filter(|map| *map != "icmap") {
-        return Err(Answer::fail(
+        return Err(ToolOutput::fail(
             ExitCode::Error,
             format!("{TOOL}: there is no map `{map}`; the one there is has the name icmap"),
         ));
@@ -62,9 +62,9 @@ fn answer(arguments: &[String]) -> Result<Answer, Answer> {
     if options.has("get") { get(&options, &entries) } else { Ok(list(&options.words, &entries)) }
 }
 
-fn entries() -> Result<Vec<CmapEntry>, Answer> {
+fn entries() -> Result<Vec<CmapEntry>, ToolOutput> {
     let fail = |why: String| {
-        Answer::fail(
+        ToolOutput::fail(
             ExitCode::Error,
             format!("Failed to initialize the cmap API. Error CS_ERR_LIBRARY ({why})"),
         )
@@ -79,21 +79,21 @@ fn entries() -> Result<Vec<CmapEntry>, Answer> {
     Ok(corosync_text::cmap(&conf, &info.membership))
 }
 
-fn list(prefixes: &[String], entries: &[CmapEntry]) -> Answer {
+fn list(prefixes: &[String], entries: &[CmapEntry]) -> ToolOutput {
     let wanted = |entry: &&CmapEntry| {
         prefixes.is_empty() || prefixes.iter().any(|prefix| entry.key.starts_with(prefix.as_str()))
     };
-    Answer::text(entries.iter().filter(wanted).fold(String::new(), |mut out, entry| {
+    ToolOutput::text(entries.iter().filter(wanted).fold(String::new(), |mut out, entry| {
         let _infallible = writeln!(out, "{entry}");
         out
     }))
 }
 
-fn get(options: &Options, entries: &[CmapEntry]) -> Result<Answer, Answer> {
+fn get(options: &Options, entries: &[CmapEntry]) -> Result<ToolOutput, ToolOutput> {
     if options.words.is_empty() {
-        return Err(Answer::fail(ExitCode::Error, format!("{TOOL}: -g needs a key")));
+        return Err(ToolOutput::fail(ExitCode::Error, format!("{TOOL}: -g needs a key")));
     }
-    let mut answer = Answer::default();
+    let mut answer = ToolOutput::default();
     for key in &options.words {
         let entry = entries.iter().find(|entry| entry.key == *key);
         let _infallible = match entry {

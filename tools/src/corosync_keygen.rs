@@ -8,7 +8,7 @@ use ring::rand::{SecureRandom as _, SystemRandom};
 
 use client::replace::replace_with_mode;
 
-use super::answer::Answer;
+use super::answer::ToolOutput;
 use super::options::{Options, Spec, Takes};
 
 const TOOL: &str = "corosync-keygen";
@@ -22,7 +22,7 @@ const SPECS: [Spec; 5] = [
 ];
 
 /// The default key length in bytes.
-const BYTES: usize = 256;
+const DEFAULT_KEY_BYTES: usize = 256;
 
 /// The key lengths that corosync accepts.
 const BYTES_ALLOWED: std::ops::RangeInclusive<usize> = 128..=4096;
@@ -32,14 +32,14 @@ pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).unwrap_or_else(|answer| answer).print()
 }
 
-fn answer(arguments: &[String]) -> Result<Answer, Answer> {
-    let fail = |text: String| Answer::fail(ExitCode::Error, format!("{TOOL}: {text}"));
+fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
+    let fail = |text: String| ToolOutput::fail(ExitCode::Error, format!("{TOOL}: {text}"));
     let options = Options::parse(arguments, &SPECS).map_err(fail)?;
     if options.has("help") {
-        return Ok(Answer::text(USAGE));
+        return Ok(ToolOutput::text(USAGE));
     }
     let size = match options.value("size") {
-        None => BYTES,
+        None => DEFAULT_KEY_BYTES,
         Some(text) => {
             text.parse().ok().filter(|size| BYTES_ALLOWED.contains(size)).ok_or_else(|| {
                 fail(format!(
@@ -65,7 +65,7 @@ fn answer(arguments: &[String]) -> Result<Answer, Answer> {
     );
     replace_with_mode(&path, &key, 0o400)
         .map_err(|e| fail(format!("`{}` can't be written: {e}", path.display())))?;
-    Ok(Answer::text(format!("Writing corosync key to {}.\n", path.display())))
+    Ok(ToolOutput::text(format!("Writing corosync key to {}.\n", path.display())))
 }
 
 const USAGE: &str = "\

@@ -9,7 +9,7 @@ use wire::tools::action::{ExpectedVotes, Kind};
 
 use client::live::{Live, LiveError};
 
-use super::answer::Answer;
+use super::answer::ToolOutput;
 use super::frame;
 use super::options::{Options, Spec, Takes};
 
@@ -33,7 +33,7 @@ const SPECS: [Spec; 14] = [
 ];
 
 /// The polling interval of `-m`.
-const LOOK_EVERY: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// The exit status without quorum. Scripts depend on its value.
 const INQUORATE: ExitCode = ExitCode::InvalidParam;
@@ -43,16 +43,16 @@ pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).unwrap_or_else(|answer| answer).print()
 }
 
-fn answer(arguments: &[String]) -> Result<Answer, Answer> {
+fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     let options = frame::corosync_options(TOOL, arguments, &SPECS, USAGE)?;
     if options.has("version") {
-        return Ok(Answer::text(format!("{TOOL} version: {}\n", env!("CARGO_PKG_VERSION"))));
+        return Ok(ToolOutput::text(format!("{TOOL} version: {}\n", env!("CARGO_PKG_VERSION"))));
     }
     if let Some(votes) = options.value("expected") {
-        return expect(votes);
+        return set_expected_votes(votes);
     }
     if options.has("votes") {
-        return Err(Answer::fail(
+        return Err(ToolOutput::fail(
             ExitCode::Error,
             format!(
                 "{TOOL}: the votes of a node are what corosync.conf says on all nodes; change \
@@ -61,7 +61,7 @@ fn answer(arguments: &[String]) -> Result<Answer, Answer> {
         ));
     }
     if options.has("force-unregister") {
-        return Err(Answer::fail(
+        return Err(ToolOutput::fail(
             ExitCode::Error,
             format!("{TOOL}: no quorum device is registered on this node"),
         ));
@@ -76,20 +76,20 @@ fn answer(arguments: &[String]) -> Result<Answer, Answer> {
 }
 
 #[allow(clippy::needless_pass_by_value, reason = "for map_err")]
-fn not_connected(error: LiveError) -> Answer {
-    Answer::fail(ExitCode::Error, format!("Cannot initialize QUORUM service: {error}"))
+fn not_connected(error: LiveError) -> ToolOutput {
+    ToolOutput::fail(ExitCode::Error, format!("Cannot initialize QUORUM service: {error}"))
 }
 
 /// Sets the expected votes on all nodes until `corosync.conf` is reloaded.
-fn expect(votes: &str) -> Result<Answer, Answer> {
-    let refuse = |why: String| Answer::fail(ExitCode::Error, format!("{TOOL}: {why}"));
+fn set_expected_votes(votes: &str) -> Result<ToolOutput, ToolOutput> {
+    let refuse = |why: String| ToolOutput::fail(ExitCode::Error, format!("{TOOL}: {why}"));
     let number = votes.parse().ok().filter(|number| *number > 0);
     let votes = number.ok_or_else(|| refuse(format!("`{votes}` is no number of votes")))?;
     let mut live = Live::connect(TOOL).map_err(not_connected)?;
     let kind = Kind::ExpectedVotes(ExpectedVotes { votes });
     let outcome = live.act(kind).map_err(not_connected)?;
     match ExitCode::from_code(outcome.code) {
-        ExitCode::Ok => Ok(Answer::default()),
+        ExitCode::Ok => Ok(ToolOutput::default()),
         _ => Err(refuse(outcome.message)),
     }
 }
@@ -101,12 +101,12 @@ enum Order {
     Id,
 }
 
-fn order(options: &Options) -> Result<Order, Answer> {
+fn order(options: &Options) -> Result<Order, ToolOutput> {
     match options.value("order") {
         Some("a") => Ok(Order::Address),
         Some("n") => Ok(Order::Name),
         Some("i") | None => Ok(Order::Id),
-        Some(other) => Err(Answer::fail(
+        Some(other) => Err(ToolOutput::fail(
             ExitCode::Error,
             format!(
                 "{TOOL}: `{other}` is no order of members; use a (address), n (name) or i (id)"
@@ -115,7 +115,7 @@ fn order(options: &Options) -> Result<Order, Answer> {
     }
 }
 
-fn show(options: &Options, group: &GroupStatus, order: Order) -> Answer {
+fn show(options: &Options, group: &GroupStatus, order: Order) -> ToolOutput {
     let mut group = group.clone();
     match order {
         Order::Id => group.nodes.sort_by_key(|node| node.id),
@@ -133,11 +133,11 @@ fn show(options: &Options, group: &GroupStatus, order: Order) -> Answer {
         machine: options.has("parsable"),
     };
     if options.has("list") && !options.has("status") {
-        return Answer::text(corosync_text::members_table(&group, style));
+        return ToolOutput::text(corosync_text::members_table(&group, style));
     }
     let date = ::status::summary_text::now();
     let code = if group.quorum.quorate { ExitCode::Ok } else { INQUORATE };
-    Answer {
+    ToolOutput {
         out: corosync_text::quorum(&group, style, &date),
         err: String::new(),
         code: Some(code),
@@ -147,7 +147,7 @@ fn show(options: &Options, group: &GroupStatus, order: Order) -> Answer {
 /// Prints the status now and after each change of membership or votes, until the daemon exits or
 /// printing fails.
 #[allow(clippy::disallowed_methods, reason = "nothing else runs in this process")]
-fn monitor(live: &mut Live, options: &Options, order: Order) -> Result<Answer, Answer> {
+fn monitor(live: &mut Live, options: &Options, order: Order) -> Result<ToolOutput, ToolOutput> {
     let mut before = None;
     loop {
         let group = live.info().map_err(not_connected)?.membership;
@@ -156,10 +156,10 @@ fn monitor(live: &mut Live, options: &Options, order: Order) -> Result<Answer, A
             before = Some(state);
             let shown = show(options, &group, order).print();
             if !matches!(shown, ExitCode::Ok | INQUORATE) {
-                return Ok(Answer { code: Some(shown), ..Answer::default() });
+                return Ok(ToolOutput { code: Some(shown), ..ToolOutput::default() });
             }
         }
-        std::thread::sleep(LOOK_EVERY);
+        std::thread::sleep(POLL_INTERVAL);
     }
 }
 

@@ -13,9 +13,9 @@ use wire::tools::attribute_request::Verb;
 use client::cib_source::{CibSource, SourceError};
 use client::live::Live;
 
-use super::answer::Answer;
+use super::answer::ToolOutput;
 use super::attrd_updater;
-use super::attribute_place::{Place, Section};
+use super::attribute_selector::{AttributeSelector, Section};
 use super::frame;
 use super::list_options;
 use super::options::{Options, Spec, Takes};
@@ -36,7 +36,7 @@ pub(super) const SPECS: [Spec; 26] = [
     ('i', "id", Takes::Value),
     ('n', "name", Takes::Value),
     ('P', "pattern", Takes::Value),
-    ('p', "promotion", Takes::Maybe),
+    ('p', "promotion", Takes::Optional),
     ('s', "set-name", Takes::Value),
     ('d', "default", Takes::Value),
     ('l', "lifetime", Takes::Value),
@@ -56,12 +56,12 @@ pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).unwrap_or_else(|answer| answer).print()
 }
 
-fn fail(code: ExitCode, text: impl std::fmt::Display) -> Answer {
-    Answer::fail(code, format!("{TOOL}: {text}"))
+fn fail(code: ExitCode, text: impl std::fmt::Display) -> ToolOutput {
+    ToolOutput::fail(code, format!("{TOOL}: {text}"))
 }
 
 /// Returns Pacemaker's error for a missing attribute. Scripts match on its text.
-fn no_such() -> Answer {
+fn no_such() -> ToolOutput {
     fail(ExitCode::NoSuch, "Error performing operation: No such device or address")
 }
 
@@ -83,10 +83,10 @@ fn with_promotion(arguments: &[String]) -> Vec<String> {
     words
 }
 
-pub(super) fn answer(arguments: &[String]) -> Result<Answer, Answer> {
+pub(super) fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     let options = frame::options(TOOL, &with_promotion(arguments), &SPECS, USAGE)?;
     let xml = frame::wants_xml(&options)?;
-    asked(&options, arguments, xml).map_err(|answer| frame::failed(TOOL, arguments, xml, answer))
+    execute(&options, arguments, xml).map_err(|answer| frame::failed(TOOL, arguments, xml, answer))
 }
 
 /// The operation to perform on the attribute.
@@ -106,7 +106,7 @@ fn verb(options: &Options) -> Command {
 }
 
 /// Returns the attribute name. With `--promotion`, the name is derived from the resource id.
-fn name(options: &Options) -> Result<Option<String>, Answer> {
+fn name(options: &Options) -> Result<Option<String>, ToolOutput> {
     if options.has("promotion") {
         let resource = match options.value("promotion") {
             Some(resource) if !resource.is_empty() => resource.to_owned(),
@@ -124,7 +124,7 @@ fn name(options: &Options) -> Result<Option<String>, Answer> {
     Ok(options.value("name").map(str::to_owned))
 }
 
-fn section(options: &Options) -> Result<Section, Answer> {
+fn section(options: &Options) -> Result<Section, ToolOutput> {
     let lifetime = match options.value("lifetime") {
         None => None,
         Some("reboot" | "status") => Some(Section::Status),
@@ -159,13 +159,13 @@ fn section(options: &Options) -> Result<Section, Answer> {
     })
 }
 
-fn not_connected(error: &SourceError) -> Answer {
+fn not_connected(error: &SourceError) -> ToolOutput {
     fail(error.code(), format!("Could not connect to the CIB: {}", error.chain()))
 }
 
 /// Returns the target node: `--node`, or else the node of the calling resource agent, or else the
 /// local node.
-fn node_name(options: &Options, live: bool) -> Result<String, Answer> {
+fn node_name(options: &Options, live: bool) -> Result<String, ToolOutput> {
     let given = options.value("node");
     if let Some(node) = given.filter(|node| !matches!(*node, "" | "auto" | "localhost")) {
         return Ok(node.to_owned());
@@ -186,7 +186,7 @@ fn node_name(options: &Options, live: bool) -> Result<String, Answer> {
         .unwrap_or_default())
 }
 
-fn asked(options: &Options, arguments: &[String], xml: bool) -> Result<Answer, Answer> {
+fn execute(options: &Options, arguments: &[String], xml: bool) -> Result<ToolOutput, ToolOutput> {
     if let Some(kind) = options.value("list-options") {
         if kind != "cluster" {
             let text = format!("Invalid --list-options value '{kind}'. Allowed values: cluster");
@@ -195,7 +195,7 @@ fn asked(options: &Options, arguments: &[String], xml: bool) -> Result<Answer, A
         return Ok(if xml {
             frame::xml(TOOL, arguments, vec![list_options::xml(OptionClass::Cluster)])
         } else {
-            Answer::text(list_options::text(OptionClass::Cluster, options.has("all")))
+            ToolOutput::text(list_options::text(OptionClass::Cluster, options.has("all")))
         });
     }
     attrd_updater::check_wait(TOOL, options)?;
@@ -214,7 +214,7 @@ fn asked(options: &Options, arguments: &[String], xml: bool) -> Result<Answer, A
         (source, _) => source.query(),
     };
     let document = document.map_err(|error| not_connected(&error))?;
-    let mut place = Place {
+    let mut selector = AttributeSelector {
         section,
         node: None,
         set: options.value("set-name").map(str::to_owned),
@@ -223,43 +223,41 @@ fn asked(options: &Options, arguments: &[String], xml: bool) -> Result<Answer, A
         pattern,
     };
     let mut node = None;
-    if section.is_of_a_node() {
+    if section.is_per_node() {
         let name = node_name(options, source.is_live())?;
-        let id = super::attribute_place::node_id(&document, &name).ok_or_else(|| {
+        let id = super::attribute_selector::node_id(&document, &name).ok_or_else(|| {
             fail(ExitCode::NoSuch, format!("Could not map name={name} to a UUID"))
         })?;
-        place.node = Some(id);
+        selector.node = Some(id);
         node = Some(name);
     }
     let transient = node.filter(|_| section == Section::Status && source.is_live());
     match (verb, transient) {
         (Command::Query, Some(node)) => {
-            query_running(options, &place, &document, &node, arguments, xml)
+            query_transient(options, &selector, &document, &node, arguments, xml)
         }
-        (Command::Query, None) => query(options, &place, &document, arguments, xml),
-        (verb, Some(node)) => {
-            change_running(&place, &document, &node, &verb).map(|said| done(said, arguments, xml))
-        }
-        (Command::Update(value), None) => {
-            update(&mut source, &document, &place, &value).map(|said| done(said, arguments, xml))
-        }
+        (Command::Query, None) => query(options, &selector, &document, arguments, xml),
+        (verb, Some(node)) => change_transient(&selector, &document, &node, &verb)
+            .map(|output| done(output, arguments, xml)),
+        (Command::Update(value), None) => update(&mut source, &document, &selector, &value)
+            .map(|output| done(output, arguments, xml)),
         (Command::Delete, None) => {
-            delete(&mut source, &document, &place).map(|said| done(said, arguments, xml))
+            delete(&mut source, &document, &selector).map(|output| done(output, arguments, xml))
         }
     }
 }
 
 /// Returns the output of a successful change: the given text, or an empty success result in XML
 /// mode.
-fn done(said: Answer, arguments: &[String], xml: bool) -> Answer {
-    if xml { frame::xml(TOOL, arguments, Vec::new()) } else { said }
+fn done(output: ToolOutput, arguments: &[String], xml: bool) -> ToolOutput {
+    if xml { frame::xml(TOOL, arguments, Vec::new()) } else { output }
 }
 
 fn pattern(
     options: &Options,
     section: Section,
     verb: &Command,
-) -> Result<Option<regex::Regex>, Answer> {
+) -> Result<Option<regex::Regex>, ToolOutput> {
     let Some(text) = options.value("pattern") else { return Ok(None) };
     if *verb != Command::Query && section != Section::Status {
         return Err(fail(
@@ -273,7 +271,7 @@ fn pattern(
 }
 
 /// An attribute in the output of a query.
-struct Shown {
+struct AttributeValue {
     id: Option<String>,
     name: String,
     value: String,
@@ -282,10 +280,10 @@ struct Shown {
 fn show(
     options: &Options,
     section: Section,
-    values: &[Shown],
+    values: &[AttributeValue],
     arguments: &[String],
     xml: bool,
-) -> Answer {
+) -> ToolOutput {
     let scope = section.name();
     if xml {
         let elements = values.iter().map(|shown| {
@@ -299,7 +297,7 @@ fn show(
         });
         return frame::xml(TOOL, arguments, elements.collect());
     }
-    Answer::text(values.iter().fold(String::new(), |mut out, shown| {
+    ToolOutput::text(values.iter().fold(String::new(), |mut out, shown| {
         let id = shown.id.as_ref().map(|id| format!("id={id} ")).unwrap_or_default();
         let gap = if id.is_empty() { " " } else { "" };
         let _infallible = if options.has("quiet") {
@@ -314,58 +312,58 @@ fn show(
 /// Formats the attributes found, or the `--default` value if there are none.
 fn found_or_default(
     options: &Options,
-    place: &Place,
-    mut values: Vec<Shown>,
+    selector: &AttributeSelector,
+    mut values: Vec<AttributeValue>,
     arguments: &[String],
     xml: bool,
-) -> Result<Answer, Answer> {
+) -> Result<ToolOutput, ToolOutput> {
     if values.is_empty() {
         let Some(value) = options.value("default") else { return Err(no_such()) };
-        values.push(Shown {
+        values.push(AttributeValue {
             id: None,
-            name: place.name.clone().unwrap_or_default(),
+            name: selector.name.clone().unwrap_or_default(),
             value: value.to_owned(),
         });
     }
-    Ok(show(options, place.section, &values, arguments, xml))
+    Ok(show(options, selector.section, &values, arguments, xml))
 }
 
 fn query(
     options: &Options,
-    place: &Place,
+    selector: &AttributeSelector,
     document: &Element,
     arguments: &[String],
     xml: bool,
-) -> Result<Answer, Answer> {
-    let named = place.id.is_some();
-    let values = place.find(document).into_iter().map(|pair| Shown {
+) -> Result<ToolOutput, ToolOutput> {
+    let named = selector.id.is_some();
+    let values = selector.find(document).into_iter().map(|pair| AttributeValue {
         id: pair.id().filter(|_| named).map(str::to_owned),
         name: pair.get("name").unwrap_or_default().to_owned(),
         value: pair.get("value").unwrap_or_default().to_owned(),
     });
-    found_or_default(options, place, values.collect(), arguments, xml)
+    found_or_default(options, selector, values.collect(), arguments, xml)
 }
 
 /// Queries transient attributes from the node daemon, which also has the private ones that are not
 /// in the CIB.
-fn query_running(
+fn query_transient(
     options: &Options,
-    place: &Place,
+    selector: &AttributeSelector,
     document: &Element,
     node: &str,
     arguments: &[String],
     xml: bool,
-) -> Result<Answer, Answer> {
-    if place.id.is_some() || place.set.is_some() {
-        return query(options, place, document, arguments, xml);
+) -> Result<ToolOutput, ToolOutput> {
+    if selector.id.is_some() || selector.set.is_some() {
+        return query(options, selector, document, arguments, xml);
     }
     let request = AttributeRequest {
         verb: Verb::Query as i32,
         node: node.to_owned(),
-        name: if place.pattern.is_some() {
+        name: if selector.pattern.is_some() {
             String::new()
         } else {
-            place.name.clone().unwrap_or_default()
+            selector.name.clone().unwrap_or_default()
         },
         ..AttributeRequest::default()
     };
@@ -376,25 +374,26 @@ fn query_running(
         ExitCode::Ok | ExitCode::NoSuch => {}
         code => return Err(fail(code, reply.message)),
     }
-    let wanted = |name: &str| place.pattern.as_ref().is_none_or(|pattern| pattern.is_match(name));
-    let values = reply.values.into_iter().filter(|value| wanted(&value.name)).map(|value| Shown {
-        id: None,
-        name: value.name,
-        value: value.value,
-    });
-    found_or_default(options, place, values.collect(), arguments, xml)
+    let wanted =
+        |name: &str| selector.pattern.as_ref().is_none_or(|pattern| pattern.is_match(name));
+    let values = reply
+        .values
+        .into_iter()
+        .filter(|value| wanted(&value.name))
+        .map(|value| AttributeValue { id: None, name: value.name, value: value.value });
+    found_or_default(options, selector, values.collect(), arguments, xml)
 }
 
-fn change_running(
-    place: &Place,
+fn change_transient(
+    selector: &AttributeSelector,
     document: &Element,
     node: &str,
     verb: &Command,
-) -> Result<Answer, Answer> {
+) -> Result<ToolOutput, ToolOutput> {
     let mut live = Live::connect(TOOL)
         .map_err(|error| fail(error.code(), format!("Could not connect to the CIB: {error}")))?;
-    let names: Vec<String> = match (&place.pattern, &place.name) {
-        (Some(_), _) => place
+    let names: Vec<String> = match (&selector.pattern, &selector.name) {
+        (Some(_), _) => selector
             .find(document)
             .into_iter()
             .filter_map(|pair| pair.get("name").map(str::to_owned))
@@ -405,7 +404,7 @@ fn change_running(
         let mut request = AttributeRequest {
             name,
             node: node.to_owned(),
-            set: place.set.clone().unwrap_or_default(),
+            set: selector.set.clone().unwrap_or_default(),
             verb: Verb::Delete as i32,
             ..AttributeRequest::default()
         };
@@ -415,16 +414,16 @@ fn change_running(
         }
         attrd_updater::change(&mut live, request)?;
     }
-    Ok(Answer::default())
+    Ok(ToolOutput::default())
 }
 
-fn refused(error: &SourceError, what: &str) -> Answer {
+fn refused(error: &SourceError, what: &str) -> ToolOutput {
     fail(error.code(), format!("Error {what}: {}", error.chain()))
 }
 
 /// Lists the attributes that match an ambiguous name.
-fn several(place: &Place, found: &[&Element]) -> Answer {
-    let name = place.name.as_deref().unwrap_or_default();
+fn list_ambiguous(selector: &AttributeSelector, found: &[&Element]) -> ToolOutput {
+    let name = selector.name.as_deref().unwrap_or_default();
     let mut text = format!("Multiple attributes match name={name}\n");
     for pair in found {
         let _infallible = writeln!(
@@ -434,31 +433,34 @@ fn several(place: &Place, found: &[&Element]) -> Answer {
             pair.id().unwrap_or_default()
         );
     }
-    Answer::text(text)
+    ToolOutput::text(text)
 }
 
 fn update(
     source: &mut CibSource,
     document: &Element,
-    place: &Place,
+    selector: &AttributeSelector,
     value: &str,
-) -> Result<Answer, Answer> {
-    let found = place.find(document);
-    if place.pattern.is_none() && found.len() > 1 {
+) -> Result<ToolOutput, ToolOutput> {
+    let found = selector.find(document);
+    if selector.pattern.is_none() && found.len() > 1 {
         let choose =
             "Please choose from one of the matches below and supply the 'id' with --attr-id";
-        return Err(Answer { out: several(place, &found).out, ..fail(ExitCode::Multiple, choose) });
+        return Err(ToolOutput {
+            out: list_ambiguous(selector, &found).out,
+            ..fail(ExitCode::Multiple, choose)
+        });
     }
-    if place.pattern.is_some() && found.is_empty() {
-        return Ok(Answer::default());
+    if selector.pattern.is_some() && found.is_empty() {
+        return Ok(ToolOutput::default());
     }
     // Other sections may not exist yet, so the change must target the whole CIB.
-    let target = || match place.section.document_section() {
+    let target = || match selector.section.document_section() {
         section @ ("nodes" | "status") => Target::Section(section.to_owned()),
         _ => Target::Document,
     };
     let requests = if found.is_empty() {
-        let xml = place.new_pair(document, value).ok_or_else(no_such)?;
+        let xml = selector.new_pair(document, value).ok_or_else(no_such)?;
         vec![Request::Modify { target: target(), xml, allow_create: true }]
     } else {
         found
@@ -474,36 +476,40 @@ fn update(
     };
     for request in requests {
         source.send(&request).map_err(|error| {
-            let name = place.name.as_deref().unwrap_or_default();
-            let set = place.set.as_deref().unwrap_or("<null>");
-            let section = place.section.name();
+            let name = selector.name.as_deref().unwrap_or_default();
+            let set = selector.set.as_deref().unwrap_or("<null>");
+            let section = selector.section.name();
             refused(&error, &format!("setting {name}={value} (section={section}, set={set})"))
         })?;
     }
-    Ok(Answer::default())
+    Ok(ToolOutput::default())
 }
 
-fn delete(source: &mut CibSource, document: &Element, place: &Place) -> Result<Answer, Answer> {
-    let found = place.find(document);
-    if place.pattern.is_none() && found.len() > 1 {
+fn delete(
+    source: &mut CibSource,
+    document: &Element,
+    selector: &AttributeSelector,
+) -> Result<ToolOutput, ToolOutput> {
+    let found = selector.find(document);
+    if selector.pattern.is_none() && found.len() > 1 {
         // Pacemaker exits with success in this case, and scripts depend on that.
-        return Ok(several(place, &found));
+        return Ok(list_ambiguous(selector, &found));
     }
-    let set = place.set.iter().map(|id| format!(" set={id}")).collect::<String>();
+    let set = selector.set.iter().map(|id| format!(" set={id}")).collect::<String>();
     let mut text = String::new();
     for pair in found {
         let id = pair.id().unwrap_or_default();
         let request = Request::Delete {
-            target: Target::Section(place.section.document_section().to_owned()),
+            target: Target::Section(selector.section.document_section().to_owned()),
             xml: Some(Element::new("nvpair").with("id", id)),
         };
         source.send(&request).map_err(|error| refused(&error, &format!("deleting {id}")))?;
-        let kind = if place.section.is_of_a_node() { "attribute" } else { "option" };
+        let kind = if selector.section.is_per_node() { "attribute" } else { "option" };
         let name = pair.get("name").unwrap_or_default();
         let _infallible =
-            writeln!(text, "Deleted {} {kind}: id={id}{set} name={name}", place.section.name());
+            writeln!(text, "Deleted {} {kind}: id={id}{set} name={name}", selector.section.name());
     }
-    Ok(Answer::text(text))
+    Ok(ToolOutput::text(text))
 }
 
 const USAGE: &str = "\

@@ -5,7 +5,7 @@ use model::ExitCode;
 
 use client::cib_source;
 
-use super::answer::{Answer, VERSION};
+use super::answer::{ToolOutput, VERSION};
 use super::options::{Options, Spec, Takes};
 
 const SPECS: [Spec; 12] = [
@@ -28,22 +28,22 @@ pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).print()
 }
 
-fn answer(arguments: &[String]) -> Answer {
+fn answer(arguments: &[String]) -> ToolOutput {
     let options = match Options::parse(arguments, &SPECS) {
         Ok(options) => options,
-        Err(error) => return Answer::fail(ExitCode::Usage, format!("crm_diff: {error}")),
+        Err(error) => return ToolOutput::fail(ExitCode::Usage, format!("crm_diff: {error}")),
     };
     if options.has("help") || options.has("help-all") {
-        return Answer::text(USAGE);
+        return ToolOutput::text(USAGE);
     }
     if options.has("version") {
-        return Answer::text(VERSION);
+        return ToolOutput::text(VERSION);
     }
     let first = input(&options, &["original", "original-string"], "first");
     let second = input(&options, &["new", "new-string", "patch"], "second");
     let (old, other) = match (first, second) {
         (Ok(old), Ok(other)) => (old, other),
-        (Err(error), _) | (_, Err(error)) => return Answer::fail(ExitCode::DataErr, error),
+        (Err(error), _) | (_, Err(error)) => return ToolOutput::fail(ExitCode::DataErr, error),
     };
     if options.has("patch") { apply(&old, &other) } else { diff(&options, &old, &other) }
 }
@@ -61,7 +61,7 @@ fn input(options: &Options, names: &[&'static str], which: &str) -> Result<Eleme
     cib_source::read(path.as_ref()).map_err(|error| complain(error.chain()))
 }
 
-fn diff(options: &Options, old: &Element, new: &Element) -> Answer {
+fn diff(options: &Options, old: &Element, new: &Element) -> ToolOutput {
     let new = &patch::in_attribute_order_of(old, new);
     let mut patchset = if options.has("no-version") {
         patch::diff_unversioned(old, &with_version_of(old, new))
@@ -71,12 +71,12 @@ fn diff(options: &Options, old: &Element, new: &Element) -> Answer {
         patch::diff(old, new)
     };
     if patch::is_empty(&patchset) {
-        return Answer::default();
+        return ToolOutput::default();
     }
     if options.has("cib") {
         patch::sign(&mut patchset, new);
     }
-    Answer { out: patchset.to_xml(), code: Some(ExitCode::Error), ..Answer::default() }
+    ToolOutput { out: patchset.to_xml(), code: Some(ExitCode::Error), ..ToolOutput::default() }
 }
 
 /// Returns `new` with the version attributes of `old`, so that the resulting patch does not change
@@ -95,12 +95,12 @@ fn with_version_of(old: &Element, new: &Element) -> Element {
 }
 
 /// Applies a patch, ignoring the CIB version for which it was made.
-fn apply(old: &Element, patchset: &Element) -> Answer {
+fn apply(old: &Element, patchset: &Element) -> ToolOutput {
     let mut changes = patchset.clone();
     changes.retain_children(|part| part.name() != "version");
     match patch::apply(old, &changes) {
-        Ok(new) => Answer::text(new.to_xml()),
-        Err(error) => Answer::fail(
+        Ok(new) => ToolOutput::text(new.to_xml()),
+        Err(error) => ToolOutput::fail(
             ExitCode::Error,
             format!("Could not apply patch: Application of update diff failed ({error})"),
         ),
@@ -145,15 +145,15 @@ mod tests {
 
     use super::answer;
 
-    fn say(words: &[&str]) -> super::Answer {
+    fn run_with(words: &[&str]) -> super::ToolOutput {
         answer(&words.iter().map(|w| (*w).to_owned()).collect::<Vec<_>>())
     }
 
     #[test]
     fn equal_documents_print_nothing_and_exit_0() {
-        let same = say(&["-O", "<cib epoch=\"1\"/>", "-N", "<cib epoch=\"1\"/>"]);
+        let same = run_with(&["-O", "<cib epoch=\"1\"/>", "-N", "<cib epoch=\"1\"/>"]);
         assert_eq!((same.out.as_str(), same.code), ("", None));
-        let other = say(&["-O", "<cib epoch=\"1\"/>", "-N", "<cib epoch=\"2\"/>"]);
+        let other = run_with(&["-O", "<cib epoch=\"1\"/>", "-N", "<cib epoch=\"2\"/>"]);
         assert_eq!(other.code, Some(ExitCode::Error));
         assert!(other.out.starts_with("<diff format=\"2\">\n  <version>\n"));
     }
@@ -163,33 +163,34 @@ mod tests {
         let old = r#"<cib epoch="1"><a><b id="1" x="1" y="2"/><c p="1" q="2"/><c p="3" q="4"/></a></cib>"#;
         let new = r#"<cib epoch="1"><a><b y="2" x="1" id="1"/><c q="2" p="1"/><c q="4" p="3"/></a></cib>"#;
         for more in [&[][..], &["--cib"], &["--no-version"]] {
-            let said = say(&[&["-O", old, "-N", new], more].concat());
-            assert_eq!((said.out.as_str(), said.code), ("", None), "{more:?}");
+            let output = run_with(&[&["-O", old, "-N", new], more].concat());
+            assert_eq!((output.out.as_str(), output.code), ("", None), "{more:?}");
         }
-        let said = say(&["-O", old, "-N", &new.replace("x=\"1\"", "x=\"5\" z=\"6\"")]);
-        let names = said.out.matches("<change-attr").count();
-        assert_eq!((names, said.code), (2, Some(ExitCode::Error)), "{}", said.out);
+        let output = run_with(&["-O", old, "-N", &new.replace("x=\"1\"", "x=\"5\" z=\"6\"")]);
+        let names = output.out.matches("<change-attr").count();
+        assert_eq!((names, output.code), (2, Some(ExitCode::Error)), "{}", output.out);
         // The printed patch must apply to the original document.
-        let said = say(&["-O", old, "-N", &new.replace("x=\"1\"", "x=\"5\""), "--cib"]);
-        let patched = cib::patch::apply(&cib::parse(old).unwrap(), &cib::parse(&said.out).unwrap());
+        let output = run_with(&["-O", old, "-N", &new.replace("x=\"1\"", "x=\"5\""), "--cib"]);
+        let patched =
+            cib::patch::apply(&cib::parse(old).unwrap(), &cib::parse(&output.out).unwrap());
         assert!(patched.unwrap().to_xml().contains("<b id=\"1\" x=\"5\" y=\"2\"/>"));
     }
 
     #[test]
     fn a_patch_is_applied_to_any_version() {
         let patch =
-            say(&["-O", "<cib epoch=\"1\"><a/></cib>", "-N", "<cib epoch=\"2\"><b/></cib>"]);
+            run_with(&["-O", "<cib epoch=\"1\"><a/></cib>", "-N", "<cib epoch=\"2\"><b/></cib>"]);
         let file = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(file.path(), patch.out).unwrap();
         let path = file.path().to_str().unwrap();
-        let patched = say(&["-O", "<cib epoch=\"7\"><a/></cib>", "-p", path]);
+        let patched = run_with(&["-O", "<cib epoch=\"7\"><a/></cib>", "-p", path]);
         assert_eq!(patched.out, "<cib epoch=\"2\">\n  <b/>\n</cib>\n", "{}", patched.err);
     }
 
     #[test]
     fn what_is_missing_or_no_xml_is_said() {
-        assert_eq!(say(&["-O", "<a", "-N", "<a/>"]).code, Some(ExitCode::DataErr));
-        assert_eq!(say(&["-O", "<a/>"]).code, Some(ExitCode::DataErr));
-        assert_eq!(say(&["-P"]).code, Some(ExitCode::Usage));
+        assert_eq!(run_with(&["-O", "<a", "-N", "<a/>"]).code, Some(ExitCode::DataErr));
+        assert_eq!(run_with(&["-O", "<a/>"]).code, Some(ExitCode::DataErr));
+        assert_eq!(run_with(&["-P"]).code, Some(ExitCode::Usage));
     }
 }

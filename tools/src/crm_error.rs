@@ -7,7 +7,7 @@ use model::ExitCode;
 use nix::errno::Errno;
 use status::exit_codes::{EXITS, exit_status};
 
-use super::answer::Answer;
+use super::answer::ToolOutput;
 use super::frame;
 use super::options::{Spec, Takes};
 
@@ -27,7 +27,7 @@ const SPECS: [Spec; 9] = [
 type Row = (i32, &'static str, &'static str);
 
 /// Pacemaker's standard return codes (`pcmk_rc_*`).
-const RETURNS: [Row; 34] = [
+const RETURN_CODES: [Row; 34] = [
     (-1033, "pcmk_rc_duplicate_id", "Two or more XML elements have the same ID"),
     (-1032, "pcmk_rc_unpack_error", "Unable to parse CIB XML"),
     (-1031, "pcmk_rc_invalid_transition", "Cluster simulation produced invalid transition"),
@@ -98,7 +98,7 @@ enum Kind {
     Exit,
 }
 
-fn answer(arguments: &[String]) -> Answer {
+fn answer(arguments: &[String]) -> ToolOutput {
     let options = match frame::options("crm_error", arguments, &SPECS, USAGE) {
         Ok(options) => options,
         Err(answer) => return answer,
@@ -110,7 +110,7 @@ fn answer(arguments: &[String]) -> Answer {
     };
     let with_name = options.has("name");
     if options.has("list") || options.words.is_empty() {
-        return Answer::text(list(kind, with_name));
+        return ToolOutput::text(list(kind, with_name));
     }
     let xml = match frame::wants_xml(&options) {
         Ok(xml) => xml,
@@ -120,7 +120,10 @@ fn answer(arguments: &[String]) -> Answer {
     let mut out = String::new();
     for word in &options.words {
         let Ok(number) = word.parse::<i32>() else {
-            return Answer::fail(ExitCode::Usage, format!("crm_error: `{word}` is not a number"));
+            return ToolOutput::fail(
+                ExitCode::Usage,
+                format!("crm_error: `{word}` is not a number"),
+            );
         };
         let (name, text) = look_up(kind, number);
         let mut element = Element::new("result-code").with("code", number.to_string());
@@ -133,7 +136,7 @@ fn answer(arguments: &[String]) -> Answer {
             false => writeln!(out, "{text}"),
         };
     }
-    if xml { frame::xml("crm_error", arguments, parts) } else { Answer::text(out) }
+    if xml { frame::xml("crm_error", arguments, parts) } else { ToolOutput::text(out) }
 }
 
 /// Returns the operating system's message for an error, without the `(os error N)` suffix.
@@ -164,7 +167,7 @@ fn look_up(kind: Kind, number: i32) -> (String, String) {
             let (name, text) = exit_status(number);
             return (name.to_owned(), text.to_owned());
         }
-        Kind::Return => in_table(&RETURNS, number).or_else(|| system(number)),
+        Kind::Return => in_table(&RETURN_CODES, number).or_else(|| system(number)),
         Kind::Legacy => {
             let number = number.saturating_abs();
             in_table(&LEGACY, number).or_else(|| system(number))
@@ -176,7 +179,7 @@ fn look_up(kind: Kind, number: i32) -> (String, String) {
 fn list(kind: Kind, with_name: bool) -> String {
     let (table, system_max): (&[Row], i32) = match kind {
         Kind::Exit => (&EXITS[..EXITS.len() - 1], 0),
-        Kind::Return => (&RETURNS, 133),
+        Kind::Return => (&RETURN_CODES, 133),
         Kind::Legacy => (&LEGACY, 133),
     };
     let mut rows: Vec<(i32, String, String)> = table
@@ -214,22 +217,26 @@ Application Options:
 mod tests {
     use super::answer;
 
-    fn say(words: &[&str]) -> String {
+    fn run_with(words: &[&str]) -> String {
         answer(&words.iter().map(|w| (*w).to_owned()).collect::<Vec<_>>()).out
     }
 
     #[test]
     fn a_number_means_what_it_means_to_pacemaker() {
-        assert_eq!(say(&["105"]), "No buffer space available\n");
-        assert_eq!(say(&["-X", "105"]), "No such object\n");
-        assert_eq!(say(&["-X", "-n", "105"]), "CRM_EX_NOSUCH - No such object\n");
-        assert_eq!(say(&["-n", "22", "17"]), "EINVAL - Invalid argument\nEEXIST - File exists\n");
-        assert_eq!(say(&["-r", "--", "-1004"]), "Already in requested state\n");
-        assert_eq!(say(&["--", "-203"]), "Update does not conform to the configured schema\n");
-        assert_eq!(say(&["1000"]), "Unknown error 1000\n");
-        assert!(say(&["-l", "-X"]).starts_with("    0: OK\n    1: Error occurred\n"));
+        assert_eq!(run_with(&["105"]), "No buffer space available\n");
+        assert_eq!(run_with(&["-X", "105"]), "No such object\n");
+        assert_eq!(run_with(&["-X", "-n", "105"]), "CRM_EX_NOSUCH - No such object\n");
+        assert_eq!(
+            run_with(&["-n", "22", "17"]),
+            "EINVAL - Invalid argument\nEEXIST - File exists\n"
+        );
+        assert_eq!(run_with(&["-r", "--", "-1004"]), "Already in requested state\n");
+        assert_eq!(run_with(&["--", "-203"]), "Update does not conform to the configured schema\n");
+        assert_eq!(run_with(&["1000"]), "Unknown error 1000\n");
+        assert!(run_with(&["-l", "-X"]).starts_with("    0: OK\n    1: Error occurred\n"));
         assert!(
-            say(&["-l", "-r"]).starts_with("-1033: Two or more XML elements have the same ID\n")
+            run_with(&["-l", "-r"])
+                .starts_with("-1033: Two or more XML elements have the same ID\n")
         );
     }
 }

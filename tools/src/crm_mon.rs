@@ -13,9 +13,9 @@ use status::clock;
 use status::facts;
 use status::last_known;
 use status::monitor_html;
-use status::monitor_text::{self, Part, SUMMARY, USUAL, Wanted};
+use status::monitor_text::{self, DEFAULT_PARTS, DisplayOptions, Part, SUMMARY};
 use status::scope::Scope;
-use status::seen::Seen;
+use status::seen::ClusterSnapshot;
 use status::status_xml;
 
 use client::cib_source::{CibSource, Cluster as _, SourceError};
@@ -23,7 +23,7 @@ use client::live::Live;
 use client::replace::replace;
 use client::terminal::Keys;
 
-use super::answer::Answer;
+use super::answer::ToolOutput;
 use super::external_agent::ExternalAgent;
 use super::frame;
 use super::monitor_keys;
@@ -55,8 +55,8 @@ const SPECS: [Spec; 45] = [
     ('c', "tickets", Takes::Nothing),
     (' ', "show-description", Takes::Nothing),
     ('x', "xml-file", Takes::Value),
-    ('m', "fence-history", Takes::Maybe),
-    ('L', "neg-locations", Takes::Maybe),
+    ('m', "fence-history", Takes::Optional),
+    ('L', "neg-locations", Takes::Optional),
     ('A', "show-node-attributes", Takes::Nothing),
     ('D', "hide-headers", Takes::Nothing),
     ('R', "show-detail", Takes::Nothing),
@@ -93,7 +93,7 @@ pub(crate) fn run(arguments: &[String]) -> ExitCode {
 
 /// The output format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Form {
+enum OutputFormat {
     Console,
     Text,
     Xml,
@@ -102,33 +102,33 @@ enum Form {
     Html,
 }
 
-fn form(options: &Options) -> Result<Form, Answer> {
+fn form(options: &Options) -> Result<OutputFormat, ToolOutput> {
     match options.last_of(&["output-as", "as-html", "as-xml", "web-cgi", "disable-ncurses"]) {
-        Some("as-xml") => Ok(Form::OldXml),
-        Some("as-html" | "web-cgi") => Ok(Form::Html),
-        Some("disable-ncurses") => Ok(Form::Text),
+        Some("as-xml") => Ok(OutputFormat::OldXml),
+        Some("as-html" | "web-cgi") => Ok(OutputFormat::Html),
+        Some("disable-ncurses") => Ok(OutputFormat::Text),
         Some(_) => match options.value("output-as").unwrap_or_default() {
-            "xml" => Ok(Form::Xml),
-            "html" => Ok(Form::Html),
-            "text" => Ok(Form::Text),
-            "console" => Ok(Form::Console),
+            "xml" => Ok(OutputFormat::Xml),
+            "html" => Ok(OutputFormat::Html),
+            "text" => Ok(OutputFormat::Text),
+            "console" => Ok(OutputFormat::Console),
             other => Err(fail(
                 ExitCode::Usage,
                 format!("`{other}` is no output format; use console, html, text or xml"),
             )),
         },
-        None => Ok(Form::Console),
+        None => Ok(OutputFormat::Console),
     }
 }
 
-fn fail(code: ExitCode, text: impl std::fmt::Display) -> Answer {
-    Answer::fail(code, format!("{TOOL}: {text}"))
+fn fail(code: ExitCode, text: impl std::fmt::Display) -> ToolOutput {
+    ToolOutput::fail(code, format!("{TOOL}: {text}"))
 }
 
 /// The default refresh interval.
-const USUAL_INTERVAL_MS: u64 = 5_000;
+const DEFAULT_INTERVAL_MS: u64 = 5_000;
 
-fn begin(options: &Options, arguments: &[String]) -> Result<ExitCode, Answer> {
+fn begin(options: &Options, arguments: &[String]) -> Result<ExitCode, ToolOutput> {
     let form = form(options)?;
     let agent = options.value("external-agent").map(|program| ExternalAgent {
         program: program.to_owned(),
@@ -137,7 +137,7 @@ fn begin(options: &Options, arguments: &[String]) -> Result<ExitCode, Answer> {
     });
     let wanted = wanted(options)?;
     let target = target(options);
-    let interval = options.value("interval").map_or(Some(USUAL_INTERVAL_MS), frame::milliseconds);
+    let interval = options.value("interval").map_or(Some(DEFAULT_INTERVAL_MS), frame::milliseconds);
     let Some(interval) = interval.filter(|ms| *ms > 0) else {
         return Err(fail(ExitCode::Usage, "--interval needs a time like 5 or 10s"));
     };
@@ -146,7 +146,7 @@ fn begin(options: &Options, arguments: &[String]) -> Result<ExitCode, Answer> {
             let text = "--daemonize requires --output-to or --external-agent";
             return Err(fail(ExitCode::Usage, text));
         }
-        return into_background(options, arguments);
+        return daemonize(options, arguments);
     }
     if options.has("simple-status") {
         return Ok(simple(options).print());
@@ -165,7 +165,7 @@ fn begin(options: &Options, arguments: &[String]) -> Result<ExitCode, Answer> {
             Some(file) => store(file, &answer.out).map(|()| ExitCode::Ok),
         };
     }
-    again_and_again(options, arguments, form, &wanted, target, Duration::from_millis(interval))
+    refresh_loop(options, arguments, form, &wanted, target, Duration::from_millis(interval))
 }
 
 /// Returns the output file, or `None` for stdout.
@@ -175,17 +175,17 @@ fn target(options: &Options) -> Option<&Path> {
 }
 
 /// Returns `true` if the status is shown only once.
-fn is_once(options: &Options, form: Form) -> bool {
+fn is_once(options: &Options, form: OutputFormat) -> bool {
     let is_file = || options.has("xml-file") || matches!(CibSource::offline(), Ok(Some(_)));
     options.has("one-shot")
         // A CIB file does not change by itself.
         || is_file()
-        || matches!(form, Form::Xml | Form::OldXml | Form::Text)
-        || (form == Form::Html && target(options).is_none())
+        || matches!(form, OutputFormat::Xml | OutputFormat::OldXml | OutputFormat::Text)
+        || (form == OutputFormat::Html && target(options).is_none())
 }
 
 /// Restarts this program in the background and writes its PID to `--pid-file`.
-fn into_background(options: &Options, arguments: &[String]) -> Result<ExitCode, Answer> {
+fn daemonize(options: &Options, arguments: &[String]) -> Result<ExitCode, ToolOutput> {
     use std::os::unix::process::CommandExt as _;
     let without: Vec<String> = without_daemonize(arguments);
     let program =
@@ -239,7 +239,7 @@ fn without_daemonize(arguments: &[String]) -> Vec<String> {
 }
 
 /// Replaces a file atomically, so that readers never see partial contents.
-fn store(file: &Path, text: &str) -> Result<(), Answer> {
+fn store(file: &Path, text: &str) -> Result<(), ToolOutput> {
     replace(file, text.as_bytes()).map_err(|error| {
         fail(ExitCode::CantCreat, format!("`{}` can't be written: {error}", file.display()))
     })
@@ -248,17 +248,18 @@ fn store(file: &Path, text: &str) -> Result<(), Answer> {
 /// Shows the status repeatedly until the output is closed. If the cluster is unreachable, shows the
 /// error and keeps trying.
 #[allow(clippy::disallowed_methods, reason = "nothing else runs in this process")]
-fn again_and_again(
+fn refresh_loop(
     options: &Options,
     arguments: &[String],
-    form: Form,
-    wanted: &Wanted,
+    form: OutputFormat,
+    wanted: &DisplayOptions,
     target: Option<&Path>,
     interval: Duration,
-) -> Result<ExitCode, Answer> {
-    let answer =
-        |wanted: &Wanted| show(options, arguments, form, wanted).unwrap_or_else(|answer| answer);
-    if form == Form::Console
+) -> Result<ExitCode, ToolOutput> {
+    let answer = |wanted: &DisplayOptions| {
+        show(options, arguments, form, wanted).unwrap_or_else(|answer| answer)
+    };
+    if form == OutputFormat::Console
         && target.is_none()
         && client::terminal::size().is_some()
         && let Some(keys) = Keys::open()
@@ -285,7 +286,10 @@ fn again_and_again(
 }
 
 /// Reads the CIB and returns it with the cluster status and the live cluster's warnings.
-fn look(options: &Options, wanted: &Wanted) -> Result<(Element, Seen, Vec<String>), SourceError> {
+fn read_status(
+    options: &Options,
+    wanted: &DisplayOptions,
+) -> Result<(Element, ClusterSnapshot, Vec<String>), SourceError> {
     // A saved CIB may use an old schema.
     let current = |cib: Element| cib::upgrade::to_current(&cib).unwrap_or(cib);
     let saved = match options.value("xml-file") {
@@ -298,7 +302,7 @@ fn look(options: &Options, wanted: &Wanted) -> Result<(Element, Seen, Vec<String
         return Ok((cib, seen, Vec::new()));
     }
     let mut live = Live::connect(TOOL)?;
-    live.ask_ahead();
+    live.prefetch_info();
     // The reduced CIB is enough unless the operation history is shown.
     let cib = match wanted.parts.contains(&Part::Operations) {
         true => live.query(None)?,
@@ -317,25 +321,25 @@ fn look(options: &Options, wanted: &Wanted) -> Result<(Element, Seen, Vec<String
 fn show(
     options: &Options,
     arguments: &[String],
-    form: Form,
-    wanted: &Wanted,
-) -> Result<Answer, Answer> {
-    let (cib, seen, warnings) = look(options, wanted).map_err(|error| {
+    form: OutputFormat,
+    wanted: &DisplayOptions,
+) -> Result<ToolOutput, ToolOutput> {
+    let (cib, seen, warnings) = read_status(options, wanted).map_err(|error| {
         let answer = fail(error.code(), format!("Connection to cluster failed: {}", error.chain()));
-        let xml = matches!(form, Form::Xml | Form::OldXml);
+        let xml = matches!(form, OutputFormat::Xml | OutputFormat::OldXml);
         frame::failed(TOOL, arguments, xml, answer)
     })?;
     let mut wanted = wanted.clone();
     if options.has("show-description") {
         wanted.descriptions = Some(facts::descriptions(&cib));
     }
-    wanted.resources = wanted.resources.iter().flat_map(|name| with_tag(&cib, name)).collect();
+    wanted.resources = wanted.resources.iter().flat_map(|name| expand_tag(&cib, name)).collect();
     let wanted = &wanted;
     Ok(match form {
-        Form::Console | Form::Text => {
+        OutputFormat::Console | OutputFormat::Text => {
             let state = monitor_text::screen(&cib, &seen, wanted);
             let lines: String = warnings.iter().map(|text| format!("  * {text}\n")).collect();
-            Answer::text(match (lines.as_str(), is_once(options, form)) {
+            ToolOutput::text(match (lines.as_str(), is_once(options, form)) {
                 ("", _) => state,
                 // One-shot output has the warnings last, because scripts parse its beginning. A
                 // live screen has them first, because its end may be cut off.
@@ -343,20 +347,22 @@ fn show(
                 (lines, false) => format!("Warnings:\n{lines}\n{state}"),
             })
         }
-        Form::Xml => frame::xml(TOOL, arguments, xml(&cib, &seen, wanted)),
-        Form::OldXml => {
+        OutputFormat::Xml => frame::xml(TOOL, arguments, xml(&cib, &seen, wanted)),
+        OutputFormat::OldXml => {
             let mut root = Element::new("crm_mon").with("version", "3.0.1");
             for part in xml(&cib, &seen, wanted) {
                 root.push(part);
             }
-            Answer::text(root.to_xml())
+            ToolOutput::text(root.to_xml())
         }
-        Form::Html => Answer::text(monitor_html::page(&cib, &seen, wanted, html_frame(options))),
+        OutputFormat::Html => {
+            ToolOutput::text(monitor_html::page(&cib, &seen, wanted, html_frame(options)))
+        }
     })
 }
 
 /// Expands a `--resource` argument: a tag gives its members, and any other name gives itself.
-fn with_tag(cib: &Element, name: &str) -> Vec<String> {
+fn expand_tag(cib: &Element, name: &str) -> Vec<String> {
     let tags = cib.at(&["configuration", "tags"]);
     let tag = tags.and_then(|tags| tags.children().find(|tag| tag.id() == Some(name)));
     match tag {
@@ -366,7 +372,7 @@ fn with_tag(cib: &Element, name: &str) -> Vec<String> {
 }
 
 /// Builds the XML output, which includes all sections that are not explicitly excluded.
-fn xml(cib: &Element, seen: &Seen, wanted: &Wanted) -> Vec<Element> {
+fn xml(cib: &Element, seen: &ClusterSnapshot, wanted: &DisplayOptions) -> Vec<Element> {
     let scope = Scope { active_only: false, ..wanted.scope() };
     let has = |parts: &[Part]| parts.iter().any(|part| wanted.parts.contains(part));
     let status = &seen.status;
@@ -401,7 +407,7 @@ fn xml(cib: &Element, seen: &Seen, wanted: &Wanted) -> Vec<Element> {
     }
     if has(&[Part::Operations, Part::FailCounts]) {
         let failed_only = !has(&[Part::Operations]);
-        let shown = facts::Histories { scope, failed_only };
+        let shown = facts::HistoryFilter { scope, failed_only };
         all.extend(status_xml::history(cib, status, &shown));
     }
     if has(&[Part::Failures]) {
@@ -419,39 +425,39 @@ fn xml(cib: &Element, seen: &Seen, wanted: &Wanted) -> Vec<Element> {
     all
 }
 
-fn html_frame(options: &Options) -> monitor_html::Frame<'_> {
+fn html_frame(options: &Options) -> monitor_html::PageOptions<'_> {
     let interval = options.value("interval").and_then(frame::milliseconds);
-    monitor_html::Frame {
+    monitor_html::PageOptions {
         title: options.value("html-title"),
         stylesheet: options.value("html-stylesheet"),
         header: options.has("html-cgi") || options.has("web-cgi"),
         // A page that is written only once needs no automatic refresh.
-        refresh: (!is_once(options, Form::Html))
-            .then(|| interval.unwrap_or(USUAL_INTERVAL_MS).div_ceil(1000)),
+        refresh: (!is_once(options, OutputFormat::Html))
+            .then(|| interval.unwrap_or(DEFAULT_INTERVAL_MS).div_ceil(1000)),
     }
 }
 
 /// Returns the one-line status for monitoring systems.
-fn simple(options: &Options) -> Answer {
-    let (_, seen, _) = match look(options, &Wanted::default()) {
-        Ok(looked) => looked,
+fn simple(options: &Options) -> ToolOutput {
+    let (_, seen, _) = match read_status(options, &DisplayOptions::default()) {
+        Ok(result) => result,
         Err(error) => {
-            return Answer {
+            return ToolOutput {
                 err: format!(
                     "{TOOL}: CLUSTER CRIT: Connection to cluster failed: {}\n",
                     error.chain()
                 ),
                 code: Some(ExitCode::InvalidParam),
-                ..Answer::default()
+                ..ToolOutput::default()
             };
         }
     };
-    let (line, well) = simple_line(&seen);
-    let code = if well { ExitCode::Ok } else { ExitCode::Error };
-    Answer { out: format!("{line}\n"), err: String::new(), code: Some(code) }
+    let (line, is_healthy) = simple_line(&seen);
+    let code = if is_healthy { ExitCode::Ok } else { ExitCode::Error };
+    ToolOutput { out: format!("{line}\n"), err: String::new(), code: Some(code) }
 }
 
-fn simple_line(seen: &Seen) -> (String, bool) {
+fn simple_line(seen: &ClusterSnapshot) -> (String, bool) {
     let nodes = &seen.status.nodes;
     let offline: Vec<String> = nodes
         .iter()
@@ -507,11 +513,11 @@ const ALL: [Part; 17] = [
 
 const FENCINGS: [Part; 3] = [Part::FailedFencings, Part::PendingFencings, Part::Fencings];
 
-fn usual(form: Form) -> BTreeSet<Part> {
-    if matches!(form, Form::Xml | Form::OldXml) {
+fn default_parts(form: OutputFormat) -> BTreeSet<Part> {
+    if matches!(form, OutputFormat::Xml | OutputFormat::OldXml) {
         return BTreeSet::from(ALL);
     }
-    BTreeSet::from(USUAL)
+    BTreeSet::from(DEFAULT_PARTS)
 }
 
 /// The section names that `--include` and `--exclude` accept.
@@ -519,12 +525,12 @@ const PARTS: &str = "all, attributes, bans[:PREFIX], counts, dc, default, failco
                      fencing, fencing-failed, fencing-pending, fencing-succeeded, maint-mode, \
                      nodes, none, operations, options, resources, stack, summary, tickets, times";
 
-fn parts_of(word: &str, form: Form) -> Option<Vec<Part>> {
+fn parts_of(word: &str, form: OutputFormat) -> Option<Vec<Part>> {
     Some(match word {
         // The `options` section is shown only if it is requested by name.
         "all" => ALL.into_iter().filter(|part| *part != Part::Options).collect(),
         "none" => Vec::new(),
-        "default" => usual(form).into_iter().collect(),
+        "default" => default_parts(form).into_iter().collect(),
         "summary" => SUMMARY.to_vec(),
         "attributes" => vec![Part::Attributes],
         "counts" => vec![Part::Counts],
@@ -547,9 +553,9 @@ fn parts_of(word: &str, form: Form) -> Option<Vec<Part>> {
     })
 }
 
-fn wanted(options: &Options) -> Result<Wanted, Answer> {
+fn wanted(options: &Options) -> Result<DisplayOptions, ToolOutput> {
     let form = form(options)?;
-    let mut parts = usual(form);
+    let mut parts = default_parts(form);
     let mut ban_prefix = String::new();
     for (option, value) in options.all() {
         match option {
@@ -569,7 +575,7 @@ fn wanted(options: &Options) -> Result<Wanted, Answer> {
                         ("include", "none") => parts.clear(),
                         ("exclude", "none") => parts = BTreeSet::from(ALL),
                         ("exclude", "all") => parts.clear(),
-                        ("include", "default") => parts = usual(form),
+                        ("include", "default") => parts = default_parts(form),
                         ("include", _) => parts.extend(named),
                         _ => parts.retain(|part| !named.contains(part)),
                     }
@@ -602,7 +608,7 @@ fn wanted(options: &Options) -> Result<Wanted, Answer> {
             _ => {}
         }
     }
-    Ok(Wanted {
+    Ok(DisplayOptions {
         parts,
         by_node: options.has("group-by-node"),
         inactive: options.has("inactive"),
@@ -666,8 +672,8 @@ mod tests {
     use std::path::Path;
 
     use cib::Element;
-    use pengine::excerpt::{Memory, for_state};
-    use status::monitor_text::{Part, SUMMARY, Wanted};
+    use pengine::excerpt::{ExcerptCache, for_state};
+    use status::monitor_text::{DisplayOptions, Part, SUMMARY};
     use status::{facts, monitor_text};
 
     use super::super::options::Options;
@@ -750,10 +756,11 @@ mod tests {
             else {
                 continue;
             };
-            let Some(excerpt) = for_state(&cib, &mut Memory::default()) else { continue };
+            let Some(excerpt) = for_state(&cib, &mut ExcerptCache::default()) else { continue };
             let shown = |cib: &Element| {
                 let seen = facts::seen(cib);
-                let mut wanted = Wanted { inactive: true, detail: true, ..Wanted::default() };
+                let mut wanted =
+                    DisplayOptions { inactive: true, detail: true, ..DisplayOptions::default() };
                 let is_of_times = |part: &Part| SUMMARY.contains(part) || *part == Part::Operations;
                 wanted.parts = ALL.into_iter().filter(|part| !is_of_times(part)).collect();
                 let xml = frame::xml("crm_mon", &[], xml(cib, &seen, &wanted)).out;

@@ -10,7 +10,7 @@ use status::live::{LiveInfo, LiveNode};
 
 use client::live::{Live, LiveError};
 
-use super::answer::Answer;
+use super::answer::ToolOutput;
 use super::frame;
 use super::options::{Options, Spec, Takes};
 
@@ -42,20 +42,20 @@ pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).unwrap_or_else(|answer| answer).print()
 }
 
-fn answer(arguments: &[String]) -> Result<Answer, Answer> {
+fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     let options = frame::options(TOOL, arguments, &SPECS, USAGE)?;
     let Some(command) = options.last_of(&COMMANDS) else {
-        return Err(Answer {
+        return Err(ToolOutput {
             err: USAGE.to_owned(),
             code: Some(ExitCode::Usage),
-            ..Answer::default()
+            ..ToolOutput::default()
         });
     };
     let xml = frame::wants_xml(&options)?;
-    let said = match command {
+    let output = match command {
         // The executor passes the node name to resource agents, so no connection is needed.
         "name" => match std::env::var("OCF_RESKEY_CRM_meta_on_node") {
-            Ok(name) if !name.is_empty() && !xml => Ok(Answer::text(format!("{name}\n"))),
+            Ok(name) if !name.is_empty() && !xml => Ok(ToolOutput::text(format!("{name}\n"))),
             _ => info().and_then(|info| describe(command, "", &info, xml.then_some(arguments))),
         },
         "remove" => remove(&options),
@@ -64,16 +64,16 @@ fn answer(arguments: &[String]) -> Result<Answer, Answer> {
             info().and_then(|info| describe(command, id, &info, xml.then_some(arguments)))
         }
     };
-    said.map_err(|answer| frame::failed(TOOL, arguments, xml, answer))
+    output.map_err(|answer| frame::failed(TOOL, arguments, xml, answer))
 }
 
-fn info() -> Result<LiveInfo, Answer> {
+fn info() -> Result<LiveInfo, ToolOutput> {
     Live::connect("crm_node").and_then(|mut live| live.info()).map_err(not_connected)
 }
 
 #[allow(clippy::needless_pass_by_value, reason = "for map_err")]
-fn not_connected(error: LiveError) -> Answer {
-    Answer::fail(error.code(), format!("error: Could not connect to controller: {error}"))
+fn not_connected(error: LiveError) -> ToolOutput {
+    ToolOutput::fail(error.code(), format!("error: Could not connect to controller: {error}"))
 }
 
 /// Formats the result of a node query. If `xml` is `Some`, the output is XML and echoes those
@@ -83,12 +83,12 @@ fn describe(
     id: &str,
     info: &LiveInfo,
     xml: Option<&[String]>,
-) -> Result<Answer, Answer> {
+) -> Result<ToolOutput, ToolOutput> {
     let members = || info.nodes.iter().filter(|node| node.member);
     if let Some(arguments) = xml {
         return Ok(frame::xml(TOOL, arguments, vec![element(command, id, info)?]));
     }
-    Ok(Answer::text(match command {
+    Ok(ToolOutput::text(match command {
         "name" => format!("{}\n", info.local_node),
         "cluster-id" => format!("{}\n", info.local_id),
         "quorum" => format!("{}\n", u8::from(info.quorate)),
@@ -104,15 +104,15 @@ fn describe(
     }))
 }
 
-fn no_node(id: &str) -> Answer {
-    Answer::fail(
+fn no_node(id: &str) -> ToolOutput {
+    ToolOutput::fail(
         ExitCode::NoHost,
         format!("error: this cluster has no node with id {id}; crm_node -l lists them"),
     )
 }
 
 /// Returns the result of a node query as XML in Pacemaker's `crm_node` schema.
-fn element(command: &str, id: &str, info: &LiveInfo) -> Result<Element, Answer> {
+fn element(command: &str, id: &str, info: &LiveInfo) -> Result<Element, ToolOutput> {
     let one = |id: u32, name: &str| {
         Element::new("node-info").with("nodeid", id.to_string()).with("uname", name)
     };
@@ -151,10 +151,10 @@ fn list(nodes: &[LiveNode]) -> String {
 
 /// Removes a node's remaining entries from the CIB. Rejects a node that is active or still in
 /// `corosync.conf`, because it would reappear.
-fn remove(options: &Options) -> Result<Answer, Answer> {
+fn remove(options: &Options) -> Result<ToolOutput, ToolOutput> {
     let name = options.value("remove").unwrap_or_default();
     if !options.has("force") {
-        return Err(Answer::fail(
+        return Err(ToolOutput::fail(
             ExitCode::Usage,
             "The supplied command is considered dangerous.  To prevent accidental destruction of \
              the cluster, the --force flag is required in order to proceed.",
@@ -163,7 +163,7 @@ fn remove(options: &Options) -> Result<Answer, Answer> {
     let info = info()?;
     if let Some(node) = info.nodes.iter().find(|node| node.name == name) {
         let why = if node.member { "is active" } else { "is still in corosync.conf" };
-        return Err(Answer::fail(
+        return Err(ToolOutput::fail(
             ExitCode::Unsafe,
             format!(
                 "error: node {name} {why}; `pcs cluster node remove {name}` takes it out of the \
@@ -178,13 +178,13 @@ fn remove(options: &Options) -> Result<Answer, Answer> {
             xml: Some(Element::new(element).with("uname", name)),
         };
         client::cib_source::Cluster::change(&mut live, &request).map_err(|error| {
-            Answer::fail(
+            ToolOutput::fail(
                 error.code(),
                 format!("error: Could not remove node {name}: {}", error.chain()),
             )
         })?;
     }
-    Ok(Answer::default())
+    Ok(ToolOutput::default())
 }
 
 const USAGE: &str = "\
@@ -256,8 +256,8 @@ mod tests {
             ("list", "<node id=\"2\" name=\"ser2\" state=\"lost\"/>"),
             ("partition", "<node id=\"3\" name=\"ser3\"/>"),
         ] {
-            let said = describe(command, "", &info(), Some(&[])).unwrap().out;
-            assert!(said.contains(text), "{said}");
+            let output = describe(command, "", &info(), Some(&[])).unwrap().out;
+            assert!(output.contains(text), "{output}");
         }
     }
 }

@@ -6,7 +6,7 @@ use model::ExitCode;
 
 use client::tarball;
 
-use super::answer::Answer;
+use super::answer::ToolOutput;
 use super::frame;
 use super::options::{Options, Spec, Takes};
 
@@ -42,7 +42,7 @@ const SPECS: [Spec; 23] = [
 ];
 
 /// The unsupported options, each with its error message.
-const FIXED: [(&str, &str); 6] = [
+const UNSUPPORTED_OPTIONS: [(&str, &str); 6] = [
     ("mask", "secrets are masked in the report, other values can't be named"),
     ("logfile", "the report has the cluster's own logs; add other files to it afterwards"),
     ("analyse", "logs are reported, not analysed; search in them"),
@@ -59,16 +59,16 @@ pub fn run(arguments: &[String], pcs: fn(&[String]) -> i32) -> ExitCode {
     }
 }
 
-fn fail(code: ExitCode, text: impl std::fmt::Display) -> Answer {
-    Answer::fail(code, format!("{TOOL}: {text}"))
+fn fail(code: ExitCode, text: impl std::fmt::Display) -> ToolOutput {
+    ToolOutput::fail(code, format!("{TOOL}: {text}"))
 }
 
-fn report(arguments: &[String], pcs: fn(&[String]) -> i32) -> Result<ExitCode, Answer> {
+fn report(arguments: &[String], pcs: fn(&[String]) -> i32) -> Result<ExitCode, ToolOutput> {
     let options = frame::options(TOOL, arguments, &SPECS, USAGE)?;
     if options.has("features") {
-        return Err(Answer::text("corosync\n"));
+        return Err(ToolOutput::text("corosync\n"));
     }
-    if let Some((_, why)) = FIXED.iter().find(|(name, _)| options.has(name)) {
+    if let Some((_, why)) = UNSUPPORTED_OPTIONS.iter().find(|(name, _)| options.has(name)) {
         return Err(fail(ExitCode::Usage, why));
     }
     let now = jiff::Timestamp::now().to_zoned(exec::local_zone());
@@ -76,8 +76,8 @@ fn report(arguments: &[String], pcs: fn(&[String]) -> i32) -> Result<ExitCode, A
     let Some(from) = options.value("from") else {
         return Err(fail(ExitCode::Usage, "from when? --from \"YYYY-M-D H:M:S\" says it"));
     };
-    let usual = format!("pcmk-{}", now.strftime("%a-%d-%b-%Y"));
-    let destination = destination(&options, &usual)?;
+    let default_name = format!("pcmk-{}", now.strftime("%a-%d-%b-%Y"));
+    let destination = destination(&options, &default_name)?;
     let archive = archive_of(&destination);
     if options.has("as-directory") && destination.exists() {
         return Err(fail(
@@ -100,18 +100,18 @@ fn report(arguments: &[String], pcs: fn(&[String]) -> i32) -> Result<ExitCode, A
         return Ok(ExitCode::from_code(code));
     }
     if options.has("as-directory") {
-        spread(&archive, &destination)?;
+        extract_archive(&archive, &destination)?;
     }
     Ok(ExitCode::Ok)
 }
 
 /// Returns the report's path from `--dest` or the positional argument, without the `.tar.bz2`
 /// suffix.
-fn destination(options: &Options, usual: &str) -> Result<PathBuf, Answer> {
+fn destination(options: &Options, default_name: &str) -> Result<PathBuf, ToolOutput> {
     let words: Vec<&str> =
         options.value("dest").into_iter().chain(options.words.iter().map(String::as_str)).collect();
     match words.as_slice() {
-        [] => Ok(usual.into()),
+        [] => Ok(default_name.into()),
         [one] => Ok(one.strip_suffix(".tar.bz2").unwrap_or(one).into()),
         [_, more @ ..] => {
             Err(fail(ExitCode::Usage, format!("one destination is enough: {}", more.join(" "))))
@@ -134,7 +134,7 @@ fn time(text: &str, today: &str) -> String {
 }
 
 /// Extracts an archive into `directory` and deletes the archive.
-fn spread(archive: &Path, directory: &Path) -> Result<(), Answer> {
+fn extract_archive(archive: &Path, directory: &Path) -> Result<(), ToolOutput> {
     let failed = |path: &Path, error: std::io::Error| {
         fail(ExitCode::CantCreat, format!("`{}` can't be written: {error}", path.display()))
     };

@@ -4,15 +4,15 @@
 use model::ExitCode;
 use pcs::metadata::OptionClass;
 
-use client::by_hand;
+use client::manual_action;
 
-use super::answer::Answer;
+use super::answer::ToolOutput;
 use super::frame;
 use super::options::{Spec, Takes};
-use super::resource_call::{Call, Said, TOOL, fail, library_failure, live, session};
+use super::resource_call::{CommandOutput, Invocation, TOOL, fail, library_failure, live, session};
 use super::{
     list_options as lists, resource_agents, resource_by_hand, resource_digests, resource_history,
-    resource_parameters, resource_places, resource_queries, resource_relations,
+    resource_move, resource_parameters, resource_queries, resource_relations,
 };
 
 const SPECS: [Spec; 71] = [
@@ -28,7 +28,7 @@ const SPECS: [Spec; 71] = [
     ('O', "list-operations", Takes::Nothing),
     ('o', "list-all-operations", Takes::Nothing),
     (' ', "list-standards", Takes::Nothing),
-    (' ', "list-ocf-providers", Takes::Maybe),
+    (' ', "list-ocf-providers", Takes::Optional),
     (' ', "list-agents", Takes::Value),
     (' ', "list-ocf-alternatives", Takes::Value),
     (' ', "show-metadata", Takes::Value),
@@ -40,7 +40,7 @@ const SPECS: [Spec; 71] = [
     ('a', "constraints", Takes::Nothing),
     ('A', "stack", Takes::Nothing),
     ('Y', "why", Takes::Nothing),
-    (' ', "validate", Takes::Maybe),
+    (' ', "validate", Takes::Optional),
     ('C', "cleanup", Takes::Nothing),
     ('R', "refresh", Takes::Nothing),
     ('P', "reprobe", Takes::Nothing),
@@ -63,7 +63,7 @@ const SPECS: [Spec; 71] = [
     (' ', "force-stop", Takes::Nothing),
     (' ', "force-start", Takes::Nothing),
     (' ', "force-promote", Takes::Nothing),
-    (' ', "force-check", Takes::Maybe),
+    (' ', "force-check", Takes::Optional),
     ('N', "node", Takes::Value),
     ('H', "host-uname", Takes::Value),
     (' ', "recursive", Takes::Nothing),
@@ -136,25 +136,25 @@ pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).unwrap_or_else(|answer| answer).print()
 }
 
-fn answer(arguments: &[String]) -> Result<Answer, Answer> {
+fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     let options = frame::options(TOOL, arguments, &SPECS, super::resource_usage::USAGE)?;
     let xml = frame::wants_xml(&options)?;
     let command = options.last_of(&COMMANDS).unwrap_or("list");
     let takes_pairs =
-        matches!(command, "validate" | "digests") || by_hand::action(command).is_some();
+        matches!(command, "validate" | "digests") || manual_action::action(command).is_some();
     if !options.words.is_empty() && !takes_pairs {
         let answer =
             fail(ExitCode::Usage, format!("non-option words: {}", options.words.join(" ")));
         return Err(frame::failed(TOOL, arguments, xml, answer));
     }
-    let mut call = Call::new(options);
-    let said = dispatch(&mut call, command)
+    let mut call = Invocation::new(options);
+    let output = dispatch(&mut call, command)
         .map_err(|answer| frame::failed(TOOL, arguments, xml, answer))?;
-    let answer = Answer { out: said.text, err: said.remark, code: said.code };
-    Ok(if xml { frame::with_status(TOOL, arguments, said.xml, answer) } else { answer })
+    let answer = ToolOutput { out: output.text, err: output.stderr, code: output.code };
+    Ok(if xml { frame::with_status(TOOL, arguments, output.xml, answer) } else { answer })
 }
 
-fn dispatch(call: &mut Call, command: &str) -> Result<Said, Answer> {
+fn dispatch(call: &mut Invocation, command: &str) -> Result<CommandOutput, ToolOutput> {
     match command {
         "list" => resource_queries::list(call),
         "list-raw" => resource_queries::names(call),
@@ -165,8 +165,8 @@ fn dispatch(call: &mut Call, command: &str) -> Result<Said, Answer> {
         "why" => resource_queries::why(call),
         "list-operations" => resource_history::operations(call, false),
         "list-all-operations" => resource_history::operations(call, true),
-        "cleanup" => resource_history::forget(call, true),
-        "refresh" | "reprobe" => resource_history::forget(call, false),
+        "cleanup" => resource_history::clean_up(call, true),
+        "refresh" | "reprobe" => resource_history::clean_up(call, false),
         "fail" => resource_history::fail_resource(call),
         "constraints" => resource_relations::constraints(call, false),
         "stack" => resource_relations::constraints(call, true),
@@ -180,22 +180,22 @@ fn dispatch(call: &mut Call, command: &str) -> Result<Said, Answer> {
         "set-parameter" => resource_parameters::set(call),
         "set-property" => resource_parameters::set_property(call),
         "delete-parameter" => resource_parameters::delete(call),
-        "move" => resource_places::prefer(call),
-        "ban" => resource_places::ban(call),
-        "clear" | "un-move" => resource_places::clear(call),
+        "move" => resource_move::prefer(call),
+        "ban" => resource_move::ban(call),
+        "clear" | "un-move" => resource_move::clear(call),
         "delete" => resource_parameters::delete_resource(call),
         "restart" => resource_parameters::restart(call),
         "wait" => wait(call),
         "digests" => resource_digests::run(call),
         "validate" => resource_by_hand::validate(call),
-        other => match by_hand::action(other) {
+        other => match manual_action::action(other) {
             Some(action) => resource_by_hand::force(call, other, action),
             None => Err(fail(ExitCode::Software, format!("--{other} is no command"))),
         },
     }
 }
 
-fn list_options(call: &Call) -> Result<Said, Answer> {
+fn list_options(call: &Invocation) -> Result<CommandOutput, ToolOutput> {
     let class = match call.options.value("list-options") {
         Some("primitive") => OptionClass::Primitive,
         Some("fencing") => OptionClass::Fencing,
@@ -207,20 +207,20 @@ fn list_options(call: &Call) -> Result<Said, Answer> {
             return Err(fail(ExitCode::Usage, text));
         }
     };
-    Ok(Said {
+    Ok(CommandOutput {
         xml: vec![lists::xml(class)],
-        ..Said::text(lists::text(class, call.options.has("all")))
+        ..CommandOutput::text(lists::text(class, call.options.has("all")))
     })
 }
 
 /// Waits until the cluster is idle. Returns immediately for a CIB file.
-fn wait(call: &mut Call) -> Result<Said, Answer> {
-    let patience = call.patience()?.unwrap_or(admin::DEFAULT_WAIT_TIMEOUT);
+fn wait(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
+    let timeout = call.timeout()?.unwrap_or(admin::DEFAULT_WAIT_TIMEOUT);
     if !call.is_live()? {
-        return Ok(Said::default());
+        return Ok(CommandOutput::default());
     }
-    match session().wait(patience) {
-        Ok(()) => return Ok(Said::default()),
+    match session().wait(timeout) {
+        Ok(()) => return Ok(CommandOutput::default()),
         Err(admin::Error::Timeout) => {}
         Err(error) => return Err(library_failure(&error)),
     }
@@ -230,7 +230,7 @@ fn wait(call: &mut Call) -> Result<Said, Answer> {
         ExitCode::Timeout,
         format!(
             "the cluster was still busy after {} s{}\nError performing operation: {}",
-            patience.as_secs_f32(),
+            timeout.as_secs_f32(),
             pending.concat(),
             ExitCode::Timeout
         ),

@@ -12,7 +12,7 @@ use pcs::rule_effect::{self, Effect};
 
 use client::cib_source::CibSource;
 
-use super::answer::{self, Answer};
+use super::answer::{self, ToolOutput};
 use super::frame;
 use super::options::{Options, Spec, Takes};
 
@@ -35,11 +35,11 @@ pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).unwrap_or_else(|answer| answer).print()
 }
 
-fn fail(code: ExitCode, text: impl std::fmt::Display) -> Answer {
-    Answer::fail(code, format!("{TOOL}: {text}"))
+fn fail(code: ExitCode, text: impl std::fmt::Display) -> ToolOutput {
+    ToolOutput::fail(code, format!("{TOOL}: {text}"))
 }
 
-fn answer(arguments: &[String]) -> Result<Answer, Answer> {
+fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     let options = frame::options(TOOL, arguments, &SPECS, USAGE)?;
     let xml = frame::wants_xml(&options)?;
     if !options.has("check") {
@@ -50,41 +50,41 @@ fn answer(arguments: &[String]) -> Result<Answer, Answer> {
     if rules.is_empty() {
         return Err(fail(ExitCode::Usage, "--check requires use of --rule="));
     }
-    let present = clock::here();
+    let present = clock::local_now();
     let now = match options.value("date") {
         None => present,
         Some(text) => status::typed_time::moment(text, present)
             .ok_or_else(|| fail(ExitCode::DataErr, format!("Invalid date specified: '{text}'")))?,
     };
     let document = document(&options)?;
-    let mut said = Answer::default();
+    let mut output = ToolOutput::default();
     let mut elements = Vec::new();
     for id in rules {
         let checked = check(&document, id, now);
         let code = match &checked {
-            Ok(effect) => told(*effect).0,
+            Ok(effect) => describe_effect(*effect).0,
             Err((code, _)) => *code,
         };
         let _infallible = match &checked {
             // A `date_spec` rule recurs, so it is not described as "still in effect".
-            Ok(Effect::Within) if asks_calendar(&document, id) => {
-                writeln!(said.out, "Rule {id} satisfies conditions")
+            Ok(Effect::Within) if has_date_spec(&document, id) => {
+                writeln!(output.out, "Rule {id} satisfies conditions")
             }
-            Ok(effect) => writeln!(said.out, "Rule {id} {}", told(*effect).1),
+            Ok(effect) => writeln!(output.out, "Rule {id} {}", describe_effect(*effect).1),
             Err((_, why)) => {
-                writeln!(said.err, "Could not determine whether rule {id} is in effect: {why}")
+                writeln!(output.err, "Could not determine whether rule {id} is in effect: {why}")
             }
         };
         elements.push(
             Element::new("rule-check").with("rule-id", id).with("rc", code.code().to_string()),
         );
         // With several rules, the last one determines the exit status.
-        said.code = Some(code);
+        output.code = Some(code);
     }
-    Ok(if xml { frame::with_status(TOOL, arguments, elements, said) } else { said })
+    Ok(if xml { frame::with_status(TOOL, arguments, elements, output) } else { output })
 }
 
-fn document(options: &Options) -> Result<Element, Answer> {
+fn document(options: &Options) -> Result<Element, ToolOutput> {
     if options.value("xml-text") == Some("-") {
         let pipe = Options::parse(&["-p".to_owned()], &[('p', "xml-pipe", Takes::Nothing)]);
         let read = pipe.ok().and_then(|pipe| answer::xml_input(&pipe));
@@ -102,7 +102,7 @@ fn document(options: &Options) -> Result<Element, Answer> {
 }
 
 /// Returns the exit status and the message for a rule's state.
-fn told(effect: Effect) -> (ExitCode, &'static str) {
+fn describe_effect(effect: Effect) -> (ExitCode, &'static str) {
     match effect {
         Effect::Before => (ExitCode::NotYetInEffect, "has not yet taken effect"),
         Effect::Within => (ExitCode::Ok, "is still in effect"),
@@ -115,7 +115,7 @@ fn find<'a>(document: &'a Element, id: &str) -> Option<&'a Element> {
     document.descendants().find(|element| element.name() == "rule" && element.id() == Some(id))
 }
 
-fn asks_calendar(document: &Element, id: &str) -> bool {
+fn has_date_spec(document: &Element, id: &str) -> bool {
     let mut expressions = find(document, id).into_iter().flat_map(Element::children);
     expressions.any(|expression| expression.get("operation") == Some("date_spec"))
 }

@@ -9,7 +9,7 @@ use model::ExitCode;
 
 use client::cib_source::{self, CibSource, SourceError};
 
-use super::answer::{Answer, VERSION};
+use super::answer::{ToolOutput, VERSION};
 use super::options::{Options, Spec, Takes};
 use super::patch_text;
 
@@ -54,21 +54,21 @@ pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).print()
 }
 
-fn answer(arguments: &[String]) -> Answer {
+fn answer(arguments: &[String]) -> ToolOutput {
     let options = match Options::parse(arguments, &SPECS) {
         Ok(options) => options,
         Err(error) => return usage(&format!("crm_shadow: {error}\n")),
     };
     if options.has("help") {
-        return Answer::text(USAGE);
+        return ToolOutput::text(USAGE);
     }
     if options.has("version") {
-        return Answer::text(VERSION);
+        return ToolOutput::text(VERSION);
     }
     let Some(command) = options.last_of(&COMMANDS) else { return usage("") };
     let done = match command {
         "create" | "create-empty" | "reset" | "switch" => {
-            begin(command, &options).and_then(|text| enter(&options, command, text))
+            prepare_shadow(command, &options).and_then(|text| enter(&options, command, text))
         }
         "commit" => commit(&options),
         "delete" => delete(&options),
@@ -77,27 +77,31 @@ fn answer(arguments: &[String]) -> Answer {
     done.unwrap_or_else(|answer| answer)
 }
 
-type Done = Result<Answer, Answer>;
+type Done = Result<ToolOutput, ToolOutput>;
 
-fn usage(first: &str) -> Answer {
-    Answer { err: format!("{first}{USAGE}"), code: Some(ExitCode::Usage), ..Answer::default() }
+fn usage(first: &str) -> ToolOutput {
+    ToolOutput {
+        err: format!("{first}{USAGE}"),
+        code: Some(ExitCode::Usage),
+        ..ToolOutput::default()
+    }
 }
 
-fn failed(error: &SourceError) -> Answer {
-    Answer::fail(error.code(), error.chain())
+fn failed(error: &SourceError) -> ToolOutput {
+    ToolOutput::fail(error.code(), error.chain())
 }
 
-fn active() -> Result<String, Answer> {
+fn active() -> Result<String, ToolOutput> {
     std::env::var("CIB_shadow")
         .ok()
         .filter(|name| !name.is_empty())
-        .ok_or_else(|| Answer::fail(ExitCode::NoSuch, "No active shadow configuration defined"))
+        .ok_or_else(|| ToolOutput::fail(ExitCode::NoSuch, "No active shadow configuration defined"))
 }
 
 /// Validates a shadow name. The name becomes part of a file name, so it must not contain `/`.
-fn checked(name: &str) -> Result<&str, Answer> {
+fn validate_name(name: &str) -> Result<&str, ToolOutput> {
     if name.is_empty() || name.contains('/') {
-        return Err(Answer::fail(
+        return Err(ToolOutput::fail(
             ExitCode::Usage,
             format!(
                 "`{name}` can't be the name of a shadow instance; use letters, digits, `-` and `_`"
@@ -108,11 +112,14 @@ fn checked(name: &str) -> Result<&str, Answer> {
 }
 
 /// Opens the CIB from which shadow copies are made: `CIB_file`, or else the live cluster.
-fn real() -> Result<CibSource, Answer> {
+fn open_real_cib() -> Result<CibSource, ToolOutput> {
     match std::env::var_os("CIB_file").filter(|file| !file.is_empty()) {
         Some(file) => Ok(CibSource::File(file.into())),
         None => cib_source::connect().map(CibSource::Live).map_err(|error| {
-            Answer::fail(error.code(), format!("Could not connect to the CIB: {}", error.chain()))
+            ToolOutput::fail(
+                error.code(),
+                format!("Could not connect to the CIB: {}", error.chain()),
+            )
         }),
     }
 }
@@ -121,39 +128,39 @@ fn on_active(command: &str) -> Done {
     let name = active()?;
     let path = cib_source::shadow_path(&name);
     if command == "which" {
-        return Ok(Answer::text(format!("{name}\n")));
+        return Ok(ToolOutput::text(format!("{name}\n")));
     }
     if command == "file" {
-        return Ok(Answer::text(format!("{}\n", path.display())));
+        return Ok(ToolOutput::text(format!("{}\n", path.display())));
     }
     let shadow = cib_source::read(&path).map_err(|_| not_there(&name, &path))?;
     match command {
-        "display" => Ok(Answer::text(shadow.to_xml())),
+        "display" => Ok(ToolOutput::text(shadow.to_xml())),
         "diff" => {
-            let now = real()?.query().map_err(|error| failed(&error))?;
+            let now = open_real_cib()?.query().map_err(|error| failed(&error))?;
             let patchset = patch::diff(&now, &shadow);
             if patch::is_empty(&patchset) {
-                return Ok(Answer::default());
+                return Ok(ToolOutput::default());
             }
             let out = patch_text::render(&patchset);
-            Ok(Answer { out, code: Some(ExitCode::Error), ..Answer::default() })
+            Ok(ToolOutput { out, code: Some(ExitCode::Error), ..ToolOutput::default() })
         }
         _ => edit_in_editor(&path),
     }
 }
 
-fn not_there(name: &str, path: &Path) -> Answer {
+fn not_there(name: &str, path: &Path) -> ToolOutput {
     let why = match std::fs::metadata(path) {
         Err(error) => super::crm_error::text_of(&error),
         Ok(_) => "it holds no configuration".to_owned(),
     };
-    Answer::fail(ExitCode::NoSuch, format!("Could not access shadow instance '{name}': {why}"))
+    ToolOutput::fail(ExitCode::NoSuch, format!("Could not access shadow instance '{name}': {why}"))
 }
 
 fn edit_in_editor(path: &Path) -> Done {
     let editor = ["EDITOR", "VISUAL"].iter().find_map(|name| std::env::var(name).ok());
     let Some(editor) = editor.filter(|editor| !editor.trim().is_empty()) else {
-        return Err(Answer::fail(
+        return Err(ToolOutput::fail(
             ExitCode::NotConfigured,
             "No value for EDITOR defined; set it to the name of your editor",
         ));
@@ -162,17 +169,17 @@ fn edit_in_editor(path: &Path) -> Done {
     let mut words = editor.split_whitespace();
     let program = words.next().unwrap_or_default();
     match Command::new(program).args(words).arg(path).status() {
-        Ok(status) if status.success() => Ok(Answer::default()),
-        Ok(status) => Err(Answer::fail(ExitCode::OsErr, format!("{editor} failed: {status}"))),
+        Ok(status) if status.success() => Ok(ToolOutput::default()),
+        Ok(status) => Err(ToolOutput::fail(ExitCode::OsErr, format!("{editor} failed: {status}"))),
         Err(error) => {
-            Err(Answer::fail(ExitCode::OsErr, format!("could not start {editor}: {error}")))
+            Err(ToolOutput::fail(ExitCode::OsErr, format!("could not start {editor}: {error}")))
         }
     }
 }
 
 /// Creates, resets or selects a shadow copy, and returns the message to print.
-fn begin(command: &'static str, options: &Options) -> Result<String, Answer> {
-    let name = checked(options.value(command).unwrap_or_default())?;
+fn prepare_shadow(command: &'static str, options: &Options) -> Result<String, ToolOutput> {
+    let name = validate_name(options.value(command).unwrap_or_default())?;
     let path = cib_source::shadow_path(name);
     let store = |document: &cib::Element| {
         if let Some(directory) = path.parent() {
@@ -180,10 +187,10 @@ fn begin(command: &'static str, options: &Options) -> Result<String, Answer> {
             let _made_or_there = std::fs::create_dir_all(directory);
         }
         cib_source::write(&path, document)
-            .map_err(|error| Answer::fail(ExitCode::CantCreat, error.chain()))
+            .map_err(|error| ToolOutput::fail(ExitCode::CantCreat, error.chain()))
     };
     if matches!(command, "create" | "create-empty") && path.exists() && !options.has("force") {
-        return Err(Answer::fail(
+        return Err(ToolOutput::fail(
             ExitCode::CantCreat,
             format!(
                 "A shadow instance '{name}' already exists.\n  To prevent accidental destruction \
@@ -191,7 +198,7 @@ fn begin(command: &'static str, options: &Options) -> Result<String, Answer> {
             ),
         ));
     }
-    let mut said = String::new();
+    let mut message = String::new();
     match command {
         "create-empty" => {
             let mut document = edit::empty();
@@ -199,25 +206,25 @@ fn begin(command: &'static str, options: &Options) -> Result<String, Answer> {
                 document.set("validate-with", schema);
             }
             let schema = document.get("validate-with").unwrap_or_default();
-            said = format!("Created new {schema} configuration\n");
+            message = format!("Created new {schema} configuration\n");
             store(&document)?;
         }
         "create" | "reset" => {
             if command == "reset" && !path.exists() && !options.has("force") {
                 return Err(not_there(name, &path));
             }
-            store(&real()?.query().map_err(|error| failed(&error))?)?;
+            store(&open_real_cib()?.query().map_err(|error| failed(&error))?)?;
         }
         _ if !path.exists() => return Err(not_there(name, &path)),
         _ => {}
     }
-    Ok(said)
+    Ok(message)
 }
 
 /// Starts a shell that uses the shadow copy, or prints instructions with `--batch`.
-fn enter(options: &Options, command: &'static str, said: String) -> Done {
+fn enter(options: &Options, command: &'static str, message: String) -> Done {
     let name = options.value(command).unwrap_or_default();
-    let mut out = said + "Setting up shadow instance\n";
+    let mut out = message + "Setting up shadow instance\n";
     if options.has("batch") {
         out += match command {
             "switch" => {
@@ -227,28 +234,28 @@ fn enter(options: &Options, command: &'static str, said: String) -> Done {
                 "A new shadow instance was created.  To begin using it paste the following into your shell:\n"
             }
         };
-        return Ok(Answer::text(format!("{out}  CIB_shadow={name} ; export CIB_shadow\n")));
+        return Ok(ToolOutput::text(format!("{out}  CIB_shadow={name} ; export CIB_shadow\n")));
     }
     let shell = std::env::var("SHELL").ok().filter(|shell| !shell.is_empty());
     let shell = shell.unwrap_or_else(|| "/bin/sh".to_owned());
-    Answer::text(format!("{out}Type Ctrl-D to exit the crm_shadow shell\n")).print();
+    ToolOutput::text(format!("{out}Type Ctrl-D to exit the crm_shadow shell\n")).print();
     let status = Command::new(&shell)
         .env("CIB_shadow", name)
         .env("PS1", format!("shadow[{name}] # "))
         .status();
     match status {
-        Ok(_) => Ok(Answer::default()),
+        Ok(_) => Ok(ToolOutput::default()),
         Err(error) => {
-            Err(Answer::fail(ExitCode::OsErr, format!("could not start {shell}: {error}")))
+            Err(ToolOutput::fail(ExitCode::OsErr, format!("could not start {shell}: {error}")))
         }
     }
 }
 
-fn forced(options: &Options) -> Result<(), Answer> {
+fn require_force(options: &Options) -> Result<(), ToolOutput> {
     if options.has("force") {
         return Ok(());
     }
-    Err(Answer::fail(
+    Err(ToolOutput::fail(
         ExitCode::Usage,
         "The supplied command is considered dangerous.  To prevent accidental destruction of the \
          cluster, the --force flag is required in order to proceed.",
@@ -256,46 +263,49 @@ fn forced(options: &Options) -> Result<(), Answer> {
 }
 
 /// Returns a reminder to unset `CIB_shadow` if it still names this shadow copy.
-fn farewell(name: &str) -> Answer {
+fn unset_reminder(name: &str) -> ToolOutput {
     if std::env::var("CIB_shadow").is_ok_and(|active| active == name) {
-        Answer::text(
+        ToolOutput::text(
             "Please remember to unset the CIB_shadow variable by pasting the following into your \
              shell:\n  unset CIB_shadow\n",
         )
     } else {
-        Answer::default()
+        ToolOutput::default()
     }
 }
 
 fn commit(options: &Options) -> Done {
-    forced(options)?;
-    let name = checked(options.value("commit").unwrap_or_default())?;
+    require_force(options)?;
+    let name = validate_name(options.value("commit").unwrap_or_default())?;
     let path = cib_source::shadow_path(name);
     let shadow = cib_source::read(&path).map_err(|_| not_there(name, &path))?;
     let request = if options.has("all") {
         Request::Replace { target: Target::Document, xml: shadow }
     } else {
         let configuration = shadow.child("configuration").cloned().ok_or_else(|| {
-            Answer::fail(ExitCode::Config, format!("shadow instance '{name}' has no configuration"))
+            ToolOutput::fail(
+                ExitCode::Config,
+                format!("shadow instance '{name}' has no configuration"),
+            )
         })?;
         Request::Replace { target: Target::Section("configuration".into()), xml: configuration }
     };
-    let sent = real()?.send(&request);
+    let sent = open_real_cib()?.send(&request);
     sent.map_err(|error| {
         let why = error.chain();
         let text = format!("Could not commit shadow instance '{name}' to the CIB: {why}");
-        Answer::fail(error.code(), text)
+        ToolOutput::fail(error.code(), text)
     })?;
-    Ok(farewell(name))
+    Ok(unset_reminder(name))
 }
 
 fn delete(options: &Options) -> Done {
-    forced(options)?;
-    let name = checked(options.value("delete").unwrap_or_default())?;
+    require_force(options)?;
+    let name = validate_name(options.value("delete").unwrap_or_default())?;
     match std::fs::remove_file(cib_source::shadow_path(name)) {
-        Ok(()) => Ok(farewell(name)),
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(farewell(name)),
-        Err(error) => Err(Answer::fail(
+        Ok(()) => Ok(unset_reminder(name)),
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(unset_reminder(name)),
+        Err(error) => Err(ToolOutput::fail(
             ExitCode::OsErr,
             format!("Could not remove shadow instance '{name}': {error}"),
         )),

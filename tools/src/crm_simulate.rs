@@ -12,7 +12,7 @@ use status::{clock, typed_time};
 
 use client::cib_source::{self, CibSource};
 
-use super::answer::{Answer, VERSION, xml_input};
+use super::answer::{ToolOutput, VERSION, xml_input};
 use super::options::{Options, Spec, Takes};
 use super::simulate_events::{self, inject, specs};
 use super::{frame, simulate_memory, simulate_profile, simulate_xml};
@@ -107,18 +107,18 @@ pub(crate) fn run(arguments: &[String]) -> ExitCode {
     let options = match Options::parse(arguments, &SPECS) {
         Ok(options) => options,
         Err(error) => {
-            return Answer::fail(ExitCode::Usage, format!("crm_simulate: {error}")).print();
+            return ToolOutput::fail(ExitCode::Usage, format!("crm_simulate: {error}")).print();
         }
     };
     if options.has("help") || options.has("help-all") {
-        return Answer::text(HELP).print();
+        return ToolOutput::text(HELP).print();
     }
     if options.has("version") {
-        return Answer::text(VERSION).print();
+        return ToolOutput::text(VERSION).print();
     }
     match answer(&options, arguments) {
         Ok(answer) => answer.print(),
-        Err((code, text)) => Answer::fail(code, format!("crm_simulate: {text}")).print(),
+        Err((code, text)) => ToolOutput::fail(code, format!("crm_simulate: {text}")).print(),
     }
 }
 
@@ -136,12 +136,12 @@ fn input(options: &Options) -> Result<Element, Failure> {
             source.query().map_err(|e| (e.code(), e.chain()))?
         }
     };
-    usable(document, options.value("xml-file").unwrap_or("the input"))
+    upgrade_input(document, options.value("xml-file").unwrap_or("the input"))
 }
 
 /// Checks that `document` is a CIB and upgrades it to the current schema. `from` names the source
 /// in error messages.
-pub(crate) fn usable(document: Element, from: &str) -> Result<Element, Failure> {
+pub(crate) fn upgrade_input(document: Element, from: &str) -> Result<Element, Failure> {
     if document.name() != "cib" {
         let text = format!("{from} is not a CIB: it holds <{}>, not <cib>", document.name());
         return Err((ExitCode::NoInput, text));
@@ -184,11 +184,11 @@ fn is_live(options: &Options) -> bool {
 }
 
 /// The options that name an output file.
-const STORED: [&str; 4] = ["save-input", "save-output", "save-graph", "save-dotfile"];
+const SAVE_OPTIONS: [&str; 4] = ["save-input", "save-output", "save-graph", "save-dotfile"];
 
 /// Returns the current or `--set-datetime` time, and the scheduler options from the command line.
 fn scheduler(options: &Options) -> Result<(WallTime, pengine::Options), Failure> {
-    let here = clock::here();
+    let here = clock::local_now();
     let given = match options.value("set-datetime") {
         Some(text) => Some(typed_time::moment(text, here).ok_or_else(|| {
             (ExitCode::Usage, format!("`{text}` is no time; use {}", typed_time::EXAMPLES))
@@ -216,29 +216,32 @@ fn scheduler(options: &Options) -> Result<(WallTime, pengine::Options), Failure>
 
 /// Adds the local UTC offset at the CIB's `execution-date` to the scheduler options, unless they
 /// already have an offset.
-pub(crate) fn local(scheduler: pengine::Options, document: &Element) -> pengine::Options {
+pub(crate) fn with_local_offset(
+    scheduler: pengine::Options,
+    document: &Element,
+) -> pengine::Options {
     let its_own = || execution_date(document).and_then(clock::offset_at);
     pengine::Options { now_offset: scheduler.now_offset.or_else(its_own), ..scheduler }
 }
 
-fn answer(options: &Options, arguments: &[String]) -> Result<Answer, Failure> {
+fn answer(options: &Options, arguments: &[String]) -> Result<ToolOutput, Failure> {
     let format = Format::of(options)?;
     if options.has("in-place") && !options.has("xml-file") {
         return Err((ExitCode::Usage, "--in-place needs --xml-file".to_owned()));
     }
     if format != Format::Text
-        && let Some(name) = STORED.iter().find(|name| options.value(name) == Some("-"))
+        && let Some(name) = SAVE_OPTIONS.iter().find(|name| options.value(name) == Some("-"))
     {
         let text = format!("--{name}=- goes with --output-as=text only; name a file");
         return Err((ExitCode::Usage, text));
     }
     let (now, scheduler) = scheduler(options)?;
-    let mut said = Said::new(format);
+    let mut output = SimulationOutput::new(format);
     if let Some(directory) = options.value("profile") {
         let timings = simulate_profile::timings(directory, options, now, &scheduler)?;
-        said.text = simulate_profile::text(&timings);
-        said.parts.push(simulate_profile::xml(&timings));
-        return finish(said, Answer::default(), "", options, arguments);
+        output.text = simulate_profile::text(&timings);
+        output.parts.push(simulate_profile::xml(&timings));
+        return finish(output, ToolOutput::default(), "", options, arguments);
     }
     // Skip the destructor: the process exits soon, and freeing a large CIB takes as long as
     // scheduling.
@@ -252,7 +255,7 @@ fn answer(options: &Options, arguments: &[String]) -> Result<Answer, Failure> {
     if plans {
         simulate_memory::check(&document, simulate).map_err(|text| (ExitCode::Error, text))?;
     }
-    let scheduler = local(scheduler, &document);
+    let scheduler = with_local_offset(scheduler, &document);
     let mut warnings = String::new();
     if document.get("validate-with") == Some("none") {
         warnings.push_str("Schema validation of configuration is disabled (support for validate-with set to \"none\" is deprecated and will be removed in a future release)\n");
@@ -261,7 +264,7 @@ fn answer(options: &Options, arguments: &[String]) -> Result<Answer, Failure> {
     let mut err = String::new();
     if !quiet {
         let status = pengine::status::read(&document, now, &scheduler);
-        let out = &mut said.text;
+        let out = &mut output.text;
         out.push_str(&effective_date(&document, &scheduler, options));
         out.push_str(&status::status_text::maintenance_banner(&status));
         let line = status::status_text::instances_line(&status);
@@ -272,42 +275,48 @@ fn answer(options: &Options, arguments: &[String]) -> Result<Answer, Failure> {
         out.push_str(&status::status_text::lists(&status));
         out.push_str(&details(&document, &status, options));
     }
-    said.status("cluster_status", &document, now, &scheduler, options);
+    output.status("cluster_status", &document, now, &scheduler, options);
     let known = match options.has("op-inject") {
         true => simulation::known(&pengine::status::read(&document, now, &scheduler)),
-        false => simulation::Known::new(),
+        false => simulation::AgentsByResource::new(),
     };
     let events = inject(&mut document, options, &known, &mut err)?;
     if !events.is_empty() {
-        said.parts.push(simulate_events::xml(&events));
+        output.parts.push(simulate_events::xml(&events));
         if !quiet {
-            said.text.push_str("\nPerforming Requested Modifications:\n");
+            output.text.push_str("\nPerforming Requested Modifications:\n");
             for event in &events {
-                said.text.push_str(&format!("{}\n", event.text()));
+                output.text.push_str(&format!("{}\n", event.text()));
             }
-            said.text.push_str(&effective_date(&document, &scheduler, options));
+            output.text.push_str(&effective_date(&document, &scheduler, options));
         }
     }
     if let Some(path) = options.value("save-input") {
-        said.store(path, &document.to_xml())?;
+        output.store(path, &document.to_xml())?;
     }
     if !plans {
         if let Some(path) = options.value("save-output") {
-            said.store(path, &document.to_xml())?;
+            output.store(path, &document.to_xml())?;
         }
-        return finish(said, Answer { err, ..Answer::default() }, &warnings, options, arguments);
+        return finish(
+            output,
+            ToolOutput { err, ..ToolOutput::default() },
+            &warnings,
+            options,
+            arguments,
+        );
     }
     if !quiet {
-        said.text.push('\n');
+        output.text.push('\n');
     }
     let mut code = None;
     let mut plan =
-        ManuallyDrop::new(plan(&document, now, &scheduler, options, simulate, &mut said)?);
+        ManuallyDrop::new(plan(&document, now, &scheduler, options, simulate, &mut output)?);
     let (scores, utilization) = (options.has("show-scores"), options.has("show-utilization"));
     if scores || utilization {
         let lines = listing(&plan);
-        said.parts.push(simulate_xml::scores(&lines, scores, utilization));
-        let out = &mut said.text;
+        output.parts.push(simulate_xml::scores(&lines, scores, utilization));
+        let out = &mut output.text;
         if !quiet {
             out.push_str(match (scores, utilization) {
                 (true, true) => "Assignment Scores and Utilization Information:\n",
@@ -323,15 +332,15 @@ fn answer(options: &Options, arguments: &[String]) -> Result<Answer, Failure> {
             out.push('\n');
         }
     }
-    said.parts.push(simulate_xml::actions(&plan.report.actions));
+    output.parts.push(simulate_xml::actions(&plan.report.actions));
     if !quiet {
-        said.text.push_str("Transition Summary:\n");
+        output.text.push_str("Transition Summary:\n");
         for action in &plan.report.actions {
-            said.text.push_str(&format!("  * {}\n", action.line));
+            output.text.push_str(&format!("  * {}\n", action.line));
         }
     }
     if let Some(path) = options.value("save-dotfile") {
-        said.store(path, &plan.dot)?;
+        output.store(path, &plan.dot)?;
     }
     if let Some(tree) = plan.graph.take() {
         let graph = TransitionGraph::from_xml(&tree)
@@ -341,14 +350,14 @@ fn answer(options: &Options, arguments: &[String]) -> Result<Answer, Failure> {
         let failures = specs(options, "op-fail")?;
         let known = simulation::known(&pengine::status::read(&document, now, &scheduler));
         let outcome = simulation::execute(graph, &mut document, &failures, &known);
-        said.parts.push(simulate_xml::transition(&outcome.steps));
+        output.parts.push(simulate_xml::transition(&outcome.steps));
         if !outcome.complete {
             err.push_str("Transition failed: terminated\nAn invalid transition was produced\n");
             code = Some(ExitCode::Error);
         }
-        said.status("revised_cluster_status", &document, now, &scheduler, options);
+        output.status("revised_cluster_status", &document, now, &scheduler, options);
         if !quiet {
-            let out = &mut said.text;
+            let out = &mut output.text;
             out.push_str("\nExecuting Cluster Transition:\n");
             for step in &outcome.steps {
                 out.push_str(&format!("{}\n", step.text()));
@@ -356,7 +365,7 @@ fn answer(options: &Options, arguments: &[String]) -> Result<Answer, Failure> {
             let mut revised = pengine::status::read(&document, now, &scheduler);
             // Operations that were pending before the simulation do not belong in the revised
             // status.
-            revised.resources.iter_mut().for_each(pengine::status::ResourceStatus::forget_pending);
+            revised.resources.iter_mut().for_each(pengine::status::ResourceStatus::clear_pending);
             out.push_str(&effective_date(&document, &scheduler, options));
             out.push_str("\nRevised Cluster Status:\n");
             out.push_str(&status::status_text::lists(&revised));
@@ -364,12 +373,12 @@ fn answer(options: &Options, arguments: &[String]) -> Result<Answer, Failure> {
         }
     }
     if let Some(path) = options.value("save-output") {
-        said.store(path, &document.to_xml())?;
+        output.store(path, &document.to_xml())?;
     }
     if let Some(path) = options.value("xml-file").filter(|_| options.has("in-place")) {
         cib_source::write(Path::new(path), &document).map_err(|e| (e.code(), e.chain()))?;
     }
-    finish(said, Answer { err, code, ..Answer::default() }, &warnings, options, arguments)
+    finish(output, ToolOutput { err, code, ..ToolOutput::default() }, &warnings, options, arguments)
 }
 
 /// Merges the score and utilization lines in the order in which the scheduler produced them.
@@ -393,12 +402,12 @@ fn plan(
     scheduler: &pengine::Options,
     options: &Options,
     simulate: bool,
-    said: &mut Said,
+    output: &mut SimulationOutput,
 ) -> Result<pengine::Plan<Option<Element>>, Failure> {
     let path = options.value("save-graph");
     if simulate || path == Some("-") {
         return pengine::schedule(document, now, scheduler).try_map(|graph| {
-            path.map_or(Ok(()), |path| said.store(path, &graph.to_xml()))?;
+            path.map_or(Ok(()), |path| output.store(path, &graph.to_xml()))?;
             Ok(simulate.then_some(graph))
         });
     }
@@ -443,7 +452,7 @@ fn details(document: &Element, status: &pengine::status::Status, options: &Optio
 
 /// The accumulated output, as text and as XML.
 #[derive(Debug)]
-struct Said {
+struct SimulationOutput {
     format: Format,
     text: String,
     parts: Vec<Element>,
@@ -451,7 +460,7 @@ struct Said {
     stored: String,
 }
 
-impl Said {
+impl SimulationOutput {
     fn new(format: Format) -> Self {
         Self { format, text: String::new(), parts: Vec::new(), stored: String::new() }
     }
@@ -486,22 +495,22 @@ impl Said {
 }
 
 fn finish(
-    said: Said,
-    ending: Answer,
+    output: SimulationOutput,
+    ending: ToolOutput,
     warnings: &str,
     options: &Options,
     arguments: &[String],
-) -> Result<Answer, Failure> {
-    let answer = match said.format {
-        Format::Text => Answer { out: said.text + &said.stored, ..ending },
-        Format::Xml => frame::with_status("crm_simulate", arguments, said.parts, ending),
+) -> Result<ToolOutput, Failure> {
+    let answer = match output.format {
+        Format::Text => ToolOutput { out: output.text + &output.stored, ..ending },
+        Format::Xml => frame::with_status("crm_simulate", arguments, output.parts, ending),
         Format::Nothing => ending,
     };
-    let answer = Answer { err: format!("{warnings}{}", answer.err), ..answer };
+    let answer = ToolOutput { err: format!("{warnings}{}", answer.err), ..answer };
     match options.value("output-to").filter(|to| *to != "-") {
         Some(path) => {
             store(path, &answer.out)?;
-            Ok(Answer { out: String::new(), ..answer })
+            Ok(ToolOutput { out: String::new(), ..answer })
         }
         None => Ok(answer),
     }

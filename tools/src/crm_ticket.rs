@@ -10,7 +10,7 @@ use status::summary_text;
 
 use client::cib_source::CibSource;
 
-use super::answer::Answer;
+use super::answer::ToolOutput;
 use super::frame;
 use super::options::{Options, Spec, Takes};
 
@@ -66,11 +66,11 @@ pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).unwrap_or_else(|answer| answer).print()
 }
 
-fn fail(code: ExitCode, text: impl std::fmt::Display) -> Answer {
-    Answer::fail(code, format!("{TOOL}: {text}"))
+fn fail(code: ExitCode, text: impl std::fmt::Display) -> ToolOutput {
+    ToolOutput::fail(code, format!("{TOOL}: {text}"))
 }
 
-fn answer(arguments: &[String]) -> Result<Answer, Answer> {
+fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     let options = frame::options(TOOL, arguments, &SPECS, USAGE)?;
     let Some(command) = options.last_of(&COMMANDS) else {
         return Err(fail(ExitCode::Usage, "Must supply a command"));
@@ -87,7 +87,7 @@ fn answer(arguments: &[String]) -> Result<Answer, Answer> {
     }
 }
 
-fn not_connected(error: &client::cib_source::SourceError) -> Answer {
+fn not_connected(error: &client::cib_source::SourceError) -> ToolOutput {
     fail(error.code(), format!("Could not connect to the CIB: {}", error.chain()))
 }
 
@@ -99,7 +99,7 @@ fn states(document: &Element) -> Vec<&Element> {
     all
 }
 
-fn wanted<'a>(options: &Options, document: &'a Element) -> Result<Vec<&'a Element>, Answer> {
+fn selected<'a>(options: &Options, document: &'a Element) -> Result<Vec<&'a Element>, ToolOutput> {
     let mut all = states(document);
     if let Some(id) = options.value("ticket") {
         all.retain(|state| state.id() == Some(id));
@@ -110,14 +110,14 @@ fn wanted<'a>(options: &Options, document: &'a Element) -> Result<Vec<&'a Elemen
     Ok(all)
 }
 
-fn the_ticket(options: &Options) -> Result<&str, Answer> {
+fn required_ticket(options: &Options) -> Result<&str, ToolOutput> {
     options
         .value("ticket")
         .filter(|id| !id.is_empty())
         .ok_or_else(|| fail(ExitCode::Usage, "Must supply ticket ID with -t"))
 }
 
-fn holds(state: &Element, key: &str) -> bool {
+fn is_flag_set(state: &Element, key: &str) -> bool {
     state.get(key).is_some_and(pcs::options::is_true)
 }
 
@@ -129,16 +129,16 @@ fn readable(key: &str, value: &str) -> String {
     }
 }
 
-fn show(options: &Options, document: &Element, command: &str) -> Result<Answer, Answer> {
+fn show(options: &Options, document: &Element, command: &str) -> Result<ToolOutput, ToolOutput> {
     let mut text = String::new();
-    for state in wanted(options, document)? {
+    for state in selected(options, document)? {
         let id = state.id().unwrap_or_default();
         if command == "raw" {
             let _infallible = writeln!(text, "{id}");
             continue;
         }
-        let granted = if holds(state, "granted") { "granted" } else { "revoked" };
-        let standby = if holds(state, "standby") { "[standby]" } else { "         " };
+        let granted = if is_flag_set(state, "granted") { "granted" } else { "revoked" };
+        let standby = if is_flag_set(state, "standby") { "[standby]" } else { "         " };
         let mut line = format!("{id}\t{granted} {standby}");
         if command == "details" {
             let all: Vec<String> = state
@@ -154,11 +154,11 @@ fn show(options: &Options, document: &Element, command: &str) -> Result<Answer, 
         }
         let _infallible = writeln!(text, "{}", line.trim_end());
     }
-    Ok(Answer::text(text))
+    Ok(ToolOutput::text(text))
 }
 
-fn query_xml(options: &Options, document: &Element) -> Result<Answer, Answer> {
-    let found = wanted(options, document)?;
+fn query_xml(options: &Options, document: &Element) -> Result<ToolOutput, ToolOutput> {
+    let found = selected(options, document)?;
     let xml = match (options.value("ticket"), found.first()) {
         (Some(_), Some(state)) => state.to_xml(),
         _ => match document.at(&["status", "tickets"]) {
@@ -166,16 +166,16 @@ fn query_xml(options: &Options, document: &Element) -> Result<Answer, Answer> {
             None => return Err(fail(ExitCode::NoSuch, "There are no tickets")),
         },
     };
-    Ok(Answer::text(format!("State XML:\n\n{xml}")))
+    Ok(ToolOutput::text(format!("State XML:\n\n{xml}")))
 }
 
-fn constraints(options: &Options, document: &Element) -> Result<Answer, Answer> {
-    let wanted = options.value("ticket");
+fn constraints(options: &Options, document: &Element) -> Result<ToolOutput, ToolOutput> {
+    let selected = options.value("ticket");
     let found: Vec<&Element> = document
         .at(&["configuration", "constraints"])
         .into_iter()
         .flat_map(|all| all.children_named("rsc_ticket"))
-        .filter(|constraint| wanted.is_none_or(|id| constraint.get("ticket") == Some(id)))
+        .filter(|constraint| selected.is_none_or(|id| constraint.get("ticket") == Some(id)))
         .collect();
     let xml = match found.as_slice() {
         [] => {
@@ -193,20 +193,20 @@ fn constraints(options: &Options, document: &Element) -> Result<Answer, Answer> 
             all.to_xml()
         }
     };
-    Ok(Answer::text(format!("Constraints XML:\n\n{xml}")))
+    Ok(ToolOutput::text(format!("Constraints XML:\n\n{xml}")))
 }
 
-fn get(options: &Options, document: &Element) -> Result<Answer, Answer> {
-    let id = the_ticket(options)?;
+fn get(options: &Options, document: &Element) -> Result<ToolOutput, ToolOutput> {
+    let id = required_ticket(options)?;
     let key = options.value("get-attr").unwrap_or_default();
     let state = states(document).into_iter().find(|state| state.id() == Some(id));
     let value = state.and_then(|state| state.get(key)).or(options.value("default"));
     match value {
         Some(value) => {
             let readable = readable(key, value);
-            Ok(Answer::text(format!("{}\n", readable.trim_matches('\''))))
+            Ok(ToolOutput::text(format!("{}\n", readable.trim_matches('\''))))
         }
-        None => Err(Answer { code: Some(ExitCode::NoSuch), ..Answer::default() }),
+        None => Err(ToolOutput { code: Some(ExitCode::NoSuch), ..ToolOutput::default() }),
     }
 }
 
@@ -235,8 +235,8 @@ fn change(
     source: &mut CibSource,
     document: &Element,
     command: &str,
-) -> Result<Answer, Answer> {
-    let id = the_ticket(options)?;
+) -> Result<ToolOutput, ToolOutput> {
+    let id = required_ticket(options)?;
     if source.is_live() {
         return Err(fail(
             ExitCode::UnimplementFeature,
@@ -267,7 +267,7 @@ fn change(
         } else {
             revoke_warning(id)
         };
-        return Err(Answer {
+        return Err(ToolOutput {
             out: warning,
             err: format!("{TOOL}: Ticket modification not allowed\n"),
             code: Some(ExitCode::InsufficientPriv),
@@ -277,14 +277,14 @@ fn change(
     match value {
         Some(value) => {
             state.set(key, value);
-            let newly = !known.is_some_and(|known| holds(known, "granted"));
+            let newly = !known.is_some_and(|known| is_flag_set(known, "granted"));
             if key == "granted" && pcs::options::is_true(value) && newly {
                 state.set("last-granted", Timestamp::now().as_second().to_string());
             }
         }
         None => {
             if state.unset(key).is_none() {
-                return Ok(Answer::default());
+                return Ok(ToolOutput::default());
             }
         }
     }
@@ -296,10 +296,10 @@ fn change(
         Request::Modify { target, xml: tickets, allow_create: true }
     };
     send(source, &request)?;
-    Ok(Answer::default())
+    Ok(ToolOutput::default())
 }
 
-fn send(source: &mut CibSource, request: &Request) -> Result<(), Answer> {
+fn send(source: &mut CibSource, request: &Request) -> Result<(), ToolOutput> {
     source
         .send(request)
         .map_err(|error| fail(error.code(), format!("Could not modify ticket: {}", error.chain())))
@@ -310,20 +310,20 @@ fn cleanup(
     source: &mut CibSource,
     known: Option<&Element>,
     id: &str,
-) -> Result<Answer, Answer> {
+) -> Result<ToolOutput, ToolOutput> {
     let Some(state) = known else {
         return Err(fail(ExitCode::NoSuch, format!("No such ticket '{id}'")));
     };
-    if holds(state, "granted") && !options.has("force") {
-        return Err(Answer {
+    if is_flag_set(state, "granted") && !options.has("force") {
+        return Err(ToolOutput {
             err: revoke_warning(id),
             code: Some(ExitCode::InsufficientPriv),
-            ..Answer::default()
+            ..ToolOutput::default()
         });
     }
     let xml = Some(Element::new("ticket_state").with("id", id));
     send(source, &Request::Delete { target: Target::Section("status".to_owned()), xml })?;
-    Ok(Answer::text(format!("Cleaned up {id}\n")))
+    Ok(ToolOutput::text(format!("Cleaned up {id}\n")))
 }
 
 const USAGE: &str = "\

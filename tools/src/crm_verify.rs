@@ -9,7 +9,7 @@ use status::facts;
 
 use client::cib_source::{self, CibSource};
 
-use super::answer::{Answer, InputError, VERSION, xml_input};
+use super::answer::{InputError, ToolOutput, VERSION, xml_input};
 use super::options::{Options, Spec, Takes};
 
 const SPECS: [Spec; 12] = [
@@ -31,13 +31,15 @@ const SPECS: [Spec; 12] = [
 pub(crate) fn run(arguments: &[String]) -> ExitCode {
     let options = match Options::parse(arguments, &SPECS) {
         Ok(options) => options,
-        Err(error) => return Answer::fail(ExitCode::Usage, format!("crm_verify: {error}")).print(),
+        Err(error) => {
+            return ToolOutput::fail(ExitCode::Usage, format!("crm_verify: {error}")).print();
+        }
     };
     let answer = answer(&options);
     match options.value("output-as") {
         None | Some("text") => answer,
         Some("xml") => as_xml(answer, arguments),
-        Some(other) => Answer::fail(
+        Some(other) => ToolOutput::fail(
             ExitCode::Error,
             format!("crm_verify: Invalid output format `{other}`; formats are text, xml"),
         ),
@@ -46,7 +48,7 @@ pub(crate) fn run(arguments: &[String]) -> ExitCode {
 }
 
 /// Wraps the result in Pacemaker's `pacemaker-result` XML element.
-fn as_xml(answer: Answer, arguments: &[String]) -> Answer {
+fn as_xml(answer: ToolOutput, arguments: &[String]) -> ToolOutput {
     let code = answer.code.unwrap_or(ExitCode::Ok);
     let mut status =
         Element::new("status").with("code", code.code().to_string()).with("message", code.text());
@@ -63,18 +65,18 @@ fn as_xml(answer: Answer, arguments: &[String]) -> Answer {
         .with("api-version", "2.25")
         .with("request", format!("crm_verify {}", arguments.join(" ")))
         .with_child(status);
-    Answer { out: result.to_xml(), err: String::new(), code: Some(code) }
+    ToolOutput { out: result.to_xml(), err: String::new(), code: Some(code) }
 }
 
-fn answer(options: &Options) -> Answer {
+fn answer(options: &Options) -> ToolOutput {
     if options.has("help") || options.has("help-all") {
-        return Answer::text(USAGE);
+        return ToolOutput::text(USAGE);
     }
     if options.has("version") {
-        return Answer::text(VERSION);
+        return ToolOutput::text(VERSION);
     }
     let document = if options.has("live-check") {
-        live().map_err(|why| Answer::fail(ExitCode::NoInput, format!("crm_verify: {why}")))
+        live().map_err(|why| ToolOutput::fail(ExitCode::NoInput, format!("crm_verify: {why}")))
     } else {
         match xml_input(options) {
             Some(read) => read.map_err(|why| {
@@ -84,9 +86,9 @@ fn answer(options: &Options) -> Answer {
                     InputError::Malformed { .. } => ExitCode::Config,
                     InputError::Unreadable { .. } => ExitCode::Error,
                 };
-                Answer::fail(code, format!("crm_verify: {why}"))
+                ToolOutput::fail(code, format!("crm_verify: {why}"))
             }),
-            None => Err(Answer::fail(
+            None => Err(ToolOutput::fail(
                 ExitCode::Error,
                 "crm_verify: No configuration source specified.  Use --help for usage information.",
             )),
@@ -104,9 +106,9 @@ fn live() -> Result<Element, String> {
         .map_err(|error| format!("CIB query failed: {}", error.chain()))
 }
 
-fn verify(options: &Options, document: &Element) -> Answer {
+fn verify(options: &Options, document: &Element) -> ToolOutput {
     if document.name() != "cib" {
-        return Answer::fail(
+        return ToolOutput::fail(
             ExitCode::Protocol,
             "crm_verify: This tool can only check complete configurations \
              (i.e. those starting with <cib>).",
@@ -115,9 +117,9 @@ fn verify(options: &Options, document: &Element) -> Answer {
     let from = options.value("xml-file").map(|file| format!("{file}: ")).unwrap_or_default();
     // Check an old configuration in its upgraded form, as the cluster would interpret it.
     let current = upgrade::to_third_generation(document).unwrap_or(Cow::Borrowed(document));
-    let (usable, mut answer) = judge(document, &current, &from);
+    let (usable, mut answer) = check_configuration(document, &current, &from);
     if usable && options.has("verbose") {
-        answer.err.push_str(&exhausted(&current));
+        answer.err.push_str(&threshold_warnings(&current));
     }
     if options.has("quiet") {
         answer.err.clear();
@@ -128,19 +130,19 @@ fn verify(options: &Options, document: &Element) -> Answer {
     if let Some(file) = options.value("save-xml")
         && let Err(error) = cib_source::write(file.as_ref(), &current)
     {
-        return Answer::fail(ExitCode::CantCreat, format!("crm_verify: {}", error.chain()));
+        return ToolOutput::fail(ExitCode::CantCreat, format!("crm_verify: {}", error.chain()));
     }
     answer
 }
 
 /// Validates a configuration. Returns `true` if it is usable, together with the messages and exit
 /// status.
-fn judge(document: &Element, current: &Element, from: &str) -> (bool, Answer) {
+fn check_configuration(document: &Element, current: &Element, from: &str) -> (bool, ToolOutput) {
     let mut findings = validate::check(document);
     if findings.iter().all(|finding| finding.level == Level::Warning) {
         findings.extend(validate::sense(current));
     }
-    let mut answer = Answer::default();
+    let mut answer = ToolOutput::default();
     for finding in &findings {
         let level = match finding.level {
             Level::Error => "error: ",
@@ -169,7 +171,7 @@ fn judge(document: &Element, current: &Element, from: &str) -> (bool, Answer) {
 }
 
 /// Returns a warning for each resource that has reached its migration threshold on a node.
-fn exhausted(document: &Element) -> String {
+fn threshold_warnings(document: &Element) -> String {
     let counts = facts::seen(document).status.fail_counts.into_iter();
     let mut lines = String::new();
     for failed in counts.filter(|failed| failed.count >= failed.threshold) {
@@ -219,7 +221,7 @@ mod tests {
 
     use super::{Options, SPECS, answer};
 
-    fn say(document: &str) -> super::Answer {
+    fn run_with(document: &str) -> super::ToolOutput {
         let words = ["-X".to_owned(), document.to_owned()];
         answer(&Options::parse(&words, &SPECS).unwrap())
     }
@@ -234,13 +236,13 @@ mod tests {
             <transient_attributes id="1"><instance_attributes id="s1"><nvpair id="f" name="fail-count-web#monitor_10000" value="2"/>
             </instance_attributes></transient_attributes></node_state></status></cib>"#;
         let words = ["-V".to_owned(), "-X".to_owned(), text.to_owned()];
-        let said = answer(&Options::parse(&words, &SPECS).unwrap());
+        let output = answer(&Options::parse(&words, &SPECS).unwrap());
         assert!(
-            said.err.contains("web cannot run on n1 due to reaching migration threshold"),
+            output.err.contains("web cannot run on n1 due to reaching migration threshold"),
             "{}",
-            said.err
+            output.err
         );
-        assert_eq!((say(text).err.as_str(), said.code), ("", None));
+        assert_eq!((run_with(text).err.as_str(), output.code), ("", None));
     }
 
     #[test]
@@ -253,8 +255,8 @@ mod tests {
             )
             .unwrap(),
         );
-        let said = say(&document.to_xml());
-        assert_eq!((said.err.as_str(), said.code), ("", None));
+        let output = run_with(&document.to_xml());
+        assert_eq!((output.err.as_str(), output.code), ("", None));
     }
 
     /// A CIB on a node's disk, or one from crmsh, has no status section.
@@ -263,8 +265,8 @@ mod tests {
         let text = "<cib validate-with=\"pacemaker-3.9\" epoch=\"1\" num_updates=\"0\" admin_epoch=\"0\"><configuration>\
              <crm_config><cluster_property_set id=\"o\"><nvpair id=\"n\" name=\"stonith-enabled\" value=\"false\"/></cluster_property_set></crm_config>\
              <nodes/><resources/><constraints/></configuration></cib>";
-        let said = say(text);
-        assert_eq!((said.err.as_str(), said.code), ("", None));
+        let output = run_with(text);
+        assert_eq!((output.err.as_str(), output.code), ("", None));
         let fenced = text
             .replace("\"false\"", "\"true\"")
             .replace("<nodes/>", "<nodes><node id=\"1\" uname=\"n1\"/></nodes>")
@@ -272,37 +274,37 @@ mod tests {
                 "<resources/>",
                 "<resources><primitive id=\"f\" class=\"stonith\" type=\"fence_x\"/></resources>",
             );
-        let said = say(&fenced);
-        assert_eq!((said.err.as_str(), said.code), ("", None));
+        let output = run_with(&fenced);
+        assert_eq!((output.err.as_str(), output.code), ("", None));
         let running = fenced.replace("</cib>", "<status/></cib>");
-        assert!(say(&running).err.contains("node `n1` is unclean"));
+        assert!(run_with(&running).err.contains("node `n1` is unclean"));
     }
 
     /// Legacy option names must take effect even though the configuration has not been upgraded.
     #[test]
     fn an_old_configuration_is_judged_by_what_it_means() {
-        let said = say(
+        let output = run_with(
             "<cib validate-with=\"pacemaker-1.2\" epoch=\"1\" num_updates=\"0\" admin_epoch=\"0\"><configuration>\
              <crm_config><cluster_property_set id=\"o\"><nvpair id=\"n\" name=\"stonith_enabled\" value=\"false\"/></cluster_property_set></crm_config>\
              <nodes/><resources/><constraints/></configuration></cib>",
         );
-        assert_eq!((said.err.as_str(), said.code), ("", None));
+        assert_eq!((output.err.as_str(), output.code), ("", None));
     }
 
     #[test]
     fn what_is_wrong_is_printed_with_its_line() {
         let document =
             cib::edit::empty().to_xml().replace("<nodes/>", "<nodes><nod id=\"1\"/></nodes>");
-        let said = say(&document);
-        assert_eq!(said.code, Some(ExitCode::Config));
+        let output = run_with(&document);
+        assert_eq!(output.code, Some(ExitCode::Config));
         assert!(
-            said.err.starts_with(
+            output.err.starts_with(
                 "error: line 4: <nod id=\"1\"> can't stand inside <nodes>; did you mean `node`?\n"
             ),
             "{}",
-            said.err
+            output.err
         );
-        assert_eq!(say("<resources/>").code, Some(ExitCode::Protocol));
-        assert_eq!(say("<cib").code, Some(ExitCode::Config));
+        assert_eq!(run_with("<resources/>").code, Some(ExitCode::Protocol));
+        assert_eq!(run_with("<cib").code, Some(ExitCode::Config));
     }
 }

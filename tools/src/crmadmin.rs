@@ -10,7 +10,7 @@ use status::live::LiveInfo;
 use client::cib_source::CibSource;
 use client::live::{Live, LiveError};
 
-use super::answer::Answer;
+use super::answer::ToolOutput;
 use super::frame;
 use super::options::{Options, Spec, Takes};
 
@@ -26,7 +26,7 @@ const SPECS: [Spec; 14] = [
     ('S', "status", Takes::Value),
     ('P', "pacemakerd", Takes::Nothing),
     ('D', "dc_lookup", Takes::Nothing),
-    ('N', "nodes", Takes::Maybe),
+    ('N', "nodes", Takes::Optional),
     ('t', "timeout", Takes::Value),
     ('B', "bash-export", Takes::Nothing),
     ('i', "ipc-name", Takes::Value),
@@ -38,50 +38,50 @@ pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).unwrap_or_else(|answer| answer).print()
 }
 
-fn answer(arguments: &[String]) -> Result<Answer, Answer> {
+fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     let options = frame::options(TOOL, arguments, &SPECS, USAGE)?;
     let xml = frame::wants_xml(&options)?;
     if let Some(text) = options.value("timeout")
         && frame::milliseconds(text).is_none()
     {
-        return Err(Answer::fail(
+        return Err(ToolOutput::fail(
             ExitCode::Usage,
             format!("{TOOL}: invalid time `{text}`; write 30s, 500ms, 2min"),
         ));
     }
-    let asked = match options.last_of(&["status", "pacemakerd", "dc_lookup", "nodes", "health"]) {
+    let outcome = match options.last_of(&["status", "pacemakerd", "dc_lookup", "nodes", "health"]) {
         Some("nodes") => nodes(&options),
         Some("dc_lookup") => info().and_then(|info| dc(&options, &info)),
         Some("pacemakerd") => info().map(|info| daemon(&options, &info)),
         Some(_) => status(&options),
         None => {
-            return Err(Answer {
+            return Err(ToolOutput {
                 err: format!("error: Must specify a command option\n{USAGE}"),
                 code: Some(ExitCode::Usage),
-                ..Answer::default()
+                ..ToolOutput::default()
             });
         }
     };
-    let said = asked.map_err(|answer| frame::failed(TOOL, arguments, xml, answer))?;
-    Ok(if xml { frame::xml(TOOL, arguments, said.xml) } else { Answer::text(said.text) })
+    let output = outcome.map_err(|answer| frame::failed(TOOL, arguments, xml, answer))?;
+    Ok(if xml { frame::xml(TOOL, arguments, output.xml) } else { ToolOutput::text(output.text) })
 }
 
 /// A command's output, as text and as XML.
-struct Said {
+struct CommandOutput {
     text: String,
     xml: Vec<Element>,
 }
 
 #[allow(clippy::needless_pass_by_value, reason = "for map_err")]
-fn not_connected(error: LiveError) -> Answer {
-    Answer::fail(error.code(), format!("error: Could not connect to controller: {error}"))
+fn not_connected(error: LiveError) -> ToolOutput {
+    ToolOutput::fail(error.code(), format!("error: Could not connect to controller: {error}"))
 }
 
-fn info() -> Result<LiveInfo, Answer> {
+fn info() -> Result<LiveInfo, ToolOutput> {
     Live::connect(TOOL).and_then(|mut live| live.info()).map_err(not_connected)
 }
 
-fn dc(options: &Options, info: &LiveInfo) -> Result<Said, Answer> {
+fn dc(options: &Options, info: &LiveInfo) -> Result<CommandOutput, ToolOutput> {
     let Some(dc) = &info.dc else {
         return Err(no_dc(info));
     };
@@ -90,16 +90,16 @@ fn dc(options: &Options, info: &LiveInfo) -> Result<Said, Answer> {
     } else {
         format!("Designated Controller is: {dc}\n")
     };
-    Ok(Said { text, xml: vec![Element::new("dc").with("node_name", dc.as_str())] })
+    Ok(CommandOutput { text, xml: vec![Element::new("dc").with("node_name", dc.as_str())] })
 }
 
-fn no_dc(info: &LiveInfo) -> Answer {
+fn no_dc(info: &LiveInfo) -> ToolOutput {
     let why = info.log.obstacle.as_deref().or(info.waiting.first().map(String::as_str));
     let why = why.map(|why| format!(": {why}")).unwrap_or_default();
-    Answer::fail(ExitCode::NoDc, format!("error: No Designated Controller is elected{why}"))
+    ToolOutput::fail(ExitCode::NoDc, format!("error: No Designated Controller is elected{why}"))
 }
 
-fn daemon(options: &Options, info: &LiveInfo) -> Said {
+fn daemon(options: &Options, info: &LiveInfo) -> CommandOutput {
     let (state, line) =
         if info.leaving { ("shutting_down", "Shutting down") } else { ("running", "Running") };
     let text = if options.has("quiet") {
@@ -108,12 +108,12 @@ fn daemon(options: &Options, info: &LiveInfo) -> Said {
         format!("Status of pacemakerd: '{line}'\n")
     };
     let xml = Element::new("pacemakerd").with("sys_from", "pacemakerd").with("state", state);
-    Said { text, xml: vec![xml] }
+    CommandOutput { text, xml: vec![xml] }
 }
 
 /// Returns the Pacemaker name of a controller's state. Only the states that scripts wait for are
 /// distinguished.
-fn state(live: &mut Live, info: &LiveInfo, node: &str) -> Result<&'static str, Answer> {
+fn state(live: &mut Live, info: &LiveInfo, node: &str) -> Result<&'static str, ToolOutput> {
     let Some(dc) = &info.dc else { return Ok("S_ELECTION") };
     if dc != node {
         return Ok("S_NOT_DC");
@@ -123,20 +123,20 @@ fn state(live: &mut Live, info: &LiveInfo, node: &str) -> Result<&'static str, A
     Ok(if idle { "S_IDLE" } else { "S_TRANSITION_ENGINE" })
 }
 
-fn status(options: &Options) -> Result<Said, Answer> {
+fn status(options: &Options) -> Result<CommandOutput, ToolOutput> {
     let mut live = Live::connect(TOOL).map_err(not_connected)?;
     let info = live.info().map_err(not_connected)?;
     let node = options.value("status").unwrap_or(&info.local_node).to_owned();
     match info.nodes.iter().find(|known| known.name == node) {
         Some(known) if known.member => {}
         Some(_) => {
-            return Err(Answer::fail(
+            return Err(ToolOutput::fail(
                 ExitCode::Disconnect,
                 format!("error: node {node} is not in this partition"),
             ));
         }
         None => {
-            return Err(Answer::fail(
+            return Err(ToolOutput::fail(
                 ExitCode::NoHost,
                 format!("error: this cluster has no node {node}; crm_node -l lists them"),
             ));
@@ -153,15 +153,15 @@ fn status(options: &Options) -> Result<Said, Answer> {
         .with("node_name", node)
         .with("state", state)
         .with("result", "ok");
-    Ok(Said { text, xml: vec![xml] })
+    Ok(CommandOutput { text, xml: vec![xml] })
 }
 
-fn nodes(options: &Options) -> Result<Said, Answer> {
+fn nodes(options: &Options) -> Result<CommandOutput, ToolOutput> {
     let document = CibSource::open().and_then(|mut source| source.query()).map_err(|error| {
-        Answer::fail(error.code(), format!("error: Command failed: {}", error.chain()))
+        ToolOutput::fail(error.code(), format!("error: Command failed: {}", error.chain()))
     })?;
     let wanted: Vec<&str> = options.value("nodes").unwrap_or("all").split(',').collect();
-    let mut said = Said { text: String::new(), xml: Vec::new() };
+    let mut output = CommandOutput { text: String::new(), xml: Vec::new() };
     let mut list = Element::new("nodes");
     for node in ::status::facts::seen(&document).status.nodes {
         let kind = match node.kind {
@@ -179,16 +179,16 @@ fn nodes(options: &Options) -> Result<Said, Answer> {
         } else {
             format!("{kind} node: {} ({})\n", node.name, node.id)
         };
-        said.text.push_str(&line);
+        output.text.push_str(&line);
         list.push(
             Element::new("node").with("type", kind).with("name", node.name).with("id", node.id),
         );
     }
-    if said.text.is_empty() && !options.has("quiet") && !options.has("bash-export") {
-        said.text.push_str("No nodes configured\n");
+    if output.text.is_empty() && !options.has("quiet") && !options.has("bash-export") {
+        output.text.push_str("No nodes configured\n");
     }
-    said.xml.push(list);
-    Ok(said)
+    output.xml.push(list);
+    Ok(output)
 }
 
 const USAGE: &str = "\
@@ -227,10 +227,10 @@ mod tests {
             Options::parse(&words, &SPECS).unwrap()
         };
         let mut info = LiveInfo { dc: Some("ser1".into()), ..LiveInfo::default() };
-        let said = dc(&options(&["-D"]), &info).unwrap_or_else(|_| panic!("there is one"));
-        assert_eq!(said.text, "Designated Controller is: ser1\n");
-        let said = dc(&options(&["-qD"]), &info).unwrap_or_else(|_| panic!("there is one"));
-        assert_eq!(said.text, "ser1\n");
+        let output = dc(&options(&["-D"]), &info).unwrap_or_else(|_| panic!("there is one"));
+        assert_eq!(output.text, "Designated Controller is: ser1\n");
+        let output = dc(&options(&["-qD"]), &info).unwrap_or_else(|_| panic!("there is one"));
+        assert_eq!(output.text, "ser1\n");
         info.dc = None;
         let none = dc(&options(&["-D"]), &info).err().and_then(|answer| answer.code);
         assert_eq!(none, Some(ExitCode::NoDc));

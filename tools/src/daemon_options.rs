@@ -7,7 +7,7 @@
 use model::ExitCode;
 use pcs::metadata::{OptionClass, Parameter};
 
-use super::answer::{Answer, VERSION, VERSION_NUMBER};
+use super::answer::{ToolOutput, VERSION, VERSION_NUMBER};
 use super::list_options::{self, Title};
 
 /// A Pacemaker daemon and the options that its metadata lists.
@@ -91,7 +91,7 @@ pub(crate) fn run_schedulerd(arguments: &[String]) -> ExitCode {
     answer(&SCHEDULERD, arguments).print()
 }
 
-fn answer(daemon: &Daemon, arguments: &[String]) -> Answer {
+fn answer(daemon: &Daemon, arguments: &[String]) -> ToolOutput {
     let tool = daemon.title.name;
     let usage = format!(
         "usage: {tool} metadata|version\n\nSays which options there are. The daemon itself is \
@@ -100,23 +100,23 @@ fn answer(daemon: &Daemon, arguments: &[String]) -> Answer {
     match arguments.first().map(String::as_str) {
         Some("metadata") => {
             let options = pcs::builtin::options(daemon.class).into_iter();
-            let options = options.filter(|option| (daemon.has)(&option.name)).map(in_old_words);
+            let options = options.filter(|option| (daemon.has)(&option.name)).map(with_ocf_type);
             let parameters = options.map(|option| list_options::parameter(&option));
             let described = list_options::agent(&daemon.title, parameters);
-            Answer::text(format!("<?xml version=\"1.0\"?>\n{}", described.to_xml()))
+            ToolOutput::text(format!("<?xml version=\"1.0\"?>\n{}", described.to_xml()))
         }
-        Some("version") => Answer::text(format!(
+        Some("version") => ToolOutput::text(format!(
             "CRM Version: {VERSION_NUMBER} (systole-{})\n",
             env!("CARGO_PKG_VERSION")
         )),
-        Some("--version" | "-$") => Answer::text(VERSION),
-        Some("--help" | "-?") => Answer::text(usage),
-        _ => Answer::fail(ExitCode::Usage, usage.trim_end()),
+        Some("--version" | "-$") => ToolOutput::text(VERSION),
+        Some("--help" | "-?") => ToolOutput::text(usage),
+        _ => ToolOutput::fail(ExitCode::Usage, usage.trim_end()),
     }
 }
 
 /// Maps an option's type to an OCF agent type, because clients of this metadata accept only those.
-fn in_old_words(mut option: Parameter) -> Parameter {
+fn with_ocf_type(mut option: Parameter) -> Parameter {
     let kind = match option.kind.as_str() {
         "duration" | "timeout" => "time",
         "count" | "nonnegative_integer" | "score" => "integer",

@@ -22,7 +22,7 @@ pub struct Options {
 }
 
 /// The number of past events printed at startup.
-const PAST: usize = 10;
+const PAST_EVENT_COUNT: usize = 10;
 
 /// Prints events until the node daemon exits or stdout is closed.
 pub fn run(options: &Options) -> ExitCode {
@@ -33,14 +33,15 @@ pub fn run(options: &Options) -> ExitCode {
             // Only privileged users may read past events, because ACLs do not filter them.
             let is_exempt =
                 std::env::var("CIB_user").ok().is_none_or(|user| cib::acl::is_exempt(&user));
-            let past = is_exempt.then(|| status::event_files::last(&paths.events_dir(), PAST).ok());
+            let past = is_exempt
+                .then(|| status::event_files::last(&paths.events_dir(), PAST_EVENT_COUNT).ok());
             for told in past.flatten().unwrap_or_default() {
-                say(&told.line());
+                print_line(&told.line());
             }
         }
         live.watch(|line| {
-            let text = if is_text { sentence(line) } else { None };
-            say(text.as_deref().unwrap_or(line))
+            let text = if is_text { format_event(line) } else { None };
+            print_line(text.as_deref().unwrap_or(line))
         })
     });
     match followed {
@@ -50,13 +51,13 @@ pub fn run(options: &Options) -> ExitCode {
 }
 
 /// Prints a line. Returns `false` if writing to stdout fails.
-fn say(line: &str) -> bool {
+fn print_line(line: &str) -> bool {
     let mut out = std::io::stdout().lock();
     writeln!(out, "{line}").and_then(|()| out.flush()).is_ok()
 }
 
 /// Formats a JSON event as its local time followed by its text.
-fn sentence(line: &str) -> Option<String> {
+fn format_event(line: &str) -> Option<String> {
     let event: Value = serde_json::from_str(line).ok()?;
     let time = status::clock::local(event.get("time")?.as_i64()?);
     Some(format!("{time}  {}", event.get("text")?.as_str()?))
@@ -70,12 +71,12 @@ fn complain(text: &str, code: ExitCode) -> ExitCode {
 
 #[cfg(test)]
 mod tests {
-    use super::sentence;
+    use super::format_event;
 
     #[test]
     fn an_event_is_a_sentence_with_its_time() {
-        let text = sentence(r#"{"kind":"lost","text":"ser1 is lost","time":0}"#).unwrap();
+        let text = format_event(r#"{"kind":"lost","text":"ser1 is lost","time":0}"#).unwrap();
         assert!(text.ends_with("  ser1 is lost") && text.starts_with("19"), "{text}");
-        assert_eq!(sentence("{}"), None);
+        assert_eq!(format_event("{}"), None);
     }
 }

@@ -10,7 +10,7 @@ use model::ExecStatus;
 use serde_json::Value;
 
 /// The delay before reconnecting to the node daemon.
-const PAUSE: Duration = Duration::from_secs(5);
+const RECONNECT_DELAY: Duration = Duration::from_secs(5);
 
 /// The program to run for each event, and its options.
 #[derive(Clone, Debug)]
@@ -36,7 +36,7 @@ impl ExternalAgent {
             });
             // Ignore the error and retry, because the node daemon may be restarting or stopped.
             drop(followed);
-            std::thread::sleep(PAUSE);
+            std::thread::sleep(RECONNECT_DELAY);
         }
     }
 
@@ -59,7 +59,7 @@ impl ExternalAgent {
         let event: Value = serde_json::from_str(line).ok()?;
         let text = |name: &str| event.get(name).and_then(Value::as_str).unwrap_or_default();
         let number = |name: &str| event.get(name).and_then(Value::as_i64).unwrap_or_default();
-        let told = match text("kind") {
+        let pairs = match text("kind") {
             "operation" => {
                 let status: ExecStatus =
                     serde_json::from_value(event.get("status")?.clone()).ok()?;
@@ -95,7 +95,7 @@ impl ExternalAgent {
             _ => return None,
         };
         let recipient = ("recipient", self.recipient.clone());
-        Some(told.into_iter().chain([recipient]).collect())
+        Some(pairs.into_iter().chain([recipient]).collect())
     }
 }
 
@@ -116,8 +116,8 @@ mod tests {
         };
         let operation = r#"{"kind":"operation","resource":"web","node":"ser1","action":"monitor","interval_ms":1000,
             "rc":7,"target_rc":0,"status":"Done","text":"x","time":1}"#;
-        let told = ["ser1", "web", "monitor", "not running", "7", "0", "me"].map(str::to_owned);
-        assert_eq!(of(false, operation), Some(told));
+        let pairs = ["ser1", "web", "monitor", "not running", "7", "0", "me"].map(str::to_owned);
+        assert_eq!(of(false, operation), Some(pairs));
         let fenced = r#"{"kind":"fenced","node":"ser2","proof":"p","text":"ser2 is off","time":1}"#;
         assert_eq!(of(false, fenced), None);
         assert_eq!(of(true, fenced).unwrap()[2], "st_notify_fence");

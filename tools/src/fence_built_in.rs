@@ -9,7 +9,7 @@ use model::{ExitCode, Paths};
 use sbd::layout::Message;
 use sbd::settings::Mailboxes;
 
-use super::answer::Answer;
+use super::answer::ToolOutput;
 
 type Parameters = BTreeMap<String, String>;
 
@@ -22,7 +22,7 @@ pub(crate) fn run_watchdog(arguments: &[String]) -> ExitCode {
             "Limits fencing by watchdog to the nodes in pcmk_host_list",
             &["off", "reboot", "monitor", "metadata"],
         ),
-        "monitor" | "validate-all" => Answer::text(""),
+        "monitor" | "validate-all" => ToolOutput::text(""),
         other => {
             failure(format!("fence_watchdog cannot '{other}' a node: its own watchdog resets it"))
         }
@@ -42,7 +42,7 @@ pub(crate) fn run_legacy(arguments: &[String]) -> ExitCode {
         // An sbd mailbox cannot power on a host, so omit the action `on`.
         metadata(plugin, "A plugin of cluster-glue", &actions[usize::from(is_sbd)..])
     } else if is_sbd {
-        use_mailboxes(&parameters).map_or_else(failure, Answer::text)
+        use_mailboxes(&parameters).map_or_else(failure, ToolOutput::text)
     } else {
         match plugin_command(plugin, &parameters) {
             Ok(mut command) => failure(format!(
@@ -75,14 +75,14 @@ fn target(parameters: &Parameters) -> Result<&str, String> {
     name.map(String::as_str).ok_or_else(|| "no node is named".to_owned())
 }
 
-fn failure(text: impl std::fmt::Display) -> Answer {
-    Answer::fail(ExitCode::Error, text)
+fn failure(text: impl std::fmt::Display) -> ToolOutput {
+    ToolOutput::fail(ExitCode::Error, text)
 }
 
-fn metadata(name: &str, description: &str, actions: &[&str]) -> Answer {
+fn metadata(name: &str, description: &str, actions: &[&str]) -> ToolOutput {
     let actions: Vec<String> =
         actions.iter().map(|action| format!(r#"<action name="{action}"/>"#)).collect();
-    Answer::text(format!(
+    ToolOutput::text(format!(
         r#"<?xml version="1.0" ?>
 <resource-agent name="{name}" shortdesc="{description}">
 <longdesc>{description}.</longdesc>

@@ -5,7 +5,7 @@ use model::ExitCode;
 use status::result_xml;
 pub(crate) use status::result_xml::with_text;
 
-use super::answer::{Answer, VERSION};
+use super::answer::{ToolOutput, VERSION};
 use super::options::{Options, Spec, Takes};
 
 /// Parses a tool's options.
@@ -17,31 +17,34 @@ pub(crate) fn options(
     arguments: &[String],
     specs: &[Spec],
     usage: &str,
-) -> Result<Options, Answer> {
+) -> Result<Options, ToolOutput> {
     let has = |name: &str| specs.iter().any(|spec| spec.1 == name);
     let mut all = specs.to_vec();
     let output = [("output-to", Takes::Value), ("text-fancy", Takes::Nothing)];
     let shared = output.into_iter().filter(|(name, _)| has("output-as") && !has(name));
     all.extend(shared.clone().map(|(name, takes)| (' ', name, takes)));
     let options = Options::parse(arguments, &all)
-        .map_err(|error| Answer::fail(ExitCode::Usage, format!("{tool}: {error}")))?;
+        .map_err(|error| ToolOutput::fail(ExitCode::Usage, format!("{tool}: {error}")))?;
     if options.has("help") || options.has("help-all") {
-        return Err(Answer::text(usage));
+        return Err(ToolOutput::text(usage));
     }
     if options.has("version") {
-        return Err(Answer::text(VERSION));
+        return Err(ToolOutput::text(VERSION));
     }
     if let Some(file) = options.value("output-to").filter(|file| *file != "-" && !has("output-to"))
     {
-        write_to(file).map_err(|error| {
-            Answer::fail(ExitCode::CantCreat, format!("{tool}: `{file}` can't be written: {error}"))
+        redirect_stdout(file).map_err(|error| {
+            ToolOutput::fail(
+                ExitCode::CantCreat,
+                format!("{tool}: `{file}` can't be written: {error}"),
+            )
         })?;
     }
     Ok(options)
 }
 
 /// Redirects stdout to `file`.
-fn write_to(file: &str) -> std::io::Result<()> {
+fn redirect_stdout(file: &str) -> std::io::Result<()> {
     let file = std::fs::File::create(file)?;
     Ok(nix::unistd::dup2_stdout(file)?)
 }
@@ -52,22 +55,22 @@ pub(crate) fn corosync_options(
     arguments: &[String],
     specs: &[Spec],
     usage: &str,
-) -> Result<Options, Answer> {
+) -> Result<Options, ToolOutput> {
     let options = Options::parse(arguments, specs).map_err(|error| {
-        Answer::fail(ExitCode::Error, format!("{tool}: {error}\n{}", usage.trim_end()))
+        ToolOutput::fail(ExitCode::Error, format!("{tool}: {error}\n{}", usage.trim_end()))
     })?;
     if options.has("help") {
-        return Err(Answer::text(usage));
+        return Err(ToolOutput::text(usage));
     }
     Ok(options)
 }
 
 /// Returns `true` if `--output-as` selects XML.
-pub(crate) fn wants_xml(options: &Options) -> Result<bool, Answer> {
+pub(crate) fn wants_xml(options: &Options) -> Result<bool, ToolOutput> {
     match options.value("output-as") {
         None | Some("text") => Ok(false),
         Some("xml") => Ok(true),
-        Some(other) => Err(Answer::fail(
+        Some(other) => Err(ToolOutput::fail(
             ExitCode::Error,
             format!("invalid output format `{other}`; formats are text, xml"),
         )),
@@ -75,12 +78,17 @@ pub(crate) fn wants_xml(options: &Options) -> Result<bool, Answer> {
 }
 
 /// Wraps elements in a successful `pacemaker-result` element.
-pub(crate) fn xml(tool: &str, arguments: &[String], parts: Vec<Element>) -> Answer {
+pub(crate) fn xml(tool: &str, arguments: &[String], parts: Vec<Element>) -> ToolOutput {
     framed(tool, arguments, parts, ExitCode::Ok, "")
 }
 
 /// Wraps a failure in a `pacemaker-result` element if `xml` is `true`.
-pub(crate) fn failed(tool: &str, arguments: &[String], xml: bool, answer: Answer) -> Answer {
+pub(crate) fn failed(
+    tool: &str,
+    arguments: &[String],
+    xml: bool,
+    answer: ToolOutput,
+) -> ToolOutput {
     if !xml {
         return answer;
     }
@@ -93,8 +101,8 @@ pub(crate) fn with_status(
     tool: &str,
     arguments: &[String],
     parts: Vec<Element>,
-    answer: Answer,
-) -> Answer {
+    answer: ToolOutput,
+) -> ToolOutput {
     framed(tool, arguments, parts, answer.code.unwrap_or(ExitCode::Ok), &answer.err)
 }
 
@@ -104,9 +112,9 @@ fn framed(
     parts: Vec<Element>,
     code: ExitCode,
     errors: &str,
-) -> Answer {
-    let out = result_xml::framed(tool, arguments, parts, code, errors).to_xml();
-    Answer { out, err: String::new(), code: Some(code) }
+) -> ToolOutput {
+    let out = result_xml::envelope(tool, arguments, parts, code, errors).to_xml();
+    ToolOutput { out, err: String::new(), code: Some(code) }
 }
 
 /// Parses a duration such as `5`, `5s`, `100ms`, `2min` or `PT5M` into milliseconds.

@@ -6,7 +6,7 @@ use model::ExitCode;
 use model::calendar::{Duration, Moment, Style, period};
 use status::clock;
 
-use super::answer::{Answer, VERSION};
+use super::answer::{ToolOutput, VERSION};
 use super::options::{Options, Spec, Takes};
 
 const SPECS: [Spec; 14] = [
@@ -28,19 +28,19 @@ const SPECS: [Spec; 14] = [
 
 /// Runs `iso8601`.
 pub(crate) fn run(arguments: &[String]) -> ExitCode {
-    answer(arguments, clock::here()).print()
+    answer(arguments, clock::local_now()).print()
 }
 
-fn answer(arguments: &[String], now: Moment) -> Answer {
+fn answer(arguments: &[String], now: Moment) -> ToolOutput {
     let options = match Options::parse(arguments, &SPECS) {
         Ok(options) => options,
-        Err(error) => return Answer::fail(ExitCode::Usage, format!("iso8601: {error}")),
+        Err(error) => return ToolOutput::fail(ExitCode::Usage, format!("iso8601: {error}")),
     };
     if options.has("help") || options.has("help-all") {
-        return Answer::text(USAGE);
+        return ToolOutput::text(USAGE);
     }
     if options.has("version") {
-        return Answer::text(VERSION);
+        return ToolOutput::text(VERSION);
     }
     let style = match options.last_of(&["seconds", "epoch", "ordinal", "week"]) {
         Some("seconds") => Style::Seconds,
@@ -50,20 +50,21 @@ fn answer(arguments: &[String], now: Moment) -> Answer {
         None => Style::Calendar,
     };
     let local = options.has("local");
-    let told = tell(&options, now, &|moment: Moment, local| moment.display(style, local), local);
-    match told {
+    let result =
+        evaluate(&options, now, &|moment: Moment, local| moment.display(style, local), local);
+    match result {
         Ok((out, last)) => match options.value("expected") {
             Some(expected) if last.as_deref() != Some(expected) => {
-                Answer { out, code: Some(ExitCode::Error), ..Answer::default() }
+                ToolOutput { out, code: Some(ExitCode::Error), ..ToolOutput::default() }
             }
-            _ => Answer::text(out),
+            _ => ToolOutput::text(out),
         },
-        Err(error) => Answer::fail(ExitCode::InvalidParam, format!("iso8601: {error}")),
+        Err(error) => ToolOutput::fail(ExitCode::InvalidParam, format!("iso8601: {error}")),
     }
 }
 
 /// Returns the output text and the date to compare with `--expected`.
-fn tell(
+fn evaluate(
     options: &Options,
     now: Moment,
     write: &impl Fn(Moment, bool) -> String,
@@ -146,7 +147,7 @@ mod tests {
 
     use super::{Moment, answer};
 
-    fn say(words: &[&str]) -> super::Answer {
+    fn say(words: &[&str]) -> super::ToolOutput {
         let words: Vec<String> = words.iter().map(|w| (*w).to_owned()).collect();
         answer(&words, Moment { seconds: 1_795_229_108, offset: 0 })
     }

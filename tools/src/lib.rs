@@ -3,7 +3,7 @@
 mod access_view;
 pub(crate) mod answer;
 mod attrd_updater;
-mod attribute_place;
+mod attribute_selector;
 mod attribute_wrappers;
 mod cibadmin;
 mod cibsecret;
@@ -41,8 +41,8 @@ mod resource_by_hand;
 mod resource_call;
 mod resource_digests;
 mod resource_history;
+mod resource_move;
 mod resource_parameters;
-mod resource_places;
 mod resource_queries;
 mod resource_relations;
 mod resource_usage;

@@ -5,11 +5,11 @@ use std::io::Write as _;
 use std::time::Duration;
 
 use model::ExitCode;
-use status::monitor_text::{Part, SUMMARY, Wanted};
+use status::monitor_text::{DisplayOptions, Part, SUMMARY};
 
 use client::terminal::{self, Keys};
 
-use super::answer::Answer;
+use super::answer::ToolOutput;
 
 const HELP: &str = "\
 Keys change what is shown:
@@ -26,7 +26,7 @@ Any other key shows the state at once.
 
 /// The action that a key press requests.
 #[derive(Debug, PartialEq, Eq)]
-enum Asked {
+enum KeyAction {
     Show,
     Help,
     Quit,
@@ -35,17 +35,17 @@ enum Asked {
 /// Refreshes the display until the user quits or the terminal is closed.
 pub(super) fn run(
     keys: &Keys,
-    mut wanted: Wanted,
+    mut wanted: DisplayOptions,
     interval: Duration,
-    show: &dyn Fn(&Wanted) -> Answer,
+    show: &dyn Fn(&DisplayOptions) -> ToolOutput,
 ) -> ExitCode {
-    let mut asked = Asked::Show;
+    let mut action = KeyAction::Show;
     let mut summary = BTreeSet::new();
     loop {
-        let text = match asked {
-            Asked::Quit => return ExitCode::Ok,
-            Asked::Help => HELP.to_owned(),
-            Asked::Show => {
+        let text = match action {
+            KeyAction::Quit => return ExitCode::Ok,
+            KeyAction::Help => HELP.to_owned(),
+            KeyAction::Show => {
                 let answer = show(&wanted);
                 answer.out + &answer.err
             }
@@ -56,12 +56,12 @@ pub(super) fn run(
         if out.write_all(screen.as_bytes()).and_then(|()| out.flush()).is_err() {
             return ExitCode::Ok;
         }
-        asked = match keys.wait(interval) {
+        action = match keys.wait(interval) {
             Some(key) => press(key, &mut wanted, &mut summary),
-            None if asked == Asked::Help => Asked::Help,
-            None => Asked::Show,
+            None if action == KeyAction::Help => KeyAction::Help,
+            None => KeyAction::Show,
         };
-        if asked == Asked::Quit {
+        if action == KeyAction::Quit {
             // Start the shell prompt on a new line.
             let _gone = out.write_all(b"\n");
         }
@@ -70,7 +70,7 @@ pub(super) fn run(
 
 /// Applies a key press to the display settings. `summary` saves the summary's sections while they
 /// are hidden.
-fn press(key: char, wanted: &mut Wanted, summary: &mut BTreeSet<Part>) -> Asked {
+fn press(key: char, wanted: &mut DisplayOptions, summary: &mut BTreeSet<Part>) -> KeyAction {
     let mut toggle = |parts: &[Part]| {
         let shown = parts.iter().any(|part| wanted.parts.contains(part));
         for part in parts {
@@ -108,33 +108,33 @@ fn press(key: char, wanted: &mut Wanted, summary: &mut BTreeSet<Part>) -> Asked 
         'n' => wanted.by_node = !wanted.by_node,
         'b' => wanted.brief = !wanted.brief,
         'R' => wanted.detail = !wanted.detail,
-        '?' | 'h' => return Asked::Help,
+        '?' | 'h' => return KeyAction::Help,
         // The control characters are Ctrl-C and Ctrl-D.
-        'q' | '\u{3}' | '\u{4}' => return Asked::Quit,
+        'q' | '\u{3}' | '\u{4}' => return KeyAction::Quit,
         _ => {}
     }
-    Asked::Show
+    KeyAction::Show
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{Asked, BTreeSet, press};
-    use ::status::monitor_text::{Part, Wanted};
+    use super::{BTreeSet, KeyAction, press};
+    use ::status::monitor_text::{DisplayOptions, Part};
 
     #[test]
     fn a_key_pressed_twice_leaves_things_as_they_were() {
-        let mut wanted = Wanted::of_pcs(false, true);
+        let mut wanted = DisplayOptions::for_pcs(false, true);
         let mut summary = BTreeSet::new();
         let before = format!("{wanted:?}");
         for key in "cfoALDrnbR".chars() {
-            assert_eq!(press(key, &mut wanted, &mut summary), Asked::Show);
+            assert_eq!(press(key, &mut wanted, &mut summary), KeyAction::Show);
             assert_ne!(format!("{wanted:?}"), before, "{key}");
             press(key, &mut wanted, &mut summary);
             assert_eq!(format!("{wanted:?}"), before, "{key}");
         }
         press('t', &mut wanted, &mut summary);
         assert!(wanted.timing && wanted.parts.contains(&Part::Operations));
-        assert_eq!(press('q', &mut wanted, &mut summary), Asked::Quit);
-        assert_eq!(press('?', &mut wanted, &mut summary), Asked::Help);
+        assert_eq!(press('q', &mut wanted, &mut summary), KeyAction::Quit);
+        assert_eq!(press('?', &mut wanted, &mut summary), KeyAction::Help);
     }
 }

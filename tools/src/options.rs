@@ -12,7 +12,7 @@ pub(crate) enum Takes {
     Value,
     /// An optional value, either attached (`--show-access=color`) or in the next argument if that
     /// is not an option.
-    Maybe,
+    Optional,
 }
 
 /// An option's definition: its short name (a space if it has none), its long name and the kind of
@@ -46,7 +46,7 @@ impl Options {
                         return Err(format!("option '--{}' doesn't allow an argument", spec.1));
                     }
                     (Takes::Value, None) => Some(next_value(&mut rest, &format!("--{}", spec.1))?),
-                    (Takes::Maybe, None) => word_after(&mut rest),
+                    (Takes::Optional, None) => word_after(&mut rest),
                     (_, value) => value,
                 };
                 options.given.push((spec.1, value));
@@ -73,7 +73,7 @@ impl Options {
             let after = &letters[at + letter.len_utf8()..];
             match spec.2 {
                 Takes::Nothing => self.given.push((spec.1, None)),
-                Takes::Maybe => {
+                Takes::Optional => {
                     let value = match after {
                         "" => word_after(rest),
                         after => Some(after.to_owned()),
@@ -148,8 +148,8 @@ fn find_long<'s>(name: &str, specs: &'s [Spec]) -> Result<&'s Spec, String> {
     if let Some(spec) = exact(name).or_else(renamed).or_else(part_of_help) {
         return Ok(spec);
     }
-    let mut meant = specs.iter().filter(|spec| spec.1.starts_with(name) && !name.is_empty());
-    match (meant.next(), meant.next()) {
+    let mut candidates = specs.iter().filter(|spec| spec.1.starts_with(name) && !name.is_empty());
+    match (candidates.next(), candidates.next()) {
         (Some(spec), None) => Ok(spec),
         (Some(_), Some(_)) => Err(format!("option '--{name}' is ambiguous")),
         (None, _) => {
@@ -180,7 +180,7 @@ mod tests {
         ('Q', "query", Takes::Nothing),
         ('l', "local", Takes::Nothing),
         ('X', "xml-text", Takes::Value),
-        ('S', "show-access", Takes::Maybe),
+        ('S', "show-access", Takes::Optional),
     ];
 
     fn parse(words: &[&str]) -> Result<Options, String> {

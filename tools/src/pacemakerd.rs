@@ -7,7 +7,7 @@ use wire::tools::action::{Kind, Leave};
 
 use client::live::Live;
 
-use super::answer::Answer;
+use super::answer::ToolOutput;
 use super::frame;
 use super::options::{Spec, Takes};
 
@@ -38,10 +38,10 @@ pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).unwrap_or_else(|answer| answer).print()
 }
 
-fn answer(arguments: &[String]) -> Result<Answer, Answer> {
+fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     let options = frame::options(TOOL, arguments, &SPECS, USAGE)?;
     if options.has("features") {
-        return Ok(Answer::text(format!(
+        return Ok(ToolOutput::text(format!(
             "{BUILD}\n Supporting v{}: {FEATURES}\n",
             edit::FEATURE_SET
         )));
@@ -49,13 +49,13 @@ fn answer(arguments: &[String]) -> Result<Answer, Answer> {
     if options.has("shutdown") {
         let left = Live::connect(TOOL)
             .and_then(|mut live| live.act(Kind::Leave(Leave { all: false })))
-            .map_err(|error| Answer::fail(error.code(), format!("{TOOL}: {error}")))?;
+            .map_err(|error| ToolOutput::fail(error.code(), format!("{TOOL}: {error}")))?;
         return match ExitCode::from_code(left.code) {
-            ExitCode::Ok => Ok(Answer::default()),
-            code => Err(Answer::fail(code, format!("{TOOL}: {}", left.message))),
+            ExitCode::Ok => Ok(ToolOutput::default()),
+            code => Err(ToolOutput::fail(code, format!("{TOOL}: {}", left.message))),
         };
     }
-    Err(Answer::fail(
+    Err(ToolOutput::fail(
         ExitCode::Fatal,
         format!(
             "{TOOL}: the cluster is started with `pcs cluster start` or `systemctl start pacemaker`"

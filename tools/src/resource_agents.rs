@@ -8,18 +8,21 @@ use pcs::agent::AgentName;
 
 use client::agent_files;
 
-use super::answer::Answer;
+use super::answer::ToolOutput;
 use super::frame::with_text;
-use super::resource_call::{Call, Said, none};
+use super::resource_call::{CommandOutput, Invocation, operation_failed};
 
 /// Runs one of the agent listing commands or `--show-metadata`.
-pub(super) fn run(call: &Call, command: &str) -> Result<Said, Answer> {
+pub(super) fn run(call: &Invocation, command: &str) -> Result<CommandOutput, ToolOutput> {
     let place = call.options.value(command).unwrap_or_default();
     match command {
-        "list-standards" => Ok(listed("list", &[("name", "standards")], "item", &standards())),
-        "list-ocf-providers" if place.is_empty() => {
-            Ok(listed("providers", &[("standard", "ocf")], "provider", &agent_files::providers()))
-        }
+        "list-standards" => Ok(list_output("list", &[("name", "standards")], "item", &standards())),
+        "list-ocf-providers" if place.is_empty() => Ok(list_output(
+            "providers",
+            &[("standard", "ocf")],
+            "provider",
+            &agent_files::providers(),
+        )),
         "list-ocf-alternatives" | "list-ocf-providers" => {
             let found: Vec<String> = agent_files::providers()
                 .into_iter()
@@ -28,13 +31,16 @@ pub(super) fn run(call: &Call, command: &str) -> Result<Said, Answer> {
                 })
                 .collect();
             if found.is_empty() {
-                return Err(none(ExitCode::NoSuch, &format!("No OCF providers found for {place}")));
+                return Err(operation_failed(
+                    ExitCode::NoSuch,
+                    &format!("No OCF providers found for {place}"),
+                ));
             }
             let about = match command {
                 "list-ocf-alternatives" => ("for", place),
                 _ => ("standard", "ocf"),
             };
-            Ok(listed("providers", &[about], "provider", &found))
+            Ok(list_output("providers", &[about], "provider", &found))
         }
         "list-agents" => agents(place),
         _ => metadata(place),
@@ -51,7 +57,12 @@ fn standards() -> Vec<String> {
     known.into_iter().filter(there).map(str::to_owned).collect()
 }
 
-fn listed(name: &str, attributes: &[(&str, &str)], item: &str, items: &[String]) -> Said {
+fn list_output(
+    name: &str,
+    attributes: &[(&str, &str)],
+    item: &str,
+    items: &[String],
+) -> CommandOutput {
     let mut list = Element::new(name);
     for (key, value) in attributes {
         list.set(key, *value);
@@ -64,10 +75,10 @@ fn listed(name: &str, attributes: &[(&str, &str)], item: &str, items: &[String])
         list.push(with_text(item, one));
         let _infallible = writeln!(text, "{one}");
     }
-    Said { text, xml: vec![list], ..Said::default() }
+    CommandOutput { text, xml: vec![list], ..CommandOutput::default() }
 }
 
-fn agents(place: &str) -> Result<Said, Answer> {
+fn agents(place: &str) -> Result<CommandOutput, ToolOutput> {
     let found = if place == "ocf" {
         let providers = agent_files::providers();
         providers.iter().flat_map(|p| agent_files::agents(&format!("ocf:{p}"))).collect()
@@ -81,25 +92,25 @@ fn agents(place: &str) -> Result<Said, Answer> {
     if found.is_empty() {
         let which = provider.map(|p| format!(" and provider '{p}'")).unwrap_or_default();
         let text = format!("No agents found for standard '{standard}'{which}");
-        return Err(none(ExitCode::Error, &text));
+        return Err(operation_failed(ExitCode::Error, &text));
     }
     let mut attributes = vec![("standard", standard)];
     attributes.extend(provider.map(|provider| ("provider", provider)));
-    Ok(listed("agents", &attributes, "agent", &found))
+    Ok(list_output("agents", &attributes, "agent", &found))
 }
 
-fn metadata(spec: &str) -> Result<Said, Answer> {
+fn metadata(spec: &str) -> Result<CommandOutput, ToolOutput> {
     let Some(name) = AgentName::parse(spec) else {
-        return Err(none(
+        return Err(operation_failed(
             ExitCode::NoSuch,
             &format!("'{spec}' is not a valid agent specification; write class:provider:agent"),
         ));
     };
     let text = agent_files::metadata(&name).map_err(|why| {
-        none(ExitCode::NoSuch, &format!("Metadata query for {spec} failed: {why}"))
+        operation_failed(ExitCode::NoSuch, &format!("Metadata query for {spec} failed: {why}"))
     })?;
     // Embed the agent's metadata as text, because it is a separate XML document.
     let xml = vec![with_text("metadata", &text)];
     let text = if text.ends_with('\n') { text } else { format!("{text}\n") };
-    Ok(Said { text, xml, ..Said::default() })
+    Ok(CommandOutput { text, xml, ..CommandOutput::default() })
 }

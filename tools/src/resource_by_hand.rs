@@ -9,15 +9,15 @@ use pcs::agent::AgentName;
 use status::effective;
 
 use client::agent_files;
-use client::by_hand::{self, Done, How, NotDone};
+use client::manual_action::{self, ActionResult, RunError, RunOptions};
 
-use super::answer::Answer;
+use super::answer::ToolOutput;
 use super::frame::with_text;
-use super::resource_call::{Call, Said, TOOL, fail, none};
+use super::resource_call::{CommandOutput, Invocation, TOOL, fail, operation_failed};
 
 /// Runs `--validate`, in which an agent checks a resource's parameters or those on the command
 /// line.
-pub(super) fn validate(call: &mut Call) -> Result<Said, Answer> {
+pub(super) fn validate(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
     let names = ["class", "provider", "agent"];
     if !names.iter().any(|name| call.options.has(name)) {
         let element = primitive(call, "validate")?;
@@ -48,13 +48,18 @@ pub(super) fn validate(call: &mut Call) -> Result<Said, Answer> {
 }
 
 /// Runs a `--force-*` command, which executes an agent action locally.
-pub(super) fn force(call: &mut Call, word: &str, action: &str) -> Result<Said, Answer> {
+pub(super) fn force(
+    call: &mut Invocation,
+    word: &str,
+    action: &str,
+) -> Result<CommandOutput, ToolOutput> {
     let element = primitive(call, word)?;
     let document = call.document()?;
     let here = if call.is_live()? { Some(call.this_node()?) } else { None };
-    let active = by_hand::active_elsewhere(&document, call.resource()?, action, here.as_deref());
+    let active =
+        manual_action::active_elsewhere(&document, call.resource()?, action, here.as_deref());
     if !active.is_empty() && !call.options.has("force") {
-        return Err(none(
+        return Err(operation_failed(
             ExitCode::Unsafe,
             &format!(
                 "it is not safe to {action} {} here: the cluster says that it is active on {}; set \
@@ -69,7 +74,7 @@ pub(super) fn force(call: &mut Call, word: &str, action: &str) -> Result<Said, A
 
 /// Returns the selected primitive with its template expanded. For a clone, returns the cloned
 /// primitive.
-fn primitive(call: &mut Call, word: &str) -> Result<Element, Answer> {
+fn primitive(call: &mut Invocation, word: &str) -> Result<Element, ToolOutput> {
     // Report a missing `--resource` before connecting to the CIB.
     call.resource()?;
     let document = call.document()?;
@@ -83,14 +88,19 @@ fn primitive(call: &mut Call, word: &str) -> Result<Element, Answer> {
         return Ok(pcs::references::resolved(&document, &whole).into_owned());
     }
     let kind = pcs::resource::kind(&element);
-    Err(none(
+    Err(operation_failed(
         ExitCode::UnimplementFeature,
         &format!("Sorry, the {word} option doesn't support {kind} resources"),
     ))
 }
 
-fn run(call: &mut Call, element: &Element, word: &str, action: &str) -> Result<Said, Answer> {
-    let timeout = match call.patience()? {
+fn run(
+    call: &mut Invocation,
+    element: &Element,
+    word: &str,
+    action: &str,
+) -> Result<CommandOutput, ToolOutput> {
+    let timeout = match call.timeout()? {
         Some(timeout) => timeout,
         None if call.options.has("resource") => {
             effective::operation_timeout(&call.document()?, element, action)
@@ -104,16 +114,16 @@ fn run(call: &mut Call, element: &Element, word: &str, action: &str) -> Result<S
         };
         instead.push((name.to_owned(), value.to_owned()));
     }
-    let words = call.instead()?;
+    let words = call.overrides()?;
     let agent = AgentName::of(element);
     // Use the name from the command line, so that a clone is reported under its own name.
     let resource = call.options.value("resource").unwrap_or_default();
-    let mut said = Said::default();
+    let mut report = CommandOutput::default();
     let mut overrides = Element::new("overrides");
     for (name, value) in &words {
         let whose = if resource.is_empty() { String::new() } else { format!(" for '{resource}'") };
         let _infallible = writeln!(
-            said.text,
+            report.text,
             "Overriding the cluster configuration{whose} with '{name}' = '{value}'"
         );
         let mut one = Element::new("override").with("name", &**name).with("value", &**value);
@@ -134,20 +144,20 @@ fn run(call: &mut Call, element: &Element, word: &str, action: &str) -> Result<S
     }
     instead.extend(words);
     let trace = call.options.has("verbose");
-    let how = How { timeout, trace, level: call.options.value(word), instead: &instead };
-    let (code, parts) = match by_hand::run(element, action, how) {
+    let how = RunOptions { timeout, trace, level: call.options.value(word), overrides: &instead };
+    let (code, parts) = match manual_action::run(element, action, how) {
         Ok(mut done) => {
             resource.clone_into(&mut done.resource);
             if !call.is_quiet() {
-                let _infallible = writeln!(said.text, "{}", done.line(word));
+                let _infallible = writeln!(report.text, "{}", done.line(word));
             }
-            said.text.push_str(&output(&done, trace));
+            report.text.push_str(&output(&done, trace));
             (ExitCode::from_code(done.code), result(&done))
         }
-        Err(error @ NotDone::Unsupported(_)) => {
-            said.remark = format!(
+        Err(error @ RunError::Unsupported(_)) => {
+            report.stderr = format!(
                 "Operation {word}{} could not be executed (Error: {error})\n",
-                by_hand::whose(resource, &agent)
+                manual_action::subject_text(resource, &agent)
             );
             let status = Element::new("agent-status")
                 .with("code", "3")
@@ -157,31 +167,31 @@ fn run(call: &mut Call, element: &Element, word: &str, action: &str) -> Result<S
                 .with("reason", error.to_string());
             (ExitCode::UnimplementFeature, vec![status])
         }
-        Err(error) => return Err(none(ExitCode::NotInstalled, &error.to_string())),
+        Err(error) => return Err(operation_failed(ExitCode::NotInstalled, &error.to_string())),
     };
     if code != ExitCode::Ok {
-        let _infallible = writeln!(said.remark, "{TOOL}: Error performing operation: {code}");
-        said.code = Some(code);
+        let _infallible = writeln!(report.stderr, "{TOOL}: Error performing operation: {code}");
+        report.code = Some(code);
     }
     let all = std::iter::once(overrides).chain(parts);
-    said.xml.push(all.fold(xml, Element::with_child));
-    Ok(said)
+    report.xml.push(all.fold(xml, Element::with_child));
+    Ok(report)
 }
 
 /// Returns the agent's output if the action failed or tracing is on, and an empty string otherwise.
-fn output(done: &Done, trace: bool) -> String {
+fn output(done: &ActionResult, trace: bool) -> String {
     if !trace && done.code == 0 {
         return String::new();
     }
-    let said = done.output();
+    let report = done.output();
     // The agent's stderr is followed by an empty line.
-    let end = if done.complaints.is_empty() { "" } else { "\n" };
-    format!("{said}{end}")
+    let end = if done.stderr.is_empty() { "" } else { "\n" };
+    format!("{report}{end}")
 }
 
-fn result(done: &Done) -> Vec<Element> {
+fn result(done: &ActionResult) -> Vec<Element> {
     let code = done.code.to_string();
-    let (execution, name, reason) = match done.broken_off {
+    let (execution, name, reason) = match done.aborted {
         Some(why) => {
             let (execution, name, reason) = why.status();
             (execution, name, Some(reason))
@@ -197,9 +207,9 @@ fn result(done: &Done) -> Vec<Element> {
         status.set("reason", reason);
     }
     let mut parts = vec![status];
-    if !done.printed.is_empty() || !done.complaints.is_empty() {
+    if !done.stdout.is_empty() || !done.stderr.is_empty() {
         let mut command = Element::new("command").with("code", &*code);
-        for (source, text) in [("stdout", &done.printed), ("stderr", &done.complaints)] {
+        for (source, text) in [("stdout", &done.stdout), ("stderr", &done.stderr)] {
             if !text.is_empty() {
                 command.push(with_text("output", text).with("source", source));
             }

@@ -7,33 +7,33 @@ use model::ExitCode;
 use pengine::status::Status;
 use status::effective::effective;
 use status::facts;
-use status::seen::Seen;
+use status::seen::ClusterSnapshot;
 
 use admin::progress::{InterruptGuard, TemporaryChange};
 use admin::{Host, Observer, Progress, Session, Source};
 use client::cib_source::{CibSource, SourceError};
-use client::interrupts::Held;
+use client::interrupts::SignalGuard;
 use client::live::{Endpoint, Live, LiveError};
 
-use super::answer::Answer;
+use super::answer::ToolOutput;
 use super::frame;
 use super::options::Options;
-use super::resource_queries::meant;
+use super::resource_queries::find_instances;
 
 pub(super) const TOOL: &str = "crm_resource";
 
 /// A command's output, as text and as XML.
 #[derive(Debug, Default)]
-pub(super) struct Said {
+pub(super) struct CommandOutput {
     pub(super) text: String,
     /// The text for stderr.
-    pub(super) remark: String,
+    pub(super) stderr: String,
     pub(super) xml: Vec<Element>,
     /// The exit status, for a command that ran but has a nonzero result to report.
     pub(super) code: Option<ExitCode>,
 }
 
-impl Said {
+impl CommandOutput {
     /// Creates an output that has only text and no XML elements.
     pub(super) fn text(text: impl Into<String>) -> Self {
         Self { text: text.into(), ..Self::default() }
@@ -41,17 +41,17 @@ impl Said {
 }
 
 /// The options and CIB connection of one `crm_resource` invocation.
-pub(super) struct Call {
+pub(super) struct Invocation {
     pub(super) options: Options,
     source: Option<CibSource>,
 }
 
-impl Call {
+impl Invocation {
     pub(super) fn new(options: Options) -> Self {
         Self { options, source: None }
     }
 
-    fn source(&mut self) -> Result<&mut CibSource, Answer> {
+    fn source(&mut self) -> Result<&mut CibSource, ToolOutput> {
         if self.source.is_none() {
             let source = CibSource::open_named(self.options.value("xml-file"));
             self.source = Some(source.map_err(|error| not_connected(&error))?);
@@ -60,23 +60,23 @@ impl Call {
     }
 
     /// Queries the CIB.
-    pub(super) fn document(&mut self) -> Result<Element, Answer> {
+    pub(super) fn document(&mut self) -> Result<Element, ToolOutput> {
         self.source()?.query().map_err(|error| not_connected(&error))
     }
 
     /// Returns `true` if the CIB source is the live cluster rather than a file.
-    pub(super) fn is_live(&mut self) -> Result<bool, Answer> {
+    pub(super) fn is_live(&mut self) -> Result<bool, ToolOutput> {
         Ok(self.source()?.is_live())
     }
 
     /// Returns the name of this node in the running cluster.
-    pub(super) fn this_node(&self) -> Result<String, Answer> {
+    pub(super) fn this_node(&self) -> Result<String, ToolOutput> {
         live()?.info().map(|info| info.local_node).map_err(|error| no_controller(&error))
     }
 
     /// Returns the status of the nodes and resources in `document`, plus live information if
     /// available.
-    pub(super) fn seen(&mut self, document: &Element) -> Result<Seen, Answer> {
+    pub(super) fn seen(&mut self, document: &Element) -> Result<ClusterSnapshot, ToolOutput> {
         let mut seen = facts::seen(document);
         if self.is_live()? {
             let info = live()?.info().map_err(|error| no_controller(&error))?;
@@ -86,14 +86,14 @@ impl Call {
     }
 
     /// Applies a change to the CIB.
-    pub(super) fn change(&mut self, request: &cib::edit::Request) -> Result<(), Answer> {
+    pub(super) fn change(&mut self, request: &cib::edit::Request) -> Result<(), ToolOutput> {
         self.source()?.send(request).map_err(|error| {
             fail(error.code(), format!("Error performing operation: {}", error.chain()))
         })
     }
 
     /// Returns the value of `--resource`, or a usage error if it is missing.
-    pub(super) fn resource(&self) -> Result<&str, Answer> {
+    pub(super) fn resource(&self) -> Result<&str, ToolOutput> {
         self.options
             .value("resource")
             .filter(|id| !id.is_empty())
@@ -102,20 +102,24 @@ impl Call {
 
     /// Returns the CIB element of the selected resource. For a clone instance such as `A:0`,
     /// returns the element of `A`.
-    pub(super) fn element(&self, document: &Element) -> Result<Element, Answer> {
-        self.named(document, self.resource()?)
+    pub(super) fn element(&self, document: &Element) -> Result<Element, ToolOutput> {
+        self.element_by_id(document, self.resource()?)
     }
 
     /// Returns an error if the selected resource does not exist.
     ///
     /// The implicit parts of a bundle count as resources, although they are not in the CIB. A
     /// member of a globally unique clone must be named with its instance number.
-    pub(super) fn known(&self, document: &Element, status: &Status) -> Result<(), Answer> {
+    pub(super) fn check_exists(
+        &self,
+        document: &Element,
+        status: &Status,
+    ) -> Result<(), ToolOutput> {
         let id = self.resource()?;
-        if !meant(&status.resources, id).is_empty() {
+        if !find_instances(&status.resources, id).is_empty() {
             return Ok(());
         }
-        let element = self.named(document, id)?;
+        let element = self.element_by_id(document, id)?;
         let mut within = element.id().and_then(|id| pcs::resource::parent(document, id));
         while let Some(above) = within {
             let unique = effective(document, above, "meta_attributes", "globally-unique");
@@ -128,7 +132,11 @@ impl Call {
     }
 
     /// Returns the CIB element of the resource `id`, or an error that suggests a similar name.
-    pub(super) fn named(&self, document: &Element, id: &str) -> Result<Element, Answer> {
+    pub(super) fn element_by_id(
+        &self,
+        document: &Element,
+        id: &str,
+    ) -> Result<Element, ToolOutput> {
         find(document, id).cloned().ok_or_else(|| {
             let near = pcs::resource::near(document, id);
             let hint = near.map(|near| format!("; did you mean '{near}'?")).unwrap_or_default();
@@ -143,7 +151,7 @@ impl Call {
     }
 
     /// Returns the value of `--timeout`, or `None` if it is absent or zero.
-    pub(super) fn patience(&self) -> Result<Option<Duration>, Answer> {
+    pub(super) fn timeout(&self) -> Result<Option<Duration>, ToolOutput> {
         let Some(text) = self.options.value("timeout") else { return Ok(None) };
         match frame::milliseconds(text) {
             Some(0) => Ok(None),
@@ -156,7 +164,7 @@ impl Call {
     }
 
     /// Returns the `NAME=VALUE` arguments, which override the resource's configured parameters.
-    pub(super) fn instead(&self) -> Result<Vec<(String, String)>, Answer> {
+    pub(super) fn overrides(&self) -> Result<Vec<(String, String)>, ToolOutput> {
         let pair = |word: &String| {
             let (name, value) = word.split_once('=').filter(|(name, _)| !name.is_empty())?;
             Some((name.to_owned(), value.to_owned()))
@@ -177,8 +185,8 @@ impl Call {
     }
 }
 
-fn not_found(id: &str, hint: &str) -> Answer {
-    none(ExitCode::NoSuch, &format!("Resource '{id}' not found{hint}"))
+fn not_found(id: &str, hint: &str) -> ToolOutput {
+    operation_failed(ExitCode::NoSuch, &format!("Resource '{id}' not found{hint}"))
 }
 
 /// Finds a resource by its id or by the id of one of its instances.
@@ -191,16 +199,16 @@ pub(super) fn find<'a>(document: &'a Element, id: &str) -> Option<&'a Element> {
 }
 
 /// Creates a failure whose message is prefixed with the tool's name.
-pub(super) fn fail(code: ExitCode, text: impl std::fmt::Display) -> Answer {
-    Answer::fail(code, format!("{TOOL}: {text}"))
+pub(super) fn fail(code: ExitCode, text: impl std::fmt::Display) -> ToolOutput {
+    ToolOutput::fail(code, format!("{TOOL}: {text}"))
 }
 
 /// Creates a failure that ends with Pacemaker's "Error performing operation" line.
-pub(super) fn none(code: ExitCode, text: &str) -> Answer {
+pub(super) fn operation_failed(code: ExitCode, text: &str) -> ToolOutput {
     fail(code, format!("{text}\nError performing operation: {code}"))
 }
 
-fn not_connected(error: &SourceError) -> Answer {
+fn not_connected(error: &SourceError) -> ToolOutput {
     let code = error.code();
     let mut answer = fail(code, format!("Could not connect to the CIB: {}", error.chain()));
     answer.err.push_str(&format!("Error performing operation: {code}\n"));
@@ -208,14 +216,14 @@ fn not_connected(error: &SourceError) -> Answer {
 }
 
 /// Creates the failure for an unreachable controller.
-pub(super) fn no_controller(error: &LiveError) -> Answer {
+pub(super) fn no_controller(error: &LiveError) -> ToolOutput {
     let mut answer = fail(error.code(), format!("Error connecting to the controller: {error}"));
     answer.err.push_str(&format!("Error performing operation: {}\n", error.code()));
     answer
 }
 
 /// Connects to the running cluster.
-pub(super) fn live() -> Result<Live, Answer> {
+pub(super) fn live() -> Result<Live, ToolOutput> {
     Live::connect(TOOL).map_err(|error| no_controller(&error))
 }
 
@@ -226,7 +234,7 @@ impl Observer for Silent {
     fn progress(&self, _: Progress) {}
 
     fn temporary_change(&self, change: &TemporaryChange) -> Option<Box<dyn InterruptGuard>> {
-        Some(Box::new(Held::new(change.to_string())))
+        Some(Box::new(SignalGuard::new(change.to_string())))
     }
 }
 
@@ -241,7 +249,7 @@ pub(super) fn session() -> Session {
 }
 
 /// Returns the tool's output for an error of the library.
-pub(super) fn library_failure(error: &admin::Error) -> Answer {
+pub(super) fn library_failure(error: &admin::Error) -> ToolOutput {
     match error {
         admin::Error::Daemon(error) => no_controller(error),
         admin::Error::NotRunning { .. } => no_controller(&LiveError::NotRunning),

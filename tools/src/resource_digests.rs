@@ -8,41 +8,41 @@ use pengine::Options;
 use pengine::parameter_digests::{self, Digest};
 use status::clock;
 
-use super::answer::Answer;
-use super::resource_call::{Call, Said, fail, none};
+use super::answer::ToolOutput;
+use super::resource_call::{CommandOutput, Invocation, fail, operation_failed};
 
 /// Shows the digests of a resource's parameters on a node.
-pub(super) fn run(call: &mut Call) -> Result<Said, Answer> {
+pub(super) fn run(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
     let id = call.resource()?.to_owned();
     let Some(node) = call.node().map(str::to_owned) else {
         return Err(fail(ExitCode::Usage, "Must supply a node name with -N"));
     };
-    let instead = call.instead()?;
+    let instead = call.overrides()?;
     let document = call.document()?;
     let element = call.element(&document)?;
     if element.name() != "primitive" {
         let kind = pcs::resource::kind(&element);
-        return Err(none(
+        return Err(operation_failed(
             ExitCode::UnimplementFeature,
             &format!("'{id}' is a {kind}; a primitive has digests"),
         ));
     }
     let document = upgrade::to_current(&document).unwrap_or(document);
-    let here = clock::here();
+    let here = clock::local_now();
     let now = WallTime::from_secs(here.seconds);
     let options = Options { utc_offset: here.offset, ..Options::default() };
     let found = parameter_digests::read(&document, now, &options, (&id, &node), &instead);
     let Some(found) = found else {
-        return Err(none(ExitCode::NoSuch, &format!("Node '{node}' not found")));
+        return Err(operation_failed(ExitCode::NoSuch, &format!("Node '{node}' not found")));
     };
-    let mut said = Said::default();
+    let mut output = CommandOutput::default();
     let mut xml = Element::new("digests")
         .with("resource", found.resource.as_str())
         .with("node", node.as_str())
         .with("task", found.task.as_str())
         .with("interval", format!("{}ms", found.interval_ms));
     let mut show = |kind: &str, words: &str, digest: &Digest| {
-        let _infallible = writeln!(said.text, "{} ({words} parameters)", digest.hash);
+        let _infallible = writeln!(output.text, "{} ({words} parameters)", digest.hash);
         let mut parameters = Element::new("parameters");
         for (name, value) in &digest.parameters {
             parameters.set(name, value.as_str());
@@ -55,6 +55,6 @@ pub(super) fn run(call: &mut Call) -> Result<Said, Answer> {
     if let Some(fixed) = &found.fixed {
         show("nonreloadable", "non-reloadable", fixed);
     }
-    said.xml.push(xml);
-    Ok(said)
+    output.xml.push(xml);
+    Ok(output)
 }

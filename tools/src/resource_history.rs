@@ -9,14 +9,14 @@ use pengine::status::{ResourceStatus, Status};
 use status::{facts, summary_text};
 use wire::tools::action::{Kind, Target};
 
-use super::answer::Answer;
+use super::answer::ToolOutput;
 use super::frame;
-use super::resource_call::{Call, Said, fail, find, live, no_controller};
-use super::resource_queries::{places, primitives};
+use super::resource_call::{CommandOutput, Invocation, fail, find, live, no_controller};
+use super::resource_queries::{locations, primitives};
 
 /// Runs `--list-operations`, which covers only online nodes, or `--list-all-operations` if `all` is
 /// `true`.
-pub(super) fn operations(call: &mut Call, all: bool) -> Result<Said, Answer> {
+pub(super) fn operations(call: &mut Invocation, all: bool) -> Result<CommandOutput, ToolOutput> {
     let document = call.document()?;
     let status = call.seen(&document)?.status;
     let wanted = call.options.value("resource").map(str::to_owned);
@@ -49,7 +49,7 @@ pub(super) fn operations(call: &mut Call, all: bool) -> Result<Said, Answer> {
         }
     }
     let xml = if text.is_empty() { Vec::new() } else { vec![list] };
-    Ok(Said { text, xml, ..Said::default() })
+    Ok(CommandOutput { text, xml, ..CommandOutput::default() })
 }
 
 fn agent(resource: &Element) -> String {
@@ -176,7 +176,7 @@ fn collective<'a>(document: &'a Element, element: &'a Element) -> &'a Element {
 }
 
 /// Returns the `(primitive, node)` pairs whose history a cleanup affects.
-fn forgotten(
+fn cleanup_targets(
     document: &Element,
     whole: Option<&Element>,
     node: Option<&str>,
@@ -211,7 +211,10 @@ fn orphan(document: &Element, id: &str) -> Option<Element> {
 }
 
 /// Runs `--cleanup` if `only_failed` is `true`, and `--refresh` otherwise.
-pub(super) fn forget(call: &mut Call, only_failed: bool) -> Result<Said, Answer> {
+pub(super) fn clean_up(
+    call: &mut Invocation,
+    only_failed: bool,
+) -> Result<CommandOutput, ToolOutput> {
     let document = call.document()?;
     let whole = if call.options.has("resource") {
         let element = match orphan(&document, call.resource()?) {
@@ -233,11 +236,13 @@ pub(super) fn forget(call: &mut Call, only_failed: bool) -> Result<Said, Answer>
         })?),
         None => None,
     };
-    let targets = forgotten(&document, whole.as_ref(), node.as_deref());
+    let targets = cleanup_targets(&document, whole.as_ref(), node.as_deref());
     if !call.is_live()? {
         if whole.is_none() && !only_failed {
             let on = node.unwrap_or_else(|| "all nodes".to_owned());
-            return Ok(Said::text(format!("Dry run: skipping clean-up of {on} due to CIB_file\n")));
+            return Ok(CommandOutput::text(format!(
+                "Dry run: skipping clean-up of {on} due to CIB_file\n"
+            )));
         }
         let mut remark = String::new();
         for (resource, node) in &targets {
@@ -246,7 +251,7 @@ pub(super) fn forget(call: &mut Call, only_failed: bool) -> Result<Said, Answer>
                 "Dry run: skipping clean-up of {resource} on {node} due to CIB_file"
             );
         }
-        return Ok(Said { remark, ..Said::default() });
+        return Ok(CommandOutput { stderr: remark, ..CommandOutput::default() });
     }
     let target = Target {
         resource: whole.as_ref().and_then(Element::id).unwrap_or_default().to_owned(),
@@ -264,10 +269,10 @@ pub(super) fn forget(call: &mut Call, only_failed: bool) -> Result<Said, Answer>
     for (resource, node) in targets.iter().filter(|_| whole.is_some()) {
         let _infallible = writeln!(text, "Cleaned up {resource} on {node}");
     }
-    Ok(Said::text(text))
+    Ok(CommandOutput::text(text))
 }
 
-fn check_node(document: &Element, node: Option<&str>) -> Result<(), Answer> {
+fn check_node(document: &Element, node: Option<&str>) -> Result<(), ToolOutput> {
     let Some(node) = node else { return Ok(()) };
     if status::nodes::known(document).iter().any(|known| known.name == node) {
         return Ok(());
@@ -278,7 +283,7 @@ fn check_node(document: &Element, node: Option<&str>) -> Result<(), Answer> {
     ))
 }
 
-fn act(kind: Kind) -> Result<(), Answer> {
+fn act(kind: Kind) -> Result<(), ToolOutput> {
     let outcome = live()?.act(kind).map_err(|error| no_controller(&error))?;
     match ExitCode::from_code(outcome.code) {
         ExitCode::Ok => Ok(()),
@@ -287,7 +292,7 @@ fn act(kind: Kind) -> Result<(), Answer> {
 }
 
 /// Runs `--fail`.
-pub(super) fn fail_resource(call: &mut Call) -> Result<Said, Answer> {
+pub(super) fn fail_resource(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
     let id = call.resource()?.to_owned();
     let document = call.document()?;
     let element = call.element(&document)?;
@@ -302,7 +307,7 @@ pub(super) fn fail_resource(call: &mut Call) -> Result<Said, Answer> {
     // Without `--node`, use the resource's node if it runs on exactly one.
     let node = if node.is_empty() {
         let status = call.seen(&document)?.status;
-        match places(&status, &id).as_slice() {
+        match locations(&status, &id).as_slice() {
             [only] => only.node.to_owned(),
             _ => node,
         }
@@ -310,14 +315,14 @@ pub(super) fn fail_resource(call: &mut Call) -> Result<Said, Answer> {
         node
     };
     act(Kind::Fail(Target { resource: id, node, ..Target::default() }))?;
-    Ok(Said::default())
+    Ok(CommandOutput::default())
 }
 
 #[cfg(test)]
 mod tests {
     use super::super::resource_call::find;
     use super::super::testing::document;
-    use super::{Operation, by_name, collective, facts, forgotten, headline};
+    use super::{Operation, by_name, cleanup_targets, collective, facts, headline};
 
     #[test]
     fn an_operation_reads_as_agents_cut_it() {
@@ -346,10 +351,10 @@ mod tests {
         assert_eq!(whole.id(), Some("G"));
         let pair = |r: &str, n: &str| (r.to_owned(), n.to_owned());
         assert_eq!(
-            forgotten(&document, Some(whole), None),
+            cleanup_targets(&document, Some(whole), None),
             [pair("G1", "ser1"), pair("G2", "ser1")]
         );
         let one = find(&document, "A").unwrap();
-        assert_eq!(forgotten(&document, Some(one), Some("ser3")), [pair("A", "ser3")]);
+        assert_eq!(cleanup_targets(&document, Some(one), Some("ser3")), [pair("A", "ser3")]);
     }
 }

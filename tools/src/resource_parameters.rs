@@ -11,13 +11,13 @@ use cib::edit::{Request, Target};
 use model::ExitCode;
 use status::effective::effective;
 
-use super::answer::Answer;
+use super::answer::ToolOutput;
 use super::frame::with_text;
-use super::resource_call::{Call, Said, fail, library_failure, session};
+use super::resource_call::{CommandOutput, Invocation, fail, library_failure, session};
 use super::resource_relations;
 
 /// Returns the element name of the attribute set that the options select.
-fn kind(call: &Call) -> &'static str {
+fn kind(call: &Invocation) -> &'static str {
     if call.options.has("meta") {
         "meta_attributes"
     } else if call.options.has("utilization") {
@@ -28,7 +28,7 @@ fn kind(call: &Call) -> &'static str {
 }
 
 /// Runs `--get-parameter`.
-pub(super) fn get(call: &mut Call) -> Result<Said, Answer> {
+pub(super) fn get(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
     let name = call.options.value("get-parameter").unwrap_or_default().to_owned();
     let document = call.document()?;
     let element = call.element(&document)?;
@@ -36,25 +36,25 @@ pub(super) fn get(call: &mut Call) -> Result<Said, Answer> {
     let kind = kind(call);
     let value = effective(&document, &element, kind, &name);
     let Some(value) = value else {
-        return Ok(Said {
-            remark: format!("Attribute '{name}' not found for '{id}'\n"),
-            ..Said::default()
+        return Ok(CommandOutput {
+            stderr: format!("Attribute '{name}' not found for '{id}'\n"),
+            ..CommandOutput::default()
         });
     };
     let mut item = with_text("item", &value);
     item.set("name", name);
     let list = Element::new("list").with("name", "attributes").with("count", "1").with_child(item);
-    Ok(Said { text: format!("{value}\n"), xml: vec![list], ..Said::default() })
+    Ok(CommandOutput { text: format!("{value}\n"), xml: vec![list], ..CommandOutput::default() })
 }
 
 /// Runs `--get-property`, which reads an XML attribute of the resource element, such as `class` or
 /// `type`.
-pub(super) fn get_property(call: &mut Call) -> Result<Said, Answer> {
+pub(super) fn get_property(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
     let name = call.options.value("get-property").unwrap_or_default().to_owned();
     let document = call.document()?;
     let element = call.element(&document)?;
     match element.get(&name) {
-        Some(value) => Ok(Said::text(format!("{value}\n"))),
+        Some(value) => Ok(CommandOutput::text(format!("{value}\n"))),
         None => Err(fail(
             ExitCode::NoSuch,
             format!("'{}' has no property '{name}'", element.id().unwrap_or_default()),
@@ -68,18 +68,18 @@ pub(super) fn get_property(call: &mut Call) -> Result<Said, Answer> {
 /// the clone, so that all instances get it. For a group, members that set the meta-attribute
 /// themselves are changed too.
 fn owners(
-    call: &Call,
+    call: &Invocation,
     document: &Element,
     resource: &str,
     (kind, name): (&str, &str),
     verb: &str,
-) -> Result<(Vec<Element>, String), Answer> {
-    let element = call.named(document, resource)?;
+) -> Result<(Vec<Element>, String), ToolOutput> {
+    let element = call.element_by_id(document, resource)?;
     if kind != "meta_attributes" || call.options.has("force") {
         return Ok((vec![element], String::new()));
     }
     // An error means several matches, so the attribute is present in that case too.
-    let has = |one: &Element| !matches!(found(call, one, kind, name), Ok(None));
+    let has = |one: &Element| !matches!(find_pair(call, one, kind, name), Ok(None));
     let id = element.id().unwrap_or_default();
     if pcs::resource::is_clone(&element) {
         let inner = element.children_named("primitive").find(|inner| has(inner));
@@ -109,12 +109,12 @@ fn owners(
 ///
 /// # Errors
 /// Returns an error if several pairs match.
-fn found<'a>(
-    call: &Call,
+fn find_pair<'a>(
+    call: &Invocation,
     element: &'a Element,
     kind: &'a str,
     name: &str,
-) -> Result<Option<&'a Element>, Answer> {
+) -> Result<Option<&'a Element>, ToolOutput> {
     let set_name = call.options.value("set-name");
     let pair_id = call.options.value("nvpair");
     let pairs: Vec<(&Element, &Element)> = element
@@ -141,13 +141,13 @@ fn found<'a>(
                 "Error performing operation: {} (name one with --set-name or --nvpair)",
                 ExitCode::Multiple
             );
-            Err(Answer { out, ..fail(ExitCode::Multiple, text) })
+            Err(ToolOutput { out, ..fail(ExitCode::Multiple, text) })
         }
     }
 }
 
 /// Runs `--set-parameter`.
-pub(super) fn set(call: &mut Call) -> Result<Said, Answer> {
+pub(super) fn set(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
     let name = call.options.value("set-parameter").unwrap_or_default().to_owned();
     call.resource()?;
     let Some(value) = call.options.value("parameter-value").map(str::to_owned) else {
@@ -162,7 +162,7 @@ pub(super) fn set(call: &mut Call) -> Result<Said, Answer> {
         let (owners, remark) = owners(call, &document, &resource, (kind, &name), "update")?;
         text.push_str(&remark);
         for element in owners {
-            let request = setting(call, &element, (kind, &name), &value, &mut text)?;
+            let request = set_request(call, &element, (kind, &name), &value, &mut text)?;
             call.change(&request)?;
         }
         if call.options.has("recursive") {
@@ -173,20 +173,20 @@ pub(super) fn set(call: &mut Call) -> Result<Said, Answer> {
         }
         done += 1;
     }
-    Ok(Said::text(if call.is_quiet() { String::new() } else { text }))
+    Ok(CommandOutput::text(if call.is_quiet() { String::new() } else { text }))
 }
 
 /// Builds the request that sets an attribute, and appends a description of it to `text`.
-fn setting(
-    call: &Call,
+fn set_request(
+    call: &Invocation,
     element: &Element,
     (kind, name): (&str, &str),
     value: &str,
     text: &mut String,
-) -> Result<Request, Answer> {
+) -> Result<Request, ToolOutput> {
     let id = element.id().unwrap_or_default();
     let mut pair = Element::new("nvpair");
-    let xml = if let Some(known) = found(call, element, kind, name)? {
+    let xml = if let Some(known) = find_pair(call, element, kind, name)? {
         pair.set("id", known.id().unwrap_or_default());
         let _infallible = write!(text, "Set '{id}' option: id={}", known.id().unwrap_or_default());
         let set = element
@@ -221,14 +221,14 @@ pub(super) fn pair_id(set: &str, name: &str) -> String {
 }
 
 /// Runs `--delete-parameter`.
-pub(super) fn delete(call: &mut Call) -> Result<Said, Answer> {
+pub(super) fn delete(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
     let name = call.options.value("delete-parameter").unwrap_or_default().to_owned();
     call.resource()?;
     let document = call.document()?;
     let kind = kind(call);
     let (owners, mut text) = owners(call, &document, call.resource()?, (kind, &name), "delete")?;
     for element in owners {
-        let Some(pair) = found(call, &element, kind, &name)? else { continue };
+        let Some(pair) = find_pair(call, &element, kind, &name)? else { continue };
         let id = pair.id().unwrap_or_default();
         call.change(&Request::Delete {
             target: Target::Section("resources".to_owned()),
@@ -237,12 +237,12 @@ pub(super) fn delete(call: &mut Call) -> Result<Said, Answer> {
         let owner = element.id().unwrap_or_default();
         let _infallible = writeln!(text, "Deleted '{owner}' option: id={id} name={name}");
     }
-    Ok(Said::text(if call.is_quiet() { String::new() } else { text }))
+    Ok(CommandOutput::text(if call.is_quiet() { String::new() } else { text }))
 }
 
 /// Returns the selected resource after checking that `--resource-type` is given and matches its
 /// element name.
-fn typed(call: &Call, document: &Element) -> Result<Element, Answer> {
+fn element_with_type(call: &Invocation, document: &Element) -> Result<Element, ToolOutput> {
     let element = call.element(document)?;
     let Some(kind) = call.options.value("resource-type") else {
         return Err(fail(ExitCode::Usage, "You need to specify a resource type with -t"));
@@ -257,10 +257,10 @@ fn typed(call: &Call, document: &Element) -> Result<Element, Answer> {
 }
 
 /// Runs `--set-property`, which sets an XML attribute of the resource element.
-pub(super) fn set_property(call: &mut Call) -> Result<Said, Answer> {
+pub(super) fn set_property(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
     call.resource()?;
     let document = call.document()?;
-    let element = typed(call, &document)?;
+    let element = element_with_type(call, &document)?;
     let Some(value) = call.options.value("parameter-value").map(str::to_owned) else {
         return Err(fail(ExitCode::Usage, "You need to supply a value with the -v option"));
     };
@@ -270,26 +270,26 @@ pub(super) fn set_property(call: &mut Call) -> Result<Said, Answer> {
         .with(&name, value);
     let target = Target::Section("resources".to_owned());
     call.change(&Request::Modify { target, xml, allow_create: false })?;
-    Ok(Said::default())
+    Ok(CommandOutput::default())
 }
 
 /// Runs `--delete`.
-pub(super) fn delete_resource(call: &mut Call) -> Result<Said, Answer> {
+pub(super) fn delete_resource(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
     call.resource()?;
     let document = call.document()?;
-    let element = typed(call, &document)?;
+    let element = element_with_type(call, &document)?;
     let id = element.id().unwrap_or_default();
     call.change(&Request::Delete {
         target: Target::Section("resources".to_owned()),
         xml: Some(Element::new(element.name()).with("id", id)),
     })?;
-    Ok(Said::default())
+    Ok(CommandOutput::default())
 }
 
 /// Runs `--restart`, which stops a resource with its dependents and starts it again.
-pub(super) fn restart(call: &mut Call) -> Result<Said, Answer> {
+pub(super) fn restart(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
     let id = call.resource()?.to_owned();
-    let limit = call.patience()?.unwrap_or(DEFAULT_WAIT_TIMEOUT);
+    let limit = call.timeout()?.unwrap_or(DEFAULT_WAIT_TIMEOUT);
     if !call.is_live()? {
         return Err(fail(ExitCode::Usage, "--restart needs the running cluster, not a file"));
     }
@@ -300,7 +300,7 @@ pub(super) fn restart(call: &mut Call) -> Result<Said, Answer> {
         .map_or(RestartTimeout::PerStep(limit), RestartTimeout::Deadline);
     let Err(error) = session().restart_resource(&RestartRequest { resource, node: None, timeout })
     else {
-        return Ok(Said::default());
+        return Ok(CommandOutput::default());
     };
     let advice = format!("`crm_resource --why -r {id}` says why");
     let text = match &error {

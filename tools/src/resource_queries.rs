@@ -11,26 +11,26 @@ use status::facts;
 use status::scope::Scope;
 use status::status_xml;
 
-use super::answer::Answer;
+use super::answer::ToolOutput;
 use super::frame::with_text;
-use super::resource_call::{Call, Said, fail, find};
+use super::resource_call::{CommandOutput, Invocation, fail, find};
 
 /// A node on which a resource is active.
-pub(super) struct Place<'a> {
+pub(super) struct ActiveLocation<'a> {
     pub(super) node: &'a str,
     pub(super) promoted: bool,
 }
 
 /// Returns the nodes on which a resource or its instances are active. The last instance comes
 /// first, as scripts expect.
-pub(super) fn places<'a>(status: &'a Status, id: &str) -> Vec<Place<'a>> {
-    let mut found: Vec<Place<'_>> = Vec::new();
-    for primitive in meant(&status.resources, id).into_iter().flat_map(primitives) {
+pub(super) fn locations<'a>(status: &'a Status, id: &str) -> Vec<ActiveLocation<'a>> {
+    let mut found: Vec<ActiveLocation<'_>> = Vec::new();
+    for primitive in find_instances(&status.resources, id).into_iter().flat_map(primitives) {
         let promoted = primitive.role == "Promoted";
         for node in &primitive.nodes {
-            match found.iter_mut().find(|place| place.node == node) {
-                Some(place) => place.promoted |= promoted,
-                None => found.push(Place { node, promoted }),
+            match found.iter_mut().find(|location| location.node == node) {
+                Some(location) => location.promoted |= promoted,
+                None => found.push(ActiveLocation { node, promoted }),
             }
         }
     }
@@ -38,7 +38,7 @@ pub(super) fn places<'a>(status: &'a Status, id: &str) -> Vec<Place<'a>> {
 }
 
 /// Returns the resource with the given id, or all its instances.
-pub(super) fn meant<'a>(all: &'a [ResourceStatus], id: &str) -> Vec<&'a ResourceStatus> {
+pub(super) fn find_instances<'a>(all: &'a [ResourceStatus], id: &str) -> Vec<&'a ResourceStatus> {
     // The instances of a cloned group also have numbered ids.
     let is_group =
         |one: &ResourceStatus| one.kind == ResourceKind::Group && one.configured_id() == id;
@@ -50,7 +50,7 @@ pub(super) fn meant<'a>(all: &'a [ResourceStatus], id: &str) -> Vec<&'a Resource
             found.push(resource);
             continue;
         }
-        let mut within = meant(&resource.children, id);
+        let mut within = find_instances(&resource.children, id);
         if matches!(resource.kind, ResourceKind::Clone { .. }) {
             within.reverse();
         }
@@ -72,40 +72,40 @@ pub(super) fn primitives(resource: &ResourceStatus) -> Vec<&ResourceStatus> {
 }
 
 /// Runs `--locate`.
-pub(super) fn locate(call: &mut Call) -> Result<Said, Answer> {
+pub(super) fn locate(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
     let id = call.resource()?.to_owned();
     let document = call.document()?;
     let seen = call.seen(&document)?;
-    call.known(&document, &seen.status)?;
-    let places = places(&seen.status, &id);
+    call.check_exists(&document, &seen.status)?;
+    let locations = locations(&seen.status, &id);
     let mut text = String::new();
     let mut xml = Element::new("nodes").with("resource", id.as_str());
-    for place in &places {
+    for location in &locations {
         let _infallible = if call.is_quiet() {
-            writeln!(text, "{}", place.node)
+            writeln!(text, "{}", location.node)
         } else {
-            let role = if place.promoted { " Promoted" } else { "" };
-            writeln!(text, "resource {id} is running on: {}{role}", place.node)
+            let role = if location.promoted { " Promoted" } else { "" };
+            writeln!(text, "resource {id} is running on: {}{role}", location.node)
         };
-        let mut node = with_text("node", place.node);
-        if place.promoted {
+        let mut node = with_text("node", location.node);
+        if location.promoted {
             node.set("state", "promoted");
         }
         xml.push(node);
     }
-    let mut said = Said { text, xml: vec![xml], ..Said::default() };
+    let mut output = CommandOutput { text, xml: vec![xml], ..CommandOutput::default() };
     let in_words = call.options.value("output-as") != Some("xml");
-    if places.is_empty() && !call.is_quiet() && in_words {
-        said.remark = format!("resource {id} is NOT running\n");
+    if locations.is_empty() && !call.is_quiet() && in_words {
+        output.stderr = format!("resource {id} is NOT running\n");
     }
-    Ok(said)
+    Ok(output)
 }
 
 /// Runs `--list`.
-pub(super) fn list(call: &mut Call) -> Result<Said, Answer> {
+pub(super) fn list(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
     let document = call.document()?;
     let seen = call.seen(&document)?;
-    let scope = Scope { node: call.node(), without_place: true, ..Scope::default() };
+    let scope = Scope { node: call.node(), hide_location: true, ..Scope::default() };
     let lines = status::status_text::all_resource_lines(&seen.status, scope);
     let text = if lines.is_empty() {
         "NO resources configured\n".to_owned()
@@ -115,7 +115,11 @@ pub(super) fn list(call: &mut Call) -> Result<Said, Answer> {
             out
         })
     };
-    Ok(Said { text, xml: vec![status_xml::resources(&seen.status, scope)], ..Said::default() })
+    Ok(CommandOutput {
+        text,
+        xml: vec![status_xml::resources(&seen.status, scope)],
+        ..CommandOutput::default()
+    })
 }
 
 /// Returns the ids of all primitive instances, in Pacemaker's order.
@@ -151,7 +155,7 @@ fn bundle_names(bundle: &ResourceStatus) -> Vec<&str> {
 }
 
 /// Runs `--list-raw`.
-pub(super) fn names(call: &mut Call) -> Result<Said, Answer> {
+pub(super) fn names(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
     let document = call.document()?;
     let seen = call.seen(&document)?;
     let names = instance_names(&seen.status.resources);
@@ -163,11 +167,11 @@ pub(super) fn names(call: &mut Call) -> Result<Said, Answer> {
         xml.push(item);
     }
     let text = names.iter().map(|name| format!("{name}\n")).collect::<String>();
-    Ok(Said { text, xml: vec![xml], ..Said::default() })
+    Ok(CommandOutput { text, xml: vec![xml], ..CommandOutput::default() })
 }
 
 /// Runs `--query-xml`, which expands templates, or `--query-xml-raw` if `is_expanded` is `false`.
-pub(super) fn xml(call: &mut Call, is_expanded: bool) -> Result<Said, Answer> {
+pub(super) fn xml(call: &mut Invocation, is_expanded: bool) -> Result<CommandOutput, ToolOutput> {
     let document = call.document()?;
     let element = call.element(&document)?;
     let id = element.id().unwrap_or_default().to_owned();
@@ -175,7 +179,7 @@ pub(super) fn xml(call: &mut Call, is_expanded: bool) -> Result<Said, Answer> {
     let shown = if is_expanded { expanded(&document, &element) } else { Cow::Borrowed(&element) };
     let mut text = String::new();
     let mut parts = Vec::new();
-    let found = meant(&seen.status.resources, &id);
+    let found = find_instances(&seen.status.resources, &id);
     // Show only the first instance, which is last in the list.
     if let Some(resource) = found.last() {
         // For groups and anonymous clones, list only the active members.
@@ -199,7 +203,7 @@ pub(super) fn xml(call: &mut Call, is_expanded: bool) -> Result<Said, Answer> {
     text.push_str(&shown.to_xml());
     parts.push(with_text("xml", &shown.to_xml()));
     let xml = parts.into_iter().fold(Element::new("resource_config"), Element::with_child);
-    Ok(Said { text, xml: vec![xml], ..Said::default() })
+    Ok(CommandOutput { text, xml: vec![xml], ..CommandOutput::default() })
 }
 
 /// Searches the status XML recursively for the resource `id`. If there are several instances,
@@ -210,7 +214,7 @@ fn inside<'a>(all: &'a Element, id: &str) -> Option<&'a Element> {
 }
 
 /// Runs `--why`.
-pub(super) fn why(call: &mut Call) -> Result<Said, Answer> {
+pub(super) fn why(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
     let document = call.document()?;
     let status = call.seen(&document)?.status;
     let node = call.node().map(str::to_owned);
@@ -221,16 +225,16 @@ pub(super) fn why(call: &mut Call) -> Result<Said, Answer> {
     }
     let lost = facts::lost_nodes(&status);
     let is_here = |id: &str| {
-        let mut places = places(&status, id);
-        places.retain(|place| !lost.contains(place.node));
+        let mut locations = locations(&status, id);
+        locations.retain(|location| !lost.contains(location.node));
         match &node {
-            Some(node) => places.iter().any(|place| place.node == node.as_str()),
-            None => !places.is_empty(),
+            Some(node) => locations.iter().any(|location| location.node == node.as_str()),
+            None => !locations.is_empty(),
         }
     };
     let mut text = String::new();
     if call.options.has("resource") {
-        call.known(&document, &status)?;
+        call.check_exists(&document, &status)?;
         let is_live = call.is_live()?;
         let id = call.resource()?;
         let here = is_here(id);
@@ -240,16 +244,16 @@ pub(super) fn why(call: &mut Call) -> Result<Said, Answer> {
             Some(_) => {}
             None => reason.set("running", if here { "true" } else { "false" }),
         }
-        reason.push(explained(&document, id, here, node.as_deref(), &mut text));
-        let places = places(&status, id);
-        if !here && places.iter().any(|place| lost.contains(place.node)) {
+        reason.push(explain(&document, id, here, node.as_deref(), &mut text));
+        let locations = locations(&status, id);
+        if !here && locations.iter().any(|location| lost.contains(location.node)) {
             text = text.replacen(" is not running", " is not running on any node that answers", 1);
         }
-        for place in places.iter().filter(|place| lost.contains(place.node)) {
+        for location in locations.iter().filter(|location| lost.contains(location.node)) {
             let _infallible = writeln!(
                 text,
                 "  * It was running on {0}, which is lost: it may still run there until {0} is fenced",
-                place.node
+                location.node
             );
         }
         if is_live {
@@ -259,7 +263,7 @@ pub(super) fn why(call: &mut Call) -> Result<Said, Answer> {
                     writeln!(text, "  * {}{}", verdict.text, remedy.unwrap_or_default());
             }
         }
-        return Ok(Said { text, xml: vec![reason], ..Said::default() });
+        return Ok(CommandOutput { text, xml: vec![reason], ..CommandOutput::default() });
     }
     let ids: Vec<&str> = if node.is_some() {
         let all: Vec<&ResourceStatus> = status.resources.iter().flat_map(instances).collect();
@@ -276,10 +280,10 @@ pub(super) fn why(call: &mut Call) -> Result<Said, Answer> {
         if let Some(node) = &node {
             item.set("host", node.as_str());
         }
-        all.push(item.with_child(explained(&document, id, here, node.as_deref(), &mut text)));
+        all.push(item.with_child(explain(&document, id, here, node.as_deref(), &mut text)));
     }
     let reason = Element::new("reason").with_child(all);
-    Ok(Said { text, xml: vec![reason], ..Said::default() })
+    Ok(CommandOutput { text, xml: vec![reason], ..CommandOutput::default() })
 }
 
 /// Returns the primitives within a resource, in CIB order.
@@ -293,7 +297,7 @@ fn instances(resource: &ResourceStatus) -> Vec<&ResourceStatus> {
 /// Appends a resource's running state and its configuration-related causes to `text`.
 ///
 /// Returns a `check` element that names the resource's outermost parent.
-fn explained(
+fn explain(
     document: &Element,
     id: &str,
     here: bool,
@@ -372,14 +376,14 @@ fn causes(document: &Element, id: &str) -> Vec<(String, Cause)> {
 #[cfg(test)]
 mod tests {
     use super::super::testing::document;
-    use super::{Cause, causes, instance_names, places};
+    use super::{Cause, causes, instance_names, locations};
     use ::status::facts;
 
     #[test]
     fn resources_are_found_where_their_histories_say() {
         let status = facts::seen(&document()).status;
         let shown = |id: &str| {
-            places(&status, id)
+            locations(&status, id)
                 .iter()
                 .map(|p| format!("{}{}", p.node, if p.promoted { "!" } else { "" }))
                 .collect::<Vec<_>>()

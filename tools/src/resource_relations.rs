@@ -5,13 +5,16 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use cib::Element;
-use pengine::status::Place;
+use pengine::status::LocationScore;
 
-use super::answer::Answer;
-use super::resource_call::{Call, Said};
+use super::answer::ToolOutput;
+use super::resource_call::{CommandOutput, Invocation};
 
 /// Shows a resource's constraints. If `recursive` is `true`, follows chains of colocations.
-pub(super) fn constraints(call: &mut Call, recursive: bool) -> Result<Said, Answer> {
+pub(super) fn constraints(
+    call: &mut Invocation,
+    recursive: bool,
+) -> Result<CommandOutput, ToolOutput> {
     let recursive = recursive || call.options.has("recursive");
     let document = call.document()?;
     let mut element = call.element(&document)?;
@@ -24,13 +27,13 @@ pub(super) fn constraints(call: &mut Call, recursive: bool) -> Result<Said, Answ
         element = parent;
     }
     let id = element.id().unwrap_or_default();
-    let mut walk = Walk::new(&document, recursive);
-    walk.locations(id, 0);
+    let mut printer = ConstraintPrinter::new(&document, recursive);
+    printer.locations(id, 0);
     let mut seen = BTreeSet::from([id.to_owned()]);
-    walk.colocated(id, Side::With, 0, &mut seen);
+    printer.colocated(id, Side::With, 0, &mut seen);
     let mut seen = BTreeSet::from([id.to_owned()]);
-    walk.colocated(id, Side::Dependent, 0, &mut seen);
-    Ok(Said { text: walk.text, xml: vec![walk.xml], ..Said::default() })
+    printer.colocated(id, Side::Dependent, 0, &mut seen);
+    Ok(CommandOutput { text: printer.text, xml: vec![printer.xml], ..CommandOutput::default() })
 }
 
 /// Returns the resources that are colocated with the resource `id`.
@@ -52,25 +55,25 @@ enum Side {
     Dependent,
 }
 
-struct Walk<'a> {
+struct ConstraintPrinter<'a> {
     document: &'a Element,
     /// The location constraints, evaluated at the current time.
-    places: Vec<Place>,
+    places: Vec<LocationScore>,
     recursive: bool,
     text: String,
     xml: Element,
 }
 
 /// A colocation constraint and the resource at its other end.
-struct Pair<'a> {
+struct Colocation<'a> {
     other: &'a str,
     element: &'a Element,
 }
 
-impl<'a> Walk<'a> {
+impl<'a> ConstraintPrinter<'a> {
     fn new(document: &'a Element, recursive: bool) -> Self {
         let (now, options) = status::clock::scheduler();
-        let places = pengine::status::places(document, now, &options);
+        let places = pengine::status::location_scores(document, now, &options);
         Self { document, places, recursive, text: String::new(), xml: Element::new("constraints") }
     }
 
@@ -82,7 +85,7 @@ impl<'a> Walk<'a> {
     }
 
     fn locations(&mut self, id: &str, depth: usize) {
-        let own: Vec<Place> =
+        let own: Vec<LocationScore> =
             self.places.iter().filter(|place| place.resource == id).cloned().collect();
         if own.is_empty() {
             return;
@@ -90,7 +93,7 @@ impl<'a> Walk<'a> {
         let indent = "  ".repeat(depth);
         let bullet = if depth > 0 { "* " } else { "" };
         let _infallible = writeln!(self.text, "{indent}{bullet}Locations:");
-        for Place { id: name, node, score, .. } in own {
+        for LocationScore { id: name, node, score, .. } in own {
             let _infallible =
                 writeln!(self.text, "{indent}  * Node {node} (score={score}, id={name}, rsc={id})");
             let mut shown = Element::new("rsc_location").with("node", node);
@@ -101,12 +104,12 @@ impl<'a> Walk<'a> {
         }
     }
 
-    fn pairs(&self, id: &str, side: Side) -> Vec<Pair<'a>> {
+    fn pairs(&self, id: &str, side: Side) -> Vec<Colocation<'a>> {
         let (own, other) =
             if side == Side::With { ("with-rsc", "rsc") } else { ("rsc", "with-rsc") };
         self.all("rsc_colocation")
             .filter(|e| e.get(own) == Some(id))
-            .filter_map(|e| Some(Pair { other: e.get(other)?, element: e }))
+            .filter_map(|e| Some(Colocation { other: e.get(other)?, element: e }))
             .collect()
     }
 
@@ -122,7 +125,7 @@ impl<'a> Walk<'a> {
             Side::Dependent => format!("Resources {id} is colocated with:"),
         };
         let _infallible = writeln!(self.text, "{indent}{bullet}{title}");
-        for Pair { other, element } in pairs {
+        for Colocation { other, element } in pairs {
             let name = element.id().unwrap_or_default();
             let score = element.get("score").unwrap_or("INFINITY");
             // Omit the role `Started`, because it is the default.
@@ -151,17 +154,17 @@ impl<'a> Walk<'a> {
 #[cfg(test)]
 mod tests {
     use super::super::testing::document;
-    use super::{BTreeSet, Side, Walk};
+    use super::{BTreeSet, ConstraintPrinter, Side};
 
     #[test]
     fn what_binds_a_resource_is_shown_from_both_ends() {
         let document = document();
         let show = |id: &str| {
-            let mut walk = Walk::new(&document, false);
-            walk.locations(id, 0);
-            walk.colocated(id, Side::With, 0, &mut BTreeSet::new());
-            walk.colocated(id, Side::Dependent, 0, &mut BTreeSet::new());
-            walk.text
+            let mut printer = ConstraintPrinter::new(&document, false);
+            printer.locations(id, 0);
+            printer.colocated(id, Side::With, 0, &mut BTreeSet::new());
+            printer.colocated(id, Side::Dependent, 0, &mut BTreeSet::new());
+            printer.text
         };
         assert_eq!(
             show("A"),
@@ -189,10 +192,10 @@ mod tests {
             );
             constraints.push(cib::parse(&ban).unwrap());
         }
-        let mut walk = Walk::new(&document, false);
-        walk.locations("B", 0);
+        let mut printer = ConstraintPrinter::new(&document, false);
+        printer.locations("B", 0);
         assert_eq!(
-            walk.text,
+            printer.text,
             "Locations:\n  * Node ser2 (score=-INFINITY, id=present-rule, rsc=B)\n"
         );
     }

@@ -5,7 +5,7 @@ use model::ExitCode;
 
 use super::crm_simulate::Failure;
 use super::options::Options;
-use crmd::simulation::{self, Known, Spec, Step};
+use crmd::simulation::{self, AgentsByResource, Spec, Step};
 
 /// A change injected before scheduling.
 #[derive(Debug)]
@@ -38,7 +38,7 @@ pub(crate) enum TicketChange {
 impl Event {
     /// Returns the output line that describes the event.
     pub(crate) fn text(&self) -> String {
-        let told = match self {
+        let description = match self {
             Self::Quorum(value) => format!("Setting quorum: {value}"),
             Self::Watchdog(value) => format!("Setting watchdog: {value}"),
             Self::Node { node, change } => match change {
@@ -55,7 +55,7 @@ impl Event {
             Self::Operation(spec) => format!("Injecting {spec} into the configuration"),
             Self::Attribute(step) => return step.text(),
         };
-        format!("  * {told}")
+        format!("  * {description}")
     }
 }
 
@@ -108,7 +108,7 @@ pub(crate) fn specs(options: &Options, name: &'static str) -> Result<Vec<Spec>, 
 pub(crate) fn inject(
     document: &mut Element,
     options: &Options,
-    known: &Known,
+    known: &AgentsByResource,
     err: &mut String,
 ) -> Result<Vec<Event>, Failure> {
     let mut done = Vec::new();

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use cib::Element;
 use model::{ExitCode, WallTime};
 
-use super::crm_simulate::{Failure, local, usable};
+use super::crm_simulate::{Failure, upgrade_input, with_local_offset};
 use super::options::Options;
 use client::cib_source;
 
@@ -35,9 +35,10 @@ pub(crate) fn timings(
     let mut timings = Vec::new();
     for path in documents(directory)? {
         let read = cib_source::read(&path).map_err(|error| (error.code(), error.chain()))?;
-        let document = usable(read, &path.to_string_lossy())?;
+        let document = upgrade_input(read, &path.to_string_lossy())?;
         // Clear `is_last`, or the memory of every run would be leaked.
-        let scheduler = local(pengine::Options { is_last: false, ..scheduler.clone() }, &document);
+        let scheduler =
+            with_local_offset(pengine::Options { is_last: false, ..scheduler.clone() }, &document);
         let started = Instant::now();
         for _ in 0..u32::max(times, 1) {
             drop(pengine::schedule_into(&document, now, &scheduler, ()));

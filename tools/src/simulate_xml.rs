@@ -3,7 +3,7 @@
 use cib::Element;
 use pengine::PlannedAction;
 use pengine::status::Status;
-use status::facts::Histories;
+use status::facts::HistoryFilter;
 use status::failures::FailedAction;
 use status::scope::Scope;
 use status::status_xml;
@@ -26,7 +26,7 @@ pub(crate) fn status(
         all.push(attributes);
     }
     if fail_counts {
-        let shown = Histories { failed_only: true, ..Histories::default() };
+        let shown = HistoryFilter { failed_only: true, ..HistoryFilter::default() };
         status_xml::history(cib, status, &shown).into_iter().for_each(|history| all.push(history));
         let failed: Vec<FailedAction> =
             status.failed_operations.iter().map(FailedAction::of).collect();
@@ -42,8 +42,8 @@ pub(crate) fn scores(lines: &[&str], scores: bool, utilization: bool) -> Element
         (false, true) => "utilizations",
         (_, false) => "allocations",
     });
-    let told = lines.iter().filter_map(|line| score(line).or_else(|| capacity(line)));
-    told.fold(all, Element::with_child)
+    let items = lines.iter().filter_map(|line| score(line).or_else(|| capacity(line)));
+    items.fold(all, Element::with_child)
 }
 
 /// Parses a score line: `STEP: RESOURCE allocation score on NODE: SCORE` or
@@ -136,8 +136,8 @@ fn action(planned: &PlannedAction) -> Element {
 
 /// Returns the `<transition>` element with the simulated steps.
 pub(crate) fn transition(steps: &[Step]) -> Element {
-    let told = steps.iter().filter(|step| !matches!(step, Step::Pretended { .. }));
-    told.fold(Element::new("transition"), |all, step| all.with_child(self::step(step)))
+    let items = steps.iter().filter(|step| !matches!(step, Step::InjectedFailure { .. }));
+    items.fold(Element::new("transition"), |all, step| all.with_child(self::step(step)))
 }
 
 /// Converts one simulated step to XML.
@@ -172,7 +172,7 @@ pub(crate) fn step(step: &Step) -> Element {
         Step::Fencing { node, how } => {
             Element::new("fencing_action").with("target", node.as_str()).with("op", how.as_str())
         }
-        Step::Pretended { action, rc } => Element::new("pretended_failure")
+        Step::InjectedFailure { action, rc } => Element::new("pretended_failure")
             .with("action", action.to_string())
             .with("rc", rc.to_string()),
         Step::Attribute { name, value, node_id } => Element::new("inject_attr")

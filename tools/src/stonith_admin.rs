@@ -17,7 +17,7 @@ use client::agent_files;
 use client::cib_source::CibSource;
 use client::live::Live;
 
-use super::answer::Answer;
+use super::answer::ToolOutput;
 use super::frame::{self, with_text};
 use super::options::{Options, Spec, Takes};
 
@@ -89,36 +89,38 @@ pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments).unwrap_or_else(|answer| answer).print()
 }
 
-fn fail(code: ExitCode, text: impl std::fmt::Display) -> Answer {
-    Answer::fail(code, format!("{TOOL}: {text}"))
+fn fail(code: ExitCode, text: impl std::fmt::Display) -> ToolOutput {
+    ToolOutput::fail(code, format!("{TOOL}: {text}"))
 }
 
 /// A command's output, as text and as XML.
-struct Said {
+struct CommandOutput {
     text: String,
     xml: Vec<Element>,
 }
 
-fn answer(arguments: &[String]) -> Result<Answer, Answer> {
+fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     let options = frame::options(TOOL, arguments, &SPECS, USAGE)?;
     let xml = frame::wants_xml(&options)?;
-    let said = asked(&options).map_err(|answer| frame::failed(TOOL, arguments, xml, answer))?;
-    Ok(if xml { frame::xml(TOOL, arguments, said.xml) } else { Answer::text(said.text) })
+    let output = execute(&options).map_err(|answer| frame::failed(TOOL, arguments, xml, answer))?;
+    Ok(if xml { frame::xml(TOOL, arguments, output.xml) } else { ToolOutput::text(output.text) })
 }
 
-fn asked(options: &Options) -> Result<Said, Answer> {
+fn execute(options: &Options) -> Result<CommandOutput, ToolOutput> {
     let Some(command) = options.last_of(&COMMANDS) else {
-        return Err(Answer {
+        return Err(ToolOutput {
             err: USAGE.to_owned(),
             code: Some(ExitCode::Usage),
-            ..Answer::default()
+            ..ToolOutput::default()
         });
     };
     match command {
-        "list-installed" => Ok(listed("agents", "fence devices", &agent_files::agents("stonith"))),
+        "list-installed" => {
+            Ok(list_output("agents", "fence devices", &agent_files::agents("stonith")))
+        }
         "metadata" => metadata(options),
         "validate" => validate(options),
-        "list-registered" => Ok(listed("devices", "fence devices", &devices()?)),
+        "list-registered" => Ok(list_output("devices", "fence devices", &devices()?)),
         "register" | "deregister" | "register-level" | "deregister-level" => Err(fail(
             ExitCode::UnimplementFeature,
             "devices and levels are registered by configuring them; use `pcs stonith create`, \
@@ -140,7 +142,7 @@ fn asked(options: &Options) -> Result<Said, Answer> {
 }
 
 /// Parses the value of a duration option into milliseconds.
-fn time(options: &Options, option: &str) -> Result<Option<u64>, Answer> {
+fn time(options: &Options, option: &str) -> Result<Option<u64>, ToolOutput> {
     let Some(text) = options.value(option) else { return Ok(None) };
     match frame::milliseconds(text) {
         Some(ms) => Ok(Some(ms)),
@@ -150,7 +152,7 @@ fn time(options: &Options, option: &str) -> Result<Option<u64>, Answer> {
     }
 }
 
-fn fence(options: &Options, option: &str, action: &str) -> Result<Said, Answer> {
+fn fence(options: &Options, option: &str, action: &str) -> Result<CommandOutput, ToolOutput> {
     // A delay of -1 also disables the devices' own delays.
     let without_delay = options.value("delay").is_some_and(|text| text.trim() == "-1");
     let delay_ms = if without_delay { None } else { Some(time(options, "delay")?.unwrap_or(0)) };
@@ -164,38 +166,41 @@ fn fence(options: &Options, option: &str, action: &str) -> Result<Said, Answer> 
     }))
 }
 
-fn live() -> Result<Live, Answer> {
+fn live() -> Result<Live, ToolOutput> {
     Live::connect(TOOL)
         .map_err(|error| fail(error.code(), format!("Could not connect to fencer: {error}")))
 }
 
-fn act(kind: Kind) -> Result<Said, Answer> {
+fn act(kind: Kind) -> Result<CommandOutput, ToolOutput> {
     let outcome = live()?.act(kind).map_err(|error| fail(error.code(), error.to_string()))?;
     match ExitCode::from_code(outcome.code) {
-        ExitCode::Ok => Ok(Said { text: String::new(), xml: Vec::new() }),
+        ExitCode::Ok => Ok(CommandOutput { text: String::new(), xml: Vec::new() }),
         code => Err(fail(code, outcome.message)),
     }
 }
 
 /// Shows or clears the fencing history of one node, or of all nodes (`*`).
-fn history(options: &Options) -> Result<Said, Answer> {
+fn history(options: &Options) -> Result<CommandOutput, ToolOutput> {
     let node = options.value("history").filter(|name| !matches!(*name, "" | "*"));
     if options.has("cleanup") {
         let target = node.unwrap_or_default().to_owned();
         act(Kind::ForgetFencings(ForgetFencings { target }))?;
         let whose = node.map(|name| format!(" for node {name}")).unwrap_or_default();
-        return Ok(Said { text: format!("cleaning up fencing-history{whose}\n"), xml: Vec::new() });
+        return Ok(CommandOutput {
+            text: format!("cleaning up fencing-history{whose}\n"),
+            xml: Vec::new(),
+        });
     }
     let info = live()?.info().map_err(|error| fail(error.code(), error.to_string()))?;
     let mut all = info.fencings;
     all.retain(|fencing| node.is_none_or(|name| fencing.target == name));
-    let done = fencings::shown(&all, Outcome::Done);
+    let done = fencings::with_outcome(&all, Outcome::Done);
     if options.has("quiet") {
         let newest = done.first().and_then(|fencing| fencing.ended).unwrap_or(0);
-        return Ok(Said { text: format!("{newest}\n"), xml: Vec::new() });
+        return Ok(CommandOutput { text: format!("{newest}\n"), xml: Vec::new() });
     }
     let shown: Vec<String> = if options.has("verbose") {
-        let pending = fencings::shown(&all, Outcome::Pending);
+        let pending = fencings::with_outcome(&all, Outcome::Pending);
         let mut ended: Vec<&Fencing> = all.iter().filter(|one| one.ended.is_some()).collect();
         ended.reverse();
         pending.into_iter().chain(ended).map(Fencing::line).collect()
@@ -208,10 +213,10 @@ fn history(options: &Options) -> Result<Said, Answer> {
     let mut text: String = shown.iter().map(|line| format!("{line}\n")).collect();
     let events = if shown.len() == 1 { "event" } else { "events" };
     let _infallible = writeln!(text, "\n{} {events} found", shown.len());
-    Ok(Said { text, xml: vec![fencings::xml(&all)] })
+    Ok(CommandOutput { text, xml: vec![fencings::xml(&all)] })
 }
 
-fn last(node: &str) -> Result<Said, Answer> {
+fn last(node: &str) -> Result<CommandOutput, ToolOutput> {
     let info = live()?.info().map_err(|error| fail(error.code(), error.to_string()))?;
     let by_id = info.nodes.iter().find(|known| known.id.to_string() == node);
     let name = by_id.map_or(node, |known| known.name.as_str());
@@ -229,13 +234,13 @@ fn last(node: &str) -> Result<Said, Answer> {
         }
         None => format!("Node {name} has never been fenced\n"),
     };
-    Ok(Said { text, xml: vec![xml] })
+    Ok(CommandOutput { text, xml: vec![xml] })
 }
 
 /// Runs a future to completion on a new single-threaded runtime.
-fn wait<T>(question: impl Future<Output = T>) -> Result<T, Answer> {
+fn wait<T>(operation: impl Future<Output = T>) -> Result<T, ToolOutput> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    runtime.map(|runtime| runtime.block_on(question)).map_err(|error| fail(ExitCode::OsErr, error))
+    runtime.map(|runtime| runtime.block_on(operation)).map_err(|error| fail(ExitCode::OsErr, error))
 }
 
 fn secrets() -> Secrets {
@@ -244,7 +249,7 @@ fn secrets() -> Secrets {
 }
 
 /// Returns the configured fence devices, with their rules evaluated for the local node.
-fn configured() -> Result<Vec<FenceDevice>, Answer> {
+fn configured_devices() -> Result<Vec<FenceDevice>, ToolOutput> {
     let document = CibSource::open().and_then(|mut source| source.query()).map_err(|error| {
         fail(error.code(), format!("Could not connect to fencer: {}", error.chain()))
     })?;
@@ -255,16 +260,16 @@ fn configured() -> Result<Vec<FenceDevice>, Answer> {
     Ok(devices.iter().map(|device| device.on(&local_node).into_owned()).collect())
 }
 
-fn device(id: &str) -> Result<FenceDevice, Answer> {
-    let found = configured()?.into_iter().find(|device| device.id == id);
+fn device(id: &str) -> Result<FenceDevice, ToolOutput> {
+    let found = configured_devices()?.into_iter().find(|device| device.id == id);
     found.ok_or_else(|| fail(ExitCode::NoSuch, format!("there is no fence device `{id}`")))
 }
 
 /// Lists the devices that can fence a node.
-fn devices_for(node: &str) -> Result<Said, Answer> {
+fn devices_for(node: &str) -> Result<CommandOutput, ToolOutput> {
     let (mut names, mut failures) = (Vec::new(), Vec::new());
     let secrets = secrets();
-    for device in configured()? {
+    for device in configured_devices()? {
         match wait(coverage::can_fence(&device, &[node.to_owned()], &secrets))?.pop() {
             Some(Ok(true)) => names.push(device.id),
             Some(Ok(false)) | None => {}
@@ -274,16 +279,16 @@ fn devices_for(node: &str) -> Result<Said, Answer> {
     if names.is_empty() && !failures.is_empty() {
         return Err(fail(ExitCode::Error, failures.join("; ")));
     }
-    Ok(listed("devices", "fence devices", &names))
+    Ok(list_output("devices", "fence devices", &names))
 }
 
 /// Lists the nodes that a device can fence.
-fn targets(id: &str) -> Result<Said, Answer> {
+fn targets(id: &str) -> Result<CommandOutput, ToolOutput> {
     let device = device(id)?;
     match wait(coverage::targets(&device, &secrets()))? {
-        Ok(Targets::Listed(names)) => Ok(listed("targets", "targets", &names)),
+        Ok(Targets::Listed(names)) => Ok(list_output("targets", "targets", &names)),
         Ok(Targets::All) => {
-            Ok(Said { text: format!("{id} can fence every node\n"), xml: Vec::new() })
+            Ok(CommandOutput { text: format!("{id} can fence every node\n"), xml: Vec::new() })
         }
         Ok(Targets::Unlisted) => Err(fail(
             ExitCode::Error,
@@ -294,15 +299,15 @@ fn targets(id: &str) -> Result<Said, Answer> {
 }
 
 /// Runs a fence device's monitor action.
-fn query(id: &str) -> Result<Said, Answer> {
+fn query(id: &str) -> Result<CommandOutput, ToolOutput> {
     let device = device(id)?;
     match wait(agent::monitor(&device, &secrets()))? {
-        Ok(_) => Ok(Said { text: String::new(), xml: Vec::new() }),
+        Ok(_) => Ok(CommandOutput { text: String::new(), xml: Vec::new() }),
         Err(why) => Err(fail(ExitCode::Error, format!("{id}: {why}"))),
     }
 }
 
-fn listed(list: &str, what: &str, names: &[String]) -> Said {
+fn list_output(list: &str, what: &str, names: &[String]) -> CommandOutput {
     let mut element =
         Element::new("list").with("name", list).with("count", names.len().to_string());
     let mut text = String::new();
@@ -315,11 +320,11 @@ fn listed(list: &str, what: &str, names: &[String]) -> Said {
         1 => writeln!(text, "1 {} found", what.trim_end_matches('s')),
         count => writeln!(text, "{count} {what} found"),
     };
-    Said { text, xml: vec![element] }
+    CommandOutput { text, xml: vec![element] }
 }
 
 /// Returns the ids of the configured fence devices.
-fn devices() -> Result<Vec<String>, Answer> {
+fn devices() -> Result<Vec<String>, ToolOutput> {
     let document = CibSource::open().and_then(|mut source| source.query()).map_err(|error| {
         fail(error.code(), format!("Could not connect to fencer: {}", error.chain()))
     })?;
@@ -330,31 +335,31 @@ fn devices() -> Result<Vec<String>, Answer> {
         .collect())
 }
 
-fn named_agent(options: &Options) -> Result<AgentName, Answer> {
+fn named_agent(options: &Options) -> Result<AgentName, ToolOutput> {
     match options.value("agent").filter(|agent| !agent.is_empty()) {
         Some(agent) => Ok(AgentName::stonith(agent)),
-        None => Err(Answer {
+        None => Err(ToolOutput {
             err: "Please specify an agent to query using -a,--agent [value]\n".to_owned(),
             code: Some(ExitCode::Usage),
-            ..Answer::default()
+            ..ToolOutput::default()
         }),
     }
 }
 
-fn metadata(options: &Options) -> Result<Said, Answer> {
+fn metadata(options: &Options) -> Result<CommandOutput, ToolOutput> {
     let name = named_agent(options)?;
     let text = agent_files::metadata(&name).map_err(|why| {
-        Answer::fail(ExitCode::NoSuch, format!("Can't get fence agent meta-data: {why}"))
+        ToolOutput::fail(ExitCode::NoSuch, format!("Can't get fence agent meta-data: {why}"))
     })?;
     let mut wrapper = Element::new("metadata").with("agent", name.kind.as_str());
     if let Ok(parsed) = cib::parse(&text) {
         wrapper.push(parsed);
     }
     let text = if text.ends_with('\n') { text } else { format!("{text}\n") };
-    Ok(Said { text, xml: vec![wrapper] })
+    Ok(CommandOutput { text, xml: vec![wrapper] })
 }
 
-fn validate(options: &Options) -> Result<Said, Answer> {
+fn validate(options: &Options) -> Result<CommandOutput, ToolOutput> {
     let name = named_agent(options)?;
     let mut parameters = Vec::new();
     for (option, value) in options.all().filter(|(option, _)| *option == "option") {
@@ -378,10 +383,13 @@ fn validate(options: &Options) -> Result<Said, Answer> {
     };
     if result.valid {
         let xml = Element::new("validate").with("agent", kind.as_str()).with("valid", "true");
-        return Ok(Said { text: format!("Validation of {kind} succeeded\n"), xml: vec![xml] });
+        return Ok(CommandOutput {
+            text: format!("Validation of {kind} succeeded\n"),
+            xml: vec![xml],
+        });
     }
     let reasons = result.output.join("; ");
-    Err(Answer::fail(ExitCode::Error, format!("Validation of {kind} failed: {reasons}")))
+    Err(ToolOutput::fail(ExitCode::Error, format!("Validation of {kind} failed: {reasons}")))
 }
 
 const USAGE: &str = "\
@@ -424,7 +432,7 @@ Devices are configured with `pcs stonith`.
 mod tests {
     use model::ExitCode;
 
-    use super::{answer, listed};
+    use super::{answer, list_output};
 
     #[test]
     fn times_that_are_none_are_refused_before_anything_is_fenced() {
@@ -439,9 +447,9 @@ mod tests {
     fn lists_end_with_a_count() {
         let names = ["fence_a".to_owned(), "fence_b".to_owned()];
         assert_eq!(
-            listed("agents", "fence devices", &names).text,
+            list_output("agents", "fence devices", &names).text,
             "fence_a\nfence_b\n2 fence devices found\n"
         );
-        assert_eq!(listed("agents", "fence devices", &[]).text, "No fence devices found\n");
+        assert_eq!(list_output("agents", "fence devices", &[]).text, "No fence devices found\n");
     }
 }

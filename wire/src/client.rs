@@ -17,11 +17,11 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The HTTP/2 flow-control window. The default of 64 KiB would force a context switch for every
 /// chunk of a CIB.
-const WINDOW: u32 = 64 << 20;
+const WINDOW_SIZE: u32 = 64 << 20;
 
 /// The maximum HTTP/2 frame size. The default of 16 KiB would split a large CIB into about a
 /// hundred frames.
-const FRAME: u32 = 1 << 20;
+const FRAME_SIZE_MAX: u32 = 1 << 20;
 
 /// The interval at which a tool pings the node daemon during a call, to distinguish a slow call
 /// from a hung daemon.
@@ -33,9 +33,9 @@ const PING_TIMEOUT: Duration = Duration::from_secs(20);
 fn endpoint(socket: &Path) -> Result<Endpoint, tonic::transport::Error> {
     Ok(Endpoint::from_shared(format!("unix:{}", socket.display()))?
         .connect_timeout(CONNECT_TIMEOUT)
-        .initial_stream_window_size(WINDOW)
-        .initial_connection_window_size(WINDOW)
-        .max_frame_size(FRAME))
+        .initial_stream_window_size(WINDOW_SIZE)
+        .initial_connection_window_size(WINDOW_SIZE)
+        .max_frame_size(FRAME_SIZE_MAX))
 }
 
 /// Connects to a Unix socket.

@@ -5,7 +5,7 @@ use std::panic::resume_unwind;
 use cib::Element;
 use crmd::core::graph::TransitionGraph;
 use crmd::simulation;
-use pcs::plan::{self, Outlook, Stage};
+use pcs::plan::{self, Baseline, Stage};
 use status::clock;
 
 use crate::{ConfigVersion, Error, Result};
@@ -128,7 +128,7 @@ pub fn upgrade(cib: Element) -> Result<Element> {
 pub fn compare(before: &Element, after: &Element, teardown: Teardown) -> Stage {
     let (now, options) = clock::scheduler();
     let options = pengine::Options { is_last: teardown == Teardown::ProcessExit, ..options };
-    let unchanged = || Outlook::of(before, now, &options);
+    let unchanged = || Baseline::of(before, now, &options);
     std::thread::scope(|scope| {
         let thread = std::thread::Builder::new().stack_size(STACK_BYTES);
         let second = thread.spawn_scoped(scope, unchanged);

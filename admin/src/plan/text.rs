@@ -1,6 +1,6 @@
 //! Formats the output of `--plan` as text.
 
-use pcs::plan::{Consequence, ElementChange, Fate, Stage};
+use pcs::plan::{ChangeKind, Consequence, ElementChange, Stage};
 use pcs::plan_time::Timing;
 
 /// The maximum number of configuration changes that are listed. The rest are only counted.
@@ -58,9 +58,9 @@ pub fn configuration(changes: &[ElementChange]) -> Vec<String> {
         .take(CHANGES_MAX)
         .map(|change| {
             let sign = match change.fate {
-                Fate::Created => '+',
-                Fate::Changed => '~',
-                Fate::Removed => '-',
+                ChangeKind::Created => '+',
+                ChangeKind::Changed => '~',
+                ChangeKind::Removed => '-',
             };
             let value = change.value.as_ref().map(|v| format!(" ({v})")).unwrap_or_default();
             format!("  {sign} {} {}{value}", change.element, change.id)

@@ -38,9 +38,9 @@ pub trait InterruptGuard {
     fn is_interrupted(&self) -> bool;
 }
 
-impl InterruptGuard for client::interrupts::Held {
+impl InterruptGuard for client::interrupts::SignalGuard {
     fn is_interrupted(&self) -> bool {
-        self.has_come()
+        self.is_signal_pending()
     }
 }
 

@@ -18,7 +18,7 @@ impl Session {
 
     /// Returns the preferences of the resources that are not on their optimal node.
     pub fn misplaced(&mut self, ids: &[String]) -> Result<Vec<Preference>> {
-        Ok(self.preferences(ids)?.into_iter().filter(Preference::is_elsewhere).collect())
+        Ok(self.preferences(ids)?.into_iter().filter(Preference::needs_move).collect())
     }
 
     /// Moves resources to their optimal nodes with temporary constraints, and returns those that moved.

@@ -136,7 +136,7 @@ fn message(alert: &Alert, local: &LocalHost) -> Result<Message, String> {
         .map_err(|error| format!("mail_from: {error}"))?;
     let recipients = MailAddress::parse_list(alert.recipient("an address")?)
         .map_err(|error| format!("the recipient {error}"))?;
-    let mut text = format!("{}\n\n", alert.sentence());
+    let mut text = format!("{}\n\n", alert.summary());
     for name in ["timestamp", "node", "rsc", "task", "desc", "rc", "target_rc"] {
         let value = alert.value(name);
         if !value.is_empty() {
@@ -159,7 +159,7 @@ fn message(alert: &Alert, local: &LocalHost) -> Result<Message, String> {
         .message_id(Some(id))
         .header(To::from(to))
         .envelope(envelope)
-        .subject(format!("Cluster: {}", alert.sentence()))
+        .subject(format!("Cluster: {}", alert.summary()))
         .header(ContentType::TEXT_PLAIN)
         .body(text);
     message.map_err(|error| format!("the mail cannot be written: {error}"))
@@ -174,15 +174,15 @@ mod tests {
     use super::*;
 
     /// Acts as an SMTP server for one connection and returns the lines that the client sent.
-    fn take_mail(listener: &TcpListener) -> String {
+    fn receive_mail(listener: &TcpListener) -> String {
         let (mut stream, _) = listener.accept().unwrap();
         let mut lines = BufReader::new(stream.try_clone().unwrap()).lines();
-        let mut said = String::new();
+        let mut received = String::new();
         stream.write_all(b"220 test\r\n").unwrap();
         let mut in_mail = false;
         while let Some(Ok(line)) = lines.next() {
-            said.push_str(&line);
-            said.push('\n');
+            received.push_str(&line);
+            received.push('\n');
             let answer: &[u8] = match line.split(' ').next() {
                 Some(".") => {
                     in_mail = false;
@@ -201,14 +201,14 @@ mod tests {
             };
             stream.write_all(answer).unwrap();
         }
-        said
+        received
     }
 
     #[test]
     fn a_mail_reaches_its_server() {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let server = listener.local_addr().unwrap().to_string();
-        let taken = std::thread::spawn(move || take_mail(&listener));
+        let taken = std::thread::spawn(move || receive_mail(&listener));
         let alert = failed_monitor(&[
             ("CRM_alert_recipient", "Admins <admin@example.org>"),
             ("smtp_server", &server),
@@ -234,7 +234,7 @@ mod tests {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let server = listener.local_addr().unwrap().to_string();
         let taken =
-            std::thread::spawn(move || (0..connections).map(|_| take_mail(&listener)).collect());
+            std::thread::spawn(move || (0..connections).map(|_| receive_mail(&listener)).collect());
         let result = send(&failed_monitor(&[options, &[("smtp_server", &server)]].concat()));
         (result, taken.join().unwrap())
     }

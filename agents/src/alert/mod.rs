@@ -56,7 +56,7 @@ impl Alert {
     }
 
     /// Describes the event in one sentence.
-    fn sentence(&self) -> String {
+    fn summary(&self) -> String {
         let of = |name| self.value(name);
         match of("kind") {
             "node" if of("desc") == "lost" => format!("{} is lost", of("node")),
@@ -81,7 +81,7 @@ impl Alert {
 
 fn add_to_file(alert: &Alert) -> Result<(), String> {
     let path = alert.recipient("a file")?;
-    let line = format!("{}  {}\n", alert.value("timestamp"), alert.sentence());
+    let line = format!("{}  {}\n", alert.value("timestamp"), alert.summary());
     let file = OpenOptions::new().create(true).append(true).open(path);
     let written = file.and_then(|mut file| file.write_all(line.as_bytes()));
     written.map_err(|error| format!("cannot write {path}: {error}"))
@@ -114,10 +114,10 @@ mod tests {
 
     #[test]
     fn events_are_told_in_a_sentence() {
-        assert_eq!(failed_monitor(&[]).sentence(), "monitor of web on ser1 failed: not running");
+        assert_eq!(failed_monitor(&[]).summary(), "monitor of web on ser1 failed: not running");
         let lost =
             [("CRM_alert_kind", "node"), ("CRM_alert_node", "ser2"), ("CRM_alert_desc", "lost")];
-        assert_eq!(alert(&lost).sentence(), "ser2 is lost");
+        assert_eq!(alert(&lost).summary(), "ser2 is lost");
     }
 
     #[test]

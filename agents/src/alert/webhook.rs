@@ -52,12 +52,12 @@ fn host(url: &str) -> &str {
 }
 
 fn body(alert: &Alert) -> Value {
-    let told = alert.variables.iter().filter_map(|(name, value)| {
+    let event_fields = alert.variables.iter().filter_map(|(name, value)| {
         let name = name.strip_prefix("CRM_alert_").filter(|name| *name != "recipient")?;
         Some((name.to_owned(), Value::from(value.as_str())))
     });
-    let mut body: Map<String, Value> = told.collect();
-    body.insert("text".to_owned(), alert.sentence().into());
+    let mut body: Map<String, Value> = event_fields.collect();
+    body.insert("text".to_owned(), alert.summary().into());
     Value::Object(body)
 }
 
@@ -71,15 +71,15 @@ mod tests {
 
     fn answer(listener: &TcpListener, status: &str) -> String {
         let (mut stream, _) = listener.accept().unwrap();
-        let mut said = String::new();
+        let mut received = String::new();
         let mut buffer = [0; 4096];
-        while !said.ends_with('}') {
+        while !received.ends_with('}') {
             let bytes = stream.read(&mut buffer).unwrap();
-            said.push_str(std::str::from_utf8(&buffer[..bytes]).unwrap());
+            received.push_str(std::str::from_utf8(&buffer[..bytes]).unwrap());
         }
         let answer = format!("HTTP/1.1 {status}\r\nContent-Length: 0\r\nConnection: close\r\n\r\n");
         stream.write_all(answer.as_bytes()).unwrap();
-        said
+        received
     }
 
     fn posted(status: &'static str) -> (Result<(), String>, String) {

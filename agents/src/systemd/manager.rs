@@ -20,28 +20,28 @@ const UNIT: &str = "org.freedesktop.systemd1.Unit";
 const PROPERTIES: &str = "org.freedesktop.DBus.Properties";
 
 /// The timeout for a D-Bus query. systemd can be busy for seconds while it reloads its units.
-const PATIENCE: Duration = Duration::from_secs(10);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The longest wait for a signal before the unit is polled. Signals can be lost when systemd
 /// re-executes itself.
-const SILENCE_MAX: Duration = Duration::from_secs(10);
+const POLL_INTERVAL: Duration = Duration::from_secs(10);
 
 /// An error from a request to systemd.
 #[derive(Debug)]
-pub(super) enum Trouble {
+pub(super) enum SystemdError {
     /// systemd did not respond. The caller should reconnect and retry.
-    Gone(String),
+    Unreachable(String),
     /// The request failed, and a retry will not help.
     Refused(Failure),
 }
 
-impl From<Failure> for Trouble {
+impl From<Failure> for SystemdError {
     fn from(failure: Failure) -> Self {
         Self::Refused(failure)
     }
 }
 
-impl From<zbus::Error> for Trouble {
+impl From<zbus::Error> for SystemdError {
     fn from(error: zbus::Error) -> Self {
         use zbus::fdo::Error as Standard;
         let (code, reason) = match error {
@@ -65,19 +65,24 @@ impl From<zbus::Error> for Trouble {
                 | Standard::UnknownObject(text)
                 | Standard::UnknownInterface(text)
                 | Standard::UnknownProperty(text) => (OcfCode::UnknownError, text),
-                other => return Self::Gone(other.to_string()),
+                other => return Self::Unreachable(other.to_string()),
             },
-            other => return Self::Gone(other.to_string()),
+            other => return Self::Unreachable(other.to_string()),
         };
         Self::Refused(Failure { code, reason })
     }
 }
 
 /// Waits for a response from systemd, for at most `REQUEST_TIMEOUT`.
-async fn soon<T>(answer: impl Future<Output = Result<T, zbus::Error>>) -> Result<T, Trouble> {
-    match tokio::time::timeout(PATIENCE, answer).await {
+async fn with_timeout<T>(
+    answer: impl Future<Output = Result<T, zbus::Error>>,
+) -> Result<T, SystemdError> {
+    match tokio::time::timeout(REQUEST_TIMEOUT, answer).await {
         Ok(answer) => Ok(answer?),
-        Err(_) => Err(Trouble::Gone(format!("no answer within {} s", PATIENCE.as_secs()))),
+        Err(_) => Err(SystemdError::Unreachable(format!(
+            "no answer within {} s",
+            REQUEST_TIMEOUT.as_secs()
+        ))),
     }
 }
 
@@ -105,24 +110,24 @@ impl State {
         matches!(self.active.as_str(), "active" | "reloading" | "refreshing")
     }
 
-    fn is_passing(&self) -> bool {
+    fn is_transitioning(&self) -> bool {
         matches!(self.active.as_str(), "activating" | "deactivating")
     }
 
     /// Returns `true` if the unit is not running and has no pending job.
     pub(super) fn is_stopped(&self) -> bool {
-        self.is_at_rest() && matches!(self.active.as_str(), "inactive" | "failed")
+        self.is_settled() && matches!(self.active.as_str(), "inactive" | "failed")
     }
 
     /// Returns `true` if the unit has no pending job and is neither starting nor stopping.
-    pub(super) fn is_at_rest(&self) -> bool {
-        !self.has_job && !self.is_passing()
+    pub(super) fn is_settled(&self) -> bool {
+        !self.has_job && !self.is_transitioning()
     }
 
     /// Returns `true` if the state shows reliably whether the unit is running. A restarting unit is
     /// briefly inactive, which is not conclusive.
-    pub(super) fn is_clear(&self) -> bool {
-        self.is_active() || self.is_at_rest()
+    pub(super) fn is_conclusive(&self) -> bool {
+        self.is_active() || self.is_settled()
     }
 }
 
@@ -134,10 +139,10 @@ pub(super) struct Manager {
 
 impl Manager {
     /// Connects to systemd and subscribes to its signals.
-    pub(super) async fn connect(host: &Host) -> Result<Self, Trouble> {
-        let connection = soon(Builder::address(host.bus().as_str()).build()).await?;
+    pub(super) async fn connect(host: &Host) -> Result<Self, SystemdError> {
+        let connection = with_timeout(Builder::address(host.bus().as_str()).build()).await?;
         let manager = Self { connection };
-        soon(manager.call("Subscribe", &())).await?;
+        with_timeout(manager.call("Subscribe", &())).await?;
         Ok(manager)
     }
 
@@ -153,14 +158,14 @@ impl Manager {
     }
 
     /// Makes systemd reload its unit files.
-    pub(super) async fn read_files(&self) -> Result<(), Trouble> {
+    pub(super) async fn daemon_reload(&self) -> Result<(), SystemdError> {
         self.call("Reload", &()).await?;
         Ok(())
     }
 
     /// Makes systemd load a unit.
-    pub(super) async fn load(&self, name: &str) -> Result<Unit, Trouble> {
-        let found = soon(self.call("LoadUnit", &name)).await?;
+    pub(super) async fn load(&self, name: &str) -> Result<Unit, SystemdError> {
+        let found = with_timeout(self.call("LoadUnit", &name)).await?;
         let path: OwnedObjectPath = found.body().deserialize()?;
         let mut unit = Unit { path, id: name.to_owned(), load_state: String::new() };
         unit.id = self.property(&unit, UNIT, "Id").await?;
@@ -173,7 +178,7 @@ impl Manager {
         unit: &Unit,
         interface: &str,
         name: &str,
-    ) -> Result<T, Trouble>
+    ) -> Result<T, SystemdError>
     where
         T: TryFrom<OwnedVariant, Error = zbus::Error>,
     {
@@ -185,13 +190,13 @@ impl Manager {
             "Get",
             &question,
         );
-        let answer = soon(answer).await?;
+        let answer = with_timeout(answer).await?;
         let value: OwnedVariant = answer.body().deserialize()?;
         Ok(T::try_from(value)?)
     }
 
     /// Returns the current state of a unit.
-    pub(super) async fn state(&self, unit: &Unit) -> Result<State, Trouble> {
+    pub(super) async fn state(&self, unit: &Unit) -> Result<State, SystemdError> {
         // Read the job first. If the job has finished, the state that is read next includes its
         // effect.
         let (job, _path): (u32, OwnedObjectPath) = self.property(unit, UNIT, "Job").await?;
@@ -200,7 +205,7 @@ impl Manager {
     }
 
     /// Starts watching a unit for changes.
-    pub(super) async fn watch<'a>(&'a self, unit: &'a Unit) -> Result<Watch<'a>, Trouble> {
+    pub(super) async fn watch<'a>(&'a self, unit: &'a Unit) -> Result<Watch<'a>, SystemdError> {
         // Match only this unit's signals, because unread signals stall the connection.
         let jobs = MatchRule::builder()
             .msg_type(Type::Signal)
@@ -216,8 +221,10 @@ impl Manager {
             .member("PropertiesChanged")
             .arg(0, UNIT)
             .build()?;
-        let jobs = soon(MessageStream::for_match_rule(jobs, &self.connection, None)).await?;
-        let changes = soon(MessageStream::for_match_rule(changes, &self.connection, None)).await?;
+        let jobs =
+            with_timeout(MessageStream::for_match_rule(jobs, &self.connection, None)).await?;
+        let changes =
+            with_timeout(MessageStream::for_match_rule(changes, &self.connection, None)).await?;
         let signals = Box::pin(jobs.merge(changes));
         Ok(Watch { manager: self, unit, signals, job: None, result: None })
     }
@@ -237,7 +244,7 @@ pub(super) struct Watch<'a> {
 
 impl Watch<'_> {
     /// Submits a job. `method` is `StartUnit`, `StopUnit` or `ReloadUnit`.
-    pub(super) async fn ask(&mut self, method: &str) -> Result<(), Trouble> {
+    pub(super) async fn submit_job(&mut self, method: &str) -> Result<(), SystemdError> {
         let answer = self.manager.call(method, &(self.unit.id.as_str(), "replace")).await?;
         self.job = Some(answer.body().deserialize()?);
         Ok(())
@@ -245,21 +252,26 @@ impl Watch<'_> {
 
     /// Waits until the unit's state satisfies `is_wanted`. Signals only trigger a new query,
     /// because any bus client can send them.
-    pub(super) async fn until(&mut self, is_wanted: fn(&State) -> bool) -> Result<State, Trouble> {
+    pub(super) async fn until(
+        &mut self,
+        is_wanted: fn(&State) -> bool,
+    ) -> Result<State, SystemdError> {
         loop {
             let state = self.manager.state(self.unit).await?;
             if is_wanted(&state) {
-                self.hear(Duration::ZERO).await?;
+                self.receive_signals(Duration::ZERO).await?;
                 return Ok(state);
             }
-            self.hear(SILENCE_MAX).await?;
+            self.receive_signals(POLL_INTERVAL).await?;
         }
     }
 
     /// Waits up to `max_wait` for a signal, then processes all queued signals.
-    async fn hear(&mut self, mut patience: Duration) -> Result<(), Trouble> {
-        while let Ok(signal) = tokio::time::timeout(patience, self.signals.next()).await {
-            let Some(signal) = signal else { return Err(Trouble::Gone("it hung up".to_owned())) };
+    async fn receive_signals(&mut self, mut max_wait: Duration) -> Result<(), SystemdError> {
+        while let Ok(signal) = tokio::time::timeout(max_wait, self.signals.next()).await {
+            let Some(signal) = signal else {
+                return Err(SystemdError::Unreachable("it hung up".to_owned()));
+            };
             let removed = signal?.body();
             if let Ok((_, job, _, result)) =
                 removed.deserialize::<(u32, OwnedObjectPath, String, String)>()
@@ -267,7 +279,7 @@ impl Watch<'_> {
             {
                 self.result = Some(result);
             }
-            patience = Duration::ZERO;
+            max_wait = Duration::ZERO;
         }
         Ok(())
     }

@@ -11,10 +11,10 @@ use model::{OcfCode, Paths};
 use tokio::sync::Mutex;
 
 use crate::call::Failure;
-use manager::{Manager, Trouble};
+use manager::{Manager, SystemdError};
 
 /// The delay before a retry if systemd does not respond.
-const PAUSE: Duration = Duration::from_millis(200);
+const RETRY_DELAY: Duration = Duration::from_millis(200);
 
 /// The name suffixes of the unit types that can be started and stopped.
 const KINDS: [&str; 9] =
@@ -84,29 +84,29 @@ impl Units {
     /// The caller must enforce a timeout. While systemd does not respond, this function retries
     /// forever and passes the first error to `log`. Retrying is safe, because systemd continues an
     /// existing job regardless of which client submitted it.
-    pub async fn act(&self, name: &str, action: &str, tell: impl Fn(&str)) -> (OcfCode, String) {
+    pub async fn act(&self, name: &str, action: &str, log: impl Fn(&str)) -> (OcfCode, String) {
         let unit = unit_name(name);
         if !self.host.has_systemd() {
             let reason = format!("{unit} needs systemd, which does not run on this node");
             return (OcfCode::NotInstalled, reason);
         }
-        let mut is_told = false;
+        let mut is_logged = false;
         loop {
             let why = match self.attempt(&unit, action).await {
                 Ok(code) => return (code, String::new()),
-                Err(Trouble::Refused(Failure { code, reason })) => return (code, reason),
-                Err(Trouble::Gone(why)) => why,
+                Err(SystemdError::Refused(Failure { code, reason })) => return (code, reason),
+                Err(SystemdError::Unreachable(why)) => why,
             };
-            if !is_told {
-                tell(&format!("systemd does not answer, so it is asked again: {why}"));
-                is_told = true;
+            if !is_logged {
+                log(&format!("systemd does not answer, so it is asked again: {why}"));
+                is_logged = true;
             }
             *self.manager.lock().await = None;
-            tokio::time::sleep(PAUSE).await;
+            tokio::time::sleep(RETRY_DELAY).await;
         }
     }
 
-    async fn attempt(&self, unit: &str, action: &str) -> Result<OcfCode, Trouble> {
+    async fn attempt(&self, unit: &str, action: &str) -> Result<OcfCode, SystemdError> {
         let manager = self.manager().await?;
         match action {
             "start" => unit_actions::start(&manager, unit, &self.host.drop_in(unit)).await,
@@ -117,7 +117,7 @@ impl Units {
         }
     }
 
-    async fn manager(&self) -> Result<Manager, Trouble> {
+    async fn manager(&self) -> Result<Manager, SystemdError> {
         let mut known = self.manager.lock().await;
         if let Some(manager) = known.as_ref().filter(|manager| manager.is_connected()) {
             return Ok(manager.clone());

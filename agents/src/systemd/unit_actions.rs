@@ -6,8 +6,8 @@ use std::path::Path;
 
 use model::OcfCode;
 
-use super::manager::{Manager, State, Trouble, Unit, Watch};
-use crate::call::{fail, tried};
+use super::manager::{Manager, State, SystemdError, Unit, Watch};
+use crate::call::{fail, with_context};
 
 /// Returns the drop-in for a unit that the cluster starts. It disables automatic restarts, and
 /// orders the unit so that the cluster, not systemd, stops it at host shutdown.
@@ -31,11 +31,11 @@ fn remove(file: &Path) {
     let _empty = file.parent().map(fs::remove_dir);
 }
 
-pub(super) async fn monitor(manager: &Manager, name: &str) -> Result<OcfCode, Trouble> {
+pub(super) async fn monitor(manager: &Manager, name: &str) -> Result<OcfCode, SystemdError> {
     let unit = manager.load(name).await?;
     let mut state = manager.state(&unit).await?;
-    if !state.is_clear() {
-        state = manager.watch(&unit).await?.until(State::is_clear).await?;
+    if !state.is_conclusive() {
+        state = manager.watch(&unit).await?.until(State::is_conclusive).await?;
     }
     // Check this first, because a unit keeps running after its file is removed or masked.
     if state.is_active() {
@@ -52,15 +52,19 @@ pub(super) async fn monitor(manager: &Manager, name: &str) -> Result<OcfCode, Tr
     }
 }
 
-pub(super) async fn start(manager: &Manager, name: &str, file: &Path) -> Result<OcfCode, Trouble> {
+pub(super) async fn start(
+    manager: &Manager,
+    name: &str,
+    file: &Path,
+) -> Result<OcfCode, SystemdError> {
     // Let systemd reject an invalid name before it becomes part of a path.
     manager.load(name).await?;
-    tried(write(file, &drop_in(name)), || format!("{} cannot be written", file.display()))?;
-    manager.read_files().await?;
-    let unit = installed(manager.load(name).await?, name).inspect_err(|_| remove(file))?;
+    with_context(write(file, &drop_in(name)), || format!("{} cannot be written", file.display()))?;
+    manager.daemon_reload().await?;
+    let unit = require_loaded(manager.load(name).await?, name).inspect_err(|_| remove(file))?;
     let mut watch = manager.watch(&unit).await?;
-    watch.ask("StartUnit").await?;
-    let state = watch.until(State::is_at_rest).await?;
+    watch.submit_job("StartUnit").await?;
+    let state = watch.until(State::is_settled).await?;
     if state.is_active() {
         return Ok(OcfCode::Ok);
     }
@@ -71,22 +75,26 @@ pub(super) async fn start(manager: &Manager, name: &str, file: &Path) -> Result<
             "{name} has ended already; a service that does its work and ends needs \
              RemainAfterExit=yes"
         ),
-        _ => not_done("start", name, &watch, &state),
+        _ => job_failure_reason("start", name, &watch, &state),
     };
     Ok(fail(OcfCode::UnknownError, reason)?)
 }
 
-pub(super) async fn stop(manager: &Manager, name: &str, file: &Path) -> Result<OcfCode, Trouble> {
+pub(super) async fn stop(
+    manager: &Manager,
+    name: &str,
+    file: &Path,
+) -> Result<OcfCode, SystemdError> {
     // Remove the drop-in first. During host shutdown, its ordering would make the unit and the
     // cluster wait for each other.
     remove(file);
-    match manager.read_files().await {
-        Err(Trouble::Gone(why)) => return Err(Trouble::Gone(why)),
+    match manager.daemon_reload().await {
+        Err(SystemdError::Unreachable(why)) => return Err(SystemdError::Unreachable(why)),
         // The unit must be stopped even if the reload fails.
-        Ok(()) | Err(Trouble::Refused(_)) => {}
+        Ok(()) | Err(SystemdError::Refused(_)) => {}
     }
     let unit = match manager.load(name).await {
-        Err(Trouble::Refused(failure)) if failure.code == OcfCode::NotInstalled => {
+        Err(SystemdError::Refused(failure)) if failure.code == OcfCode::NotInstalled => {
             return Ok(OcfCode::Ok);
         }
         unit => unit?,
@@ -95,32 +103,32 @@ pub(super) async fn stop(manager: &Manager, name: &str, file: &Path) -> Result<O
         return Ok(OcfCode::Ok);
     }
     let mut watch = manager.watch(&unit).await?;
-    watch.ask("StopUnit").await?;
-    let state = watch.until(State::is_at_rest).await?;
+    watch.submit_job("StopUnit").await?;
+    let state = watch.until(State::is_settled).await?;
     if state.is_stopped() {
         return Ok(OcfCode::Ok);
     }
-    Ok(fail(OcfCode::UnknownError, not_done("stop", name, &watch, &state))?)
+    Ok(fail(OcfCode::UnknownError, job_failure_reason("stop", name, &watch, &state))?)
 }
 
-pub(super) async fn reload(manager: &Manager, name: &str) -> Result<OcfCode, Trouble> {
-    let unit = installed(manager.load(name).await?, name)?;
+pub(super) async fn reload(manager: &Manager, name: &str) -> Result<OcfCode, SystemdError> {
+    let unit = require_loaded(manager.load(name).await?, name)?;
     let can: bool = manager.property(&unit, "org.freedesktop.systemd1.Unit", "CanReload").await?;
     if !can {
         let reason = format!("{name} has no ExecReload= and cannot be reloaded");
         return Ok(fail(OcfCode::UnimplementFeature, reason)?);
     }
     let mut watch = manager.watch(&unit).await?;
-    watch.ask("ReloadUnit").await?;
-    let state = watch.until(State::is_at_rest).await?;
+    watch.submit_job("ReloadUnit").await?;
+    let state = watch.until(State::is_settled).await?;
     match watch.result.as_deref() {
         None | Some("done") if state.is_active() => Ok(OcfCode::Ok),
-        _ => Ok(fail(OcfCode::UnknownError, not_done("reload", name, &watch, &state))?),
+        _ => Ok(fail(OcfCode::UnknownError, job_failure_reason("reload", name, &watch, &state))?),
     }
 }
 
 /// Returns an error if systemd could not load the unit.
-fn installed(unit: Unit, name: &str) -> Result<Unit, Trouble> {
+fn require_loaded(unit: Unit, name: &str) -> Result<Unit, SystemdError> {
     match load_error(&unit, name) {
         None => Ok(unit),
         Some(reason) => Ok(fail(OcfCode::NotInstalled, reason)?),
@@ -136,19 +144,19 @@ fn load_error(unit: &Unit, name: &str) -> Option<String> {
     })
 }
 
-fn not_done(action: &str, name: &str, watch: &Watch<'_>, state: &State) -> String {
+fn job_failure_reason(action: &str, name: &str, watch: &Watch<'_>, state: &State) -> String {
     let result = watch.result.as_deref().unwrap_or("unknown");
     format!("the {action} of {name} ended with \"{result}\", and the unit is {}", state.active)
 }
 
 /// Returns the exit reason for a failed unit, including systemd's `Result` property.
-async fn why_failed(manager: &Manager, unit: &Unit, name: &str) -> Result<String, Trouble> {
+async fn why_failed(manager: &Manager, unit: &Unit, name: &str) -> Result<String, SystemdError> {
     let kind = name.rsplit('.').next().unwrap_or_default();
     let (first, rest) = kind.split_at(kind.len().min(1));
     let interface = format!("org.freedesktop.systemd1.{}{rest}", first.to_uppercase());
     let result = match manager.property::<String>(unit, &interface, "Result").await {
         // Some unit types have no `Result` property.
-        Err(Trouble::Refused(_)) => String::new(),
+        Err(SystemdError::Refused(_)) => String::new(),
         result => format!(" ({})", result?),
     };
     Ok(format!("{name} failed{result}; `journalctl -u {name}` says more"))

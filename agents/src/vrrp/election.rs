@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 /// The priority of the VRRP address owner. Weights do not change this priority.
-const OWNER: u8 = 255;
+const OWNER_PRIORITY: u8 = 255;
 
 /// The score bonus of the master and of each node that may currently preempt it. The bonus exceeds
 /// every priority.
@@ -63,17 +63,20 @@ impl Tracked {
 /// This node's effective priority and fault status. A node with a fault must not hold the
 /// addresses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Standing {
+pub(super) struct EffectivePriority {
     pub(super) priority: u8,
     pub(super) has_fault: bool,
 }
 
-impl Standing {
+impl EffectivePriority {
     pub(super) fn of(base: u8, tracked: &[Tracked]) -> Self {
         let adjustments = || tracked.iter().map(|tracked| tracked.adjustment());
         let sum = i64::from(base) + adjustments().flatten().sum::<i64>();
-        let priority =
-            if base == OWNER { OWNER } else { u8::try_from(sum.clamp(1, 254)).unwrap_or(base) };
+        let priority = if base == OWNER_PRIORITY {
+            OWNER_PRIORITY
+        } else {
+            u8::try_from(sum.clamp(1, 254)).unwrap_or(base)
+        };
         Self { priority, has_fault: adjustments().any(|adjustment| adjustment.is_none()) }
     }
 }
@@ -88,7 +91,7 @@ pub(super) enum Preemption {
 
 /// The state that persists between agent actions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Memory {
+pub(super) struct InstanceState {
     pub(super) is_promoted: bool,
     /// The time of the start action. It is cleared when the node publishes its first score.
     pub(super) starting_since_ms: Option<u64>,
@@ -101,7 +104,7 @@ pub(super) struct Memory {
     is_waiting: bool,
 }
 
-impl Memory {
+impl InstanceState {
     /// Returns `true` if this node was demoted and the notify scripts have not run yet.
     pub(super) fn is_leaving_master(self) -> bool {
         !self.is_promoted && self.announced == Some(VrrpState::Master)
@@ -117,7 +120,7 @@ impl Memory {
     /// own priority is lower. Otherwise it would take over as soon as the master's priority drops.
     pub(super) fn score(
         &mut self,
-        standing: Standing,
+        standing: EffectivePriority,
         preemption: Preemption,
         master_priority: Option<u8>,
         now_ms: u64,
@@ -136,10 +139,10 @@ impl Memory {
     }
 
     /// Returns the states to report to the notify scripts, in order, and marks them as reported.
-    pub(super) fn transitions(&mut self, standing: Standing) -> Vec<VrrpState> {
+    pub(super) fn transitions(&mut self, standing: EffectivePriority) -> Vec<VrrpState> {
         use VrrpState::{Backup, Fault, Master};
         // Only the address owner skips the backup state, and only at startup.
-        let skips_backup = standing.priority == OWNER && self.announced.is_none();
+        let skips_backup = standing.priority == OWNER_PRIORITY && self.announced.is_none();
         let is_new = matches!(self.announced, None | Some(Fault));
         let mut states = match (self.is_promoted, standing.has_fault) {
             (true, _) if is_new && !skips_backup => vec![Backup, Master],
@@ -167,8 +170,8 @@ mod tests {
         Tracked { reading: Reading::File { value }, weight, is_reversed: false }
     }
 
-    fn healthy(priority: u8) -> Standing {
-        Standing { priority, has_fault: false }
+    fn healthy(priority: u8) -> EffectivePriority {
+        EffectivePriority { priority, has_fault: false }
     }
 
     #[test]
@@ -189,7 +192,7 @@ mod tests {
             (100, file(1, 0), None),
             (100, file(i64::MAX, 2), Some(254)),
         ] {
-            let standing = Standing::of(base, &[tracked]);
+            let standing = EffectivePriority::of(base, &[tracked]);
             assert_eq!((!standing.has_fault).then_some(standing.priority), expected, "{tracked:?}");
         }
     }
@@ -197,10 +200,10 @@ mod tests {
     #[test]
     fn a_backup_outscores_the_master_only_when_it_may_preempt() {
         let master = |priority| {
-            let mut memory = Memory { is_promoted: true, ..Memory::default() };
+            let mut memory = InstanceState { is_promoted: true, ..InstanceState::default() };
             memory.score(healthy(priority), Preemption::Never, None, 0)
         };
-        let mut backup = Memory::default();
+        let mut backup = InstanceState::default();
         assert!(backup.score(healthy(110), Preemption::Never, None, 0) > master(100));
         assert!(backup.score(healthy(110), Preemption::Never, Some(100), 0) < master(1));
         let mut delayed = |rival, now| {
@@ -216,10 +219,10 @@ mod tests {
     #[test]
     fn a_claim_does_not_change_between_two_masters() {
         let delay = Preemption::AfterMs(5_000);
-        let mut old = Memory { is_promoted: true, ..Memory::default() };
+        let mut old = InstanceState { is_promoted: true, ..InstanceState::default() };
         old.demote();
         assert_eq!(old.score(healthy(110), delay, None, 0), Some(110));
-        let mut new = Memory::default();
+        let mut new = InstanceState::default();
         new.score(healthy(100), delay, Some(90), 0);
         new.score(healthy(100), delay, Some(90), 5_000);
         assert_eq!(new.score(healthy(100), delay, None, 6_000), Some(100 + CLAIM));
@@ -228,17 +231,17 @@ mod tests {
     #[test]
     fn each_change_of_state_is_announced_once() {
         let run = |priority| {
-            let mut memory = Memory::default();
+            let mut memory = InstanceState::default();
             let steps =
                 [(false, false), (false, false), (true, false), (true, true), (false, true)];
             let steps = steps.into_iter().chain([(true, false), (false, false)]);
             let states = steps.flat_map(|(is_promoted, has_fault)| {
                 memory.is_promoted = is_promoted;
-                memory.transitions(Standing { priority, has_fault })
+                memory.transitions(EffectivePriority { priority, has_fault })
             });
             states.collect::<Vec<_>>()
         };
         assert_eq!(run(100), [Backup, Master, Fault, Backup, Master, Backup]);
-        assert_eq!(run(OWNER), [Master, Fault, Backup, Master, Backup]);
+        assert_eq!(run(OWNER_PRIORITY), [Master, Fault, Backup, Master, Backup]);
     }
 }

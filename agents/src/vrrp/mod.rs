@@ -16,15 +16,15 @@ use std::time::Duration;
 use model::OcfCode;
 use nix::time::{ClockId, clock_gettime};
 
-use crate::call::{Call, Failure, fail, tried};
+use crate::call::{Call, Failure, fail, with_context};
 use crate::state::State;
-use election::{Memory, Preemption, Reading, Standing, Tracked, VrrpState};
+use election::{EffectivePriority, InstanceState, Preemption, Reading, Tracked, VrrpState};
 use startup::{Peers, Values};
 
 /// Runs an action of `ocf:systole:vrrp`.
 pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
     let state = State::of(call, "state", "/run/systole-vrrp", "");
-    let mut memory: Memory = serde_json::from_str(&state.read()).unwrap_or_default();
+    let mut memory: InstanceState = serde_json::from_str(&state.read()).unwrap_or_default();
     let role = if memory.is_promoted { OcfCode::RunningPromoted } else { OcfCode::Ok };
     match call.action.as_str() {
         "monitor" | "status" | "promote" | "demote" if !state.exists() => Ok(OcfCode::NotRunning),
@@ -73,7 +73,7 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
 
 /// Reads the tracked checks and files, publishes the score and runs the notify scripts for any
 /// state change.
-fn advance(call: &Call, state: &State, mut memory: Memory) -> Result<(), Failure> {
+fn advance(call: &Call, state: &State, mut memory: InstanceState) -> Result<(), Failure> {
     if let Some(since) = memory.starting_since_ms
         && startup::awaits_checks(now_ms()?.saturating_sub(since))
         && !checks_have_started(call)?
@@ -104,7 +104,11 @@ fn advance(call: &Call, state: &State, mut memory: Memory) -> Result<(), Failure
     published
 }
 
-fn publish(call: &Call, memory: &mut Memory, standing: Standing) -> Result<(), Failure> {
+fn publish(
+    call: &Call,
+    memory: &mut InstanceState,
+    standing: EffectivePriority,
+) -> Result<(), Failure> {
     let Some(attribute) = call.parameter("attribute") else {
         memory.starting_since_ms = None;
         return Ok(());
@@ -124,7 +128,7 @@ fn publish(call: &Call, memory: &mut Memory, standing: Standing) -> Result<(), F
             .and_then(|n| n.parse::<usize>().ok()?.checked_sub(1))
             .unwrap_or(0),
     };
-    if !standing.has_fault && !peers.allow(standing.priority, now.saturating_sub(since)) {
+    if !standing.has_fault && !peers.may_publish(standing.priority, now.saturating_sub(since)) {
         return call.refresh_attribute(&offer, &standing.priority.to_string());
     }
     publish_score(call, attribute, memory, standing, now)?;
@@ -135,8 +139,8 @@ fn publish(call: &Call, memory: &mut Memory, standing: Standing) -> Result<(), F
 fn publish_score(
     call: &Call,
     attribute: &str,
-    memory: &mut Memory,
-    standing: Standing,
+    memory: &mut InstanceState,
+    standing: EffectivePriority,
     now_ms: u64,
 ) -> Result<(), Failure> {
     let preemption = preemption(call)?;
@@ -159,16 +163,21 @@ fn has_address(call: &Call) -> Result<bool, Failure> {
     let Some(wanted) = call.parameter("address").and_then(|ip| ip.parse::<IpAddr>().ok()) else {
         return Ok(false);
     };
-    let all = tried(crate::interface::addresses(), || "addresses cannot be listed".to_owned())?;
+    let all =
+        with_context(crate::interface::addresses(), || "addresses cannot be listed".to_owned())?;
     Ok(all.iter().any(|found| found.ip == wanted && found.interface != "lo"))
 }
 
-fn store(state: &State, memory: Memory) -> Result<(), Failure> {
-    state.replace(&tried(serde_json::to_string(&memory), || "the state cannot be stored".into())?)
+fn store(state: &State, memory: InstanceState) -> Result<(), Failure> {
+    state.replace(&with_context(serde_json::to_string(&memory), || {
+        "the state cannot be stored".into()
+    })?)
 }
 
 fn now_ms() -> Result<u64, Failure> {
-    let now = tried(clock_gettime(ClockId::CLOCK_MONOTONIC), || "the clock cannot be read".into())?;
+    let now = with_context(clock_gettime(ClockId::CLOCK_MONOTONIC), || {
+        "the clock cannot be read".into()
+    })?;
     Ok(milliseconds(now.into()))
 }
 
@@ -197,7 +206,7 @@ fn remove_master_attribute(call: &Call) -> Result<(), Failure> {
 fn on_other_nodes(call: &Call, attribute: &str) -> Result<Values, Failure> {
     let mut query = Command::new("attrd_updater");
     query.args(["-Q", "-A", "-n", attribute]).stdin(Stdio::null());
-    let output = tried(query.output(), || "attrd_updater cannot be run".to_owned())?;
+    let output = with_context(query.output(), || "attrd_updater cannot be run".to_owned())?;
     let text = String::from_utf8_lossy(&output.stdout);
     let entry = |line: &str| {
         let (node, value) = line.split_once(" host=\"")?.1.split_once("\" value=")?;
@@ -225,7 +234,7 @@ fn preemption(call: &Call) -> Result<Preemption, Failure> {
     })
 }
 
-fn standing(call: &Call) -> Result<Standing, Failure> {
+fn standing(call: &Call) -> Result<EffectivePriority, Failure> {
     let mut tracked = Vec::new();
     for word in call.node_words("track")? {
         tracked.push(read(&word, |id| Reading::Check { passes: crate::check::passes(id) })?);
@@ -234,7 +243,7 @@ fn standing(call: &Call) -> Result<Standing, Failure> {
         let value = |path: &str| State::at(path).read().split_whitespace().next()?.parse().ok();
         tracked.push(read(&word, |path| Reading::File { value: value(path).unwrap_or(0) })?);
     }
-    Ok(Standing::of(call.node_number("priority", 100)?, &tracked))
+    Ok(EffectivePriority::of(call.node_number("priority", 100)?, &tracked))
 }
 
 /// Splits `SUBJECT:WEIGHT[:reverse]` into its three parts.

@@ -13,7 +13,7 @@ use crate::child;
 ///
 /// keepalived stays a backup for three seconds before it becomes the master, and scripts rely on
 /// that order.
-const HEAD_START: Duration = Duration::from_secs(3);
+const SCRIPT_WAIT: Duration = Duration::from_secs(3);
 
 /// Returns the scripts for a state, each with the name of its parameter.
 pub(super) fn commands(
@@ -61,7 +61,7 @@ pub(super) fn announce(call: &Call, state: VrrpState, priority: u8) {
         note(&format!("no notify script is run: {}", failure.reason));
         Vec::new()
     });
-    let deadline = Instant::now() + HEAD_START;
+    let deadline = Instant::now() + SCRIPT_WAIT;
     let started: Vec<_> =
         commands.into_iter().map(|(parameter, mut command)| (parameter, command.spawn())).collect();
     for (parameter, child) in started {

@@ -25,7 +25,7 @@ pub(super) struct Peers {
 
 impl Peers {
     /// Returns `true` if a node with this priority may publish its score, `waited_ms` after its start.
-    pub(super) fn allow(&self, priority: u8, waited_ms: u64) -> bool {
+    pub(super) fn may_publish(&self, priority: u8, waited_ms: u64) -> bool {
         if self.scores.values().any(Option::is_some) || waited_ms >= 2 * WAIT_MS {
             return true;
         }
@@ -55,22 +55,22 @@ mod tests {
 
     #[test]
     fn only_the_best_node_publishes_the_first_score() {
-        assert!(peer(Some(90), None).allow(100, 0));
-        assert!(peer(Some(100), None).allow(100, 0));
-        assert!(!peer(Some(110), None).allow(100, WAIT_MS));
-        assert!(peer(None, Some(Some(1_110))).allow(100, 0));
+        assert!(peer(Some(90), None).may_publish(100, 0));
+        assert!(peer(Some(100), None).may_publish(100, 0));
+        assert!(!peer(Some(110), None).may_publish(100, WAIT_MS));
+        assert!(peer(None, Some(Some(1_110))).may_publish(100, 0));
     }
 
     #[test]
     fn a_node_with_a_fault_is_not_awaited() {
-        assert!(peer(None, Some(None)).allow(100, 0));
-        assert!(peer(Some(110), Some(None)).allow(100, 0));
+        assert!(peer(None, Some(None)).may_publish(100, 0));
+        assert!(peer(Some(110), Some(None)).may_publish(100, 0));
     }
 
     #[test]
     fn a_missing_or_stuck_node_is_awaited_for_a_limited_time() {
-        assert!(!peer(None, None).allow(100, WAIT_MS - 1));
-        assert!(peer(None, None).allow(100, WAIT_MS));
-        assert!(peer(Some(110), None).allow(100, 2 * WAIT_MS));
+        assert!(!peer(None, None).may_publish(100, WAIT_MS - 1));
+        assert!(peer(None, None).may_publish(100, WAIT_MS));
+        assert!(peer(Some(110), None).may_publish(100, 2 * WAIT_MS));
     }
 }

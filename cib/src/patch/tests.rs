@@ -16,7 +16,7 @@ fn wrap(body: &str) -> Element {
 fn check(old: &str, new: &str, expected: &[&str]) {
     let (old, new) = (wrap(old), wrap(new));
     let patch = diff(&old, &new);
-    let told: Vec<String> = patch
+    let actual: Vec<String> = patch
         .children_named("change")
         .map(|c| {
             let position = c.get("position").map(|p| format!("@{p}")).unwrap_or_default();
@@ -24,7 +24,7 @@ fn check(old: &str, new: &str, expected: &[&str]) {
             format!("{} {path}{position}", c.get("operation").unwrap())
         })
         .collect();
-    assert_eq!(told, expected);
+    assert_eq!(actual, expected);
     assert_eq!(apply(&old, &patch).unwrap(), new);
 }
 

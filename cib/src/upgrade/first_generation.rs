@@ -12,7 +12,7 @@ const SETS: [&str; 3] = ["cluster_property_set", "instance_attributes", "meta_at
 
 /// The meta attributes of all resources that schema 0.6 stored as XML attributes or agent
 /// parameters.
-const OF_ALL: [&str; 10] = [
+const RESOURCE_OPTIONS: [&str; 10] = [
     "allow_migrate",
     "is_managed",
     "migration_threshold",
@@ -26,7 +26,7 @@ const OF_ALL: [&str; 10] = [
 ];
 
 /// The meta attributes of groups and clones. On a primitive, these names may be agent parameters.
-const OF_GROUPS: [&str; 9] = [
+const GROUP_AND_CLONE_OPTIONS: [&str; 9] = [
     "clone_max",
     "clone_node_max",
     "collocated",
@@ -50,7 +50,7 @@ const RENAMED: [(&str, &str, &str); 7] = [
 ];
 
 /// The attributes of `<cib>` that later schemas removed.
-const GONE: [&str; 6] = [
+const REMOVED_ATTRIBUTES: [&str; 6] = [
     "ccm_transition",
     "cib_feature_revision",
     "debug_source",
@@ -60,7 +60,7 @@ const GONE: [&str; 6] = [
 ];
 
 /// Returns `true` if a CIB without `validate-with` has the Heartbeat 2 format.
-pub(super) fn is_it(document: &Element) -> bool {
+pub(super) fn is_heartbeat_format(document: &Element) -> bool {
     let has_level =
         |element: &Element| SETS.contains(&element.name()) && element.child("attributes").is_some();
     document.child("configuration").is_some_and(|c| c.descendants().any(has_level))
@@ -68,7 +68,7 @@ pub(super) fn is_it(document: &Element) -> bool {
 
 /// Converts a configuration to schema 1.0.
 pub(super) fn convert(document: &mut Element) {
-    for name in GONE {
+    for name in REMOVED_ATTRIBUTES {
         document.unset(name);
     }
     rename(document);
@@ -165,9 +165,9 @@ fn order(constraint: &mut Element) {
 /// Moves a resource's options into a new `meta_attributes` set.
 fn options(resource: &mut Element) {
     let id = resource.id().unwrap_or_default().to_owned();
-    let mut names = OF_ALL.to_vec();
+    let mut names = RESOURCE_OPTIONS.to_vec();
     if resource.name() != "primitive" {
-        names.extend(OF_GROUPS);
+        names.extend(GROUP_AND_CLONE_OPTIONS);
     }
     let mut found: Vec<Arc<Element>> = Vec::new();
     for name in &names {

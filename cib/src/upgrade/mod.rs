@@ -18,7 +18,7 @@ use crate::tree::Element;
 use crate::validate::SCHEMAS;
 
 pub use schema_features::{Feature, newest_feature};
-pub use third_generation::Fate;
+pub use third_generation::OptionUpgrade;
 
 /// The schema of newly created CIBs, which is the newest that both Pacemaker 2.1 and 3 can read.
 /// Other tools load the schema file, so their packages must include it.
@@ -46,7 +46,7 @@ pub enum UpgradeError {
 /// Returns an error if the schema is missing or unknown.
 pub fn to_current(document: &Element) -> Result<Element, UpgradeError> {
     let mut new = to_third_generation(document)?.into_owned();
-    if new.child("configuration").is_some_and(promotable_names::has_old)
+    if new.child("configuration").is_some_and(promotable_names::has_legacy_names)
         && let Some(configuration) = new.child_mut("configuration")
     {
         promotable_names::convert(configuration);
@@ -82,7 +82,7 @@ pub fn to_fit(document: &Element) -> Result<Option<Element>, UpgradeError> {
 pub fn to_third_generation(document: &Element) -> Result<Cow<'_, Element>, UpgradeError> {
     let schema = match document.get("validate-with") {
         Some(schema) => schema,
-        None if first_generation::is_it(document) => FIRST[0],
+        None if first_generation::is_heartbeat_format(document) => HEARTBEAT_SCHEMAS[0],
         None => return Err(UpgradeError::NoSchema),
     };
     if !SCHEMAS.contains(&schema) {
@@ -96,7 +96,7 @@ pub fn to_third_generation(document: &Element) -> Result<Cow<'_, Element>, Upgra
         return Ok(Cow::Borrowed(document));
     }
     let mut new = document.clone();
-    if FIRST.contains(&schema) {
+    if HEARTBEAT_SCHEMAS.contains(&schema) {
         first_generation::convert(&mut new);
     }
     if let Some(configuration) = new.child_mut("configuration") {
@@ -107,10 +107,10 @@ pub fn to_third_generation(document: &Element) -> Result<Cow<'_, Element>, Upgra
 }
 
 /// Returns how an upgrade converts the cluster option `name`.
-pub fn fate_of_option(name: &str) -> Fate {
+pub fn option_upgrade(name: &str) -> OptionUpgrade {
     match promotable_names::new_option(name) {
-        Some(new) => Fate::Rename(new),
-        None => third_generation::fate_of_option(name),
+        Some(new) => OptionUpgrade::Rename(new),
+        None => third_generation::option_upgrade(name),
     }
 }
 
@@ -119,10 +119,10 @@ fn rank(document: &Element) -> usize {
 }
 
 /// The schemas of Heartbeat 2.
-const FIRST: [&str; 2] = ["pacemaker-0.6", "transitional-0.6"];
+const HEARTBEAT_SCHEMAS: [&str; 2] = ["pacemaker-0.6", "transitional-0.6"];
 
 fn rank_of(schema: &str) -> usize {
-    if FIRST.contains(&schema) {
+    if HEARTBEAT_SCHEMAS.contains(&schema) {
         return 0;
     }
     SCHEMAS.iter().position(|known| *known == schema).unwrap_or(0)

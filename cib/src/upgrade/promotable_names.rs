@@ -72,7 +72,7 @@ fn is_old(element: &Element) -> bool {
 }
 
 /// Returns `true` if the configuration uses any legacy name.
-pub(super) fn has_old(configuration: &Element) -> bool {
+pub(super) fn has_legacy_names(configuration: &Element) -> bool {
     configuration.descendants().any(is_old)
 }
 

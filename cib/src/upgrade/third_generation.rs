@@ -76,14 +76,19 @@ impl References {
 }
 
 /// Removes and returns the `nvpair` elements that match the predicate.
-pub(super) fn take_pairs(set: &mut Element, is_it: impl Fn(&Element) -> bool) -> Vec<Arc<Element>> {
-    if !set.children().any(|child| child.name() == "nvpair" && is_it(child)) {
+pub(super) fn take_pairs(
+    set: &mut Element,
+    predicate: impl Fn(&Element) -> bool,
+) -> Vec<Arc<Element>> {
+    if !set.children().any(|child| child.name() == "nvpair" && predicate(child)) {
         return Vec::new(); // nothing is copied that stays as it is
     }
     let (mut taken, mut kept) = (Vec::new(), Vec::new());
     for content in std::mem::take(set.content_mut()) {
         match content {
-            Content::Element(pair) if pair.name() == "nvpair" && is_it(&pair) => taken.push(pair),
+            Content::Element(pair) if pair.name() == "nvpair" && predicate(&pair) => {
+                taken.push(pair)
+            }
             other => kept.push(other),
         }
     }
@@ -117,7 +122,7 @@ fn set_like(old: &Element, id: String, pairs: Vec<Arc<Element>>) -> Element {
 
 /// The conversion that an upgrade applies to a cluster option.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fate {
+pub enum OptionUpgrade {
     /// The option is unchanged.
     Keep,
     /// The option gets the given name.
@@ -129,14 +134,16 @@ pub enum Fate {
     Default(&'static str, &'static str),
 }
 
-pub(super) fn fate_of_option(name: &str) -> Fate {
+pub(super) fn option_upgrade(name: &str) -> OptionUpgrade {
     match name {
         "default-resource-stickiness" | "default_resource_stickiness" => {
-            Fate::Default("rsc_defaults", "resource-stickiness")
+            OptionUpgrade::Default("rsc_defaults", "resource-stickiness")
         }
-        "is-managed-default" | "is_managed_default" => Fate::Default("rsc_defaults", "is-managed"),
+        "is-managed-default" | "is_managed_default" => {
+            OptionUpgrade::Default("rsc_defaults", "is-managed")
+        }
         "default-action-timeout" | "default_action_timeout" => {
-            Fate::Default("op_defaults", "timeout")
+            OptionUpgrade::Default("op_defaults", "timeout")
         }
         "default-resource-failure-stickiness"
         | "default_resource_failure_stickiness"
@@ -144,21 +151,21 @@ pub(super) fn fate_of_option(name: &str) -> Fate {
         | "default_migration_threshold"
         | "expected-quorum-votes"
         | "notification-agent"
-        | "notification-recipient" => Fate::Drop,
-        "cluster_recheck_interval" => Fate::Rename("cluster-recheck-interval"),
-        "dc_deadtime" => Fate::Rename("dc-deadtime"),
-        "election_timeout" => Fate::Rename("election-timeout"),
-        "no_quorum_policy" => Fate::Rename("no-quorum-policy"),
-        "remove_after_stop" => Fate::Rename("remove-after-stop"),
-        "shutdown_escalation" => Fate::Rename("shutdown-escalation"),
-        "startup_fencing" => Fate::Rename("startup-fencing"),
-        "stonith_action" => Fate::Rename("stonith-action"),
-        "stonith_enabled" => Fate::Rename("stonith-enabled"),
-        "stop_orphan_actions" => Fate::Rename("stop-orphan-actions"),
-        "stop_orphan_resources" => Fate::Rename("stop-orphan-resources"),
-        "symmetric_cluster" => Fate::Rename("symmetric-cluster"),
-        "transition_idle_timeout" => Fate::Rename("cluster-delay"),
-        _ => Fate::Keep,
+        | "notification-recipient" => OptionUpgrade::Drop,
+        "cluster_recheck_interval" => OptionUpgrade::Rename("cluster-recheck-interval"),
+        "dc_deadtime" => OptionUpgrade::Rename("dc-deadtime"),
+        "election_timeout" => OptionUpgrade::Rename("election-timeout"),
+        "no_quorum_policy" => OptionUpgrade::Rename("no-quorum-policy"),
+        "remove_after_stop" => OptionUpgrade::Rename("remove-after-stop"),
+        "shutdown_escalation" => OptionUpgrade::Rename("shutdown-escalation"),
+        "startup_fencing" => OptionUpgrade::Rename("startup-fencing"),
+        "stonith_action" => OptionUpgrade::Rename("stonith-action"),
+        "stonith_enabled" => OptionUpgrade::Rename("stonith-enabled"),
+        "stop_orphan_actions" => OptionUpgrade::Rename("stop-orphan-actions"),
+        "stop_orphan_resources" => OptionUpgrade::Rename("stop-orphan-resources"),
+        "symmetric_cluster" => OptionUpgrade::Rename("symmetric-cluster"),
+        "transition_idle_timeout" => OptionUpgrade::Rename("cluster-delay"),
+        _ => OptionUpgrade::Keep,
     }
 }
 
@@ -177,20 +184,22 @@ fn cluster_options(configuration: &mut Element, references: &References) {
     let mut emptied = false;
     for set in options.children_mut() {
         for pair in set.children_mut() {
-            if let Fate::Rename(name) = fate_of_option(pair.get("name").unwrap_or_default()) {
+            if let OptionUpgrade::Rename(name) =
+                option_upgrade(pair.get("name").unwrap_or_default())
+            {
                 pair.set("name", name);
             }
         }
         let leaves = |pair: &Element| {
             matches!(
-                fate_of_option(pair.get("name").unwrap_or_default()),
-                Fate::Drop | Fate::Default(..)
+                option_upgrade(pair.get("name").unwrap_or_default()),
+                OptionUpgrade::Drop | OptionUpgrade::Default(..)
             ) || is_former_infrastructure(pair)
         };
         for mut pair in take_pairs(set, leaves) {
             emptied = true;
-            let section = match fate_of_option(pair.get("name").unwrap_or_default()) {
-                Fate::Default(section, name) => {
+            let section = match option_upgrade(pair.get("name").unwrap_or_default()) {
+                OptionUpgrade::Default(section, name) => {
                     Arc::make_mut(&mut pair).set("name", name);
                     section
                 }
@@ -231,7 +240,7 @@ fn add_default(configuration: &mut Element, section: &str, set: Element) {
     let Some(pair) = set.child("nvpair") else { return };
     let there = defaults
         .children()
-        .filter(|set| is_plain(set))
+        .filter(|set| is_unconditional_set(set))
         .flat_map(Element::children)
         .any(|other| other.get("name") == pair.get("name"));
     if there {
@@ -248,7 +257,7 @@ fn add_default(configuration: &mut Element, section: &str, set: Element) {
 /// Adds a pair to the first unconditional `meta_attributes` set. If there is none, creates a set
 /// with this ID.
 fn add_option(parent: &mut Element, pair: impl Into<Arc<Element>>, id: String) {
-    let set = parent.children_mut().find(|set| is_plain(set));
+    let set = parent.children_mut().find(|set| is_unconditional_set(set));
     match set {
         Some(set) => set.push(pair),
         None => parent.push(Element::new("meta_attributes").with("id", id).with_child(pair)),
@@ -256,7 +265,7 @@ fn add_option(parent: &mut Element, pair: impl Into<Arc<Element>>, id: String) {
 }
 
 /// Returns `true` for a `meta_attributes` set that has no rule and is not a reference.
-fn is_plain(set: &Element) -> bool {
+fn is_unconditional_set(set: &Element) -> bool {
     set.name() == "meta_attributes" && set.get("id-ref").is_none() && set.child("rule").is_none()
 }
 
@@ -329,7 +338,7 @@ fn operation_options(operation: &mut Element, references: &References) -> Option
             continue;
         }
         let pairs = match set.get("id-ref").and_then(|id| references.targets.get(id)) {
-            Some(target) => copies(target, &id, |pair| is(pair, &OPERATION_OPTIONS)),
+            Some(target) => copy_pairs(target, &id, |pair| is(pair, &OPERATION_OPTIONS)),
             None => take_pairs(set, |pair| is(pair, &OPERATION_OPTIONS)),
         };
         if !pairs.is_empty() {
@@ -352,12 +361,16 @@ fn operation_options(operation: &mut Element, references: &References) -> Option
 }
 
 /// Copies the matching pairs of a set that an operation references, and gives the copies new IDs.
-fn copies(set: &Element, operation: &str, is_it: impl Fn(&Element) -> bool) -> Vec<Arc<Element>> {
+fn copy_pairs(
+    set: &Element,
+    operation: &str,
+    predicate: impl Fn(&Element) -> bool,
+) -> Vec<Arc<Element>> {
     let copy = |pair: &Element| match pair.id() {
         Some(id) => Arc::new(pair.clone().with("id", format!("_2TO3_{operation}-{id}"))),
         None => Arc::new(pair.clone()),
     };
-    set.children_named("nvpair").filter(|pair| is_it(pair)).map(copy).collect()
+    set.children_named("nvpair").filter(|pair| predicate(pair)).map(copy).collect()
 }
 
 /// Replaces the removed container isolation options with `target-role=Stopped`, so that the
@@ -389,7 +402,7 @@ fn failure_stickiness(primitive: &mut Element) {
     const NAME: &str = "resource-failure-stickiness";
     let has_threshold = primitive
         .children()
-        .filter(|set| is_plain(set))
+        .filter(|set| is_unconditional_set(set))
         .flat_map(Element::children)
         .any(|pair| pair.get("name") == Some("migration-threshold"));
     for set in primitive.children_mut().filter(|set| set.name() == "meta_attributes") {

@@ -5,7 +5,7 @@
 //! older `validate-with`.
 
 mod grammar;
-mod sense;
+mod semantics;
 mod special;
 
 use std::collections::BTreeSet;
@@ -18,7 +18,7 @@ use crate::tree::{Content, Element};
 use crate::{upgrade, xml};
 use grammar::{Attribute, Count, Kind, Rule, grammar};
 
-pub use sense::sense;
+pub use semantics::sense;
 
 /// The severity of a finding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -200,7 +200,7 @@ impl<'a> Checker<'a> {
             Some(schema) => {
                 let text = format!(
                     "`validate-with` of <cib> is `{schema}`, which is no schema known here{}",
-                    meant(schema, SCHEMAS)
+                    suggestion(schema, SCHEMAS)
                 );
                 self.error(document, text);
             }
@@ -230,7 +230,7 @@ impl<'a> Checker<'a> {
                     let text = format!(
                         "{} has an unknown attribute `{name}`{}",
                         describe(element),
-                        meant_or_list(name, names, "attributes here are")
+                        suggestion_or_list(name, names, "attributes here are")
                     );
                     self.error(element, text);
                 }
@@ -253,7 +253,7 @@ impl<'a> Checker<'a> {
             Kind::Id => return self.id(element, value),
             Kind::Reference => {
                 if !self.ids.contains(value) {
-                    let hint = meant(value, self.ids.iter().copied());
+                    let hint = suggestion(value, self.ids.iter().copied());
                     self.error(
                         element,
                         format!(
@@ -281,7 +281,7 @@ impl<'a> Checker<'a> {
             Kind::Names => "names with commas and no spaces between".to_owned(),
             Kind::OneOf(words) if words.contains(&value.trim()) => return,
             Kind::OneOf(words) => {
-                format!("one of {}{}", words.join(", "), meant(value, words.iter().copied()))
+                format!("one of {}{}", words.join(", "), suggestion(value, words.iter().copied()))
             }
         };
         self.error(
@@ -363,7 +363,7 @@ impl<'a> Checker<'a> {
                 "{} can't stand inside {}{}",
                 describe(child),
                 describe(parent),
-                meant_or_list(child.name(), names, "allowed there:")
+                suggestion_or_list(child.name(), names, "allowed there:")
             );
             self.error(child, text);
         } else if let Some(rule) = grammar().get(child.name()) {
@@ -372,11 +372,11 @@ impl<'a> Checker<'a> {
     }
 }
 
-fn meant<'a>(written: &str, candidates: impl IntoIterator<Item = &'a str>) -> String {
+fn suggestion<'a>(written: &str, candidates: impl IntoIterator<Item = &'a str>) -> String {
     nearest(written, candidates).map(|near| format!("; did you mean `{near}`?")).unwrap_or_default()
 }
 
-fn meant_or_list<'a>(
+fn suggestion_or_list<'a>(
     written: &str,
     candidates: impl Iterator<Item = &'a str> + Clone,
     intro: &str,

@@ -6,54 +6,54 @@ use super::describe;
 
 /// Returns the element's violations of rules that the grammar cannot express.
 pub(super) fn check(element: &Element) -> Vec<String> {
-    let mut wrong = Wrong { element, texts: Vec::new() };
+    let mut checker = ElementChecker { element, texts: Vec::new() };
     match element.name() {
-        "primitive" => wrong.primitive(),
-        "template" => wrong.provider(),
+        "primitive" => checker.primitive(),
+        "template" => checker.provider(),
         "cluster_property_set" | "meta_attributes" | "instance_attributes" | "utilization" => {
-            wrong.id_or_reference();
+            checker.id_or_reference();
         }
-        "operations" if element.get("id-ref").is_some() => wrong.id_or_reference(),
-        "nvpair" => wrong.pair(),
-        "resource_set" => wrong.set(),
-        "rule" => wrong.rule(),
-        "date_expression" => wrong.date_expression(),
-        "rsc_location" => wrong.location(),
-        "rsc_colocation" => wrong.two_or_sets("rsc", "with-rsc"),
+        "operations" if element.get("id-ref").is_some() => checker.id_or_reference(),
+        "nvpair" => checker.pair(),
+        "resource_set" => checker.set(),
+        "rule" => checker.rule(),
+        "date_expression" => checker.date_expression(),
+        "rsc_location" => checker.location(),
+        "rsc_colocation" => checker.two_or_sets("rsc", "with-rsc"),
         "rsc_order" => {
-            wrong.two_or_sets("first", "then");
-            wrong.not_both("score", "kind");
+            checker.two_or_sets("first", "then");
+            checker.not_both("score", "kind");
         }
         "rsc_ticket" => {
-            wrong.exactly_one(&["rsc"], &["resource_set"]);
+            checker.exactly_one(&["rsc"], &["resource_set"]);
         }
-        "clone" | "master" => wrong.exactly_one(&[], &["primitive", "group"]),
-        "bundle" => wrong.exactly_one(&[], &["docker", "podman", "rkt"]),
-        "docker" | "podman" | "rkt" => wrong.not_both("masters", "promoted-max"),
+        "clone" | "master" => checker.exactly_one(&[], &["primitive", "group"]),
+        "bundle" => checker.exactly_one(&[], &["docker", "podman", "rkt"]),
+        "docker" | "podman" | "rkt" => checker.not_both("masters", "promoted-max"),
         "port-mapping" => {
-            wrong.exactly_one(&["port", "range"], &[]);
-            wrong.needs("internal-port", "port");
+            checker.exactly_one(&["port", "range"], &[]);
+            checker.needs("internal-port", "port");
         }
-        "storage-mapping" => wrong.exactly_one(&["source-dir", "source-dir-root"], &[]),
-        "fencing-level" => wrong.level(),
+        "storage-mapping" => checker.exactly_one(&["source-dir", "source-dir-root"], &[]),
+        "fencing-level" => checker.level(),
         "acl_permission" => {
-            wrong.exactly_one(&["xpath", "reference", "object-type"], &[]);
+            checker.exactly_one(&["xpath", "reference", "object-type"], &[]);
             if element.get("object-type").is_none() && element.get("xpath").is_none() {
-                wrong.needs("attribute", "reference");
+                checker.needs("attribute", "reference");
             }
         }
         _ => {}
     }
-    wrong.texts
+    checker.texts
 }
 
-struct Wrong<'a> {
+struct ElementChecker<'a> {
     element: &'a Element,
     texts: Vec<String>,
 }
 
-impl Wrong<'_> {
-    fn say(&mut self, what: impl AsRef<str>) {
+impl ElementChecker<'_> {
+    fn report(&mut self, what: impl AsRef<str>) {
         self.texts.push(format!("{} {}", describe(self.element), what.as_ref()));
     }
 
@@ -63,19 +63,19 @@ impl Wrong<'_> {
 
     fn require(&mut self, name: &str) {
         if !self.has(name) {
-            self.say(format!("lacks the attribute `{name}`"));
+            self.report(format!("lacks the attribute `{name}`"));
         }
     }
 
     fn not_both(&mut self, one: &str, other: &str) {
         if self.has(one) && self.has(other) {
-            self.say(format!("has both `{one}` and `{other}`; one of them is enough"));
+            self.report(format!("has both `{one}` and `{other}`; one of them is enough"));
         }
     }
 
     fn needs(&mut self, one: &str, other: &str) {
         if self.has(one) && !self.has(other) {
-            self.say(format!("has `{one}`, which means nothing without `{other}`"));
+            self.report(format!("has `{one}`, which means nothing without `{other}`"));
         }
     }
 
@@ -90,7 +90,7 @@ impl Wrong<'_> {
                 .chain(children.iter().map(|c| format!("<{c}>")))
                 .collect();
             let verb = if found == 0 { "needs one of" } else { "has more than one of" };
-            self.say(format!("{verb} {}", all.join(", ")));
+            self.report(format!("{verb} {}", all.join(", ")));
         }
     }
 
@@ -108,9 +108,11 @@ impl Wrong<'_> {
 
     fn provider(&mut self) {
         match (self.element.get("class"), self.has("provider")) {
-            (Some("ocf"), false) => self.say("lacks the attribute `provider`, such as `heartbeat`"),
+            (Some("ocf"), false) => {
+                self.report("lacks the attribute `provider`, such as `heartbeat`")
+            }
             (Some(class), true) if class != "ocf" => {
-                self.say(format!("has a `provider`, which only class ocf has, not {class}"))
+                self.report(format!("has a `provider`, which only class ocf has, not {class}"))
             }
             _ => {}
         }
@@ -120,7 +122,7 @@ impl Wrong<'_> {
         if self.has("id-ref") {
             self.not_both("id", "id-ref");
             if self.element.children().next().is_some() {
-                self.say("has an `id-ref` and so can't hold anything itself");
+                self.report("has an `id-ref` and so can't hold anything itself");
             }
         } else {
             self.require("id");
@@ -140,7 +142,7 @@ impl Wrong<'_> {
     fn set(&mut self) {
         self.id_or_reference();
         if !self.has("id-ref") && self.element.child("resource_ref").is_none() {
-            self.say("lacks a <resource_ref>");
+            self.report("lacks a <resource_ref>");
         }
     }
 
@@ -148,7 +150,7 @@ impl Wrong<'_> {
         self.id_or_reference();
         self.not_both("score", "score-attribute");
         if !self.has("id-ref") && self.element.children().next().is_none() {
-            self.say("holds no expression");
+            self.report("holds no expression");
         }
     }
 
@@ -157,10 +159,10 @@ impl Wrong<'_> {
             Some("gt") => self.require("start"),
             Some("lt") => self.require("end"),
             Some("date_spec") if self.element.child("date_spec").is_none() => {
-                self.say("lacks a <date_spec>");
+                self.report("lacks a <date_spec>");
             }
             Some("in_range") if !self.has("start") && !self.has("end") => {
-                self.say("needs `start` or `end`");
+                self.report("needs `start` or `end`");
             }
             _ => {}
         }
@@ -171,14 +173,14 @@ impl Wrong<'_> {
         if self.element.child("rule").is_some() {
             for name in ["node", "score"] {
                 if self.has(name) {
-                    self.say(format!("has both `{name}` and a <rule>; one of them is enough"));
+                    self.report(format!("has both `{name}` and a <rule>; one of them is enough"));
                 }
             }
         } else if self.element.child("lifetime").is_none() || self.has("node") || self.has("score")
         {
             for name in ["node", "score"] {
                 if !self.has(name) {
-                    self.say(format!("lacks the attribute `{name}`, or a <rule> in its place"));
+                    self.report(format!("lacks the attribute `{name}`, or a <rule> in its place"));
                 }
             }
         }
@@ -189,7 +191,7 @@ impl Wrong<'_> {
         let sets = self.element.child("resource_set").is_some();
         for name in [one, other] {
             if sets && self.has(name) {
-                self.say(format!("has both `{name}` and a <resource_set>"));
+                self.report(format!("has both `{name}` and a <resource_set>"));
             } else if !sets {
                 self.require(name);
             }

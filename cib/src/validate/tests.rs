@@ -25,8 +25,8 @@ const GOOD: &str = r#"<cib validate-with="pacemaker-3.9" epoch="1" num_updates="
 fn check_change(from: &str, to: &str, expected: &str) {
     assert!(GOOD.contains(from), "{from}");
     let findings = errors(&parse(&GOOD.replacen(from, to, 1)).unwrap());
-    let told: Vec<String> = findings.iter().map(ToString::to_string).collect();
-    assert_eq!(told.join(" / "), expected);
+    let messages: Vec<String> = findings.iter().map(ToString::to_string).collect();
+    assert_eq!(messages.join(" / "), expected);
 }
 
 #[test]

@@ -103,7 +103,7 @@ pub struct Changed {
 struct Slot {
     latest: AttributeChange,
     /// The value last reported to the controller.
-    shown: Option<String>,
+    reported: Option<String>,
     /// The time at which the dampening expires and `latest` is reported.
     due: Option<Monotonic>,
 }
@@ -118,7 +118,7 @@ pub struct Attributes {
     boots: BTreeMap<NodeId, BootId>,
     /// Changes whose boot ID differs from the one known here. They are either stale or from a boot
     /// that this member has not seen yet. The next membership view decides.
-    early: BTreeMap<(NodeId, String), AttributeChange>,
+    deferred: BTreeMap<(NodeId, String), AttributeChange>,
     members: BTreeMap<NodeId, (BootId, Incarnation)>,
 }
 
@@ -134,7 +134,7 @@ impl Attributes {
             revision: 0,
             slots: BTreeMap::new(),
             boots: BTreeMap::new(),
-            early: BTreeMap::new(),
+            deferred: BTreeMap::new(),
             members: BTreeMap::new(),
         }
     }
@@ -169,8 +169,8 @@ impl Attributes {
     pub fn handle(&mut self, now: Monotonic, event: Event, out: &mut Vec<Effect>) {
         match event {
             Event::Set(request) => {
-                let change = self.stamped(request);
-                self.take(now, change.clone(), out);
+                let change = self.stamp_request(request);
+                self.apply_change(now, change.clone(), out);
                 out.push(Effect::Broadcast(vec![change]));
             }
             Event::Received(changes) => {
@@ -179,12 +179,12 @@ impl Attributes {
                     if self.is_of_another_boot(&change) {
                         self.keep_for_later(change);
                     } else {
-                        self.take(now, change, out);
+                        self.apply_change(now, change, out);
                     }
                 }
             }
             Event::View(view) => self.view(now, &view, out),
-            Event::Tick => self.show_due(now, out),
+            Event::Tick => self.report_due(now, out),
         }
     }
 
@@ -197,12 +197,12 @@ impl Attributes {
 
     fn keep_for_later(&mut self, change: AttributeChange) {
         let key = (change.node, change.name.clone());
-        if self.early.get(&key).is_none_or(|kept| kept.stamp < change.stamp) {
-            self.early.insert(key, change);
+        if self.deferred.get(&key).is_none_or(|kept| kept.stamp < change.stamp) {
+            self.deferred.insert(key, change);
         }
     }
 
-    fn stamped(&mut self, request: SetAttribute) -> AttributeChange {
+    fn stamp_request(&mut self, request: SetAttribute) -> AttributeChange {
         self.time += 1;
         let old = self.slots.get(&(request.node, request.name.clone())).map(|slot| &slot.latest);
         let old_value = old.and_then(|old| old.value.as_deref());
@@ -220,7 +220,7 @@ impl Attributes {
         }
     }
 
-    fn take(&mut self, now: Monotonic, change: AttributeChange, out: &mut Vec<Effect>) {
+    fn apply_change(&mut self, now: Monotonic, change: AttributeChange, out: &mut Vec<Effect>) {
         let key = (change.node, change.name.clone());
         self.revision += u64::from(change.node == self.me);
         let slot = match self.slots.get_mut(&key) {
@@ -230,15 +230,15 @@ impl Attributes {
                 slot
             }
             None => {
-                let slot = Slot { latest: change, shown: None, due: None };
+                let slot = Slot { latest: change, reported: None, due: None };
                 self.slots.entry(key).or_insert(slot)
             }
         };
-        if slot.latest.private || slot.shown == slot.latest.value {
+        if slot.latest.private || slot.reported == slot.latest.value {
             slot.due = None;
         } else if slot.latest.dampening_ms == 0 {
             slot.due = None;
-            show(slot, out);
+            report_change(slot, out);
         } else if slot.due.is_none() {
             // Do not extend a running timer, or a constantly changing value would never be
             // reported.
@@ -251,14 +251,14 @@ impl Attributes {
     /// Pending changes of the same attribute on other nodes are reported too. Otherwise a network
     /// failure that affects several nodes could move a resource to a node that is about to report
     /// the same failure.
-    fn show_due(&mut self, now: Monotonic, out: &mut Vec<Effect>) {
+    fn report_due(&mut self, now: Monotonic, out: &mut Vec<Effect>) {
         let is_due = |slot: &&Slot| slot.due.is_some_and(|due| due <= now);
         let due = self.slots.values().filter(is_due).map(|slot| slot.latest.name.clone());
         let due: BTreeSet<String> = due.collect();
         for slot in self.slots.values_mut() {
             if slot.due.is_some() && due.contains(&slot.latest.name) {
                 slot.due = None;
-                show(slot, out);
+                report_change(slot, out);
             }
         }
     }
@@ -270,9 +270,9 @@ impl Attributes {
                 self.clear_other_boots(*id, member.boot, out);
             }
         }
-        for change in std::mem::take(&mut self.early).into_values() {
+        for change in std::mem::take(&mut self.deferred).into_values() {
             if !self.is_of_another_boot(&change) {
-                self.take(now, change, out);
+                self.apply_change(now, change, out);
             }
         }
         let seen: BTreeMap<NodeId, (BootId, Incarnation)> =
@@ -296,20 +296,20 @@ impl Attributes {
             if *slot.latest.boot.get_or_insert(boot) == boot {
                 return true;
             }
-            if slot.shown.is_some() {
+            if slot.reported.is_some() {
                 slot.latest.value = None;
-                show(slot, out);
+                report_change(slot, out);
             }
             false
         });
     }
 }
 
-fn show(slot: &mut Slot, out: &mut Vec<Effect>) {
-    if slot.shown == slot.latest.value {
+fn report_change(slot: &mut Slot, out: &mut Vec<Effect>) {
+    if slot.reported == slot.latest.value {
         return;
     }
-    slot.shown.clone_from(&slot.latest.value);
+    slot.reported.clone_from(&slot.latest.value);
     out.push(Effect::Changed(Changed {
         node: slot.latest.node,
         set: slot.latest.set.clone(),

@@ -20,14 +20,14 @@ use super::graph::{ActionId, ActionKind, GraphAction};
 use super::history;
 use super::in_flight::{InFlight, OperationKey, executing_node, pending_record};
 use super::interface::{Duty, Effect, Now};
-use super::journal::What;
+use super::journal::JournalEvent;
 use super::left_running::base_id;
 use super::planning::describe;
-use super::runner::{ABORT_ALL, Began, Limits, Progress};
+use super::runner::{ABORT_ALL, Limits, Progress, StartOutcome};
 use super::state::{MemberState, Transition, Urgency};
 use super::status::StatusChange;
 use super::task::Task;
-use super::waiting::{LONG_MS, Waiting};
+use super::waiting::{LONG_OPERATION_MS, Waiting};
 
 /// The grace period after an operation's timeout before its node is queried (`cluster-delay`). It
 /// allows for queueing and network delays.
@@ -42,7 +42,7 @@ impl Controller {
     ///
     /// Unresponsive nodes and unsent operations are not waited for.
     pub(super) fn must_finish_first(&self) -> bool {
-        let answers = |node: NodeId| self.members.answers(node);
+        let answers = |node: NodeId| self.members.is_responsive(node);
         let is_held = |action: &GraphAction| {
             let key = OperationKey::of_action(action);
             let under_way = key.and_then(|key| self.in_flight.get(&key));
@@ -53,16 +53,16 @@ impl Controller {
         });
         let owes = self.transition.as_ref().is_some_and(|transition| {
             transition.runner.aborted().is_some()
-                && transition
-                    .runner
-                    .owes(|action| executing_node(action).is_some_and(answers) && !is_held(action))
+                && transition.runner.has_pending_notifications(|action| {
+                    executing_node(action).is_some_and(answers) && !is_held(action)
+                })
         });
         promotes || owes
     }
 
     /// Starts all runnable actions of the current transition, and completes the transition when
     /// none remain.
-    pub(super) fn carry_on(&mut self, now: Now, out: &mut Vec<Effect>) {
+    pub(super) fn advance_transition(&mut self, now: Now, out: &mut Vec<Effect>) {
         let Some(mut transition) = self.transition.take() else { return };
         let limits = self.limits(&transition);
         let (number, plan) = (transition.number, transition.plan);
@@ -84,13 +84,13 @@ impl Controller {
         };
         transition.runner.fire_all(&limits, |action| {
             if is_held(action) {
-                return Began::NotYet;
+                return StartOutcome::NotYet;
             }
             if matches!(action.task, Task::Shutdown | Task::Agent(AgentAction::Promote))
                 || may_be_needless(action)
             {
                 has_postponed = true;
-                return Began::NotYet;
+                return StartOutcome::NotYet;
             }
             self.begin(now, number, action, early_results, &mut None, out)
         });
@@ -108,7 +108,7 @@ impl Controller {
                     || (is_probing && may_be_needless(action))
                     || awaits_probe(action)
                 {
-                    return Began::NotYet;
+                    return StartOutcome::NotYet;
                 }
                 self.begin(now, number, action, early_results, status, out)
             });
@@ -120,7 +120,7 @@ impl Controller {
         }
         let (done, _, waiting, failed) = transition.runner.counts();
         let is_whole = failed == 0 && transition.runner.aborted().is_none();
-        let circle = if is_whole { transition.runner.circle() } else { Vec::new() };
+        let circle = if is_whole { transition.runner.cycle() } else { Vec::new() };
         if let Some(unfencing) =
             circle.iter().find(|action| action.meta("stonith_action") == Some("on"))
         {
@@ -128,11 +128,13 @@ impl Controller {
             // wait for a probe, and all probes wait for the unfencing.
             transition.runner.release(unfencing.id);
             self.transition = Some(transition);
-            return self.carry_on(now, out);
+            return self.advance_transition(now, out);
         }
         let what = match transition.runner.aborted() {
-            Some(abort) if waiting > 0 => What::Aborted { plan, reason: abort.reason.clone() },
-            Some(_) | None => What::Finished { plan, done, skipped: waiting + failed },
+            Some(abort) if waiting > 0 => {
+                JournalEvent::Aborted { plan, reason: abort.reason.clone() }
+            }
+            Some(_) | None => JournalEvent::Finished { plan, done, skipped: waiting + failed },
         };
         if done + waiting + failed > 0 {
             Self::journal(now, what, out);
@@ -140,7 +142,7 @@ impl Controller {
         if is_whole && self.is_idle() {
             self.members.note_probed(&restarted);
         }
-        self.planning.note_circle(circle.into_iter().filter_map(describe).collect());
+        self.planning.note_cycle(circle.into_iter().filter_map(describe).collect());
         self.forget_probed(now, out);
         if let Some(reason) = transition.follow_up {
             self.want_plan(now, Urgency::Soon, reason);
@@ -151,7 +153,7 @@ impl Controller {
     /// contain. Aborts the plan once that operation ends or its node becomes unresponsive.
     fn awaits_unplanned_stops(&self, transition: &mut Transition) -> bool {
         let is_over = |key: &OperationKey| {
-            !self.in_flight.contains_key(key) || !self.members.answers(key.node)
+            !self.in_flight.contains_key(key) || !self.members.is_responsive(key.node)
         };
         if transition.runner.aborted().is_none() && transition.unplanned_stops.iter().any(is_over) {
             let reason = "a stop or demotion ended after its plan";
@@ -178,15 +180,15 @@ impl Controller {
     }
 
     fn limits(&self, transition: &Transition) -> Limits {
-        let told = transition.runner.graph().head_number("batch-limit");
-        let told = told.and_then(|n| usize::try_from(n).ok()).filter(|n| *n > 0);
+        let graph_limit = transition.runner.graph().head_number("batch-limit");
+        let graph_limit = graph_limit.and_then(|n| usize::try_from(n).ok()).filter(|n| *n > 0);
         // A limit of 0 holds back actions for a node until its join completes.
         let joins = |node: NodeId| self.members.get(node).is_some_and(MemberState::is_joining);
         let joining = self.view.members.values().filter(|member| joins(member.id));
         let node = joining.map(|member| (member.name.as_str().to_owned(), 0));
         let options = self.config.options();
         Limits {
-            batch: told.or(options.batch_limit),
+            batch: graph_limit.or(options.batch_limit),
             migration: options.migration_limit,
             node: node.collect(),
         }
@@ -200,9 +202,9 @@ impl Controller {
         early_results: &mut BTreeMap<OperationKey, bool>,
         status: &mut Option<Status>,
         out: &mut Vec<Effect>,
-    ) -> Began {
+    ) -> StartOutcome {
         match (action.kind, &action.task) {
-            (ActionKind::Pseudo, _) => Began::Done,
+            (ActionKind::Pseudo, _) => StartOutcome::Done,
             (_, Task::Delete | Task::DeleteHistory) => self.forget_resource(now, action, out),
             (ActionKind::Resource, _) => {
                 self.begin_operation(now, transition, action, early_results, out)
@@ -211,19 +213,19 @@ impl Controller {
             (ActionKind::Cluster, Task::Shutdown) => match executing_node(action) {
                 // The scheduler assumes that an unresponsive member runs nothing. Do not rely on
                 // that.
-                Some(node) if !self.members.answers(node) => Began::Failed,
+                Some(node) if !self.members.is_responsive(node) => StartOutcome::Failed,
                 // Wait for all operations on the node. A probe may find a resource that must be
                 // stopped or recorded. Other operations may delay such a probe, or be missing from
                 // the history after a cleanup or an executor restart.
-                Some(node) if self.has_operation_on(node) => Began::NotYet,
+                Some(node) if self.has_operation_on(node) => StartOutcome::NotYet,
                 Some(node) => {
-                    self.let_go(now, node, status, out);
-                    Began::Done
+                    self.complete_shutdown(now, node, status, out);
+                    StartOutcome::Done
                 }
-                None => Began::Failed,
+                None => StartOutcome::Failed,
             },
             (ActionKind::Cluster, Task::Fence) => self.begin_fencing(now, action, out),
-            (ActionKind::Cluster, _) => Began::Failed,
+            (ActionKind::Cluster, _) => StartOutcome::Failed,
         }
     }
 
@@ -234,17 +236,17 @@ impl Controller {
         action: &GraphAction,
         early_results: &mut BTreeMap<OperationKey, bool>,
         out: &mut Vec<Effect>,
-    ) -> Began {
+    ) -> StartOutcome {
         let (Some(key), Some(resource)) = (OperationKey::of_action(action), &action.resource)
         else {
-            return Began::Failed;
+            return StartOutcome::Failed;
         };
         // A resource may be activated only after the replicated log records the node's current boot
         // as active. A coordinator cannot write that record.
         let starts = !key.is_cancellation && key.operation.may_activate();
         let unrecorded = self.ignores_missing_quorum();
         if self.duty() == Duty::Coordinator && starts && !unrecorded {
-            return Began::Failed;
+            return StartOutcome::Failed;
         }
         // Reuse an operation in flight unless another one follows it, it was withdrawn, or it is a
         // notification.
@@ -253,31 +255,31 @@ impl Controller {
         if let Some(under_way) = self.in_flight.get_mut(&key).filter(repeats) {
             under_way.action = Some(action.id);
             let needs_none = key.is_cancellation || key.is(&AgentAction::Stop);
-            under_way.outdated = !needs_none && !under_way.is_as_in(action);
-            return Began::InFlight;
+            under_way.outdated = !needs_none && !under_way.has_same_parameters(action);
+            return StartOutcome::InFlight;
         }
         if let Some(as_wanted) = early_results.get(&key) {
-            return if *as_wanted { Began::Done } else { Began::Failed };
+            return if *as_wanted { StartOutcome::Done } else { StartOutcome::Failed };
         }
         if starts && resource.class != "stonith" && self.unknown_members().next().is_some() {
-            return Began::NotYet;
+            return StartOutcome::NotYet;
         }
         // Without fencing, only this wait prevents a start before a returning node has reported its
         // resources.
         let listens = now.monotonic < self.listens_until && !self.config.options().fencing;
         if starts && listens && self.not_joined().next().is_some() {
-            return Began::NotYet;
+            return StartOutcome::NotYet;
         }
         if !key.is_cancellation && self.is_busy(key.node, &key.resource) {
-            return Began::NotYet;
+            return StartOutcome::NotYet;
         }
         if key.is(&AgentAction::Promote) && self.is_being_probed(&key.resource) {
-            return Began::NotYet;
+            return StartOutcome::NotYet;
         }
         // The new operation supersedes all earlier results for this resource on this node.
         early_results.retain(|other, _| !other.is_for(key.node, &key.resource));
         if !self.members.get(key.node).is_some_and(MemberState::has_joined) {
-            return Began::Failed;
+            return StartOutcome::Failed;
         }
         let uuid = &self.identity.uuid;
         let target = action.target_rc();
@@ -315,20 +317,20 @@ impl Controller {
             self.send(now, key.node, &mut under_way, out);
         }
         self.in_flight.insert(key, under_way);
-        Began::InFlight
+        StartOutcome::InFlight
     }
 
     /// Sends an operation to a node's executor, and records it as pending in the status section if
     /// necessary.
     fn send(&mut self, now: Now, node: NodeId, under_way: &mut InFlight, out: &mut Vec<Effect>) {
         let Some(operation) = under_way.operation.as_deref().cloned() else { return };
-        let patience = operation.timeout_ms + operation.start_delay_ms + CLUSTER_DELAY_MS;
-        under_way.deadline = Some(now.monotonic + patience);
+        let allowed_ms = operation.timeout_ms + operation.start_delay_ms + CLUSTER_DELAY_MS;
+        under_way.deadline = Some(now.monotonic + allowed_ms);
         under_way.sequence = Some(self.mandate.next_sequence());
-        if operation.name().ends_repeated() {
+        if operation.name().cancels_recurring() {
             self.end_recurring(node, &operation.resource);
         }
-        self.show_under_way(now, node, under_way, out);
+        self.record_as_pending(now, node, under_way, out);
         self.command(node, out, |authority| ExecutorCommand::Execute { authority, operation });
     }
 
@@ -378,7 +380,7 @@ impl Controller {
 
     /// Rewrites the pending entries of a resource after an earlier operation's result was recorded,
     /// so that the result does not hide them.
-    pub(super) fn show_what_follows(
+    pub(super) fn restore_pending_entries(
         &mut self,
         node: NodeId,
         resource: &ResourceId,
@@ -387,7 +389,7 @@ impl Controller {
         let later: Vec<(OpRecord, Option<(String, String)>)> = self
             .in_flight
             .of(node, resource)
-            .filter_map(|(_, o)| Some(((**o.shown.as_ref()?).clone(), o.migration())))
+            .filter_map(|(_, o)| Some(((**o.pending_entry.as_ref()?).clone(), o.migration())))
             .collect();
         for (record, migration) in later {
             self.emit(StatusChange::Operation { node, record, migration }, out);
@@ -411,7 +413,7 @@ impl Controller {
 
     /// Records an operation as pending in the status section if it can activate or promote the
     /// resource.
-    fn show_under_way(
+    fn record_as_pending(
         &mut self,
         now: Now,
         node: NodeId,
@@ -421,7 +423,7 @@ impl Controller {
         let Some(operation) = &under_way.operation else { return };
         if history::pending_matters(&operation.action) {
             let record = pending_record(now, operation);
-            under_way.shown = Some(Box::new(record.clone()));
+            under_way.pending_entry = Some(Box::new(record.clone()));
             let migration = under_way.migration();
             self.emit(StatusChange::Operation { node, record, migration }, out);
         }
@@ -434,7 +436,7 @@ impl Controller {
         key: OperationKey,
         transition_key: String,
         out: &mut Vec<Effect>,
-    ) -> Began {
+    ) -> StartOutcome {
         let OperationKey { node, resource, operation, .. } = key.clone();
         let sent = transition_key.clone();
         let sequence = self.mandate.next_sequence();
@@ -451,7 +453,7 @@ impl Controller {
             ..InFlight::new(transition_key, now.monotonic)
         };
         self.in_flight.insert(key, under_way);
-        Began::InFlight
+        StartOutcome::InFlight
     }
 
     /// Sends the operations that were waiting for the node's record to be committed.
@@ -529,7 +531,7 @@ impl Controller {
     ///
     /// `asked_at` is the sequence number of the join request, so the history does not reflect later
     /// commands. Returns the number of running operations that this controller had not sent.
-    pub(super) fn take_in_operations(
+    pub(super) fn reconcile_operations(
         &mut self,
         now: Now,
         node: NodeId,
@@ -550,7 +552,8 @@ impl Controller {
             let under_way = known.unwrap_or_else(|| InFlight {
                 // The operation's timeout is unknown, so query its node periodically.
                 deadline: Some(now.monotonic + CLUSTER_DELAY_MS),
-                shown: history::pending_matters(&record.action).then(|| Box::new(record.clone())),
+                pending_entry: history::pending_matters(&record.action)
+                    .then(|| Box::new(record.clone())),
                 ..InFlight::new(record.transition_key.clone(), now.monotonic)
             });
             self.in_flight.insert(key, under_way);
@@ -561,14 +564,14 @@ impl Controller {
                 self.in_flight.insert(key, under_way);
                 self.operation_ended(now, node, record, out);
             } else {
-                self.find_unheard(now, key, under_way, asked_at, out);
+                self.handle_unreported_operation(now, key, under_way, asked_at, out);
             }
         }
         adopted
     }
 
     /// Handles a tracked operation that is missing from its node's reported history.
-    fn find_unheard(
+    fn handle_unreported_operation(
         &mut self,
         now: Now,
         key: OperationKey,
@@ -579,7 +582,7 @@ impl Controller {
         if under_way.is_held() {
             self.in_flight.insert(key, under_way);
         } else if under_way.sequence.is_some_and(|sequence| sequence > asked_at) {
-            self.show_under_way(now, key.node, &mut under_way, out);
+            self.record_as_pending(now, key.node, &mut under_way, out);
             self.in_flight.insert(key, under_way);
         } else if under_way.operation.is_some() && under_way.action.is_some() {
             // The command was lost, so send it again.
@@ -602,7 +605,7 @@ impl Controller {
             .iter()
             .filter_map(|(key, operation)| {
                 let since_ms = now.monotonic.since(operation.since);
-                (since_ms >= LONG_MS).then(|| Waiting::Operation {
+                (since_ms >= LONG_OPERATION_MS).then(|| Waiting::Operation {
                     resource: key.resource.clone(),
                     node: self.name(key.node),
                     action: key.operation.action.name().to_owned(),

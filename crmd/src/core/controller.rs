@@ -13,8 +13,8 @@ use model::{Authority, ExecutorCommand, Monotonic, NodeId, NodeName, View};
 use super::attributes::{Changed, SetAttribute};
 use super::entry::{NodeRecord, RecordState, Watchdog};
 use super::in_flight::Operations;
-use super::interface::{Duty, Effect, Event, Identity, Now, Wish};
-use super::journal::{JournalEntry, What};
+use super::interface::{Duty, Effect, Event, Identity, Now, RequiredEntry};
+use super::journal::{JournalEntry, JournalEvent};
 use super::state::{
     Configuration, Fencings, Mandate, Members, NodeAttributes, Planning, Quarantines, Records,
     Reunion, SHUTDOWN, StatusSection, Transition, Urgency,
@@ -89,13 +89,13 @@ impl Controller {
                 self.take_over(now, duty, generation, term, out);
             }
             Event::StepDown => self.step_down(),
-            Event::Status(update) => self.status_told(now, &update, out),
+            Event::Status(update) => self.apply_status_update(now, &update, out),
             Event::SnapshotWanted { node } => {
                 if self.duty() != Duty::Member {
                     out.push(Effect::Snapshot { node, update: self.snapshot() });
                 }
             }
-            Event::Executor { node, report } => self.executor_spoke(now, node, report, out),
+            Event::Executor { node, report } => self.handle_executor_report(now, node, report, out),
             Event::Reconnected { node } => self.reconnected(now, node, out),
             Event::ServedAlone { node } => self.served_alone(node),
             Event::Unresponsive { node, fault } => self.unresponsive(now, node, fault, out),
@@ -104,7 +104,9 @@ impl Controller {
                 self.planned(now, plan, &graph, severity, out);
             }
             Event::PlanFailed { plan, reason } => self.plan_failed(now, plan, reason, out),
-            Event::Guarded { node, watchdog } => self.guarded(now, node, watchdog, out),
+            Event::WatchdogReported { node, watchdog } => {
+                self.watchdog_reported(now, node, watchdog, out)
+            }
             Event::LeaveAsked { node } => self.leave_asked(now, node, out),
             Event::LeaveWithdrawn { node } => self.leave_withdrawn(now, node, out),
             Event::Fenced { node, boot, proof } => self.fenced(now, node, boot, proof, out),
@@ -116,7 +118,7 @@ impl Controller {
                 self.fencing_failed(now, node, (boot, ends_boot), reason, out);
             }
             Event::Cleanup(cleanup) => self.cleanup(now, &cleanup, out),
-            Event::Fail { node, resource } => self.pretend_failure(now, node, &resource, out),
+            Event::Fail { node, resource } => self.inject_failure(now, node, &resource, out),
             Event::Replan { reason } => self.want_plan(now, Urgency::Soon, reason),
             Event::Tick => self.ask_again_for_status(now, out),
         }
@@ -136,9 +138,9 @@ impl Controller {
         self.advance_quarantines(now, out);
         self.repeat_proposals(now, out);
         self.note_added(now, out);
-        self.wish(now, out);
+        self.request_config_updates(now, out);
         self.ask_for_plan(now, out);
-        self.carry_on(now, out);
+        self.advance_transition(now, out);
     }
 
     /// Returns the time at which the next `Tick` is needed.
@@ -184,7 +186,7 @@ impl Controller {
     /// neither DC nor coordinator reports only the pending operations in the status section.
     pub fn waiting(&self, now: Now) -> Vec<Waiting> {
         if !self.decides() {
-            return waiting::seen_from_afar(self.section.pending(), now.wall);
+            return waiting::long_running_operations(self.section.pending(), now.wall);
         }
         let (mut list, options) = (Vec::new(), self.config.options());
         if !self.view.quorate {
@@ -193,8 +195,8 @@ impl Controller {
         if let Some(reason) = self.planning.failure() {
             list.push(Waiting::PlanFailed { reason: reason.to_owned() });
         }
-        if !self.planning.circle().is_empty() {
-            list.push(Waiting::Circle { actions: self.planning.circle().to_vec() });
+        if !self.planning.cycle().is_empty() {
+            list.push(Waiting::Circle { actions: self.planning.cycle().to_vec() });
         }
         if let Some(until) = self.first_plan_at()
             && until > now.monotonic
@@ -240,7 +242,7 @@ impl Controller {
         let (stuck, others): (Vec<_>, Vec<_>) = self
             .members
             .leaving()
-            .map(|node| (self.name(node), self.not_stopped(node)))
+            .map(|node| (self.name(node), self.failed_stops(node)))
             .partition(|(_, stuck)| !stuck.is_empty());
         // List stuck nodes first, because they need the user's attention and some displays show
         // only one entry.
@@ -257,7 +259,7 @@ impl Controller {
     }
 
     /// Returns the resources that failed to stop on a node, according to their fail counts.
-    fn not_stopped(&self, node: NodeId) -> Vec<String> {
+    fn failed_stops(&self, node: NodeId) -> Vec<String> {
         let resource = |name: &str| {
             Some(name.strip_prefix("fail-count-")?.strip_suffix("#stop_0")?.to_owned())
         };
@@ -287,7 +289,7 @@ impl Controller {
         out.push(Effect::Status(self.section.rewrite(change)));
     }
 
-    fn status_told(&mut self, now: Now, update: &StatusUpdate, out: &mut Vec<Effect>) {
+    fn apply_status_update(&mut self, now: Now, update: &StatusUpdate, out: &mut Vec<Effect>) {
         if self.duty() == Duty::Member && self.section.follow(now.monotonic, update) {
             out.push(Effect::WantSnapshot);
         }
@@ -295,8 +297,8 @@ impl Controller {
 
     fn ask_again_for_status(&mut self, now: Now, out: &mut Vec<Effect>) {
         if self.duty() != Duty::Member {
-            self.section.ask_no_more();
-        } else if self.section.must_ask_again(now.monotonic) {
+            self.section.cancel_snapshot_request();
+        } else if self.section.take_due_retry(now.monotonic) {
             out.push(Effect::WantSnapshot);
         }
     }
@@ -313,7 +315,7 @@ impl Controller {
     }
 
     /// Appends an entry to the journal.
-    pub(super) fn journal(now: Now, what: What, out: &mut Vec<Effect>) {
+    pub(super) fn journal(now: Now, what: JournalEvent, out: &mut Vec<Effect>) {
         out.push(Effect::Journal(JournalEntry { time: now.wall, what }));
     }
 
@@ -376,7 +378,7 @@ impl Controller {
         let reason = format!("attribute {} of {} changed", changed.name, self.name(changed.node));
         let Changed { node, set, name, value } = changed;
         let stays = name == SHUTDOWN && value.is_none();
-        let matters = self.config.options().attributes.matter(&name);
+        let matters = self.config.options().attributes.affects_plan(&name);
         self.emit(StatusChange::Attribute { node, set, name, value }, out);
         if matters {
             self.want_plan(now, Urgency::Soon, reason);
@@ -396,8 +398,8 @@ impl Controller {
 
     /// Requests missing cluster properties and node entries to be added to the CIB. The request is
     /// made once per configuration and retried after a delay.
-    fn wish(&mut self, now: Now, out: &mut Vec<Effect>) {
-        if self.duty() != Duty::Dc || !self.config.takes_wishes(now.monotonic) {
+    fn request_config_updates(&mut self, now: Now, out: &mut Vec<Effect>) {
+        if self.duty() != Duty::Dc || !self.config.may_request_changes(now.monotonic) {
             return;
         }
         let options = self.config.options();
@@ -408,22 +410,25 @@ impl Controller {
             ("cluster-infrastructure", "corosync"),
             ("cluster-name", self.identity.cluster_name.as_str()),
         ];
-        let mut wishes: Vec<Wish> = properties
+        let mut wishes: Vec<RequiredEntry> = properties
             .into_iter()
             .filter(|(name, value)| {
                 !value.is_empty()
                     && options.properties.get(*name).map(String::as_str) != Some(value)
             })
-            .map(|(name, value)| Wish::Property { name: name.to_owned(), value: value.to_owned() })
+            .map(|(name, value)| RequiredEntry::Property {
+                name: name.to_owned(),
+                value: value.to_owned(),
+            })
             .collect();
         let members = self.view.members.values().map(|member| (&member.id, &member.name));
         for (id, name) in self.nodelist.iter().chain(members) {
-            let wish = Wish::Node { id: *id, name: name.clone() };
-            if options.nodes.get(id) != Some(name) && !wishes.contains(&wish) {
-                wishes.push(wish);
+            let request_config_updates = RequiredEntry::Node { id: *id, name: name.clone() };
+            if options.nodes.get(id) != Some(name) && !wishes.contains(&request_config_updates) {
+                wishes.push(request_config_updates);
             }
         }
-        self.config.note_wishes(now.monotonic, &wishes);
+        self.config.note_requested_changes(now.monotonic, &wishes);
         if !wishes.is_empty() {
             out.push(Effect::Configure(wishes));
         }

@@ -14,15 +14,15 @@ use super::graph::GraphAction;
 use super::history;
 use super::in_flight::executing_node;
 use super::interface::{Cleanup, Effect, Now};
-use super::journal::What;
+use super::journal::JournalEvent;
 use super::options::primitives_of;
-use super::runner::Began;
+use super::runner::StartOutcome;
 use super::state::Urgency;
 use super::status::{self, StatusChange};
 
 /// The maximum time between two failures of an operation for them to count as a repeated failure,
 /// in seconds.
-const IN_A_ROW_SECS: i64 = 2;
+const REPEATED_FAILURE_SECS: i64 = 2;
 
 impl Controller {
     /// Returns a resource's history on a node.
@@ -57,7 +57,7 @@ impl Controller {
     pub(super) fn failed_just_before(&self, now: Now, node: NodeId, record: &OpRecord) -> bool {
         let name = format!("last-failure-{}#{}", record.resource, record.name());
         let last = self.attributes.get(node, &name).and_then(|secs| secs.parse::<i64>().ok());
-        last.is_some_and(|last| (0..=IN_A_ROW_SECS).contains(&(now.wall.secs() - last)))
+        last.is_some_and(|last| (0..=REPEATED_FAILURE_SECS).contains(&(now.wall.secs() - last)))
     }
 
     /// Returns `true` if the resource's last recorded failure belongs to this recurring operation.
@@ -108,7 +108,7 @@ impl Controller {
         let last = format!("last-failure-{resource}#{operation}");
         self.set_attribute(node, &last, Some(now.wall.secs().to_string()), out);
         let (resource, node) = (resource.clone(), self.name(node));
-        Self::journal(now, What::FailCount { resource, node, operation, count }, out);
+        Self::journal(now, JournalEvent::FailCount { resource, node, operation, count }, out);
     }
 
     fn is_fatal(&self, action: &AgentAction) -> bool {
@@ -130,8 +130,8 @@ impl Controller {
         now: Now,
         action: &GraphAction,
         out: &mut Vec<Effect>,
-    ) -> Began {
-        let Some((node, resource)) = resource_on_node(action) else { return Began::Failed };
+    ) -> StartOutcome {
+        let Some((node, resource)) = resource_on_node(action) else { return StartOutcome::Failed };
         self.clear_counts(node, &resource, None, out);
         if let Some(entry) = self.last_failure(node, &resource) {
             let interval = entry.get("interval").and_then(|n| n.parse().ok()).unwrap_or(0);
@@ -151,8 +151,8 @@ impl Controller {
         }
         let by = "plan".to_owned();
         let node = self.name(node);
-        Self::journal(now, What::Cleared { resource, node, by }, out);
-        Began::Done
+        Self::journal(now, JournalEvent::Cleared { resource, node, by }, out);
+        StartOutcome::Done
     }
 
     fn clear_counts(
@@ -182,10 +182,10 @@ impl Controller {
         now: Now,
         action: &GraphAction,
         out: &mut Vec<Effect>,
-    ) -> Began {
-        let Some((node, resource)) = resource_on_node(action) else { return Began::Failed };
+    ) -> StartOutcome {
+        let Some((node, resource)) = resource_on_node(action) else { return StartOutcome::Failed };
         self.forget_history(now, node, &resource, "plan", out);
-        Began::Done
+        StartOutcome::Done
     }
 
     /// Deletes a resource's history on one node from the status section and the executor, so that
@@ -212,7 +212,7 @@ impl Controller {
             });
         }
         let (resource, node, by) = (resource.clone(), self.name(node), by.to_owned());
-        Self::journal(now, What::Cleared { resource, node, by }, out);
+        Self::journal(now, JournalEvent::Cleared { resource, node, by }, out);
     }
 
     /// Clears failures and history at a user's request. The affected resources are probed again.
@@ -260,8 +260,9 @@ impl Controller {
                 let Some(id) = history.id() else { continue };
                 // The ID of a cloned primitive also selects its numbered instances.
                 let base = id.split(':').next().unwrap_or(id);
-                let meant = wanted.as_ref().is_none_or(|w| w.contains(id) || w.contains(base));
-                if meant {
+                let is_selected =
+                    wanted.as_ref().is_none_or(|w| w.contains(id) || w.contains(base));
+                if is_selected {
                     let failed =
                         last_failure_in(history).is_some_and(|entry| !is_good_probe(entry));
                     targets.push((node, ResourceId::from(id), failed));
@@ -272,7 +273,7 @@ impl Controller {
     }
 
     /// Injects a failure of a resource at a user's request (`crm_resource --fail`).
-    pub(super) fn pretend_failure(
+    pub(super) fn inject_failure(
         &mut self,
         now: Now,
         node: NodeId,

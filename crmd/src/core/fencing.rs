@@ -13,9 +13,9 @@ use super::entry::{NodeRecord, RecordState};
 use super::graph::{ActionKind, GraphAction};
 use super::in_flight::executing_node;
 use super::interface::{Duty, Effect, Now};
-use super::journal::What;
-use super::runner::Began;
-use super::state::{UnderWay, Urgency};
+use super::journal::JournalEvent;
+use super::runner::StartOutcome;
+use super::state::{PendingFencing, Urgency};
 use super::task::Task;
 use super::waiting::Waiting;
 
@@ -34,15 +34,15 @@ impl Controller {
         now: Now,
         action: &GraphAction,
         out: &mut Vec<Effect>,
-    ) -> Began {
-        let Some(node) = executing_node(action) else { return Began::Failed };
+    ) -> StartOutcome {
+        let Some(node) = executing_node(action) else { return StartOutcome::Failed };
         let verb = action.meta("stonith_action").unwrap_or("reboot").to_owned();
         if verb != "on" && self.has_booted_since(node) {
             // The membership view may be older than the record, so wait for the executor to confirm
             // the boot ID.
             match self.members.get(node) {
-                Some(peer) if peer.has_joined() => return Began::Done,
-                Some(peer) if !peer.is_silent() => return Began::NotYet,
+                Some(peer) if peer.has_joined() => return StartOutcome::Done,
+                Some(peer) if !peer.is_silent() => return StartOutcome::NotYet,
                 Some(_) | None => {}
             }
         }
@@ -54,7 +54,7 @@ impl Controller {
             // Reuse only a fencing of the same boot. Fencing an earlier boot proves nothing about
             // this one.
             under_way.action = Some(action.id);
-            return Began::InFlight;
+            return StartOutcome::InFlight;
         }
         let mut attributes = Vec::new();
         if verb == "on" {
@@ -64,30 +64,30 @@ impl Controller {
             }
         }
         let (since, action_id) = (now.monotonic, Some(action.id));
-        let under_way = UnderWay { boot, ends_boot, since, action: action_id, attributes };
+        let under_way = PendingFencing { boot, ends_boot, since, action: action_id, attributes };
         self.fencings.begin(node, under_way);
         let delay = action.meta("priority-fencing-delay").and_then(|text| text.parse::<u64>().ok());
         let delay_ms = delay.unwrap_or(0).saturating_mul(1000);
         out.push(Effect::Fence { node, boot, action: verb, delay_ms });
-        Began::InFlight
+        StartOutcome::InFlight
     }
 
     /// Returns a substitute result if a node must not be unfenced now, because it may run resources
     /// that are active elsewhere. Returns `None` if the unfencing may proceed.
-    fn defer_unfencing(&self, node: NodeId) -> Option<Began> {
+    fn defer_unfencing(&self, node: NodeId) -> Option<StartOutcome> {
         let member = self.members.get(node).filter(|_| Safeguard::UnfenceAfterStop.is_enabled())?;
         if member.is_joining() {
-            Some(Began::NotYet)
+            Some(StartOutcome::NotYet)
         } else if self.is_quarantined(node) {
             // Skip the unfencing, so that the probes ordered after it can run.
-            Some(Began::Done)
+            Some(StartOutcome::Done)
         } else if self
             .records
             .proposed(node)
             .is_some_and(|record| record.state == RecordState::Fenced)
         {
             // The next plan will take the pending `Fenced` record into account.
-            Some(Began::Failed)
+            Some(StartOutcome::Failed)
         } else {
             // A coordinator cannot see in the replicated log whether the other partition has fenced
             // this node or is fencing it. Unless it ignores quorum, it starts nothing, so the
@@ -98,9 +98,9 @@ impl Controller {
             if is_in_doubt && member.has_joined() && !self.view.quorate && !starts {
                 // Skip the unfencing, because the stops after quorum loss may wait for probes that
                 // are ordered after it.
-                return Some(Began::Done);
+                return Some(StartOutcome::Done);
             }
-            (!member.has_joined() || is_in_doubt).then_some(Began::Failed)
+            (!member.has_joined() || is_in_doubt).then_some(StartOutcome::Failed)
         }
     }
 
@@ -173,12 +173,12 @@ impl Controller {
     ) {
         let (node, name) = (record.node, self.name(record.node));
         self.fencings.forget_failures(node);
-        if self.fencings.is_news(node, record.boot) {
-            let what = What::Fenced { node: name.clone(), proof: record.proof.clone() };
+        if self.fencings.mark_logged(node, record.boot) {
+            let what = JournalEvent::Fenced { node: name.clone(), proof: record.proof.clone() };
             Self::journal(now, what, out);
         }
         if !self.view.members.contains_key(&node) {
-            self.certain_to_be_down(node, out);
+            self.mark_down(node, out);
         }
         if !self.confirm_fencing(node, true) {
             self.want_plan(now, Urgency::Now, format!("{name} is confirmed off"));
@@ -233,7 +233,7 @@ impl Controller {
         }
         let under_way = self.fencings.end(node, ends_boot);
         let name = self.name(node);
-        Self::journal(now, What::FencingFailed { node: name, reason: reason.clone() }, out);
+        Self::journal(now, JournalEvent::FencingFailed { node: name, reason: reason.clone() }, out);
         let attempts = self.config.options().fencing_attempts;
         self.fencings.fail(now.monotonic, node, reason, attempts);
         self.fail_action(under_way.and_then(|under_way| under_way.action));

@@ -102,7 +102,7 @@ pub fn entry(
 ///
 /// `replayed` is `true` if the records come from the executor's full history, oldest first. The
 /// check for out-of-order results is then skipped.
-pub fn fold(
+pub fn merge_record(
     resource: &mut Element,
     record: &OpRecord,
     node: &str,
@@ -118,7 +118,7 @@ pub fn fold(
     }
     for id in entry_ids(record) {
         let older = resource.children().find(|old| old.id() == Some(&id));
-        if !replayed && older.is_some_and(|old| outlives(old, record)) {
+        if !replayed && older.is_some_and(|old| must_keep_entry(old, record)) {
             continue;
         }
         let new = entry(&id, record, node, migration);
@@ -129,14 +129,14 @@ pub fn fold(
     }
     // A successful stop ends all recurring operations.
     if record.action == AgentAction::Stop && !record.is_unexpected() {
-        resource.retain_children(|old| recurs(old).is_none_or(|interval| interval == 0));
+        resource.retain_children(|old| entry_interval(old).is_none_or(|interval| interval == 0));
     }
 }
 
 /// Returns the content index of the first child element that matches the predicate.
-pub(super) fn position(parent: &Element, is_it: impl Fn(&Element) -> bool) -> Option<usize> {
+pub(super) fn position(parent: &Element, predicate: impl Fn(&Element) -> bool) -> Option<usize> {
     parent.content().iter().position(|content| match content {
-        Content::Element(child) => is_it(child),
+        Content::Element(child) => predicate(child),
         Content::Text(_) | Content::Comment(_) => false,
     })
 }
@@ -145,9 +145,9 @@ pub(super) fn position(parent: &Element, is_it: impl Fn(&Element) -> bool) -> Op
 /// child is cloned.
 pub(super) fn find_mut(
     parent: &mut Element,
-    is_it: impl Fn(&Element) -> bool,
+    predicate: impl Fn(&Element) -> bool,
 ) -> Option<&mut Element> {
-    let at = position(parent, is_it)?;
+    let at = position(parent, predicate)?;
     match parent.content_mut().get_mut(at)? {
         Content::Element(child) => Some(Arc::make_mut(child)),
         Content::Text(_) | Content::Comment(_) => None,
@@ -156,7 +156,7 @@ pub(super) fn find_mut(
 
 /// Returns `true` if `new` must not replace the entry `old`. That is the case if `old` is from a
 /// later call or is a different pending operation.
-fn outlives(old: &Element, new: &OpRecord) -> bool {
+fn must_keep_entry(old: &Element, new: &OpRecord) -> bool {
     let call_id: i64 = old.get("call-id").and_then(|n| n.parse().ok()).unwrap_or(-1);
     let pending = old.get("op-status") == Some("-1");
     if pending {
@@ -167,7 +167,7 @@ fn outlives(old: &Element, new: &OpRecord) -> bool {
 }
 
 /// Returns an entry's interval in milliseconds, or `None` for the last-failure entry.
-fn recurs(entry: &Element) -> Option<u64> {
+fn entry_interval(entry: &Element) -> Option<u64> {
     let id = entry.id()?;
     if id.ends_with("_last_failure_0") {
         return None;
@@ -224,7 +224,7 @@ mod tests {
             [("start", 0, 0, 1), ("monitor", 10_000, 0, 2), ("monitor", 10_000, 7, 2)]
         {
             let record = record("web", action, interval, rc, call);
-            fold(&mut history, &record, "ser1", None, false);
+            merge_record(&mut history, &record, "ser1", None, false);
         }
         let text = |id: &str, what: &str| (id.to_owned(), what.to_owned());
         assert_eq!(
@@ -235,8 +235,8 @@ mod tests {
                 text("web_last_failure_0", "monitor:7")
             ]
         );
-        fold(&mut history, &record("web", "stop", 0, 0, 3), "ser1", None, false);
-        fold(&mut history, &record("web", "start", 0, 1, 4), "ser1", None, false);
+        merge_record(&mut history, &record("web", "stop", 0, 0, 3), "ser1", None, false);
+        merge_record(&mut history, &record("web", "start", 0, 1, 4), "ser1", None, false);
         assert_eq!(
             ids(&history),
             [text("web_last_0", "start:1"), text("web_last_failure_0", "start:1")]
@@ -249,30 +249,30 @@ mod tests {
         let mut start = record("web", "start", 0, 193, -1);
         start.status = ExecStatus::Pending;
         start.transition_key = "5:2:0:uuid".into();
-        fold(&mut history, &start, "ser1", None, false);
-        fold(&mut history, &record("web", "stop", 0, 0, 3), "ser1", None, false);
+        merge_record(&mut history, &start, "ser1", None, false);
+        merge_record(&mut history, &record("web", "stop", 0, 0, 3), "ser1", None, false);
         assert_eq!(ids(&history), [("web_last_0".to_owned(), "start:193".to_owned())]);
         let mut done = record("web", "start", 0, 0, 4);
         done.transition_key = "5:2:0:uuid".into();
-        fold(&mut history, &done, "ser1", None, false);
+        merge_record(&mut history, &done, "ser1", None, false);
         assert_eq!(ids(&history), [("web_last_0".to_owned(), "start:0".to_owned())]);
     }
 
     #[test]
     fn an_older_result_told_again_changes_nothing() {
         let mut history = resource();
-        fold(&mut history, &record("web", "start", 0, 0, 4), "ser1", None, false);
-        fold(&mut history, &record("web", "stop", 0, 0, 3), "ser1", None, false);
+        merge_record(&mut history, &record("web", "start", 0, 0, 4), "ser1", None, false);
+        merge_record(&mut history, &record("web", "stop", 0, 0, 3), "ser1", None, false);
         assert_eq!(ids(&history), [("web_last_0".to_owned(), "start:0".to_owned())]);
     }
 
     #[test]
     fn a_stop_under_way_leaves_the_entry_that_says_where_the_resource_is() {
         let mut history = resource();
-        fold(&mut history, &record("web", "start", 0, 0, 4), "ser1", None, false);
+        merge_record(&mut history, &record("web", "start", 0, 0, 4), "ser1", None, false);
         let mut stop = record("web", "stop", 0, 193, -1);
         stop.status = ExecStatus::Pending;
-        fold(&mut history, &stop, "ser1", None, false);
+        merge_record(&mut history, &stop, "ser1", None, false);
         assert_eq!(ids(&history), [("web_last_0".to_owned(), "start:0".to_owned())]);
     }
 

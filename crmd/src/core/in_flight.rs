@@ -105,7 +105,7 @@ pub(super) struct InFlight {
     /// complete an action of a new plan.
     pub(super) followed: bool,
     /// The pending entry in the status section, if there is one.
-    pub(super) shown: Option<Box<OpRecord>>,
+    pub(super) pending_entry: Option<Box<OpRecord>>,
     /// `true` if the executor was told not to start the operation.
     pub(super) withdrawn: bool,
 }
@@ -122,7 +122,7 @@ impl InFlight {
             operation: None,
             outdated: false,
             followed: false,
-            shown: None,
+            pending_entry: None,
             withdrawn: false,
         }
     }
@@ -133,7 +133,7 @@ impl InFlight {
     }
 
     /// Returns `true` if the operation was reported by an executor and not sent by this controller.
-    pub(super) fn is_found(&self) -> bool {
+    pub(super) fn is_adopted(&self) -> bool {
         self.operation.is_none() && self.sequence.is_none()
     }
 
@@ -145,7 +145,7 @@ impl InFlight {
     }
 
     /// Returns `true` if the operation has the same parameters as `action`.
-    pub(super) fn is_as_in(&self, action: &GraphAction) -> bool {
+    pub(super) fn has_same_parameters(&self, action: &GraphAction) -> bool {
         let Some(operation) = &self.operation else { return false };
         let sent = operation.parameters.iter().filter(|(name, _)| *name != "crm_feature_set");
         let wanted = action.attributes.iter().filter(|(name, _)| *name != "crm_feature_set");

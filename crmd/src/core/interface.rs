@@ -129,7 +129,7 @@ pub enum Event {
         reason: String,
     },
     /// A member reported a watchdog that resets its host if it becomes isolated.
-    Guarded { node: NodeId, watchdog: Watchdog },
+    WatchdogReported { node: NodeId, watchdog: Watchdog },
     /// A node requests a clean shutdown.
     LeaveAsked { node: NodeId },
     /// A node withdrew its shutdown request.
@@ -235,7 +235,7 @@ pub enum Effect {
     /// Pass this request to the attribute store as `attributes::Event::Set`.
     SetAttribute(SetAttribute),
     /// Write these missing entries to the configuration.
-    Configure(Vec<Wish>),
+    Configure(Vec<RequiredEntry>),
     /// Announce these IP addresses from the nodes that hold them, because they were active on two
     /// nodes.
     Announce(Vec<String>),
@@ -261,7 +261,7 @@ pub enum Effect {
 
 /// An entry that the DC adds to the configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Wish {
+pub enum RequiredEntry {
     /// A property in `cib-bootstrap-options`.
     Property { name: String, value: String },
     /// A `<node>` element in `<nodes>`.

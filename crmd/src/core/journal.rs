@@ -12,13 +12,13 @@ use model::{BootId, ExecStatus, NodeName, OcfCode, ResourceId, WallTime};
 pub struct JournalEntry {
     /// The time of the event on the DC's wall clock.
     pub time: WallTime,
-    pub what: What,
+    pub what: JournalEvent,
 }
 
 /// An event recorded in the journal.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
-pub enum What {
+pub enum JournalEvent {
     /// A node became the DC or a coordinator.
     TookOver {
         dc: NodeName,
@@ -122,7 +122,7 @@ pub enum What {
     MayLeave { node: NodeName },
 }
 
-impl fmt::Display for What {
+impl fmt::Display for JournalEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::TookOver { dc, quorate: true } => write!(f, "{dc} is DC"),
@@ -223,7 +223,7 @@ impl fmt::Display for What {
     }
 }
 
-impl What {
+impl JournalEvent {
     /// Returns the resource that the event concerns, for structured logging.
     pub fn resource(&self) -> Option<&ResourceId> {
         match self {

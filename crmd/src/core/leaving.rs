@@ -7,7 +7,7 @@ use pengine::status::Status;
 use super::controller::Controller;
 use super::entry::{NodeRecord, RecordState};
 use super::interface::{Duty, Effect, Now};
-use super::journal::What;
+use super::journal::JournalEvent;
 use super::state::{MemberState, SHUTDOWN, Urgency};
 
 impl Controller {
@@ -16,7 +16,7 @@ impl Controller {
             return;
         }
         let name = self.name(node);
-        Self::journal(now, What::LeaveAsked { node: name.clone() }, out);
+        Self::journal(now, JournalEvent::LeaveAsked { node: name.clone() }, out);
         self.set_attribute(node, SHUTDOWN, Some(now.wall.secs().to_string()), out);
         self.want_plan(now, Urgency::Now, format!("{name} asks to leave"));
     }
@@ -37,7 +37,7 @@ impl Controller {
 
     /// Executes a plan's shutdown action by recording the node as `Clean`. The node may leave once
     /// the record is committed.
-    pub(super) fn let_go(
+    pub(super) fn complete_shutdown(
         &mut self,
         now: Now,
         node: NodeId,
@@ -71,7 +71,7 @@ impl Controller {
         };
         let mut members = self.view.members.keys();
         let all_leave = members.clone().all(|node| self.members.is_leaving(*node));
-        if self.records.clean_on_its_way() || (all_leave && !members.all(clean)) {
+        if self.records.has_proposed_clean() || (all_leave && !members.all(clean)) {
             return;
         }
         // The local node leaves last, because it releases the others.
@@ -83,10 +83,15 @@ impl Controller {
         }
     }
 
-    pub(super) fn left(&mut self, now: Now, record: &NodeRecord, out: &mut Vec<Effect>) {
+    pub(super) fn handle_clean_record(
+        &mut self,
+        now: Now,
+        record: &NodeRecord,
+        out: &mut Vec<Effect>,
+    ) {
         let node = record.node;
         if !self.view.members.contains_key(&node) {
-            self.certain_to_be_down(node, out);
+            self.mark_down(node, out);
             self.show_left_running(node, out);
             self.want_plan(now, Urgency::Soon, format!("{} left", self.name(node)));
         }
@@ -94,7 +99,7 @@ impl Controller {
 
     fn may_leave(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
         if self.members.get_mut(node).is_some_and(MemberState::dismiss) {
-            Self::journal(now, What::MayLeave { node: self.name(node) }, out);
+            Self::journal(now, JournalEvent::MayLeave { node: self.name(node) }, out);
             out.push(Effect::MayLeave { node });
         }
     }

@@ -13,7 +13,7 @@ use super::attributes::Changed;
 use super::controller::Controller;
 use super::entry::{NodeRecord, RecordState, Watchdog};
 use super::interface::{Duty, Effect, Now};
-use super::journal::What;
+use super::journal::JournalEvent;
 use super::state::{Fencings, MemberState, Quarantines, Reunion, SHUTDOWN, Urgency};
 use super::status::{self, Presence, StatusChange};
 
@@ -37,7 +37,11 @@ impl Controller {
         self.section.begin_sequence(now, self.identity.me);
         let had_resources = self.view.members.keys().any(|node| self.may_start(*node));
         self.planning.note_resources(had_resources);
-        Self::journal(now, What::TookOver { dc: self.name(self.identity.me), quorate }, out);
+        Self::journal(
+            now,
+            JournalEvent::TookOver { dc: self.name(self.identity.me), quorate },
+            out,
+        );
         // Send the join requests first, because a large status section takes time to transfer.
         let members: Vec<Member> = self.view.members.values().cloned().collect();
         for member in members {
@@ -48,7 +52,7 @@ impl Controller {
         for node in recorded {
             self.show_left_running(node, out);
         }
-        self.forget_wishes_of_the_absent(out);
+        self.clear_absent_shutdown_requests(out);
         let reason = match (duty, quorate) {
             (Duty::Dc, _) => "there is a new DC",
             (_, true) => "the other node of this pair is lost",
@@ -69,12 +73,12 @@ impl Controller {
         // Rebuild the set of leaving nodes from the replicated `shutdown` attribute.
         let attributes = &self.attributes;
         let leaving = attributes.nodes().filter(|node| attributes.get(*node, SHUTDOWN).is_some());
-        self.members.begin_anew(leaving.collect());
+        self.members.reset(leaving.collect());
     }
 
     /// Clears the `shutdown` attribute of nodes that left under the previous DC. For nodes known to
     /// be down, clears all transient attributes.
-    fn forget_wishes_of_the_absent(&mut self, out: &mut Vec<Effect>) {
+    fn clear_absent_shutdown_requests(&mut self, out: &mut Vec<Effect>) {
         let members = &self.view.members;
         let absent: Vec<NodeId> =
             self.attributes.nodes().filter(|node| !members.contains_key(node)).collect();
@@ -105,7 +109,7 @@ impl Controller {
         let attributes: Vec<Changed> = self.attributes.all().collect();
         let stale: Vec<NodeId> = presences
             .iter()
-            .filter(|(node, _, presence)| !self.history_may_hold(*node, *presence))
+            .filter(|(node, _, presence)| !self.history_may_be_valid(*node, *presence))
             .map(|(node, _, _)| *node)
             .collect();
         self.rewrite(out, |section| {
@@ -144,9 +148,9 @@ impl Controller {
 
     /// Returns `true` if the node's history in the status section belongs to its current boot and
     /// may still be valid.
-    fn history_may_hold(&self, node: NodeId, presence: Presence) -> bool {
+    fn history_may_be_valid(&self, node: NodeId, presence: Presence) -> bool {
         let state = self.section.state_of(node);
-        let told = state.and_then(|state| state.get("boot-id")).unwrap_or_default();
+        let reported = state.and_then(|state| state.get("boot-id")).unwrap_or_default();
         let boot = match presence {
             Presence::Down => return false,
             Presence::Lost => self.records.get(node).map(|record| record.boot),
@@ -154,7 +158,7 @@ impl Controller {
                 self.view.members.get(&node).map(|member| member.boot)
             }
         };
-        boot.is_some_and(|boot| boot.to_string() == told)
+        boot.is_some_and(|boot| boot.to_string() == reported)
     }
 
     /// Handles a new membership view. Requests the history of new members, and replans immediately
@@ -198,7 +202,7 @@ impl Controller {
             .collect();
         if came.iter().any(|member| !old.members.contains_key(&member.id)) {
             // A plan that is being computed treats the returned node as lost and would fence it.
-            self.planning.discard_answer();
+            self.planning.discard_pending_plan();
         }
         for member in came {
             self.invite(now, &member, out);
@@ -218,9 +222,9 @@ impl Controller {
         let orderly = record.is_some_and(|r| !r.may_run() && r.boot == member.boot);
         // If the node is still a member, it rebooted before its loss was detected, so its resources
         // are gone.
-        let reborn = self.view.members.contains_key(&node);
-        Self::journal(now, What::Lost { node: member.name.clone(), orderly }, out);
-        if orderly || reborn {
+        let has_rebooted = self.view.members.contains_key(&node);
+        Self::journal(now, JournalEvent::Lost { node: member.name.clone(), orderly }, out);
+        if orderly || has_rebooted {
             self.emit(StatusChange::ForgetHistory { node }, out);
             self.clear_attributes(node, out);
         } else {
@@ -269,7 +273,7 @@ impl Controller {
         }
         let since = self.ask_to_join(now, member, out);
         let (name, presence) = (member.name.clone(), Presence::Pending(since));
-        if !self.history_may_hold(node, presence) && self.history_of(node).is_some() {
+        if !self.history_may_be_valid(node, presence) && self.history_of(node).is_some() {
             self.emit(StatusChange::ForgetHistory { node }, out);
         }
         self.emit(StatusChange::Node { node, name, presence }, out);
@@ -291,7 +295,7 @@ impl Controller {
     pub(super) fn reconnected(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
         let decides = self.decides();
         let Some(member) = self.members.get_mut(node).filter(|_| decides) else { return };
-        member.ask(now.monotonic);
+        member.note_join_sent(now.monotonic);
         if node != self.identity.me {
             out.push(Effect::Snapshot { node, update: self.snapshot() });
         }
@@ -312,7 +316,7 @@ impl Controller {
         }
         let name = self.name(node);
         self.emit(StatusChange::Node { node, name: name.clone(), presence }, out);
-        Self::journal(now, What::Silent { node: name.clone() }, out);
+        Self::journal(now, JournalEvent::Silent { node: name.clone() }, out);
         self.want_plan(now, Urgency::Now, format!("the executor of {name} obeys somebody else"));
     }
 
@@ -340,7 +344,7 @@ impl Controller {
         if member.give_up(now.monotonic) {
             let name = self.name(node);
             self.emit(StatusChange::Node { node, name: name.clone(), presence }, out);
-            Self::journal(now, What::Silent { node: name.clone() }, out);
+            Self::journal(now, JournalEvent::Silent { node: name.clone() }, out);
             self.want_plan(now, Urgency::Now, format!("{name} does not answer"));
         }
         self.command(node, out, |authority| ExecutorCommand::Join { authority });
@@ -374,7 +378,7 @@ impl Controller {
     }
 
     /// Processes the operation history that a member sent in response to a join request.
-    pub(super) fn history_told(
+    pub(super) fn handle_history(
         &mut self,
         now: Now,
         node: NodeId,
@@ -390,7 +394,7 @@ impl Controller {
         if member.boot() != boot {
             return; // the view will tell of the new boot, and then it is asked again
         }
-        let first = member.answered(executor);
+        let first = member.record_join_response(executor);
         let presence = Presence::Member(member.since());
         self.quarantined_node_joined(node);
         let name = self.name(node);
@@ -400,7 +404,7 @@ impl Controller {
             self.emit(StatusChange::Node { node, name: name.clone(), presence }, out);
         }
         self.emit(StatusChange::History { node, boot, executor, records: records.clone() }, out);
-        let adopted = self.take_in_operations(now, node, &records, asked_at, out);
+        let adopted = self.reconcile_operations(now, node, &records, asked_at, out);
         self.propose_active(now, node, boot, first, out);
         if first && self.members.is_leaving(node) && self.attributes.get(node, SHUTDOWN).is_none() {
             // The node requested to leave while its previous boot was being fenced, and the fencing
@@ -408,7 +412,7 @@ impl Controller {
             self.set_attribute(node, SHUTDOWN, Some(now.wall.secs().to_string()), out);
         }
         if first {
-            Self::journal(now, What::Joined { node: name.clone(), boot, adopted }, out);
+            Self::journal(now, JournalEvent::Joined { node: name.clone(), boot, adopted }, out);
         }
         for record in failures {
             self.count_failure(now, node, &record, out);
@@ -418,7 +422,7 @@ impl Controller {
         if first || has_changed {
             // A plan that is being computed could start or promote a resource that is active on
             // this node.
-            self.planning.discard_answer();
+            self.planning.discard_pending_plan();
         }
         if first {
             self.want_plan(now, Urgency::Soon, format!("{name} joined"));
@@ -430,7 +434,7 @@ impl Controller {
 
     /// Stores a member's watchdog and adds it to the node's record, so that a later DC also knows
     /// about it.
-    pub(super) fn guarded(
+    pub(super) fn watchdog_reported(
         &mut self,
         now: Now,
         node: NodeId,
@@ -456,10 +460,10 @@ impl Controller {
     /// Returns the watchdog reported by the current incarnation of a member's node daemon.
     fn watchdog_of(&self, node: NodeId) -> Option<Watchdog> {
         let member = self.view.members.get(&node)?;
-        let is_of_this_life = |watchdog: &Watchdog| watchdog.life == member.incarnation;
+        let is_current_incarnation = |watchdog: &Watchdog| watchdog.life == member.incarnation;
         let recorded = self.records.get(node).filter(|record| record.boot == member.boot);
-        let told = self.watchdogs.get(&node).copied().filter(is_of_this_life);
-        told.or_else(|| recorded?.watchdog.filter(is_of_this_life))
+        let reported = self.watchdogs.get(&node).copied().filter(is_current_incarnation);
+        reported.or_else(|| recorded?.watchdog.filter(is_current_incarnation))
     }
 
     /// Proposes an `Active` record for a boot, which must be committed before any resource starts
@@ -552,7 +556,7 @@ impl Controller {
                     self.record_watchdog(now, record.node, out);
                 }
                 RecordState::Clean => {
-                    self.left(now, &record, out);
+                    self.handle_clean_record(now, &record, out);
                     let NodeRecord { node, boot, .. } = record;
                     if !self.members.is_leaving(node) && self.view.has_boot(node, boot) {
                         // The node withdrew its shutdown request after this record was proposed.
@@ -603,7 +607,7 @@ impl Controller {
             .filter(|node| self.records.get(*node).is_none_or(|record| !record.may_run()))
             .collect();
         for node in added {
-            self.certain_to_be_down(node, out);
+            self.mark_down(node, out);
             if self.records.get(node).is_none() {
                 // Write a record, so that the next DC also knows that the node is down.
                 self.propose(now, NodeRecord::new(node, BootId(0), RecordState::Clean), out);
@@ -642,7 +646,7 @@ impl Controller {
     }
 
     /// Marks an absent node as down, and clears its history and transient attributes.
-    pub(super) fn certain_to_be_down(&mut self, node: NodeId, out: &mut Vec<Effect>) {
+    pub(super) fn mark_down(&mut self, node: NodeId, out: &mut Vec<Effect>) {
         self.emit(StatusChange::ForgetHistory { node }, out);
         let (name, presence) = (self.name(node), Presence::Down);
         self.emit(StatusChange::Node { node, name, presence }, out);

@@ -31,7 +31,7 @@ mod quarantine;
 mod results;
 mod reunion;
 pub mod runner;
-mod sight;
+mod scheduler_input;
 mod state;
 pub mod status;
 pub mod task;
@@ -44,5 +44,5 @@ pub mod waiting;
 
 pub use controller::Controller;
 pub use interface::{Effect, Event, Now};
-pub use sight::is_active;
+pub use scheduler_input::is_active;
 pub use state::SHUTDOWN;

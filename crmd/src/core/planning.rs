@@ -10,18 +10,18 @@ use super::controller::Controller;
 use super::entry::NodeRecord;
 use super::graph::{ActionKind, GraphAction, TransitionGraph};
 use super::interface::{Effect, Now, Severity};
-use super::journal::What;
+use super::journal::JournalEvent;
 use super::runner::ABORT_ALL;
 use super::state::{Transition, Urgency};
 use super::task::Task;
 
 /// The time for which changes are batched before planning, so that a burst of changes causes few
 /// plans.
-const GATHER_MS: u64 = 5;
+const BATCH_DELAY_MS: u64 = 5;
 
 /// The delay before recovering a resource that fails again immediately. Without it, a fast agent
 /// would keep its node in a busy loop.
-const PAUSE_MS: u64 = 1_000;
+const REPEATED_FAILURE_DELAY_MS: u64 = 1_000;
 
 /// The maximum number of a plan's actions listed in the journal.
 const ACTIONS_MAX: usize = 40;
@@ -33,25 +33,25 @@ impl Controller {
             return;
         }
         if urgency != Urgency::Later {
-            self.break_off(&reason);
+            self.abort_transition(&reason);
         }
         let due = match urgency {
-            Urgency::Now => self.gathered(now, 0),
-            Urgency::Soon => self.gathered(now, GATHER_MS),
-            Urgency::Later => self.gathered(now, PAUSE_MS),
+            Urgency::Now => self.plan_due_time(now, 0),
+            Urgency::Soon => self.plan_due_time(now, BATCH_DELAY_MS),
+            Urgency::Later => self.plan_due_time(now, REPEATED_FAILURE_DELAY_MS),
         };
         self.planning.want(now, due, urgency, reason);
     }
 
     /// Returns the time at which to plan, which is after `wait_ms` or `transition-delay`, whichever
     /// is longer.
-    fn gathered(&self, now: Now, wait_ms: u64) -> Monotonic {
+    fn plan_due_time(&self, now: Now, wait_ms: u64) -> Monotonic {
         now.monotonic + wait_ms.max(self.config.options().transition_delay_ms)
     }
 
     /// Aborts the current transition. Only actions with the highest priority, such as
     /// notifications, can still start.
-    fn break_off(&mut self, reason: &str) {
+    fn abort_transition(&mut self, reason: &str) {
         if let Some(transition) = &mut self.transition {
             transition.runner.abort(ABORT_ALL, reason);
         }
@@ -73,15 +73,15 @@ impl Controller {
 
     /// Requests a plan from the scheduler if one is due.
     pub(super) fn ask_for_plan(&mut self, now: Now, out: &mut Vec<Effect>) {
-        if self.planning.must_recheck(now.monotonic) {
-            self.config.read_again(now.wall);
+        if self.planning.take_due_recheck(now.monotonic) {
+            self.config.reload_options(now.wall);
             self.want_plan(now, Urgency::Soon, "rules and expiries are checked again".to_owned());
         }
-        if let Some(plan) = self.planning.unanswered(now.monotonic) {
+        if let Some(plan) = self.planning.timed_out(now.monotonic) {
             self.plan_failed(now, plan, "the scheduler did not answer".to_owned(), out);
         }
         let Some(reason) = self.planning.due(now.monotonic) else { return };
-        self.break_off(&reason);
+        self.abort_transition(&reason);
         if !self.may_plan(now.monotonic) {
             return;
         }
@@ -166,24 +166,24 @@ impl Controller {
         self.planning.succeeded();
         asked.note_unforeseen(&graph);
         if asked.is_void(now.monotonic) {
-            self.planning.want_again(self.gathered(now, 0), asked);
+            self.planning.want_again(self.plan_due_time(now, 0), asked);
             return;
         }
         self.set_recheck(now, &graph);
-        let actions = told_actions(&graph);
-        Self::journal(now, What::Plan { plan, reasons: asked.reasons, actions }, out);
+        let actions = describe_actions(&graph);
+        Self::journal(now, JournalEvent::Plan { plan, reasons: asked.reasons, actions }, out);
         self.unbind_operations();
         let number = self.planning.begin_transition();
-        let in_flight = self.in_flight.keys().filter(|key| self.members.answers(key.node));
+        let in_flight = self.in_flight.keys().filter(|key| self.members.is_responsive(key.node));
         self.transition =
             Some(Transition::new(plan, number, graph, asked.early_results, in_flight));
         self.withdraw_unwanted(out);
         self.forget_needless_fencings(out);
         self.note_quarantine_probes();
-        for reason in asked.overtaken {
+        for reason in asked.later_changes {
             // Start this plan, then request another for the events that arrived while it was
             // computed.
-            self.carry_on(now, out);
+            self.advance_transition(now, out);
             self.want_plan(now, Urgency::Soon, reason);
         }
     }
@@ -200,11 +200,11 @@ impl Controller {
         let Some(asked) = self.planning.take_asked(plan) else { return };
         let (document, wall) = (asked.document, asked.wall);
         out.push(Effect::SaveInput { plan, severity: Severity::Error, document, now: wall });
-        Self::journal(now, What::PlanFailed { plan, reason: reason.clone() }, out);
+        Self::journal(now, JournalEvent::PlanFailed { plan, reason: reason.clone() }, out);
         let recheck = Some(self.config.options().recheck_ms).filter(|interval| *interval > 0);
         self.planning.failed(now.monotonic, reason, recheck);
-        let due = self.gathered(now, GATHER_MS);
-        for reason in asked.overtaken {
+        let due = self.plan_due_time(now, BATCH_DELAY_MS);
+        for reason in asked.later_changes {
             self.planning.want(now, due, Urgency::Soon, reason);
         }
     }
@@ -225,7 +225,7 @@ impl Controller {
 
 /// Describes a plan's actions for the journal. Actions that change state come first, and probes and
 /// monitors last.
-fn told_actions(graph: &TransitionGraph) -> Vec<String> {
+fn describe_actions(graph: &TransitionGraph) -> Vec<String> {
     let ids = graph.synapses.iter().flat_map(|synapse| &synapse.actions);
     let mut actions: Vec<&GraphAction> = ids.filter_map(|id| graph.actions.get(id)).collect();
     actions.sort_by_key(|action| match (&action.task, action.interval_ms()) {

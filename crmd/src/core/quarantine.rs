@@ -16,7 +16,7 @@ use model::{ExecutorCommand, NodeId, Safeguard};
 use super::controller::Controller;
 use super::entry::{NodeRecord, RecordState};
 use super::interface::{Duty, Effect, Now};
-use super::sight;
+use super::scheduler_input;
 use super::state::{MemberState, QuarantineStage as Stage, Urgency};
 
 impl Controller {
@@ -44,7 +44,8 @@ impl Controller {
     pub(super) fn may_run_anything(&self, node: NodeId) -> bool {
         let activates =
             self.in_flight.iter().any(|(key, _)| key.node == node && key.operation.may_activate());
-        activates || self.history_of(node).is_some_and(|history| sight::may_be_active(&history))
+        activates
+            || self.history_of(node).is_some_and(|history| scheduler_input::may_be_active(&history))
     }
 
     /// Moves each node in quarantine to its next stage.
@@ -93,7 +94,7 @@ impl Controller {
                 );
             }
             (Some(Stage::Probing { unknown }), false) => {
-                let is_known = |id: &String| sight::has_history(self.status(), node, id);
+                let is_known = |id: &String| scheduler_input::has_history(self.status(), node, id);
                 let is_idle = !self.in_flight.iter().any(|(key, _)| key.node == node);
                 if is_idle && unknown.as_ref().is_some_and(|unknown| unknown.iter().all(is_known)) {
                     self.quarantines.set(node, Stage::Released);

@@ -8,12 +8,12 @@ use super::controller::Controller;
 use super::history;
 use super::in_flight::{InFlight, OperationKey};
 use super::interface::{Duty, Effect, Now};
-use super::journal::What;
+use super::journal::JournalEvent;
 use super::state::Urgency;
 use super::status::StatusChange;
 
 /// The classification of an operation result against the recorded history.
-struct Judged {
+struct ResultClass {
     is_failure: bool,
     /// `true` if this exact failure has already been counted.
     is_counted: bool,
@@ -25,7 +25,7 @@ struct Judged {
 
 impl Controller {
     /// Handles a report from a node's executor.
-    pub(super) fn executor_spoke(
+    pub(super) fn handle_executor_report(
         &mut self,
         now: Now,
         node: NodeId,
@@ -39,14 +39,14 @@ impl Controller {
             ExecutorReport::History { authority, boot, executor, records } => {
                 if (authority.generation, authority.term) == self.mandate.term() {
                     let asked_at = authority.sequence;
-                    self.history_told(now, node, (boot, executor), records, asked_at, out);
+                    self.handle_history(now, node, (boot, executor), records, asked_at, out);
                 }
             }
             ExecutorReport::Result { report, record } => {
                 let Some(member) = self.members.get_mut(node).filter(|m| m.has_joined()) else {
                     return; // it will be told again after the join
                 };
-                if member.hear(report) {
+                if member.record_report(report) {
                     self.operation_ended(now, node, &record, out);
                 }
                 let through = report;
@@ -79,14 +79,14 @@ impl Controller {
         if under_way.is_none() && !is_cancelled && self.is_recorded(node, record) {
             return; // told again
         }
-        if record.name().ends_repeated() {
+        if record.name().cancels_recurring() {
             self.forget_repeated(node, &record.resource);
         }
         // Classify the result before recording it, while the status section still has the previous
         // state.
-        let result = self.judge(now, node, record);
+        let result = self.classify_result(now, node, record);
         self.record(now, node, record, &result, under_way.as_ref(), out);
-        let is_expected = self.tell_plan(&key, record, &result, under_way.as_ref());
+        let is_expected = self.report_to_transition(&key, record, &result, under_way.as_ref());
         if record.action == AgentAction::Notify {
             return; // no plan follows from what an instance makes of a notification
         }
@@ -113,9 +113,9 @@ impl Controller {
     }
 
     /// Classifies a result by comparing it with the status section.
-    fn judge(&self, now: Now, node: NodeId, record: &OpRecord) -> Judged {
+    fn classify_result(&self, now: Now, node: NodeId, record: &OpRecord) -> ResultClass {
         let is_failure = record.is_unexpected();
-        Judged {
+        ResultClass {
             is_failure,
             is_counted: is_failure && self.was_counted(node, record),
             is_recovery: record.interval_ms > 0 && !is_failure && self.had_failed(node, record),
@@ -133,14 +133,14 @@ impl Controller {
         now: Now,
         node: NodeId,
         record: &OpRecord,
-        result: &Judged,
+        result: &ResultClass,
         under_way: Option<&InFlight>,
         out: &mut Vec<Effect>,
     ) {
         let migration = under_way.and_then(InFlight::migration);
         self.emit(StatusChange::Operation { node, record: record.clone(), migration }, out);
         if record.interval_ms == 0 {
-            self.show_what_follows(node, &record.resource, out);
+            self.restore_pending_entries(node, &record.resource, out);
         }
         if record.status != ExecStatus::Cancelled {
             self.journal_operation(now, node, record, !result.is_failure, out);
@@ -151,11 +151,11 @@ impl Controller {
     }
 
     /// Reports a result to the current transition. Returns `true` if an action was waiting for it.
-    fn tell_plan(
+    fn report_to_transition(
         &mut self,
         key: &OperationKey,
         record: &OpRecord,
-        result: &Judged,
+        result: &ResultClass,
         under_way: Option<&InFlight>,
     ) -> bool {
         let Some(under_way) = under_way else { return false };
@@ -182,7 +182,7 @@ impl Controller {
         now: Now,
         key: &OperationKey,
         record: &OpRecord,
-        result: &Judged,
+        result: &ResultClass,
         under_way: Option<&InFlight>,
         is_expected: bool,
     ) {
@@ -225,7 +225,7 @@ impl Controller {
                 format!("{what} was cancelled after its plan"),
             );
         }
-        if is_expected || is_cancelled || self.planning.is_asking() {
+        if is_expected || is_cancelled || self.planning.is_computing() {
             return;
         }
         if let Some(transition) = self.transition.as_mut().filter(|_| record.interval_ms == 0) {
@@ -262,7 +262,7 @@ impl Controller {
         expected: bool,
         out: &mut Vec<Effect>,
     ) {
-        let what = What::Operation {
+        let what = JournalEvent::Operation {
             resource: record.resource.clone(),
             node: self.name(node),
             action: record.action.name().to_owned(),
@@ -318,7 +318,7 @@ impl Controller {
         // If the sequence number was not too low, the executor rejected the command because it
         // believes that there is no quorum.
         let used_up = (highest.generation, highest.term) == ours && highest > authority;
-        self.mandate.pass_over(highest.sequence);
+        self.mandate.advance_past(highest.sequence);
         let key = self
             .in_flight
             .iter()

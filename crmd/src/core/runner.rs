@@ -29,7 +29,7 @@ pub struct Limits {
 
 /// The outcome of an attempt to start an action.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Began {
+pub enum StartOutcome {
     /// The action is running. The caller will report its result with `confirm` or `fail`.
     InFlight,
     /// The action cannot start yet. It is offered again in a later pass.
@@ -157,7 +157,11 @@ impl Runner {
     /// number of actions started.
     ///
     /// An action that completes immediately can unblock later actions in the same pass.
-    pub fn fire(&mut self, limits: &Limits, mut act: impl FnMut(&GraphAction) -> Began) -> usize {
+    pub fn fire(
+        &mut self,
+        limits: &Limits,
+        mut act: impl FnMut(&GraphAction) -> StartOutcome,
+    ) -> usize {
         let mut fired = 0;
         let mut from = 0;
         while let Some(index) = self.ready.range(from..).next().copied() {
@@ -170,16 +174,16 @@ impl Runner {
                 let waits = self.states.get(&id) == Some(&ActionState::Waiting);
                 let Some(action) = self.graph.actions.get(&id).filter(|_| waits) else { continue };
                 let began = act(action);
-                fired += usize::from(began != Began::NotYet);
+                fired += usize::from(began != StartOutcome::NotYet);
                 match began {
-                    Began::InFlight => self.note_in_flight(id),
-                    Began::NotYet => {
+                    StartOutcome::InFlight => self.note_in_flight(id),
+                    StartOutcome::NotYet => {
                         self.ready.insert(index);
                         break;
                     }
-                    Began::Done => self.set_state(id, ActionState::Done),
-                    Began::Failed => self.set_state(id, ActionState::Failed),
-                    Began::FailedLast => {
+                    StartOutcome::Done => self.set_state(id, ActionState::Done),
+                    StartOutcome::Failed => self.set_state(id, ActionState::Failed),
+                    StartOutcome::FailedLast => {
                         self.set_state(id, ActionState::Failed);
                         self.acts_no_more = true;
                     }
@@ -193,7 +197,7 @@ impl Runner {
     pub fn fire_all(
         &mut self,
         limits: &Limits,
-        mut act: impl FnMut(&GraphAction) -> Began,
+        mut act: impl FnMut(&GraphAction) -> StartOutcome,
     ) -> usize {
         let mut total = 0;
         loop {
@@ -235,7 +239,7 @@ impl Runner {
 
     /// Returns the actions in dependency cycles, which can never start. Actions that merely depend
     /// on a cycle are excluded.
-    pub fn circle(&self) -> Vec<&GraphAction> {
+    pub fn cycle(&self) -> Vec<&GraphAction> {
         let waiting = self.states.iter().filter(|(_, state)| **state == ActionState::Waiting);
         let mut left: BTreeSet<ActionId> = waiting.map(|(id, _)| *id).collect();
         loop {
@@ -276,7 +280,7 @@ impl Runner {
     /// to run. These are clone notifications, which no later plan would send.
     ///
     /// `will_end` returns `true` for the actions in flight whose result can be expected.
-    pub fn owes(&self, will_end: impl Fn(&GraphAction) -> bool) -> bool {
+    pub fn has_pending_notifications(&self, will_end: impl Fn(&GraphAction) -> bool) -> bool {
         let is_on_resource = |id: &ActionId| {
             self.graph.actions.get(id).is_some_and(|action| action.kind == ActionKind::Resource)
         };
@@ -402,7 +406,7 @@ fn migrates(action: &GraphAction) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::{Began, Limits, Progress, Runner};
+    use super::{Limits, Progress, Runner, StartOutcome};
     use crate::core::graph::{ActionId, TransitionGraph};
 
     /// Returns a runner with three actions. Action 2 depends on action 1, and action 3 is
@@ -428,7 +432,7 @@ mod tests {
         let mut begun = Vec::new();
         runner.fire_all(limits, |action| {
             begun.push(action.id.0);
-            Began::InFlight
+            StartOutcome::InFlight
         });
         begun
     }
@@ -453,7 +457,7 @@ mod tests {
             let mut begun = Vec::new();
             runner.fire(&Limits::default(), |action| {
                 begun.push(action.id.0);
-                Began::Done
+                StartOutcome::Done
             });
             begun
         };
@@ -512,24 +516,30 @@ mod tests {
     fn a_notification_after_an_operation_under_way_is_owed_until_it_has_ended() {
         let mut runner = notifying();
         runner.abort(super::ABORT_ALL, "an attribute changed");
-        assert!(!runner.owes(|_| true), "nothing has begun");
+        assert!(!runner.has_pending_notifications(|_| true), "nothing has begun");
         let mut runner = notifying();
         assert_eq!(begin(&mut runner, &Limits::default()), [1]);
         runner.abort(super::ABORT_ALL, "an attribute changed");
-        assert!(runner.owes(|_| true));
-        assert!(!runner.owes(|_| false), "nobody will hear of the start's end");
+        assert!(runner.has_pending_notifications(|_| true));
+        assert!(
+            !runner.has_pending_notifications(|_| false),
+            "nobody will hear of the start's end"
+        );
         runner.confirm(ActionId(1));
         runner.fire_all(&Limits::default(), |action| match action.id.0 {
-            2 => Began::Done,
-            3 => Began::NotYet,
+            2 => StartOutcome::Done,
+            3 => StartOutcome::NotYet,
             other => panic!("{other} begins"),
         });
-        assert!(runner.owes(|_| true));
+        assert!(runner.has_pending_notifications(|_| true));
         assert_eq!(runner.progress(), Progress::Running);
         assert_eq!(begin(&mut runner, &Limits::default()), [3]);
-        assert!(runner.owes(|_| true), "it is under way");
+        assert!(runner.has_pending_notifications(|_| true), "it is under way");
         runner.confirm(ActionId(3));
-        assert!(!runner.owes(|_| true), "the promotion does not begin any more");
+        assert!(
+            !runner.has_pending_notifications(|_| true),
+            "the promotion does not begin any more"
+        );
         assert_eq!(begin(&mut runner, &Limits::default()), [0_u64; 0]);
         assert_eq!(runner.progress(), Progress::Stopped);
     }

@@ -95,7 +95,7 @@ pub fn apply(status: &mut Element, change: &StatusChange) {
                 .ok()
                 .filter(|element| element.name() == "status")
                 .unwrap_or_else(|| Element::new("status"));
-            put_in_order(status);
+            sort_histories(status);
         }
         StatusChange::Node { node, name, presence } => {
             set_presence(node_state(status, *node), name, *presence);
@@ -110,7 +110,7 @@ pub fn apply(status: &mut Element, change: &StatusChange) {
             }
             let name = state.get("uname").unwrap_or_default().to_owned();
             let resource = resource_of(state, record);
-            history::fold(resource, record, &name, migration.as_ref(), false);
+            history::merge_record(resource, record, &name, migration.as_ref(), false);
         }
         StatusChange::ForgetFailure { node, resource, operation } => {
             if let Some(history) = find_resource(status, *node, resource) {
@@ -119,7 +119,7 @@ pub fn apply(status: &mut Element, change: &StatusChange) {
         }
         StatusChange::ForgetResource { node, resource } => {
             if let Some(resources) = find_resources(status, *node)
-                && let Ok(at) = place(resources, resource.as_str())
+                && let Ok(at) = search_history(resources, resource.as_str())
             {
                 resources.content_mut().remove(at);
             }
@@ -186,7 +186,8 @@ fn set_presence(state: &mut Element, name: &NodeName, presence: Presence) {
 
 fn set_history(state: &mut Element, boot: BootId, executor: ExecutorId, records: &[OpRecord]) {
     let (boot, executor) = (boot.to_string(), executor.to_string());
-    let same_life = state.get("boot-id") == Some(&boot) && state.get("hands-id") == Some(&executor);
+    let same_incarnation =
+        state.get("boot-id") == Some(&boot) && state.get("hands-id") == Some(&executor);
     let old = state.remove_child(|child| child.name() == "lrm");
     state.set("boot-id", boot);
     state.set("hands-id", executor);
@@ -204,12 +205,12 @@ fn set_history(state: &mut Element, boot: BootId, executor: ExecutorId, records:
             continue;
         }
         let resource = by_id.entry(&record.resource).or_insert_with(|| new_resource(record));
-        history::fold(resource, record, &name, None, true);
+        history::merge_record(resource, record, &name, None, true);
     }
-    let kept = old.as_deref().filter(|_| same_life).map(by_resource).unwrap_or_default();
+    let kept = old.as_deref().filter(|_| same_incarnation).map(by_resource).unwrap_or_default();
     for (id, mut resource) in by_id {
         if let Some(old) = kept.get(id.as_str()) {
-            keep_what_the_section_knew(&mut resource, old);
+            carry_over_details(&mut resource, old);
         }
         if !resource.content().is_empty() {
             resources.push(resource);
@@ -224,7 +225,7 @@ fn set_history(state: &mut Element, boot: BootId, executor: ExecutorId, records:
 ///
 /// The executor keeps just the last result of each operation, so it reports neither earlier
 /// failures nor an entry's additional attributes.
-fn keep_what_the_section_knew(resource: &mut Element, old: &Element) {
+fn carry_over_details(resource: &mut Element, old: &Element) {
     let same = |a: &Element, b: &Element| {
         let equal = |key: &str| a.get(key) == b.get(key);
         let pending = a.get("op-status") == Some("-1");
@@ -295,7 +296,7 @@ fn resource_of<'a>(state: &'a mut Element, record: &OpRecord) -> &'a mut Element
         state.content_mut().insert(0, cib::Content::from(lrm));
     }
     let resources = state.child_or_insert("lrm").child_or_insert("lrm_resources");
-    let at = match place(resources, record.resource.as_str()) {
+    let at = match search_history(resources, record.resource.as_str()) {
         Ok(at) => at,
         Err(at) => {
             resources.content_mut().insert(at, cib::Content::from(new_resource(record)));
@@ -312,13 +313,13 @@ fn resource_of<'a>(state: &'a mut Element, record: &OpRecord) -> &'a mut Element
 ///
 /// Histories are sorted by id, because a linear search through thousands of them for each result
 /// would dominate the DC's CPU time.
-fn place(resources: &Element, id: &str) -> Result<usize, usize> {
+fn search_history(resources: &Element, id: &str) -> Result<usize, usize> {
     resources.content().binary_search_by(|child| id_of(child).cmp(&Some(id)))
 }
 
 /// Sorts each node's histories by id, as [`search_history`] requires. Another version may send them
 /// in a different order.
-fn put_in_order(status: &mut Element) {
+fn sort_histories(status: &mut Element) {
     for state in status.children_mut() {
         let Some(resources) = state.at_mut(&["lrm", "lrm_resources"]) else { continue };
         if !resources.content().is_sorted_by_key(id_of) {
@@ -337,7 +338,7 @@ fn id_of(content: &cib::Content) -> Option<&str> {
 /// Returns the history of a resource from a `<node_state>` element.
 pub(super) fn history_of<'a>(state: &'a Element, resource: &str) -> Option<&'a Element> {
     let resources = state.at(&["lrm", "lrm_resources"])?;
-    match resources.content().get(place(resources, resource).ok()?)? {
+    match resources.content().get(search_history(resources, resource).ok()?)? {
         cib::Content::Element(history) => Some(history),
         cib::Content::Text(_) | cib::Content::Comment(_) => None,
     }
@@ -353,7 +354,7 @@ fn find_resource<'a>(
     resource: &ResourceId,
 ) -> Option<&'a mut Element> {
     let resources = find_resources(status, node)?;
-    let at = place(resources, resource.as_str()).ok()?;
+    let at = search_history(resources, resource.as_str()).ok()?;
     match resources.content_mut().get_mut(at)? {
         cib::Content::Element(history) => Some(Arc::make_mut(history)),
         cib::Content::Text(_) | cib::Content::Comment(_) => None,

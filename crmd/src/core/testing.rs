@@ -71,7 +71,7 @@ pub(crate) struct World {
     /// graphs.
     pub(crate) graphs: VecDeque<String>,
     /// The plan number and CIB of each request to the scheduler.
-    pub(crate) asked: Vec<(u64, Arc<Element>)>,
+    pub(crate) plan_requests: Vec<(u64, Arc<Element>)>,
     /// `true` if the scheduler responds immediately.
     pub(crate) scheduler: bool,
     /// `true` if the replicated log commits immediately.
@@ -101,7 +101,7 @@ impl World {
             sent: Vec::new(),
             effects: Vec::new(),
             graphs: VecDeque::new(),
-            asked: Vec::new(),
+            plan_requests: Vec::new(),
             scheduler: true,
             log: true,
             records: BTreeMap::new(),
@@ -110,20 +110,20 @@ impl World {
             calls: 0,
             boots: BTreeMap::new(),
         };
-        world.tell(Event::Nodelist(
+        world.handle(Event::Nodelist(
             (1..=3).map(|n| (NodeId(n), format!("ser{n}").as_str().into())).collect(),
         ));
-        world.tell(Event::Config(Arc::new(cib::parse(CONFIG).unwrap())));
+        world.handle(Event::Config(Arc::new(cib::parse(CONFIG).unwrap())));
         world
     }
 
     /// Creates the DC of a three-node cluster that has completed its first, empty plan.
     pub(crate) fn formed() -> Self {
         let mut world = Self::new();
-        world.see(&[1, 2, 3], true);
+        world.set_view(&[1, 2, 3], true);
         world.lead(1);
-        world.pass(10);
-        assert_eq!(world.asked.len(), 1);
+        world.advance(10);
+        assert_eq!(world.plan_requests.len(), 1);
         assert!(world.controller.is_idle());
         world.effects.clear();
         world
@@ -138,7 +138,7 @@ impl World {
         Now { monotonic: Monotonic(self.now), wall: WallTime(wall) }
     }
 
-    pub(crate) fn tell(&mut self, event: Event) {
+    pub(crate) fn handle(&mut self, event: Event) {
         let mut events = VecDeque::from([event]);
         while let Some(event) = events.pop_front() {
             let mut out = Vec::new();
@@ -164,7 +164,7 @@ impl World {
                         events.push_back(Event::NodeRecords(self.records.clone()));
                     }
                     Effect::Plan { plan, document, .. } => {
-                        self.asked.push((plan, document));
+                        self.plan_requests.push((plan, document));
                         if self.scheduler {
                             events.push_back(self.answer());
                         }
@@ -190,18 +190,18 @@ impl World {
     pub(crate) fn answer(&mut self) -> Event {
         let text = self.graphs.pop_front().unwrap_or_else(|| graph(""));
         Event::Planned {
-            plan: self.asked.last().unwrap().0,
+            plan: self.plan_requests.last().unwrap().0,
             graph: Arc::new(cib::parse(&text).unwrap()),
             severity: Severity::Good,
         }
     }
 
-    pub(crate) fn pass(&mut self, ms: u64) {
+    pub(crate) fn advance(&mut self, ms: u64) {
         self.now += ms;
-        self.tell(Event::Tick);
+        self.handle(Event::Tick);
     }
 
-    pub(crate) fn see(&mut self, nodes: &[u32], quorate: bool) {
+    pub(crate) fn set_view(&mut self, nodes: &[u32], quorate: bool) {
         self.view += 1;
         let members = nodes.iter().map(|&n| {
             let member = Member {
@@ -213,11 +213,15 @@ impl World {
             (NodeId(n), member)
         });
         let view = View { number: self.view, members: members.collect(), quorate };
-        self.tell(Event::View(view));
+        self.handle(Event::View(view));
     }
 
     pub(crate) fn lead(&mut self, term: u64) {
-        self.tell(Event::TakeOver { duty: Duty::Dc, generation: Generation(1), term: Term(term) });
+        self.handle(Event::TakeOver {
+            duty: Duty::Dc,
+            generation: Generation(1),
+            term: Term(term),
+        });
     }
 
     /// Takes the operations sent since the last call.
@@ -276,7 +280,7 @@ impl World {
     pub(crate) fn report(&mut self, node: u32, record: OpRecord) {
         let node = NodeId(node);
         let report = *self.reports.entry(node).and_modify(|n| *n += 1).or_insert(1);
-        self.tell(Event::Executor { node, report: ExecutorReport::Result { report, record } });
+        self.handle(Event::Executor { node, report: ExecutorReport::Result { report, record } });
     }
 
     pub(crate) fn ends(&mut self, operation: &Operation, rc: i32) {
@@ -355,7 +359,7 @@ pub(crate) fn fence_requests(world: &World) -> Vec<BootId> {
 /// Runs the real scheduler on the last request and describes its actions, except recurring
 /// operations and pseudo-actions.
 pub(crate) fn planned(world: &World) -> Vec<String> {
-    let document = &world.asked.last().unwrap().1;
+    let document = &world.plan_requests.last().unwrap().1;
     let plan = pengine::schedule(document, world.clock().wall, &pengine::Options::default());
     let graph = super::graph::TransitionGraph::from_xml(&plan.graph).unwrap();
     graph

@@ -10,7 +10,7 @@ use super::interface::Fault;
 use super::state::PendingOperation;
 
 /// The duration after which a pending operation is shown in the status, in milliseconds.
-pub(super) const LONG_MS: u64 = 10_000;
+pub(super) const LONG_OPERATION_MS: u64 = 10_000;
 
 /// A problem or pending condition that keeps the controller from making progress.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -83,13 +83,13 @@ pub enum Waiting {
 
 /// Returns the long-running operations in the status section. Used on nodes other than the DC or
 /// coordinator.
-pub(super) fn seen_from_afar<'a>(
+pub(super) fn long_running_operations<'a>(
     pending: impl Iterator<Item = &'a PendingOperation>,
     now: WallTime,
 ) -> Vec<Waiting> {
     let since =
         |operation: &PendingOperation| u64::try_from(now.0 - operation.since.0).unwrap_or(0);
-    let long = pending.filter(|operation| since(operation) >= LONG_MS);
+    let long = pending.filter(|operation| since(operation) >= LONG_OPERATION_MS);
     long.map(|operation| Waiting::Operation {
         resource: operation.resource.clone(),
         node: operation.node.clone(),

@@ -11,7 +11,7 @@ use model::{
 };
 
 #[derive(Default)]
-pub struct Lane {
+pub struct ResourceQueue {
     queue: VecDeque<(i64, Operation)>,
     /// The call id, the operation and the end time of the running operation.
     pub running: Option<(i64, Operation, u64)>,
@@ -27,7 +27,7 @@ pub struct Executor {
     pub boot: BootId,
     pub id: ExecutorId,
     pub highest: Authority,
-    pub lanes: BTreeMap<String, Lane>,
+    pub lanes: BTreeMap<String, ResourceQueue>,
     calls: i64,
     reports: u64,
     pub outbox: BTreeMap<u64, OpRecord>,
@@ -108,7 +108,7 @@ impl Executor {
         let place = lane.queue.iter().position(|(_, o)| o.transition_key == key)?;
         let (call, operation) = lane.queue.remove(place)?;
         let record = done(now, call, &operation, 0);
-        Some(self.tell(OpRecord { status: ExecStatus::Cancelled, ..record }))
+        Some(self.queue_report(OpRecord { status: ExecStatus::Cancelled, ..record }))
     }
 
     fn refuse(&self, authority: Authority, transition_key: String) -> ExecutorReport {
@@ -127,7 +127,7 @@ impl Executor {
             known.chain(&lane.finished).find(|record| record.transition_key == *key)
         {
             let record = record.clone();
-            return Some(self.tell(record));
+            return Some(self.queue_report(record));
         }
         self.calls += 1;
         if operation.action != AgentAction::Monitor {
@@ -186,7 +186,7 @@ impl Executor {
             lane.note(&record);
             ended.push(record);
         }
-        ended.into_iter().map(|record| self.tell(record)).collect()
+        ended.into_iter().map(|record| self.queue_report(record)).collect()
     }
 
     /// Simulates a resource failure and returns the report of the monitor that detects it.
@@ -199,10 +199,10 @@ impl Executor {
         lane.active = false;
         let record = done(now, call, &operation, 7);
         lane.note(&record);
-        Some(self.tell(record))
+        Some(self.queue_report(record))
     }
 
-    fn tell(&mut self, record: OpRecord) -> ExecutorReport {
+    fn queue_report(&mut self, record: OpRecord) -> ExecutorReport {
         self.reports += 1;
         self.outbox.insert(self.reports, record.clone());
         ExecutorReport::Result { report: self.reports, record }
@@ -223,7 +223,7 @@ impl Executor {
     }
 }
 
-impl Lane {
+impl ResourceQueue {
     fn note(&mut self, record: &OpRecord) {
         let target: i32 =
             record.transition_key.split(':').nth(2).and_then(|n| n.parse().ok()).unwrap_or(0);

@@ -38,9 +38,9 @@ const STEP_MS: u64 = 5;
 const RESOURCES: [&str; 4] = ["a", "b", "c", "d"];
 
 /// A seeded random number generator.
-struct Dice(fastrand::Rng);
+struct Random(fastrand::Rng);
 
-impl Dice {
+impl Random {
     fn roll(&mut self, below: u64) -> u64 {
         self.0.u64(..below)
     }
@@ -50,17 +50,17 @@ impl Dice {
     }
 }
 
-enum Mail {
+enum Payload {
     Controller(Event),
     Executor(ExecutorCommand),
 }
 
-struct Letter {
+struct Envelope {
     from: u32,
     to: u32,
     /// The boot, or the incarnation of the node daemon, to which the message is addressed.
     life: u128,
-    mail: Mail,
+    mail: Payload,
 }
 
 struct Node {
@@ -71,7 +71,7 @@ struct Node {
     up: bool,
     /// The time at which the node receives the next membership view, shortly after the actual
     /// change.
-    told_at: Option<u64>,
+    view_due_at: Option<u64>,
 }
 
 /// The scheduler used in a simulation.
@@ -85,8 +85,8 @@ enum Scheduler {
 
 struct World {
     scheduler: Scheduler,
-    dice: Dice,
-    loud: bool,
+    dice: Random,
+    verbose: bool,
     now: u64,
     lives: u64,
     term: u64,
@@ -94,7 +94,7 @@ struct World {
     /// The time at which the next DC takes over.
     election_at: Option<u64>,
     nodes: BTreeMap<u32, Node>,
-    letters: BTreeMap<(u64, u64), Letter>,
+    letters: BTreeMap<(u64, u64), Envelope>,
     posted: u64,
     last_arrival: BTreeMap<(u32, u32), u64>,
     records: BTreeMap<NodeId, NodeRecord>,
@@ -149,11 +149,11 @@ fn config(prefer: &[u64]) -> Arc<Element> {
 }
 
 impl World {
-    fn new(scheduler: Scheduler, seed: u64, loud: bool) -> Self {
+    fn new(scheduler: Scheduler, seed: u64, verbose: bool) -> Self {
         let mut world = Self {
             scheduler,
-            dice: Dice(fastrand::Rng::with_seed(seed)),
-            loud,
+            dice: Random(fastrand::Rng::with_seed(seed)),
+            verbose,
             now: 1_000,
             lives: 0,
             term: 0,
@@ -172,7 +172,9 @@ impl World {
         for id in 1..=3 {
             let (controller, life) = world.daemon(id);
             let executor = Executor::new(world.boot(), world.boot());
-            world.nodes.insert(id, Node { controller, life, executor, up: true, told_at: Some(0) });
+            world
+                .nodes
+                .insert(id, Node { controller, life, executor, up: true, view_due_at: Some(0) });
         }
         world
     }
@@ -182,8 +184,8 @@ impl World {
         1_000_000 + u128::from(self.lives)
     }
 
-    fn say(&self, text: &str) {
-        if self.loud {
+    fn log(&self, text: &str) {
+        if self.verbose {
             println!("{:>7} {text}", self.now);
         }
     }
@@ -220,18 +222,18 @@ impl World {
         }
     }
 
-    fn post(&mut self, from: u32, to: u32, mail: Mail) {
+    fn post(&mut self, from: u32, to: u32, mail: Payload) {
         let Some(node) = self.nodes.get(&to) else { return };
         let life = match mail {
-            Mail::Controller(_) => u128::from(node.life),
-            Mail::Executor(_) => node.executor.boot.0,
+            Payload::Controller(_) => u128::from(node.life),
+            Payload::Executor(_) => node.executor.boot.0,
         };
         let delay = if from == to { 0 } else { self.dice.roll(30) };
         let last = self.last_arrival.entry((from, to)).or_default();
         let at = (self.now + delay).max(*last);
         *last = at;
         self.posted += 1;
-        self.letters.insert((at, self.posted), Letter { from, to, life, mail });
+        self.letters.insert((at, self.posted), Envelope { from, to, life, mail });
     }
 
     fn tell(&mut self, id: u32, event: Event) {
@@ -245,31 +247,31 @@ impl World {
         }
     }
 
-    fn everybody(&self) -> Vec<u32> {
+    fn running_nodes(&self) -> Vec<u32> {
         self.nodes.iter().filter(|(_, node)| node.up).map(|(id, _)| *id).collect()
     }
 
     fn carry_out(&mut self, id: u32, effect: Effect) {
         match effect {
-            Effect::Executor { node, command } => self.post(id, node.0, Mail::Executor(command)),
+            Effect::Executor { node, command } => self.post(id, node.0, Payload::Executor(command)),
             Effect::Status(update) => {
-                for other in self.everybody().into_iter().filter(|other| *other != id) {
-                    self.post(id, other, Mail::Controller(Event::Status(update.clone())));
+                for other in self.running_nodes().into_iter().filter(|other| *other != id) {
+                    self.post(id, other, Payload::Controller(Event::Status(update.clone())));
                 }
             }
             Effect::Snapshot { node, update } => {
-                self.post(id, node.0, Mail::Controller(Event::Status(update)));
+                self.post(id, node.0, Payload::Controller(Event::Status(update)));
             }
             Effect::WantSnapshot => {
                 let event = Event::SnapshotWanted { node: NodeId(id) };
-                self.post(id, self.dc, Mail::Controller(event));
+                self.post(id, self.dc, Payload::Controller(event));
             }
             Effect::Record(record) => {
                 if self.dc == id {
                     self.records.insert(record.node, record);
-                    for other in self.everybody() {
+                    for other in self.running_nodes() {
                         let event = Event::NodeRecords(self.records.clone());
-                        self.post(id, other, Mail::Controller(event));
+                        self.post(id, other, Payload::Controller(event));
                     }
                 }
             }
@@ -286,7 +288,7 @@ impl World {
                 let life = u128::from(self.nodes[&id].life);
                 let at = self.now + 1 + self.dice.roll(200);
                 self.posted += 1;
-                let letter = Letter { from: id, to: id, life, mail: Mail::Controller(event) };
+                let letter = Envelope { from: id, to: id, life, mail: Payload::Controller(event) };
                 self.letters.insert((at, self.posted), letter);
             }
             Effect::SetAttribute(set) => {
@@ -295,13 +297,13 @@ impl World {
                     Some(value) => self.attributes.insert(key, value),
                     None => self.attributes.remove(&key),
                 };
-                for other in self.everybody() {
+                for other in self.running_nodes() {
                     let (node, name, value) = (set.node, set.name.clone(), set.value.clone());
                     let changed = Changed { node, set: None, name, value };
-                    self.post(id, other, Mail::Controller(Event::Attribute(changed)));
+                    self.post(id, other, Payload::Controller(Event::Attribute(changed)));
                 }
             }
-            Effect::Journal(entry) => self.say(&format!("ser{id}: {}", entry.what)),
+            Effect::Journal(entry) => self.log(&format!("ser{id}: {}", entry.what)),
             Effect::SaveInput { .. }
             | Effect::Announce(_)
             | Effect::Configure(_)
@@ -314,7 +316,7 @@ impl World {
     /// Sends an executor's report to the DC. If there is no DC, the report is repeated later.
     fn report(&mut self, id: u32, report: ExecutorReport) {
         let event = Event::Executor { node: NodeId(id), report };
-        self.post(id, self.dc, Mail::Controller(event));
+        self.post(id, self.dc, Payload::Controller(event));
     }
 
     fn report_again(&mut self, id: u32) {
@@ -331,16 +333,16 @@ impl World {
 
     fn deliver(&mut self) {
         while let Some(entry) = self.letters.first_entry().filter(|e| e.key().0 <= self.now) {
-            let Letter { to, life, mail, .. } = entry.remove();
+            let Envelope { to, life, mail, .. } = entry.remove();
             let now = self.now;
             let Some(node) = self.nodes.get_mut(&to).filter(|node| node.up) else { continue };
             match mail {
-                Mail::Controller(event) => {
+                Payload::Controller(event) => {
                     if life == u128::from(node.life) {
                         self.tell(to, event);
                     }
                 }
-                Mail::Executor(command) => {
+                Payload::Executor(command) => {
                     if life == node.executor.boot.0 {
                         for report in node.executor.command(now, command) {
                             self.report(to, report);
@@ -353,7 +355,7 @@ impl World {
 
     fn work(&mut self) {
         let now = self.now;
-        for id in self.everybody() {
+        for id in self.running_nodes() {
             let dice = &mut self.dice;
             let node = self.nodes.get_mut(&id).unwrap();
             let reports = node.executor.end_due(now, |_| dice.one_in(25));
@@ -364,7 +366,7 @@ impl World {
                 let takes = 5 + if self.dice.one_in(4) { self.dice.roll(3_000) } else { 20 };
                 let node = self.nodes.get_mut(&id).unwrap();
                 let Some(begun) = node.executor.begin(resource, || now + takes) else { continue };
-                self.say(&format!("ser{id}: begins {} ({})", begun.key(), begun.transition_key));
+                self.log(&format!("ser{id}: begins {} ({})", begun.key(), begun.transition_key));
                 if begun.action == AgentAction::Start {
                     self.starts += 1;
                     self.check_alone(id, resource);
@@ -390,13 +392,13 @@ impl World {
     }
 
     fn tick(&mut self) {
-        for id in self.everybody() {
+        for id in self.running_nodes() {
             let due = self.nodes[&id].controller.next_deadline();
             if due.is_some_and(|at| at.0 <= self.now) {
                 self.tell(id, Event::Tick);
             }
-            if self.nodes[&id].told_at.is_some_and(|at| at <= self.now) {
-                self.nodes.get_mut(&id).unwrap().told_at = None;
+            if self.nodes[&id].view_due_at.is_some_and(|at| at <= self.now) {
+                self.nodes.get_mut(&id).unwrap().view_due_at = None;
                 self.view += 1;
                 let view = self.view();
                 self.tell(id, Event::View(view));
@@ -405,19 +407,19 @@ impl World {
         if self.election_at.is_some_and(|at| at <= self.now) {
             self.election_at = None;
             self.term += 1;
-            if self.everybody().is_empty() {
+            if self.running_nodes().is_empty() {
                 self.bring_back();
             }
-            let up = self.everybody();
+            let up = self.running_nodes();
             let pick = usize::try_from(self.dice.roll(3)).unwrap() % up.len();
             self.dc = up[pick];
-            self.say(&format!("ser{} leads in term {}", self.dc, self.term));
+            self.log(&format!("ser{} leads in term {}", self.dc, self.term));
             let dc = self.dc;
             for id in up.iter().copied().filter(|id| *id != dc) {
                 self.tell(id, Event::StepDown);
             }
             // A leader is elected only after the membership change has been detected.
-            self.nodes.get_mut(&self.dc).unwrap().told_at = None;
+            self.nodes.get_mut(&self.dc).unwrap().view_due_at = None;
             let view = self.view();
             self.tell(self.dc, Event::View(view));
             let (generation, term) = (Generation(1), Term(self.term));
@@ -429,7 +431,7 @@ impl World {
     }
 
     fn view(&self) -> View {
-        let members = self.everybody().into_iter().map(|id| {
+        let members = self.running_nodes().into_iter().map(|id| {
             let node = &self.nodes[&id];
             let member = Member {
                 id: NodeId(id),
@@ -445,22 +447,22 @@ impl World {
     fn noticed_soon(&mut self) {
         let at = self.now + 100;
         for node in self.nodes.values_mut() {
-            node.told_at = Some(at);
+            node.view_due_at = Some(at);
         }
     }
 
     fn fault(&mut self) {
         let id = u32::try_from(self.dice.roll(3)).unwrap() + 1;
-        let up = self.everybody().len();
+        let up = self.running_nodes().len();
         match self.dice.roll(10) {
             0 if up == 3 => {
-                self.say(&format!("ser{id} loses power"));
+                self.log(&format!("ser{id} loses power"));
                 let boot = self.boot();
                 self.goes(id, Executor::new(boot, boot));
             }
             0 | 1 if up < 3 => self.bring_back(),
             2 => {
-                self.say(&format!("ser{id}'s node daemon restarts"));
+                self.log(&format!("ser{id}'s node daemon restarts"));
                 if self.nodes[&id].up {
                     let (controller, life) = self.daemon(id);
                     let node = self.nodes.get_mut(&id).unwrap();
@@ -478,22 +480,22 @@ impl World {
                 let now = self.now;
                 let report = self.nodes.get_mut(&id).unwrap().executor.kill(now, resource);
                 if let Some(report) = report {
-                    self.say(&format!("{resource} dies on ser{id}"));
+                    self.log(&format!("{resource} dies on ser{id}"));
                     self.report(id, report);
                 }
             }
             6 => {
                 let prefer: Vec<u64> = RESOURCES.iter().map(|_| self.dice.roll(3)).collect();
-                self.say(&format!("preferences become {prefer:?}"));
+                self.log(&format!("preferences become {prefer:?}"));
                 self.config = config(&prefer);
-                for other in self.everybody() {
+                for other in self.running_nodes() {
                     let event = Event::Config(Arc::clone(&self.config));
-                    self.post(self.dc, other, Mail::Controller(event));
+                    self.post(self.dc, other, Payload::Controller(event));
                 }
             }
             7 => self.election_at = Some(self.now + 50),
             8 if up == 3 => {
-                self.say(&format!("ser{id} asks to leave"));
+                self.log(&format!("ser{id} asks to leave"));
                 self.tell(self.dc, Event::LeaveAsked { node: NodeId(id) });
             }
             _ => {
@@ -515,7 +517,7 @@ impl World {
 
     /// Shuts a node down, and asserts that no resource is active or starting on it.
     fn leaves(&mut self, id: u32) {
-        self.say(&format!("ser{id} leaves"));
+        self.log(&format!("ser{id} leaves"));
         let node = &self.nodes[&id];
         if !node.up {
             return;
@@ -536,7 +538,7 @@ impl World {
         if id == self.dc {
             return;
         }
-        self.say(&format!("the link between ser{id} and the DC breaks"));
+        self.log(&format!("the link between ser{id} and the DC breaks"));
         let dc = self.dc;
         self.letters.retain(|_, letter| {
             (letter.from, letter.to) != (id, dc) && (letter.from, letter.to) != (dc, id)
@@ -546,11 +548,11 @@ impl World {
             for event in
                 [Event::Config(Arc::clone(&self.config)), Event::NodeRecords(self.records.clone())]
             {
-                self.post(a, b, Mail::Controller(event));
+                self.post(a, b, Payload::Controller(event));
             }
             for ((node, name), value) in self.attributes.clone() {
                 let changed = Changed { node, set: None, name, value: Some(value) };
-                self.post(a, b, Mail::Controller(Event::Attribute(changed)));
+                self.post(a, b, Payload::Controller(Event::Attribute(changed)));
             }
         }
         self.tell(dc, Event::Reconnected { node: NodeId(id) });
@@ -570,7 +572,7 @@ impl World {
             self.attributes.keys().filter(|(n, _)| *n == node).map(|(_, a)| a.clone()).collect();
         for name in names {
             self.attributes.remove(&(node, name.clone()));
-            for other in self.everybody() {
+            for other in self.running_nodes() {
                 let changed = Changed { node, set: None, name: name.clone(), value: None };
                 self.tell(other, Event::Attribute(changed));
             }
@@ -580,7 +582,7 @@ impl World {
     fn bring_back(&mut self) {
         for id in 1..=3 {
             if !self.nodes[&id].up {
-                self.say(&format!("ser{id} is back"));
+                self.log(&format!("ser{id} is back"));
                 self.clear_attributes_of_another_boot(id);
                 let (controller, life) = self.daemon(id);
                 let node = self.nodes.get_mut(&id).unwrap();
@@ -625,10 +627,10 @@ impl World {
     }
 }
 
-fn tell_the_story_of(scheduler: Scheduler, seed: u64, loud: bool) {
-    let mut world = World::new(scheduler, seed, loud);
+fn run_seed(scheduler: Scheduler, seed: u64, verbose: bool) {
+    let mut world = World::new(scheduler, seed, verbose);
     world.run(60_000, true);
-    world.say("the faults end");
+    world.log("the faults end");
     world.run(65_000, false);
     world.bring_back();
     world.run(70_000, false);
@@ -646,14 +648,14 @@ fn tell_the_story_of(scheduler: Scheduler, seed: u64, loud: bool) {
     assert_eq!(world.starts, starts, "something moves although nothing happens");
 }
 
-fn tell_stories(scheduler: Scheduler) {
+fn run_seeds(scheduler: Scheduler) {
     let number = |name: &str| std::env::var(name).ok().and_then(|text| text.parse().ok());
     if let Some(seed) = number("WORLD_SEED") {
-        tell_the_story_of(scheduler, seed, true);
+        run_seed(scheduler, seed, true);
         return;
     }
     for seed in 1..=number("WORLD_SEEDS").unwrap_or(20) {
-        let told = std::panic::catch_unwind(|| tell_the_story_of(scheduler, seed, false));
+        let told = std::panic::catch_unwind(|| run_seed(scheduler, seed, false));
         if told.is_err() {
             panic!(
                 "seed {seed}: WORLD_SEED={seed} cargo test -p crmd --test worlds -- \
@@ -665,10 +667,10 @@ fn tell_stories(scheduler: Scheduler) {
 
 #[test]
 fn nothing_runs_twice_and_everything_runs_in_the_end_with_a_small_scheduler() {
-    tell_stories(Scheduler::Small);
+    run_seeds(Scheduler::Small);
 }
 
 #[test]
 fn nothing_runs_twice_and_everything_runs_in_the_end_with_the_real_scheduler() {
-    tell_stories(Scheduler::Real);
+    run_seeds(Scheduler::Real);
 }

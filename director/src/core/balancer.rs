@@ -21,7 +21,7 @@ impl Settings {
     /// settings.
     pub fn balancer(&self, has_ipvs: bool) -> Result<Balancer, String> {
         if self.is_unchanged() {
-            self.keeps_ports(|_| true)?;
+            self.check_ports(|_| true)?;
         }
         let lack = if self.forward == Forward::FullNat {
             Some("which has no forward=fullnat: add forward=nat, dr or tun")
@@ -33,7 +33,7 @@ impl Settings {
         } else {
             None
         };
-        match (self.backend, self.needs_ipvs(), lack) {
+        match (self.backend, self.ipvs_only_feature(), lack) {
             (Backend::Nftables, Some(what), _) => {
                 Err(format!("{what} needs the kernel's balancer IPVS: leave out backend=nftables"))
             }
@@ -53,7 +53,7 @@ impl Settings {
     }
 
     /// Returns a description of the first setting that nftables cannot implement.
-    fn needs_ipvs(&self) -> Option<String> {
+    fn ipvs_only_feature(&self) -> Option<String> {
         let is_known = matches!(
             self.scheduler,
             Scheduler::RoundRobin
@@ -84,13 +84,13 @@ impl Settings {
         {
             return Err(format!("granularity: {mask} is no netmask like ffff:ffff:ffff:ffff::"));
         }
-        self.keeps_ports(|ip| self.forward_to(ip) != Forward::Nat)?;
+        self.check_ports(|ip| self.forward_to(ip) != Forward::Nat)?;
         Ok(Balancer::Ipvs)
     }
 
     /// Returns an error if a server that receives untranslated packets has a different port than
     /// the virtual address.
-    fn keeps_ports(&self, is_unchanged: impl Fn(IpAddr) -> bool) -> Result<(), String> {
+    fn check_ports(&self, is_unchanged: impl Fn(IpAddr) -> bool) -> Result<(), String> {
         for address in &self.virtuals {
             let VirtualAddress::Socket(address) = address else { continue };
             let servers = self.servers.iter().map(|server| (server.ip, server.port));

@@ -55,7 +55,7 @@ impl Check {
     }
 
     /// Returns the default check for a protocol and port.
-    pub(super) fn usual(protocol: Protocol, port: Option<u16>) -> Self {
+    pub(super) fn default_for(protocol: Protocol, port: Option<u16>) -> Self {
         match protocol {
             Protocol::Tcp if port.is_some() => Self::Tcp,
             Protocol::Udp if port.is_some() => Self::Udp,
@@ -111,7 +111,7 @@ pub struct Probe {
 
 /// The result of a health check: the server's dynamic weight, if any, or the reason for the
 /// failure.
-pub type Answer = Result<Option<u32>, String>;
+pub type CheckOutcome = Result<Option<u32>, String>;
 
 #[cfg(test)]
 mod tests {

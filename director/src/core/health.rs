@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::Monotonic;
 
-use super::{Answer, Check, Probe};
+use super::{Check, CheckOutcome, Probe};
 
 /// The timing of health checks. All durations are in milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,7 +40,7 @@ pub enum Event {
     /// Time has passed.
     Tick,
     /// A check has completed.
-    Checked(Probe, Answer),
+    Checked(Probe, CheckOutcome),
 }
 
 /// An action that the caller must perform.
@@ -66,14 +66,14 @@ pub struct Change {
 }
 
 #[derive(Clone, Debug)]
-struct Known {
+struct ServerHealth {
     health: Health,
     /// The last dynamic weight that the check reported.
     weight: Option<u32>,
     /// The number of consecutive failed checks while the server is up.
     failures: u32,
     /// The time since which a server that is down has passed its checks.
-    answers_since: Option<Monotonic>,
+    passing_since: Option<Monotonic>,
     /// The reason for the last failed check of a server that is down.
     failure: Option<String>,
     /// The start time of the running check.
@@ -84,7 +84,7 @@ struct Known {
 #[derive(Clone, Debug)]
 pub struct Monitor {
     timing: Timing,
-    known: BTreeMap<Probe, Known>,
+    known: BTreeMap<Probe, ServerHealth>,
     due: BTreeSet<(Monotonic, Probe)>,
 }
 
@@ -100,17 +100,17 @@ impl Monitor {
     pub fn watch(&mut self, now: Monotonic, timing: Timing, probes: BTreeSet<Probe>) {
         self.timing = timing;
         let place = |probe: &Probe| (probe.ip, probe.port);
-        let is_up = |(_, known): &(&Probe, &Known)| known.health == Health::Up;
+        let is_up = |(_, known): &(&Probe, &ServerHealth)| known.health == Health::Up;
         let up: BTreeSet<_> = self.known.iter().filter(is_up).map(|(p, _)| place(p)).collect();
         self.known.retain(|probe, _| probes.contains(probe));
         self.due.retain(|(_, probe)| probes.contains(probe));
         for probe in probes.into_iter().filter(|probe| probe.check != Check::Unchecked) {
             if !self.known.contains_key(&probe) {
-                let known = Known {
+                let known = ServerHealth {
                     health: if up.contains(&place(&probe)) { Health::Up } else { Health::Unknown },
                     weight: None,
                     failures: 0,
-                    answers_since: None,
+                    passing_since: None,
                     failure: None,
                     began: None,
                 };
@@ -166,13 +166,14 @@ impl Monitor {
                 let Some(known) = self.known.get_mut(&probe) else { return };
                 let Some(began) = known.began.take() else { return };
                 let (change, next) = match result {
-                    Ok(weight) => {
-                        (known.answered(weight, now, began, &timing), began + timing.interval_ms)
-                    }
-                    Err(why) => known.failed(why, now, began, &timing),
+                    Ok(weight) => (
+                        known.record_success(weight, now, began, &timing),
+                        began + timing.interval_ms,
+                    ),
+                    Err(why) => known.record_failure(why, now, began, &timing),
                 };
                 self.due.insert((next.max(now), probe.clone()));
-                let returns_in_ms = known.answers_since.map(|since| {
+                let returns_in_ms = known.passing_since.map(|since| {
                     let checks = timing.return_ms.div_ceil(timing.interval_ms);
                     checks.saturating_mul(timing.interval_ms).saturating_sub(now.since(since))
                 });
@@ -184,8 +185,8 @@ impl Monitor {
     }
 }
 
-impl Known {
-    fn answered(
+impl ServerHealth {
+    fn record_success(
         &mut self,
         weight: Option<u32>,
         now: Monotonic,
@@ -202,26 +203,26 @@ impl Known {
                 Some((true, "it answers".to_owned()))
             }
             Health::Down => {
-                let is_first = self.answers_since.is_none();
-                let since = *self.answers_since.get_or_insert(began);
+                let is_first = self.passing_since.is_none();
+                let since = *self.passing_since.get_or_insert(began);
                 if now.since(since) < timing.return_ms {
                     return is_first.then(|| (false, "it answers".to_owned()));
                 }
-                (self.health, self.answers_since) = (Health::Up, None);
+                (self.health, self.passing_since) = (Health::Up, None);
                 Some((true, "it answers again".to_owned()))
             }
         }
     }
 
     /// Records a failed check. Returns the state change, if any, and the time of the next check.
-    fn failed(
+    fn record_failure(
         &mut self,
         why: String,
         now: Monotonic,
         began: Monotonic,
         timing: &Timing,
     ) -> (Option<(bool, String)>, Monotonic) {
-        self.answers_since = None;
+        self.passing_since = None;
         let regular = began + timing.interval_ms;
         match self.health {
             Health::Down if self.failure.as_ref() == Some(&why) => (None, regular),
@@ -261,7 +262,7 @@ mod tests {
 
     /// Feeds a sequence of check results to a monitor. Returns the times of the checks and the
     /// state changes.
-    fn told(answers: &[bool]) -> (Vec<u64>, Vec<(u64, bool)>) {
+    fn simulate(answers: &[bool]) -> (Vec<u64>, Vec<(u64, bool)>) {
         let mut monitor = Monitor::new(TIMING);
         monitor.watch(Monotonic(0), TIMING, BTreeSet::from([probe(1)]));
         let (mut asked, mut changes) = (Vec::new(), Vec::new());
@@ -284,20 +285,20 @@ mod tests {
 
     #[test]
     fn a_server_that_was_well_is_asked_again_before_it_is_down() {
-        let (asked, changes) = told(&[true, false, false, false, false]);
+        let (asked, changes) = simulate(&[true, false, false, false, false]);
         assert_eq!(asked, [0, 1000, 1110, 1220, 2220]);
         assert_eq!(changes, [(0, true), (1220, false)]);
     }
 
     #[test]
     fn one_good_answer_forgives_failures() {
-        let (_, changes) = told(&[true, false, false, true, false, false, true]);
+        let (_, changes) = simulate(&[true, false, false, true, false, false, true]);
         assert_eq!(changes, [(0, true)]);
     }
 
     #[test]
     fn a_server_that_is_down_at_first_is_down_at_once_and_returns_slowly() {
-        let (asked, changes) = told(&[false, true, false, true, true, true]);
+        let (asked, changes) = simulate(&[false, true, false, true, true, true]);
         assert_eq!(asked, [0, 1000, 2000, 3000, 4000, 5000]);
         // The reason changes whenever the server starts or stops responding.
         let reasons = [(1000, false), (2000, false), (3000, false)];

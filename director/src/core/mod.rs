@@ -17,7 +17,7 @@ mod table;
 mod words;
 
 pub use balancer::Balancer;
-pub use check::{Answer, Check, Probe};
+pub use check::{Check, CheckOutcome, Probe};
 pub use dns::DnsQuery;
 pub use health::{Change, Effect, Event, Health, Monitor, Timing};
 pub use page::{Page, Status};
@@ -28,5 +28,5 @@ pub use settings::{
     Backend, Forward, NAMES, Protocol, Scheduler, Server, Settings, VirtualAddress,
 };
 pub use shares::{least, turns};
-pub use table::{Place, Pool, Table};
+pub use table::{Pool, ServerAddress, Table};
 pub use words::{escape, split};

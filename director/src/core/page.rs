@@ -38,7 +38,9 @@ impl Page {
                 (Some(("status", value)), Some(page)) => page.status = Some(Status::parse(value)?),
                 (Some(("digest", value)), Some(page)) => page.digest = Some(digest(value)?),
                 (Some(("expect", value)), Some(page)) => page.expect = Some(pattern(value)?),
-                (Some(("virtualhost", value)), Some(page)) => page.host = Some(site(value)?),
+                (Some(("virtualhost", value)), Some(page)) => {
+                    page.host = Some(virtual_host(value)?)
+                }
                 (Some(("follow", value)), Some(page)) => {
                     page.follows = model::read_boolean(value)
                         .ok_or_else(|| format!("`{word}` is neither yes nor no"))?;
@@ -94,7 +96,7 @@ pub(super) fn pattern(text: &str) -> Result<String, String> {
 }
 
 /// Validates the value of `virtualhost=`.
-pub(super) fn site(text: &str) -> Result<String, String> {
+pub(super) fn virtual_host(text: &str) -> Result<String, String> {
     let is_clean = text.bytes().all(|b| b.is_ascii_graphic());
     is_clean.then(|| text.to_owned()).ok_or_else(|| format!("`{text}` is no host name"))
 }

@@ -5,7 +5,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use serde::{Deserialize, Serialize};
 
-use super::{Forward, Place, Pool, Protocol, Scheduler, Settings, Table, VirtualAddress};
+use super::{Forward, Pool, Protocol, Scheduler, ServerAddress, Settings, Table, VirtualAddress};
 
 /// The key by which IPVS identifies a virtual server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -67,7 +67,7 @@ pub struct Target {
 pub struct Service {
     pub options: Options,
     /// The real servers. If a server has no port, connections keep their destination port.
-    pub targets: BTreeMap<Place, Target>,
+    pub targets: BTreeMap<ServerAddress, Target>,
 }
 
 /// All virtual servers of a director.
@@ -80,9 +80,9 @@ pub enum Step {
     AddService(ServiceKey, Options),
     ChangeService(ServiceKey, Options),
     RemoveService(ServiceKey),
-    AddTarget(ServiceKey, Place, Target),
-    ChangeTarget(ServiceKey, Place, Target),
-    RemoveTarget(ServiceKey, Place),
+    AddTarget(ServiceKey, ServerAddress, Target),
+    ChangeTarget(ServiceKey, ServerAddress, Target),
+    RemoveTarget(ServiceKey, ServerAddress),
 }
 
 /// Returns the IP protocol number.
@@ -147,20 +147,20 @@ impl Settings {
         }
     }
 
-    fn targets(&self, pool: &Pool, is_ipv4: bool) -> BTreeMap<Place, Target> {
+    fn targets(&self, pool: &Pool, is_ipv4: bool) -> BTreeMap<ServerAddress, Target> {
         // Destination hashing maps each address to one server regardless of weight, so servers with
         // weight 0 must be left out.
         let needs_weight = self.scheduler == Scheduler::DestinationHash;
         let servers = pool.servers.iter().filter(|(place, weight)| {
             place.ip.is_ipv4() == is_ipv4 && (**weight > 0 || !needs_weight)
         });
-        let max = |place: &Place| {
+        let max = |place: &ServerAddress| {
             let server = self.servers.iter().find(|server| {
                 server.ip == place.ip && (server.port.is_none() || server.port == place.port)
             });
             server.and_then(|server| server.max).unwrap_or(0)
         };
-        let target = |(place, weight): (&Place, &u32)| {
+        let target = |(place, weight): (&ServerAddress, &u32)| {
             let forward = self.forward_to(place.ip);
             (*place, Target { forward, weight: *weight, max: max(place) })
         };
@@ -219,8 +219,8 @@ mod tests {
         )
     }
 
-    fn place(last: u8) -> Place {
-        Place { ip: [10, 0, 0, last].into(), port: Some(80) }
+    fn place(last: u8) -> ServerAddress {
+        ServerAddress { ip: [10, 0, 0, last].into(), port: Some(80) }
     }
 
     fn key() -> ServiceKey {

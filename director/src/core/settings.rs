@@ -273,7 +273,7 @@ impl Settings {
             status: from.with("status", Status::parse)?,
             digest: from.with("digest", page::digest)?,
             is_dynamic: from.is_true("dynamic")?,
-            virtual_host: from.with("virtualhost", page::site)?,
+            virtual_host: from.with("virtualhost", page::virtual_host)?,
             timing: Timing {
                 interval_ms: from.time("interval", 2000)?.max(10),
                 timeout_ms: from.time("timeout", 2000)?.max(1),
@@ -313,12 +313,12 @@ impl Settings {
                     ));
                 }
             }
-            if !self.virtuals.iter().any(|address| is_for(address, server)) {
+            if !self.virtuals.iter().any(|address| same_family(address, server)) {
                 return Err(format!("server: {name} and the virtual address are IPv4 and IPv6"));
             }
         }
         for address in &self.virtuals {
-            if !self.servers.iter().any(|server| is_for(address, server)) {
+            if !self.servers.iter().any(|server| same_family(address, server)) {
                 return Err(format!("virtual: {address} has no server of its kind (IPv4 or IPv6)"));
             }
         }
@@ -346,7 +346,7 @@ impl Settings {
     ///
     /// # Errors
     /// Returns an error that names the parameter.
-    pub fn check_use(&self, parameters: &BTreeMap<String, String>) -> Result<(), String> {
+    pub fn reject_ineffective(&self, parameters: &BTreeMap<String, String>) -> Result<(), String> {
         for name in ["interval", "timeout"] {
             if Parameters(parameters).time(name, 1)? == 0 {
                 return Err(format!("{name}: it must be longer than 0"));
@@ -370,7 +370,7 @@ impl Settings {
             VirtualAddress::Mark(_) => None,
         });
         let check = server.check.clone().or_else(|| self.check.clone());
-        let check = check.unwrap_or_else(|| Check::usual(self.protocol, port));
+        let check = check.unwrap_or_else(|| Check::default_for(self.protocol, port));
         let is_http = matches!(check, Check::Http(_));
         let has_answer = is_http || matches!(check, Check::Smtp | Check::Command(_));
         Probe {
@@ -388,7 +388,7 @@ impl Settings {
 
 /// Returns `true` if a server has the same address family as a virtual address. A firewall mark
 /// matches both families.
-pub(super) fn is_for(address: &VirtualAddress, server: &Server) -> bool {
+pub(super) fn same_family(address: &VirtualAddress, server: &Server) -> bool {
     match address {
         VirtualAddress::Socket(address) => address.is_ipv4() == server.ip.is_ipv4(),
         VirtualAddress::Mark(_) => true,

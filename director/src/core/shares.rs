@@ -2,17 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use super::Place;
+use super::ServerAddress;
 
 /// The size limit of the round-robin table in the kernel. Larger sums of weights are scaled down.
 const TURNS_MAX: u64 = 1024;
 
 /// Returns a weighted round-robin sequence. Each server appears in proportion to its weight, evenly
 /// spread over the sequence.
-pub fn turns(servers: &BTreeMap<Place, u32>) -> Vec<Place> {
-    let divisor = servers.values().fold(0, |divisor, weight| common(divisor, *weight)).max(1);
+pub fn turns(servers: &BTreeMap<ServerAddress, u32>) -> Vec<ServerAddress> {
+    let divisor = servers.values().fold(0, |divisor, weight| gcd(divisor, *weight)).max(1);
     let reduced = servers.iter().map(|(place, weight)| (*place, u64::from(weight / divisor)));
-    let reduced: Vec<(Place, u64)> = reduced.filter(|(_, weight)| *weight > 0).collect();
+    let reduced: Vec<(ServerAddress, u64)> = reduced.filter(|(_, weight)| *weight > 0).collect();
     let total: u64 = reduced.iter().map(|(_, weight)| weight).sum();
     let mut turns = Vec::new();
     for (place, weight) in reduced {
@@ -24,21 +24,21 @@ pub fn turns(servers: &BTreeMap<Place, u32>) -> Vec<Place> {
     turns.into_iter().map(|(_, place)| place).collect()
 }
 
-fn common(a: u32, b: u32) -> u32 {
-    if b == 0 { a } else { common(b, a % b) }
+fn gcd(a: u32, b: u32) -> u32 {
+    if b == 0 { a } else { gcd(b, a % b) }
 }
 
 /// Returns each server's share of the next connections, chosen to make the open connections
 /// proportional to the weights. `coming` is the number of connections expected before the next
 /// count.
 pub fn least(
-    servers: &BTreeMap<Place, u32>,
-    connections: &BTreeMap<Place, u64>,
+    servers: &BTreeMap<ServerAddress, u32>,
+    connections: &BTreeMap<ServerAddress, u64>,
     coming: u64,
-) -> BTreeMap<Place, u32> {
-    let open = |place: &Place| connections.get(place).copied().unwrap_or(0);
+) -> BTreeMap<ServerAddress, u32> {
+    let open = |place: &ServerAddress| connections.get(place).copied().unwrap_or(0);
     let live = servers.iter().filter(|(_, weight)| **weight > 0);
-    let mut live: Vec<(Place, u64, u64)> =
+    let mut live: Vec<(ServerAddress, u64, u64)> =
         live.map(|(place, weight)| (*place, u64::from(*weight), open(place))).collect();
     // Sort by ascending load. This compares `a.2 / a.1` with `b.2 / b.1` without division.
     live.sort_by(|a, b| {
@@ -56,7 +56,8 @@ pub fn least(
         }
         (weights, total, count) = (weights + weight, total + open, count + 1);
     }
-    let mut shares: BTreeMap<Place, u32> = servers.keys().map(|place| (*place, 0)).collect();
+    let mut shares: BTreeMap<ServerAddress, u32> =
+        servers.keys().map(|place| (*place, 0)).collect();
     for (place, weight, open) in &live[..count] {
         let level = u128::from(total) * u128::from(*weight) / u128::from(weights.max(1));
         let share = u64::try_from(level).unwrap_or(u64::MAX).saturating_sub(*open);
@@ -69,19 +70,20 @@ pub fn least(
 mod tests {
     use super::*;
 
-    fn place(last: u8) -> Place {
-        Place { ip: [10, 0, 0, last].into(), port: Some(80) }
+    fn place(last: u8) -> ServerAddress {
+        ServerAddress { ip: [10, 0, 0, last].into(), port: Some(80) }
     }
 
-    fn servers<T: Copy>(values: &[T]) -> BTreeMap<Place, T> {
+    fn servers<T: Copy>(values: &[T]) -> BTreeMap<ServerAddress, T> {
         (1..).zip(values).map(|(last, value)| (place(last), *value)).collect()
     }
 
     #[test]
     fn turns_are_as_many_as_the_weights_and_apart() {
         let order = |weights: &[u32]| -> Vec<u8> {
-            let last =
-                |p: Place| if let std::net::IpAddr::V4(ip) = p.ip { ip.octets()[3] } else { 0 };
+            let last = |p: ServerAddress| {
+                if let std::net::IpAddr::V4(ip) = p.ip { ip.octets()[3] } else { 0 }
+            };
             turns(&servers(weights)).into_iter().map(last).collect()
         };
         assert_eq!(order(&[100, 100]), [1, 2]);

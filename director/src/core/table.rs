@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 
-use super::settings::is_for;
+use super::settings::same_family;
 use super::{Health, Monitor, Scheduler, Settings, VirtualAddress};
 
 /// The address of a real server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Place {
+pub struct ServerAddress {
     pub ip: IpAddr,
     /// The server's port, or `None` to keep the connection's destination port.
     pub port: Option<u16>,
@@ -19,7 +19,7 @@ pub struct Place {
 pub struct Pool {
     /// The weight of each server that may have connections. A server with weight 0 gets no new
     /// clients.
-    pub servers: BTreeMap<Place, u32>,
+    pub servers: BTreeMap<ServerAddress, u32>,
     /// `true` if the total weight of the healthy servers reaches the quorum.
     pub has_quorum: bool,
     /// `true` if the first check of at least one server has not completed yet.
@@ -41,7 +41,7 @@ impl Settings {
         let mut presumed = Vec::new();
         let mut has_confirmed = false;
         let mut has_unknown = false;
-        for server in self.servers.iter().filter(|server| is_for(address, server)) {
+        for server in self.servers.iter().filter(|server| same_family(address, server)) {
             let probe = self.probe(address, server);
             let health = monitor.health(&probe);
             let is_up = matches!(health, Health::Up | Health::Presumed);
@@ -57,14 +57,14 @@ impl Settings {
                     VirtualAddress::Socket(address) => server.port.or(Some(address.port())),
                     VirtualAddress::Mark(_) => None,
                 };
-                let place = Place { ip: server.ip, port };
+                let place = ServerAddress { ip: server.ip, port };
                 servers.insert(place, weight);
                 presumed.extend((health == Health::Presumed).then_some(place));
             }
         }
         // A server may have been lost together with the previous director, so new clients go only
         // to servers that have passed a check here.
-        if has_confirmed && !self.binds_clients() {
+        if has_confirmed && !self.is_sticky() {
             servers.extend(presumed.into_iter().map(|place| (place, 0)));
         }
         let has_quorum = live >= u64::from(self.quorum.max(1));
@@ -79,7 +79,7 @@ impl Settings {
 
     /// Returns `true` if each client sticks to one server, in which case even a brief change of
     /// weights has a lasting effect.
-    fn binds_clients(&self) -> bool {
+    fn is_sticky(&self) -> bool {
         self.persistence_s.is_some()
             || matches!(
                 self.scheduler,
@@ -88,8 +88,8 @@ impl Settings {
     }
 }
 
-fn place(address: SocketAddr) -> Place {
-    Place { ip: address.ip(), port: Some(address.port()) }
+fn place(address: SocketAddr) -> ServerAddress {
+    ServerAddress { ip: address.ip(), port: Some(address.port()) }
 }
 
 #[cfg(test)]
@@ -120,7 +120,7 @@ mod tests {
             monitor.handle(Monotonic(1), Event::Checked(probe, result), &mut out);
         }
         let table = settings.table(&monitor);
-        let last = |place: &Place| match place.ip {
+        let last = |place: &ServerAddress| match place.ip {
             IpAddr::V4(ip) => ip.octets()[3],
             IpAddr::V6(_) => 0,
         };
@@ -148,7 +148,7 @@ mod tests {
             monitor.inherit(probe, was_up);
         }
         // Clients are never sent to `checkport`.
-        let at = |last: u8| Place { ip: [10, 0, 0, last].into(), port: Some(80) };
+        let at = |last: u8| ServerAddress { ip: [10, 0, 0, last].into(), port: Some(80) };
         assert_eq!(settings.table(&monitor)[address].servers, [(at(1), 1), (at(2), 1)].into());
         monitor.handle(Monotonic(1), Event::Checked(probes[0].clone(), Ok(None)), &mut Vec::new());
         assert_eq!(settings.table(&monitor)[address].servers, [(at(1), 1), (at(2), 0)].into());

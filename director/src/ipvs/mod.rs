@@ -9,21 +9,21 @@ use std::fs;
 use std::io;
 use std::path::PathBuf;
 
-use exec::files::{Keeping, replace};
+use exec::files::{FileOptions, replace};
 
-use crate::core::{Place, ServiceKey, Services, Settings, Table, steps};
+use crate::core::{ServerAddress, ServiceKey, Services, Settings, Table, steps};
 use netlink::Connection;
 pub use synchronisation::Synchronisation;
 
 /// The sysctl that ends connections to a removed server at their next packet, so that clients can
 /// reconnect.
-const END_LOST: &str = "/proc/sys/net/ipv4/vs/expire_nodest_conn";
+const EXPIRE_NODEST_CONN: &str = "/proc/sys/net/ipv4/vs/expire_nodest_conn";
 
 /// The virtual servers of one director in the kernel.
 #[derive(Debug)]
 pub(crate) struct Ipvs {
     id: String,
-    made: Services,
+    applied: Services,
 }
 
 /// Returns `true` if this kernel supports IPVS.
@@ -42,31 +42,31 @@ fn open() -> Result<Connection, String> {
 impl Ipvs {
     /// Creates the handle without changing the kernel.
     pub(crate) fn new(id: &str) -> Self {
-        Self { id: id.to_owned(), made: Services::new() }
+        Self { id: id.to_owned(), applied: Services::new() }
     }
 
     /// Updates the kernel's virtual servers to match `table`.
     pub(crate) fn apply(&mut self, settings: &Settings, table: &Table) -> Result<(), String> {
         let kernel = open()?;
-        fs::write(END_LOST, "1")
-            .map_err(|error| format!("cannot write 1 to {END_LOST}: {error}"))?;
+        fs::write(EXPIRE_NODEST_CONN, "1")
+            .map_err(|error| format!("cannot write 1 to {EXPIRE_NODEST_CONN}: {error}"))?;
         let wanted = settings.services(table);
         // Record the old and new keys first, so that all of them can be cleaned up if this process
         // dies midway.
-        let mut keys = noted(&self.id);
-        keys.extend(self.made.keys().chain(wanted.keys()));
-        note(&self.id, &keys)?;
+        let mut keys = load_keys(&self.id);
+        keys.extend(self.applied.keys().chain(wanted.keys()));
+        save_keys(&self.id, &keys)?;
         change(&kernel, &keys, &wanted)?;
-        note(&self.id, &wanted.keys().copied().collect())?;
-        self.made = wanted;
+        save_keys(&self.id, &wanted.keys().copied().collect())?;
+        self.applied = wanted;
         Ok(())
     }
 
     /// Returns `true` if the kernel's virtual servers still match the last applied ones.
-    pub(crate) fn is_there(&self) -> bool {
-        let Ok(Some(kernel)) = Connection::open() else { return self.made.is_empty() };
-        let now = tables::read(&kernel, |key| self.made.contains_key(key));
-        now.is_ok_and(|(now, _)| now == self.made)
+    pub(crate) fn is_intact(&self) -> bool {
+        let Ok(Some(kernel)) = Connection::open() else { return self.applied.is_empty() };
+        let now = tables::read(&kernel, |key| self.applied.contains_key(key));
+        now.is_ok_and(|(now, _)| now == self.applied)
     }
 }
 
@@ -77,11 +77,11 @@ fn change(
 ) -> Result<(), String> {
     let now = tables::read(kernel, |key| keys.contains(key));
     let (now, _) = now.map_err(|error| format!("the tables of IPVS cannot be read: {error}"))?;
-    steps(&now, wanted).iter().try_for_each(|step| tables::carry_out(kernel, step))
+    steps(&now, wanted).iter().try_for_each(|step| tables::apply_step(kernel, step))
 }
 
 /// Returns the current load of each real server.
-pub(crate) fn loads(settings: &Settings) -> io::Result<BTreeMap<Place, tables::Load>> {
+pub(crate) fn loads(settings: &Settings) -> io::Result<BTreeMap<ServerAddress, tables::Load>> {
     let ours =
         settings.services(&settings.virtuals.iter().map(|a| (*a, Default::default())).collect());
     match Connection::open()? {
@@ -92,7 +92,7 @@ pub(crate) fn loads(settings: &Settings) -> io::Result<BTreeMap<Place, tables::L
 
 /// Removes the virtual servers of a director, if there are any.
 pub(crate) fn remove(id: &str) -> Result<(), String> {
-    let keys = noted(id);
+    let keys = load_keys(id);
     if !keys.is_empty() {
         change(&open()?, &keys, &Services::new())?;
     }
@@ -110,13 +110,13 @@ fn path(id: &str) -> PathBuf {
     crate::service::file(id, "services")
 }
 
-fn noted(id: &str) -> BTreeSet<ServiceKey> {
+fn load_keys(id: &str) -> BTreeSet<ServiceKey> {
     let text = fs::read(path(id)).unwrap_or_default();
     serde_json::from_slice(&text).unwrap_or_default()
 }
 
-fn note(id: &str, keys: &BTreeSet<ServiceKey>) -> Result<(), String> {
+fn save_keys(id: &str, keys: &BTreeSet<ServiceKey>) -> Result<(), String> {
     let text = serde_json::to_vec(keys).unwrap_or_default();
-    let written = replace(&path(id), &text, Keeping::RUNTIME);
+    let written = replace(&path(id), &text, FileOptions::RUNTIME);
     written.map_err(|error| format!("cannot write {}: {error}", path(id).display()))
 }

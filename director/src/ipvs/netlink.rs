@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::io;
 
-use exec::netlink::{Protocol, Socket, unreadable};
+use exec::netlink::{Protocol, Socket, decode_error};
 use netlink_packet_core::{
     DecodeError, DefaultNla, Emitable, NLA_F_NESTED, NLM_F_ACK, NLM_F_DUMP, NlasIterator,
     ParseableParametrized,
@@ -73,7 +73,7 @@ fn bytes(attributes: &[DefaultNla]) -> Vec<u8> {
 pub(super) fn attributes(bytes: &[u8]) -> io::Result<Attributes> {
     let parts = NlasIterator::new(bytes);
     parts
-        .map(|part| part.map(|part| (part.kind(), part.value().to_vec())).map_err(unreadable))
+        .map(|part| part.map(|part| (part.kind(), part.value().to_vec())).map_err(decode_error))
         .collect()
 }
 
@@ -113,15 +113,20 @@ impl Connection {
 
     /// Sends a command and waits for its acknowledgement.
     pub(super) fn command(&self, command: u8, parts: &[DefaultNla]) -> io::Result<()> {
-        self.ask(command, parts, NLM_F_ACK).map(drop)
+        self.request(command, parts, NLM_F_ACK).map(drop)
     }
 
     /// Sends a dump request and returns all responses.
     pub(super) fn list(&self, command: u8, parts: &[DefaultNla]) -> io::Result<Vec<Attributes>> {
-        self.ask(command, parts, NLM_F_DUMP)
+        self.request(command, parts, NLM_F_DUMP)
     }
 
-    fn ask(&self, command: u8, parts: &[DefaultNla], flags: u16) -> io::Result<Vec<Attributes>> {
+    fn request(
+        &self,
+        command: u8,
+        parts: &[DefaultNla],
+        flags: u16,
+    ) -> io::Result<Vec<Attributes>> {
         let mut message = GenlMessage::from_payload(Payload { command, attributes: bytes(parts) });
         message.set_resolved_family_id(self.family);
         let answers = exchange(&self.socket, message, flags)?;

@@ -47,7 +47,7 @@ impl Synchronisation {
     }
 
     /// Returns an error with the reason if IPVS is not available on this kernel.
-    pub fn is_possible() -> Result<(), String> {
+    pub fn check_available() -> Result<(), String> {
         open().map(drop)
     }
 

@@ -8,7 +8,9 @@ use netlink_packet_core::DefaultNla;
 use nix::errno::Errno;
 
 use super::netlink::{Attributes, Connection, attribute, attributes, nested};
-use crate::core::{Forward, Options, Place, Rates, Service, ServiceKey, Services, Step, Target};
+use crate::core::{
+    Forward, Options, Rates, ServerAddress, Service, ServiceKey, Services, Step, Target,
+};
 
 /// The IPVS command numbers.
 mod command {
@@ -91,8 +93,8 @@ const IPV6: u16 = 10;
 pub(super) fn read(
     kernel: &Connection,
     is_ours: impl Fn(&ServiceKey) -> bool,
-) -> io::Result<(Services, BTreeMap<Place, Load>)> {
-    let (mut services, mut loads) = (Services::new(), BTreeMap::<Place, Load>::new());
+) -> io::Result<(Services, BTreeMap<ServerAddress, Load>)> {
+    let (mut services, mut loads) = (Services::new(), BTreeMap::<ServerAddress, Load>::new());
     for answer in kernel.list(command::GET_SERVICE, &[])? {
         let Some(parts) = answer.get(&SERVICE) else { continue };
         let parts = attributes(parts)?;
@@ -115,7 +117,7 @@ pub(super) fn read(
 ///
 /// # Errors
 /// Returns a message that describes what the kernel rejected.
-pub(super) fn carry_out(kernel: &Connection, step: &Step) -> Result<(), String> {
+pub(super) fn apply_step(kernel: &Connection, step: &Step) -> Result<(), String> {
     let whole = |key: &ServiceKey, options: &Options| {
         let mut parts = key_parts(key);
         parts.extend(option_parts(options, key.is_ipv4()));
@@ -245,10 +247,12 @@ fn option_parts(options: &Options, is_ipv4: bool) -> [DefaultNla; 4] {
 const METHODS: [(Forward, u32); 3] =
     [(Forward::Nat, 0), (Forward::Tunnel, 2), (Forward::Direct, 3)];
 
-fn target(parts: &Attributes, is_ipv4: bool) -> Option<(Place, Target)> {
+fn target(parts: &Attributes, is_ipv4: bool) -> Option<(ServerAddress, Target)> {
     let port = u16::from_be_bytes(short(parts, dest::PORT)?);
-    let place =
-        Place { ip: ip(parts.get(&dest::ADDR)?, is_ipv4)?, port: Some(port).filter(|p| *p > 0) };
+    let place = ServerAddress {
+        ip: ip(parts.get(&dest::ADDR)?, is_ipv4)?,
+        port: Some(port).filter(|p| *p > 0),
+    };
     let method = number(parts, dest::FWD_METHOD);
     let known = METHODS.iter().find(|(_, number)| *number == method);
     let target = Target {
@@ -261,14 +265,14 @@ fn target(parts: &Attributes, is_ipv4: bool) -> Option<(Place, Target)> {
     Some((place, target))
 }
 
-fn place_parts(place: &Place) -> [DefaultNla; 2] {
+fn place_parts(place: &ServerAddress) -> [DefaultNla; 2] {
     [
         attribute(dest::ADDR, &ip_bytes(place.ip)),
         attribute(dest::PORT, &place.port.unwrap_or(0).to_be_bytes()),
     ]
 }
 
-fn target_parts(place: &Place, target: &Target) -> Vec<DefaultNla> {
+fn target_parts(place: &ServerAddress, target: &Target) -> Vec<DefaultNla> {
     let method = METHODS.iter().find(|(forward, _)| *forward == target.forward);
     let mut parts = place_parts(place).to_vec();
     parts.extend([
@@ -317,7 +321,7 @@ mod tests {
             assert_eq!(options(&parts, key.is_ipv4()), wanted);
         }
         for (address, port) in [("10.0.0.1", Some(80)), ("fd00::2", None)] {
-            let place = Place { ip: address.parse().unwrap(), port };
+            let place = ServerAddress { ip: address.parse().unwrap(), port };
             let wanted = Target { forward: Forward::Tunnel, weight: 3, max: 9 };
             let parts = again(&target_parts(&place, &wanted));
             assert_eq!(target(&parts, place.ip.is_ipv4()), Some((place, wanted)));

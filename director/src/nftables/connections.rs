@@ -14,7 +14,7 @@ use netlink_packet_netfilter::{
     NetfilterHeader, NetfilterMessage, NetfilterMessageInner, NetfilterProtoFamily,
 };
 
-use crate::core::{Place, Settings, VirtualAddress, protocol_number};
+use crate::core::{ServerAddress, Settings, VirtualAddress, protocol_number};
 
 /// The conntrack state of an established TCP connection.
 const ESTABLISHED: u8 = 3;
@@ -37,9 +37,11 @@ struct Connection {
 }
 
 /// Counts the open connections of each server.
-pub(crate) fn count(settings: &Settings) -> io::Result<BTreeMap<Place, u64>> {
+pub(crate) fn count(settings: &Settings) -> io::Result<BTreeMap<ServerAddress, u64>> {
     let mut counts = BTreeMap::new();
-    for connection in ours(settings)?.into_iter().filter(|connection| connection.is_open) {
+    for connection in
+        director_connections(settings)?.into_iter().filter(|connection| connection.is_open)
+    {
         *counts.entry(place(connection.server)).or_default() += 1;
     }
     Ok(counts)
@@ -47,13 +49,13 @@ pub(crate) fn count(settings: &Settings) -> io::Result<BTreeMap<Place, u64>> {
 
 /// Deletes the connections to removed servers, whose clients would otherwise wait for a response in
 /// vain.
-pub(crate) fn end(settings: &Settings, gone: &[Place]) -> io::Result<()> {
+pub(crate) fn close_connections(settings: &Settings, gone: &[ServerAddress]) -> io::Result<()> {
     let is_gone = |server: SocketAddr| {
         gone.iter()
             .any(|gone| gone.ip == server.ip() && gone.port.is_none_or(|p| p == server.port()))
     };
     let kernel = Socket::open(Protocol::NetlinkNetFilter)?;
-    for connection in ours(settings)?.into_iter().filter(|c| is_gone(c.server)) {
+    for connection in director_connections(settings)?.into_iter().filter(|c| is_gone(c.server)) {
         let message =
             ConntrackMessage::Delete(vec![ConntrackAttribute::CtaTupleOrig(connection.key)]);
         // Errors are ignored because the connection may have closed in the meantime.
@@ -66,13 +68,13 @@ pub(crate) fn end(settings: &Settings, gone: &[Place]) -> io::Result<()> {
     Ok(())
 }
 
-fn place(server: SocketAddr) -> Place {
-    Place { ip: server.ip(), port: Some(server.port()) }
+fn place(server: SocketAddr) -> ServerAddress {
+    ServerAddress { ip: server.ip(), port: Some(server.port()) }
 }
 
 /// Returns the connections to the director's virtual addresses. Connections balanced by firewall
 /// mark are identified by their real server.
-fn ours(settings: &Settings) -> io::Result<Vec<Connection>> {
+fn director_connections(settings: &Settings) -> io::Result<Vec<Connection>> {
     let protocol = protocol_number(settings.protocol);
     let is_ours = |connection: &Connection| {
         connection.protocol == protocol

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::networks::Networks;
-use super::rules::{FAMILIES, List, Rules};
+use super::rules::{FAMILIES, Rules, StickySet};
 use crate::core::{Settings, Table, VirtualAddress};
 
 /// The idle time in seconds after which a connection is no longer bound to its server.
@@ -45,7 +45,7 @@ pub(super) fn rules(
         }
         let family = FAMILIES[usize::from(to.is_ipv6())];
         let word = family.word;
-        let connections = List {
+        let connections = StickySet {
             letter: 'k',
             kind: format!("{} . inet_service", family.kind()),
             key: format!("{word} saddr . {protocol} sport"),
@@ -71,10 +71,10 @@ pub(super) fn rules(
 
 #[cfg(test)]
 mod tests {
-    use super::super::networks::Assigned;
+    use super::super::networks::InterfaceAddress;
     use super::*;
-    use crate::core::Place;
     use crate::core::Pool;
+    use crate::core::ServerAddress;
 
     fn script(options: &[(&str, &str)], servers: &[&str]) -> Result<String, String> {
         let all =
@@ -82,12 +82,15 @@ mod tests {
         let pairs = all.iter().chain(options);
         let pairs = pairs.map(|(name, value)| ((*name).into(), (*value).into())).collect();
         let settings = Settings::parse(&pairs).unwrap();
-        let place = |ip: &&str| (Place { ip: ip.parse().unwrap(), port: Some(80) }, 1);
+        let place = |ip: &&str| (ServerAddress { ip: ip.parse().unwrap(), port: Some(80) }, 1);
         let servers = servers.iter().map(place).collect();
         let table =
             [(settings.virtuals[0], Pool { servers, has_quorum: true, has_unknown: false })].into();
-        let own =
-            |ip: &str| Assigned { interface: "eth0".into(), ip: ip.parse().unwrap(), prefix: 24 };
+        let own = |ip: &str| InterfaceAddress {
+            interface: "eth0".into(),
+            ip: ip.parse().unwrap(),
+            prefix: 24,
+        };
         let networks = Networks(vec![own("10.0.0.7")]);
         Ok(rules(&settings, &table, &networks)?.script("netdev t", None))
     }

@@ -14,10 +14,10 @@ use tokio::io::AsyncWriteExt as _;
 use tokio::process::Command;
 
 use crate::core::{Forward, Settings, Table};
-pub(crate) use connections::{count, end};
+pub(crate) use connections::{close_connections, count};
 pub(crate) use firewall::blocking_chain;
 use networks::Networks;
-pub(crate) use rules::safe;
+pub(crate) use rules::sanitize_name;
 use rules::{FAMILIES, Family, Rules};
 
 /// The table family for direct routing, which sees packets before the routing decision.
@@ -30,14 +30,14 @@ const NOT_INSTALLED: &str = "`nft` is not installed on this node; install the pa
 pub(crate) struct Nftables {
     name: String,
     /// The applied rules of each table family.
-    made: BTreeMap<&'static str, Rules>,
+    applied: BTreeMap<&'static str, Rules>,
 }
 
 impl Nftables {
     /// Creates the handle without changing the kernel. The director's id becomes part of the table
     /// name.
     pub(crate) fn new(id: &str) -> Self {
-        Self { name: format!("systole_{}", safe(id)), made: BTreeMap::new() }
+        Self { name: format!("systole_{}", sanitize_name(id)), applied: BTreeMap::new() }
     }
 
     /// Updates the kernel's rules to match `table`.
@@ -46,22 +46,22 @@ impl Nftables {
         let wanted = wanted(settings, table)?;
         for (family, rules) in &wanted {
             let name = format!("{family} {}", self.name);
-            script.push_str(&rules.script(&name, self.made.get(family)));
+            script.push_str(&rules.script(&name, self.applied.get(family)));
         }
-        for family in self.made.keys().filter(|family| !wanted.contains_key(*family)) {
+        for family in self.applied.keys().filter(|family| !wanted.contains_key(*family)) {
             script.push_str(&format!("delete table {family} {}\n", self.name));
         }
         if !script.is_empty() {
             run(&script).await?;
         }
-        self.made = wanted;
+        self.applied = wanted;
         Ok(())
     }
 
     /// Returns `true` if the kernel still has all applied rules. Other programs can flush a chain,
     /// a table or the whole ruleset.
-    pub(crate) async fn is_there(&self) -> bool {
-        for (family, rules) in &self.made {
+    pub(crate) async fn is_intact(&self) -> bool {
+        for (family, rules) in &self.applied {
             let listed = list(&["table", family, &self.name]).await.unwrap_or_default();
             if !rules.are_in(&listing::chains(&listed)) {
                 return false;
@@ -106,8 +106,8 @@ async fn list(words: &[&str]) -> Option<String> {
 
 /// Checks that this host has `nft`.
 pub(crate) fn check_installed() -> Result<(), String> {
-    let is_there = std::env::split_paths(&path()).any(|directory| directory.join("nft").is_file());
-    if is_there { Ok(()) } else { Err(NOT_INSTALLED.to_owned()) }
+    let is_intact = std::env::split_paths(&path()).any(|directory| directory.join("nft").is_file());
+    if is_intact { Ok(()) } else { Err(NOT_INSTALLED.to_owned()) }
 }
 
 /// Runs a script with `nft`, which applies it atomically.
@@ -129,11 +129,11 @@ async fn run(script: &str) -> Result<(), String> {
         // If `nft` has already exited, its stderr gives the reason.
         let _unread = input.write_all(script.as_bytes()).await;
     }
-    let said = child.wait_with_output().await.map_err(failed)?;
-    if said.status.success() {
+    let output = child.wait_with_output().await.map_err(failed)?;
+    if output.status.success() {
         return Ok(());
     }
-    let text = String::from_utf8_lossy(&said.stderr);
+    let text = String::from_utf8_lossy(&output.stderr);
     Err(format!("nft refuses the rules: {}", text.lines().next().unwrap_or("it says nothing")))
 }
 

@@ -7,7 +7,7 @@ use nix::sys::socket::SockaddrStorage;
 
 /// An address of this node.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Assigned {
+pub(super) struct InterfaceAddress {
     pub(super) interface: String,
     pub(super) ip: IpAddr,
     /// The prefix length of the network.
@@ -16,14 +16,18 @@ pub(super) struct Assigned {
 
 /// All addresses of this node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Networks(pub(super) Vec<Assigned>);
+pub(super) struct Networks(pub(super) Vec<InterfaceAddress>);
 
 impl Networks {
     /// Reads this node's addresses from the kernel.
     pub(super) fn of_this_node() -> io::Result<Self> {
         let known = nix::ifaddrs::getifaddrs()?.filter_map(|one| {
             let (ip, mask) = (address(one.address.as_ref())?, address(one.netmask.as_ref())?);
-            Some(Assigned { interface: one.interface_name, ip, prefix: bits(mask).count_ones() })
+            Some(InterfaceAddress {
+                interface: one.interface_name,
+                ip,
+                prefix: bits(mask).count_ones(),
+            })
         });
         Ok(Self(known.collect()))
     }
@@ -35,7 +39,7 @@ impl Networks {
 
     /// Returns the interface of the most specific attached network that contains `ip`.
     pub(super) fn interface_to(&self, ip: IpAddr) -> Option<&str> {
-        let has = |assigned: &&Assigned| {
+        let has = |assigned: &&InterfaceAddress| {
             let width = if ip.is_ipv4() { 32 } else { 128 };
             let other = width - assigned.prefix.min(width);
             let network = |ip| bits(ip).checked_shr(other).unwrap_or(0);
@@ -67,7 +71,7 @@ mod tests {
 
     #[test]
     fn a_neighbour_is_reached_by_the_smallest_network_that_has_it() {
-        let assigned = |interface: &str, ip: &str, prefix| Assigned {
+        let assigned = |interface: &str, ip: &str, prefix| InterfaceAddress {
             interface: interface.to_owned(),
             ip: ip.parse().unwrap(),
             prefix,
@@ -90,7 +94,8 @@ mod tests {
     #[test]
     fn this_node_has_its_loopback_address() {
         let networks = Networks::of_this_node().unwrap();
-        let is_loopback = |assigned: &Assigned| assigned.ip.is_loopback() && assigned.prefix >= 8;
+        let is_loopback =
+            |assigned: &InterfaceAddress| assigned.ip.is_loopback() && assigned.prefix >= 8;
         assert!(networks.0.iter().any(is_loopback), "{networks:?}");
     }
 }

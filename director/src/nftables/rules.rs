@@ -6,7 +6,9 @@ use std::fmt::Write as _;
 use std::net::SocketAddr;
 
 use super::listing::Chain;
-use crate::core::{Forward, Place, Pool, Scheduler, Settings, Table, VirtualAddress, turns};
+use crate::core::{
+    Forward, Pool, Scheduler, ServerAddress, Settings, Table, VirtualAddress, turns,
+};
 
 /// A fixed hash seed, so that all directors choose the same server for a client.
 const SEED: &str = "0x5f3759df";
@@ -44,7 +46,7 @@ impl Family {
 /// The definition of a per-server set that sends a packet to the same server as earlier packets
 /// with the same key.
 #[derive(Clone, Debug)]
-pub(super) struct List {
+pub(super) struct StickySet {
     /// The prefix of the set names.
     pub(super) letter: char,
     /// The nftables type of the elements.
@@ -57,7 +59,7 @@ pub(super) struct List {
 
 /// Converts a text to an nftables identifier by replacing all characters except ASCII letters,
 /// digits and dots with underscores.
-pub(crate) fn safe(text: &str) -> String {
+pub(crate) fn sanitize_name(text: &str) -> String {
     text.chars().map(|c| if c.is_ascii_alphanumeric() || c == '.' { c } else { '_' }).collect()
 }
 
@@ -96,7 +98,7 @@ impl Rules {
     fn add(&mut self, settings: &Settings, address: &VirtualAddress, pool: &Pool, family: Family) {
         let word = family.word;
         let protocol = settings.protocol;
-        let name = safe(&format!("{protocol}_{address}"));
+        let name = sanitize_name(&format!("{protocol}_{address}"));
         let (packet, connection) = match address {
             VirtualAddress::Socket(to) => {
                 let (ip, port) = (to.ip(), to.port());
@@ -136,34 +138,34 @@ impl Rules {
         address: &VirtualAddress,
         pool: &Pool,
         family: Family,
-        connections: Option<List>,
-        deliver: impl Fn(&Place) -> String,
+        connections: Option<StickySet>,
+        deliver: impl Fn(&ServerAddress) -> String,
     ) -> String {
         let Family { word, is_ipv4 } = family;
-        let name = safe(&format!("{}_{address}", settings.protocol));
+        let name = sanitize_name(&format!("{}_{address}", settings.protocol));
         let virtual_chain = format!("v_{name}");
         self.chains.insert(virtual_chain.clone(), (String::new(), Vec::new()));
         let client = match settings.granularity.filter(|mask| mask.is_ipv4() == is_ipv4) {
             Some(mask) => format!("{word} saddr & {mask}"),
             None => format!("{word} saddr"),
         };
-        let servers: BTreeMap<Place, u32> = pool
+        let servers: BTreeMap<ServerAddress, u32> = pool
             .servers
             .iter()
             .filter(|(place, _)| place.ip.is_ipv4() == is_ipv4)
             .map(|(place, weight)| (*place, *weight))
             .collect();
-        let server = |place: &Place| {
+        let server = |place: &ServerAddress| {
             let port = place.port.map(|port| format!("_{port}")).unwrap_or_default();
-            safe(&format!("{name}_to_{}{port}", place.ip))
+            sanitize_name(&format!("{name}_to_{}{port}", place.ip))
         };
-        let clients = settings.persistence_s.map(|seconds| List {
+        let clients = settings.persistence_s.map(|seconds| StickySet {
             letter: 'c',
             kind: family.kind().to_owned(),
             key: client.clone(),
             seconds,
         });
-        for List { letter, kind, key, seconds } in connections.into_iter().chain(clients) {
+        for StickySet { letter, kind, key, seconds } in connections.into_iter().chain(clients) {
             for place in servers.keys() {
                 let server = server(place);
                 let (chain, list) = (format!("s_{server}"), format!("{letter}_{server}"));
@@ -208,7 +210,7 @@ impl Rules {
     pub(super) fn script(&self, table: &str, former: Option<&Self>) -> String {
         let empty = Self::default();
         let mut text = String::new();
-        let mut say = |line: std::fmt::Arguments<'_>| {
+        let mut emit = |line: std::fmt::Arguments<'_>| {
             // Writing to a `String` cannot fail.
             let _infallible = writeln!(text, "{line}");
         };
@@ -220,38 +222,38 @@ impl Rules {
         // The hook of a chain cannot be changed, so the whole table is recreated in that case.
         let former = former.filter(|former| !is_elsewhere(former));
         if former.is_none() {
-            say(format_args!("add table {table}\ndelete table {table}\nadd table {table}"));
+            emit(format_args!("add table {table}\ndelete table {table}\nadd table {table}"));
         }
         let former = former.unwrap_or(&empty);
         for (name, kind) in self.sets.iter().filter(|(name, _)| !former.sets.contains_key(*name)) {
-            say(format_args!("add set {table} {name} {kind}"));
+            emit(format_args!("add set {table} {name} {kind}"));
         }
         for (name, (hook, _)) in &self.chains {
             if !former.chains.contains_key(name) {
-                say(format_args!("add chain {table} {name} {hook}"));
+                emit(format_args!("add chain {table} {name} {hook}"));
             }
         }
         let differs = |name: &String| former.chains.get(name) != self.chains.get(name);
         for name in former.chains.keys().filter(|name| differs(name)) {
-            say(format_args!("flush chain {table} {name}"));
+            emit(format_args!("flush chain {table} {name}"));
         }
         for (name, (_, rules)) in self.chains.iter().filter(|(name, _)| differs(name)) {
             for rule in rules {
-                say(format_args!("add rule {table} {name} {rule}"));
+                emit(format_args!("add rule {table} {name} {rule}"));
             }
         }
         for name in former.chains.keys().filter(|name| !self.chains.contains_key(*name)) {
-            say(format_args!("delete chain {table} {name}"));
+            emit(format_args!("delete chain {table} {name}"));
         }
         for name in former.sets.keys().filter(|name| !self.sets.contains_key(*name)) {
-            say(format_args!("delete set {table} {name}"));
+            emit(format_args!("delete set {table} {name}"));
         }
         text
     }
 }
 
 /// Returns the statement that translates the destination.
-fn target(place: &Place) -> String {
+fn target(place: &ServerAddress) -> String {
     match (place.ip, place.port) {
         // DNAT cannot send external packets to a loopback address.
         (ip, Some(port)) if ip.is_loopback() => format!("redirect to :{port}"),
@@ -271,7 +273,7 @@ mod tests {
         let pairs = all.iter().chain(options);
         let pairs = pairs.map(|(name, value)| ((*name).into(), (*value).into())).collect();
         let settings = Settings::parse(&pairs).unwrap();
-        let place = |last: u8| Place { ip: [10, 0, 0, last].into(), port: Some(80) };
+        let place = |last: u8| ServerAddress { ip: [10, 0, 0, last].into(), port: Some(80) };
         let servers = weights.iter().map(|(last, weight)| (place(*last), *weight)).collect();
         let table =
             [(settings.virtuals[0], Pool { servers, has_quorum: true, has_unknown: false })].into();
@@ -302,7 +304,7 @@ mod tests {
 
     #[test]
     fn a_server_on_the_director_itself_is_reached_by_its_own_address() {
-        let place = |ip: &str, port| Place { ip: ip.parse().unwrap(), port };
+        let place = |ip: &str, port| ServerAddress { ip: ip.parse().unwrap(), port };
         assert_eq!(target(&place("127.0.0.1", Some(81))), "redirect to :81");
         assert_eq!(target(&place("fd00::1", Some(81))), "dnat to [fd00::1]:81");
         assert_eq!(target(&place("fd00::1", None)), "dnat to fd00::1");

@@ -7,13 +7,13 @@ use std::io::{BufRead as _, BufReader, Write as _};
 use std::os::unix::process::CommandExt as _;
 use std::process::{Command, Stdio};
 
-use super::control::{Asked, Question, ask, kill, socket};
+use super::control::{ControlRequest, RequestOutcome, kill, send_request, socket};
 use crate::core::{Balancer, Settings};
 use crate::{kernel, nftables};
 
 /// An error from an action of the director's resource agent.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Refusal {
+pub enum DirectorError {
     /// The parameters are invalid or unsupported.
     Parameters(String),
     /// The action failed on this host.
@@ -24,9 +24,9 @@ pub enum Refusal {
 ///
 /// # Errors
 /// Returns an error if a parameter is invalid or no host could support it.
-pub fn settings(parameters: &BTreeMap<String, String>) -> Result<Settings, Refusal> {
-    let settings = Settings::parse(parameters).map_err(Refusal::Parameters)?;
-    settings.balancer(true).map_err(Refusal::Parameters)?;
+pub fn settings(parameters: &BTreeMap<String, String>) -> Result<Settings, DirectorError> {
+    let settings = Settings::parse(parameters).map_err(DirectorError::Parameters)?;
+    settings.balancer(true).map_err(DirectorError::Parameters)?;
     Ok(settings)
 }
 
@@ -34,9 +34,9 @@ pub fn settings(parameters: &BTreeMap<String, String>) -> Result<Settings, Refus
 ///
 /// # Errors
 /// Returns an error if a parameter is invalid, has no effect, or no host could support it.
-pub fn validate(parameters: &BTreeMap<String, String>) -> Result<Settings, Refusal> {
+pub fn validate(parameters: &BTreeMap<String, String>) -> Result<Settings, DirectorError> {
     let settings = settings(parameters)?;
-    settings.check_use(parameters).map_err(Refusal::Parameters)?;
+    settings.reject_ineffective(parameters).map_err(DirectorError::Parameters)?;
     Ok(settings)
 }
 
@@ -44,18 +44,18 @@ pub fn validate(parameters: &BTreeMap<String, String>) -> Result<Settings, Refus
 ///
 /// # Errors
 /// Returns an error if a parameter is invalid or this host does not support it.
-pub fn validate_here(parameters: &BTreeMap<String, String>) -> Result<Settings, Refusal> {
+pub fn validate_here(parameters: &BTreeMap<String, String>) -> Result<Settings, DirectorError> {
     let settings = validate(parameters)?;
-    if kernel::balancer(&settings).map_err(Refusal::Parameters)? == Balancer::Nftables {
-        nftables::check_installed().map_err(Refusal::Parameters)?;
+    if kernel::balancer(&settings).map_err(DirectorError::Parameters)? == Balancer::Nftables {
+        nftables::check_installed().map_err(DirectorError::Parameters)?;
     }
     Ok(settings)
 }
 
 /// Parses the parameters and checks that this host's kernel supports them.
-fn settings_here(parameters: &BTreeMap<String, String>) -> Result<Settings, Refusal> {
+fn settings_here(parameters: &BTreeMap<String, String>) -> Result<Settings, DirectorError> {
     let settings = settings(parameters)?;
-    kernel::balancer(&settings).map_err(Refusal::Parameters)?;
+    kernel::balancer(&settings).map_err(DirectorError::Parameters)?;
     Ok(settings)
 }
 
@@ -68,12 +68,12 @@ pub fn start(
     id: &str,
     parameters: &BTreeMap<String, String>,
     command: &[&str],
-) -> Result<(), Refusal> {
+) -> Result<(), DirectorError> {
     settings_here(parameters)?;
-    match ask(id, &Question::Status) {
-        Asked::Answered(_) => return change(id, parameters),
-        Asked::Absent => {}
-        Asked::Silent(_) => stop(id)?,
+    match send_request(id, &ControlRequest::Status) {
+        RequestOutcome::Responded(_) => return change(id, parameters),
+        RequestOutcome::Absent => {}
+        RequestOutcome::Failed(_) => stop(id)?,
     }
     let text = serde_json::to_string(parameters).unwrap_or_default();
     let mut child = Command::new("/proc/self/exe")
@@ -84,39 +84,41 @@ pub fn start(
         .stderr(Stdio::null())
         .process_group(0)
         .spawn()
-        .map_err(|error| Refusal::Failure(format!("the checks cannot be started: {error}")))?;
+        .map_err(|error| {
+            DirectorError::Failure(format!("the checks cannot be started: {error}"))
+        })?;
     // The parameters go through stdin. On the command line, they could match a health check that
     // searches for a process.
     if let Some(mut input) = child.stdin.take() {
         // If the process has already exited, its output gives the reason.
         let _unread = input.write_all(text.as_bytes());
     }
-    let mut said = String::new();
+    let mut first_line = String::new();
     if let Some(output) = child.stdout.take() {
         // A read error leaves the line empty, which counts as a failure.
-        let _length = BufReader::new(output).read_line(&mut said).unwrap_or(0);
+        let _length = BufReader::new(output).read_line(&mut first_line).unwrap_or(0);
     }
-    match said.trim() {
+    match first_line.trim() {
         "ready" => Ok(()),
         why => {
             stop(id)?;
             let why =
                 if why.is_empty() { "the process that checks servers ended at once" } else { why };
-            Err(Refusal::Failure(why.to_owned()))
+            Err(DirectorError::Failure(why.to_owned()))
         }
     }
 }
 
 /// Checks that a director is working. The director restores any kernel state that another program
 /// has removed.
-pub fn check(id: &str) -> Asked<()> {
-    match ask(id, &Question::Check) {
-        Asked::Answered(answer) => match answer.trouble {
-            None => Asked::Answered(()),
-            Some(why) => Asked::Silent(why),
+pub fn check(id: &str) -> RequestOutcome<()> {
+    match send_request(id, &ControlRequest::Check) {
+        RequestOutcome::Responded(answer) => match answer.trouble {
+            None => RequestOutcome::Responded(()),
+            Some(why) => RequestOutcome::Failed(why),
         },
-        Asked::Absent => Asked::Absent,
-        Asked::Silent(why) => Asked::Silent(why),
+        RequestOutcome::Absent => RequestOutcome::Absent,
+        RequestOutcome::Failed(why) => RequestOutcome::Failed(why),
     }
 }
 
@@ -124,12 +126,14 @@ pub fn check(id: &str) -> Asked<()> {
 ///
 /// # Errors
 /// Returns an error if the director is not running or rejects the parameters.
-pub fn change(id: &str, parameters: &BTreeMap<String, String>) -> Result<(), Refusal> {
+pub fn change(id: &str, parameters: &BTreeMap<String, String>) -> Result<(), DirectorError> {
     settings_here(parameters)?;
-    match ask(id, &Question::Change(parameters.clone())) {
-        Asked::Answered(answer) => answer.trouble.map_or(Ok(()), |why| Err(Refusal::Failure(why))),
-        Asked::Absent => Err(Refusal::Failure("it does not run".to_owned())),
-        Asked::Silent(why) => Err(Refusal::Failure(why)),
+    match send_request(id, &ControlRequest::Change(parameters.clone())) {
+        RequestOutcome::Responded(answer) => {
+            answer.trouble.map_or(Ok(()), |why| Err(DirectorError::Failure(why)))
+        }
+        RequestOutcome::Absent => Err(DirectorError::Failure("it does not run".to_owned())),
+        RequestOutcome::Failed(why) => Err(DirectorError::Failure(why)),
     }
 }
 
@@ -137,17 +141,17 @@ pub fn change(id: &str, parameters: &BTreeMap<String, String>) -> Result<(), Ref
 ///
 /// # Errors
 /// Returns an error if the kernel state or the control socket cannot be removed.
-pub fn stop(id: &str) -> Result<(), Refusal> {
+pub fn stop(id: &str) -> Result<(), DirectorError> {
     let path = socket(id);
-    if matches!(ask(id, &Question::Stop), Asked::Silent(_)) {
+    if matches!(send_request(id, &ControlRequest::Stop), RequestOutcome::Failed(_)) {
         kill(id);
     }
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    let runtime = runtime.map_err(|error| Refusal::Failure(error.to_string()))?;
-    runtime.block_on(kernel::remove(id)).map_err(Refusal::Failure)?;
+    let runtime = runtime.map_err(|error| DirectorError::Failure(error.to_string()))?;
+    runtime.block_on(kernel::remove(id)).map_err(DirectorError::Failure)?;
     match fs::remove_file(&path) {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
-            Err(Refusal::Failure(format!("cannot remove {}: {error}", path.display())))
+            Err(DirectorError::Failure(format!("cannot remove {}: {error}", path.display())))
         }
         _ => Ok(()),
     }

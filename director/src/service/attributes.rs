@@ -11,7 +11,7 @@ use tokio::task::JoinHandle;
 
 /// The timeout for removing the attributes on stop. A cluster that is shutting down may no longer
 /// accept updates, and then discards the attributes anyway.
-const PATIENCE: Duration = Duration::from_secs(5);
+const CLEANUP_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A queue that updates node attributes in order, so that the newest value wins.
 #[derive(Debug)]
@@ -24,7 +24,11 @@ pub(super) struct Attributes {
 impl Attributes {
     pub(super) fn new() -> Self {
         let (changes, coming) = mpsc::unbounded_channel();
-        Self { changes: Some(changes), task: tokio::spawn(carry_out(coming)), set: BTreeSet::new() }
+        Self {
+            changes: Some(changes),
+            task: tokio::spawn(apply_changes(coming)),
+            set: BTreeSet::new(),
+        }
     }
 
     pub(super) fn set(&mut self, name: String, value: String) {
@@ -53,11 +57,11 @@ impl Attributes {
         self.changes = None;
         // After a timeout, leftover attributes are overwritten by the next director or discarded
         // when the cluster stops.
-        let _late = tokio::time::timeout(PATIENCE, &mut self.task).await;
+        let _late = tokio::time::timeout(CLEANUP_TIMEOUT, &mut self.task).await;
     }
 }
 
-async fn carry_out(mut changes: mpsc::UnboundedReceiver<(String, Option<String>)>) {
+async fn apply_changes(mut changes: mpsc::UnboundedReceiver<(String, Option<String>)>) {
     while let Some((name, value)) = changes.recv().await {
         let mut command = Command::new("/proc/self/exe");
         command.args(["attrd_updater", "-n", &name]);

@@ -14,16 +14,16 @@ use nix::unistd::Pid;
 use serde::{Deserialize, Serialize};
 
 use super::Server;
-use crate::nftables::safe;
+use crate::nftables::sanitize_name;
 
 /// The timeout of a request. The director responds between two steps of its loop, and no step takes
 /// longer than this.
-const PATIENCE: Duration = Duration::from_secs(15);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// A request on a director's control socket.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub(super) enum Question {
+pub(super) enum ControlRequest {
     /// Return the states of the real servers.
     Status,
     /// Verify the kernel state and repair it if necessary.
@@ -36,7 +36,7 @@ pub(super) enum Question {
 
 /// A response on a director's control socket.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Answer {
+pub(super) struct ControlResponse {
     /// The real servers.
     #[serde(default)]
     pub(super) servers: Vec<Server>,
@@ -47,39 +47,41 @@ pub(super) struct Answer {
 
 /// The outcome of a request to a director.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Asked<T> {
+pub enum RequestOutcome<T> {
     /// The director responded.
-    Answered(T),
+    Responded(T),
     /// No director was started on this host, or it was stopped.
     Absent,
     /// The director was started, but did not respond or reported an error.
-    Silent(String),
+    Failed(String),
 }
 
 /// Returns the path of a director's runtime file with the extension `kind`.
 pub(crate) fn file(id: &str, kind: &str) -> PathBuf {
     let paths = Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE));
-    paths.run_dir().join(format!("director-{}.{kind}", safe(id)))
+    paths.run_dir().join(format!("director-{}.{kind}", sanitize_name(id)))
 }
 
 pub(super) fn socket(id: &str) -> PathBuf {
     file(id, "sock")
 }
 
-pub(super) fn ask(id: &str, question: &Question) -> Asked<Answer> {
+pub(super) fn send_request(id: &str, request: &ControlRequest) -> RequestOutcome<ControlResponse> {
     let path = socket(id);
     let stream = match UnixStream::connect(&path) {
         Ok(stream) => stream,
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Asked::Absent,
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return RequestOutcome::Absent,
         Err(error) => {
-            return Asked::Silent(format!("the process that checks servers is gone: {error}"));
+            return RequestOutcome::Failed(format!(
+                "the process that checks servers is gone: {error}"
+            ));
         }
     };
-    match talk(&stream, question) {
-        Ok(answer) => Asked::Answered(answer),
-        Err(error) => {
-            Asked::Silent(format!("the process that checks servers does not answer: {error}"))
-        }
+    match exchange(&stream, request) {
+        Ok(answer) => RequestOutcome::Responded(answer),
+        Err(error) => RequestOutcome::Failed(format!(
+            "the process that checks servers does not answer: {error}"
+        )),
     }
 }
 
@@ -92,10 +94,10 @@ pub(super) fn kill(id: &str) {
     }
 }
 
-fn talk(mut stream: &UnixStream, question: &Question) -> io::Result<Answer> {
-    stream.set_read_timeout(Some(PATIENCE))?;
-    stream.set_write_timeout(Some(PATIENCE))?;
-    let mut line = serde_json::to_vec(question)?;
+fn exchange(mut stream: &UnixStream, request: &ControlRequest) -> io::Result<ControlResponse> {
+    stream.set_read_timeout(Some(REQUEST_TIMEOUT))?;
+    stream.set_write_timeout(Some(REQUEST_TIMEOUT))?;
+    let mut line = serde_json::to_vec(request)?;
     line.push(b'\n');
     stream.write_all(&line)?;
     let mut answer = String::new();
@@ -104,10 +106,10 @@ fn talk(mut stream: &UnixStream, question: &Question) -> io::Result<Answer> {
 }
 
 /// Returns the real servers of a director on this host.
-pub fn status(id: &str) -> Asked<Vec<Server>> {
-    match ask(id, &Question::Status) {
-        Asked::Answered(answer) => Asked::Answered(answer.servers),
-        Asked::Absent => Asked::Absent,
-        Asked::Silent(why) => Asked::Silent(why),
+pub fn status(id: &str) -> RequestOutcome<Vec<Server>> {
+    match send_request(id, &ControlRequest::Status) {
+        RequestOutcome::Responded(answer) => RequestOutcome::Responded(answer.servers),
+        RequestOutcome::Absent => RequestOutcome::Absent,
+        RequestOutcome::Failed(why) => RequestOutcome::Failed(why),
     }
 }

@@ -8,9 +8,9 @@ mod handover;
 mod run;
 mod state;
 
-pub use agent::{Refusal, change, check, settings, start, stop, validate, validate_here};
+pub use agent::{DirectorError, change, check, settings, start, stop, validate, validate_here};
 pub(crate) use control::file;
-pub use control::{Asked, status};
+pub use control::{RequestOutcome, status};
 pub use handover::published_states;
 pub use run::main;
 pub use state::{ATTRIBUTE, FIREWALL_REMEDY, Server, State, firewall_attribute};

@@ -14,25 +14,25 @@ use tokio::sync::mpsc;
 use tokio::time::MissedTickBehavior;
 
 use super::attributes::Attributes;
-use super::control::{Answer, Question, socket};
+use super::control::{ControlRequest, ControlResponse, socket};
 use super::handover::{Handover, Inherited};
 use super::{FIREWALL_REMEDY, Server, State, firewall_attribute};
-use crate::asking::{self, Asker};
+use crate::checks::{self, Checker};
 use crate::core::{
-    Answer as Checked, Change, Check, Effect, Event, Health, Monitor, Place, Pool, Probe, Rates,
-    Scheduler, Settings, Table, least,
+    Change, Check, CheckOutcome as Checked, Effect, Event, Health, Monitor, Pool, Probe, Rates,
+    Scheduler, ServerAddress, Settings, Table, least,
 };
 use crate::kernel::Kernel;
 
 /// The interval at which connections are counted for the least-connection schedulers.
-const COUNTING: Duration = Duration::from_secs(1);
+const COUNT_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The open file limit to request. Each running check needs up to two descriptors, so the default
 /// of 1,024 is too low for the maximum number of servers.
-const FILES: u64 = 16_384;
+const OPEN_FILES_MAX: u64 = 16_384;
 
 /// The number of TCP checks that one task runs as a batch.
-const TOGETHER: usize = 256;
+const TCP_BATCH_SIZE: usize = 256;
 
 /// The reason shown for a server that was inherited as down, until its first check completes.
 const INHERITED: &str = "it was down under the previous director";
@@ -41,7 +41,7 @@ const INHERITED: &str = "it was down under the previous director";
 const RETURNING: &str = "it answers, and gets clients at";
 
 /// The delay before retrying a kernel update that failed.
-const AGAIN: Duration = Duration::from_secs(2);
+const RETRY_DELAY: Duration = Duration::from_secs(2);
 
 /// Runs a director. Takes its id as the only argument and its parameters as JSON on stdin. Prints
 /// `ready` or an error message to stdout.
@@ -50,10 +50,10 @@ pub fn main(arguments: &[OsString]) -> ExitCode {
     exec::daemon::begin(c"director");
     if let Ok((_, most)) = getrlimit(Resource::RLIMIT_NOFILE) {
         // A failure is ignored, because the limit only matters if many servers time out at once.
-        let _refused = setrlimit(Resource::RLIMIT_NOFILE, most.min(FILES), most);
+        let _refused = setrlimit(Resource::RLIMIT_NOFILE, most.min(OPEN_FILES_MAX), most);
     }
     let paths = model::Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE));
-    let settings = exec::pacemaker::Settings::of_this_process(&paths);
+    let settings = exec::pacemaker::Settings::from_env(&paths);
     let setup = exec::log::Setup::shared("systole-director", &["director"], &settings, &paths);
     let _log = exec::log::start(&setup);
     let words: Vec<String> = arguments.iter().map(|w| w.to_string_lossy().into_owned()).collect();
@@ -87,14 +87,14 @@ async fn serve(id: &str) -> Result<(), String> {
         std::fs::create_dir_all(directory).map_err(failed)?;
     }
     let listener = UnixListener::bind(&path).map_err(failed)?;
-    let (answers, mut answered) = mpsc::unbounded_channel();
+    let (results, mut answered) = mpsc::unbounded_channel();
     let (handover, inherited) = Handover::begin(id, &settings).await;
-    let mut director = Director::new(id, settings, kernel, answers, handover);
+    let mut director = Director::new(id, settings, kernel, results, handover);
     director.inherit(&inherited);
     director.apply().await?;
     // The agent stops reading stdout after this line.
     let _unread = writeln!(std::io::stdout(), "ready");
-    let mut counting = tokio::time::interval(COUNTING);
+    let mut counting = tokio::time::interval(COUNT_INTERVAL);
     counting.set_missed_tick_behavior(MissedTickBehavior::Skip);
     loop {
         director.tick();
@@ -111,39 +111,39 @@ async fn serve(id: &str) -> Result<(), String> {
             }
             accepted = listener.accept() => {
                 if let Ok((stream, _)) = accepted
-                    && director.talk(stream).await
+                    && director.serve_request(stream).await
                 {
                     return Ok(());
                 }
             }
-            _ = counting.tick(), if director.counts() => {
+            _ = counting.tick(), if director.needs_counts() => {
                 let began = Instant::now();
                 director.count();
                 // The kernel can hold very many connections, so counting is limited to 1% of the
                 // time.
-                counting.reset_after(COUNTING.max(began.elapsed() * 100));
+                counting.reset_after(COUNT_INTERVAL.max(began.elapsed() * 100));
             }
             () = tokio::time::sleep(wait) => {}
         }
     }
 }
 
-type Answered = (Probe, Checked);
+type CompletedCheck = (Probe, Checked);
 
 struct Director {
     id: String,
     began: Instant,
     settings: Settings,
     monitor: Monitor,
-    asker: Asker,
-    answers: mpsc::UnboundedSender<Answered>,
+    checker: Checker,
+    results: mpsc::UnboundedSender<CompletedCheck>,
     kernel: Kernel,
     /// The server table that was last applied to the kernel.
     table: Table,
     /// The time and message of the last kernel update, if it failed.
-    trouble: Option<(Instant, String)>,
+    last_error: Option<(Instant, String)>,
     servers: BTreeMap<String, Server>,
-    connections: BTreeMap<Place, u64>,
+    connections: BTreeMap<ServerAddress, u64>,
     attributes: Attributes,
     handover: Handover,
     /// The number of hosts that were known to respond to pings at the last tick.
@@ -159,19 +159,19 @@ impl Director {
         id: &str,
         settings: Settings,
         kernel: Kernel,
-        answers: mpsc::UnboundedSender<Answered>,
+        results: mpsc::UnboundedSender<CompletedCheck>,
         handover: Handover,
     ) -> Self {
         let mut director = Self {
             id: id.to_owned(),
             began: Instant::now(),
             monitor: Monitor::new(settings.timing),
-            asker: Asker::new(&settings),
+            checker: Checker::new(&settings),
             settings,
-            answers,
+            results,
             kernel,
             table: Table::new(),
-            trouble: None,
+            last_error: None,
             servers: BTreeMap::new(),
             connections: BTreeMap::new(),
             attributes: Attributes::new(),
@@ -233,7 +233,7 @@ impl Director {
 
     /// Adopts the server states of the previous director.
     fn inherit(&mut self, Inherited { states, echoing }: &Inherited) {
-        self.asker.echoing().extend(echoing);
+        self.checker.echoing().extend(echoing);
         let mut down = Vec::new();
         for (server, state) in self.settings.servers.iter().zip(states) {
             for probe in self.probes(server).collect::<BTreeSet<Probe>>() {
@@ -249,7 +249,7 @@ impl Director {
         }
         for probe in down {
             let why = INHERITED.to_owned();
-            self.changed(&Change { probe, is_up: false, why, returns_in_ms: None });
+            self.record_change(&Change { probe, is_up: false, why, returns_in_ms: None });
         }
     }
 
@@ -264,7 +264,7 @@ impl Director {
                 (false, false) => State::Up,
             }
         });
-        self.handover.publish(&self.settings, states.collect(), &self.asker.echoing());
+        self.handover.publish(&self.settings, states.collect(), &self.checker.echoing());
     }
 
     /// Reports a firewall that drops the clients' connections, in the log and as a node attribute.
@@ -287,7 +287,7 @@ impl Director {
     fn tick(&mut self) {
         self.handle(Event::Tick);
         // A host can start responding to pings without any change of its health.
-        let count = self.asker.echoing().len();
+        let count = self.checker.echoing().len();
         if std::mem::replace(&mut self.echoing_count, count) != count {
             self.publish();
         }
@@ -296,43 +296,44 @@ impl Director {
     /// Returns the time until the next check or retry is due.
     fn wait(&self) -> Duration {
         let next = self.monitor.next().map(|next| Duration::from_millis(next.since(self.now())));
-        let again = self.trouble.as_ref().map(|(since, _)| AGAIN.saturating_sub(since.elapsed()));
+        let again =
+            self.last_error.as_ref().map(|(since, _)| RETRY_DELAY.saturating_sub(since.elapsed()));
         next.into_iter().chain(again).min().unwrap_or(Duration::from_secs(3600))
     }
 
     fn handle(&mut self, event: Event) {
         let mut effects = Vec::new();
         self.monitor.handle(self.now(), event, &mut effects);
-        let mut plain = Vec::new();
+        let mut tcp_probes = Vec::new();
         for effect in effects {
             match effect {
-                Effect::Check(probe) if probe.check == Check::Tcp => plain.push(probe),
+                Effect::Check(probe) if probe.check == Check::Tcp => tcp_probes.push(probe),
                 Effect::Check(probe) => {
-                    let (asker, answers) = (self.asker.clone(), self.answers.clone());
+                    let (checker, results) = (self.checker.clone(), self.results.clone());
                     tokio::spawn(async move {
-                        let answer = asker.ask(&probe).await;
+                        let answer = checker.check(&probe).await;
                         // The send fails only if the process is about to exit.
-                        let _ended = answers.send((probe, answer));
+                        let _ended = results.send((probe, answer));
                     });
                 }
-                Effect::Changed(change) => self.changed(&change),
+                Effect::Changed(change) => self.record_change(&change),
             }
         }
-        for probes in plain.chunks(TOGETHER) {
-            let (asker, answers, probes) =
-                (self.asker.clone(), self.answers.clone(), probes.to_vec());
+        for probes in tcp_probes.chunks(TCP_BATCH_SIZE) {
+            let (checker, results, probes) =
+                (self.checker.clone(), self.results.clone(), probes.to_vec());
             tokio::spawn(async move {
                 let tell = |probe, answer| {
                     // The send fails only if the process is about to exit.
-                    let _ended = answers.send((probe, answer));
+                    let _ended = results.send((probe, answer));
                 };
-                asker.connect(probes, tell).await;
+                checker.connect(probes, tell).await;
             });
         }
     }
 
     /// Stores, logs and publishes the new state of the servers that a change affects.
-    fn changed(&mut self, change: &Change) {
+    fn record_change(&mut self, change: &Change) {
         self.is_changed = true;
         let why = match change.returns_in_ms {
             Some(ms) => format!("{RETURNING} {}", time_as_text(Duration::from_millis(ms))),
@@ -392,7 +393,7 @@ impl Director {
 
     /// Returns `true` if the director must count connections to emulate a least-connection
     /// scheduler.
-    fn counts(&self) -> bool {
+    fn needs_counts(&self) -> bool {
         matches!(
             self.settings.scheduler,
             Scheduler::LeastConnections | Scheduler::WeightedLeastConnections
@@ -423,42 +424,42 @@ impl Director {
 
     /// Updates the kernel if the server states have changed or a retry is due.
     async fn apply(&mut self) -> Result<(), String> {
-        let is_due = match &self.trouble {
+        let is_due = match &self.last_error {
             None => self.is_changed,
-            Some((since, _)) => since.elapsed() >= AGAIN,
+            Some((since, _)) => since.elapsed() >= RETRY_DELAY,
         };
         if !is_due {
             return Ok(());
         }
         self.publish();
         let table = self.settings.table(&self.monitor);
-        let shares = if self.counts() {
+        let shares = if self.needs_counts() {
             table.iter().map(|(address, pool)| (*address, self.balanced(pool))).collect()
         } else {
             table.clone()
         };
         if let Err(why) = self.kernel.apply(&self.settings, &shares).await {
             tracing::error!("director {}: {why}", self.id);
-            self.trouble = Some((Instant::now(), why.clone()));
+            self.last_error = Some((Instant::now(), why.clone()));
             return Err(why);
         }
-        (self.trouble, self.is_changed) = (None, false);
+        (self.last_error, self.is_changed) = (None, false);
         let former = std::mem::replace(&mut self.table, table);
-        self.after(&former);
+        self.after_table_change(&former);
         Ok(())
     }
 
     /// Closes the connections to removed servers, logs quorum changes, and runs the quorum hooks.
-    fn after(&self, former: &Table) {
+    fn after_table_change(&self, former: &Table) {
         let mut gone = Vec::new();
         for (address, pool) in former {
-            let is_here = |place: &Place| {
+            let is_here = |place: &ServerAddress| {
                 self.table.get(address).is_some_and(|pool| pool.servers.contains_key(place))
             };
             gone.extend(pool.servers.keys().filter(|place| !is_here(place)).copied());
         }
         if !gone.is_empty()
-            && let Err(error) = self.kernel.end(&self.settings, &gone)
+            && let Err(error) = self.kernel.close_connections(&self.settings, &gone)
         {
             tracing::warn!("director {}: connections to lost servers stay: {error}", self.id);
         }
@@ -477,7 +478,7 @@ impl Director {
             if let Some(program) = program.clone() {
                 tokio::spawn(async move {
                     let line = program.name();
-                    match asking::run(&program).await {
+                    match checks::run(&program).await {
                         Ok(output) if output.status.success() => {}
                         Ok(output) => tracing::warn!("`{line}` ended with {}", output.status),
                         Err(why) => tracing::warn!("{why}"),
@@ -488,40 +489,42 @@ impl Director {
     }
 
     /// Handles one request on the control socket. Returns `true` if the director must stop.
-    async fn talk(&mut self, stream: UnixStream) -> bool {
+    async fn serve_request(&mut self, stream: UnixStream) -> bool {
         /// The timeout for client I/O. It is short because a client sends its request immediately.
-        const PATIENCE: Duration = Duration::from_secs(2);
+        const CLIENT_TIMEOUT: Duration = Duration::from_secs(2);
         let mut stream = BufReader::new(stream);
         let mut line = String::new();
-        let read = tokio::time::timeout(PATIENCE, stream.read_line(&mut line)).await;
-        let question = match read {
+        let read = tokio::time::timeout(CLIENT_TIMEOUT, stream.read_line(&mut line)).await;
+        let request = match read {
             Ok(Ok(_)) => serde_json::from_str(&line),
             Ok(Err(_)) | Err(_) => return false,
         };
-        let is_last = matches!(question, Ok(Question::Stop));
-        let answer = match question {
-            Ok(question) => self.answer(question).await,
-            Err(error) => Answer { trouble: Some(error.to_string()), ..Answer::default() },
+        let is_last = matches!(request, Ok(ControlRequest::Stop));
+        let answer = match request {
+            Ok(request) => self.answer(request).await,
+            Err(error) => {
+                ControlResponse { trouble: Some(error.to_string()), ..ControlResponse::default() }
+            }
         };
         let mut text = serde_json::to_vec(&answer).unwrap_or_default();
         text.push(b'\n');
         // Errors are ignored, because a client that has disconnected does not need the response.
-        let _unread = tokio::time::timeout(PATIENCE, stream.write_all(&text)).await;
+        let _unread = tokio::time::timeout(CLIENT_TIMEOUT, stream.write_all(&text)).await;
         is_last
     }
 
-    async fn answer(&mut self, question: Question) -> Answer {
-        let mut answer = Answer::default();
-        match question {
-            Question::Status => {
+    async fn answer(&mut self, request: ControlRequest) -> ControlResponse {
+        let mut answer = ControlResponse::default();
+        match request {
+            ControlRequest::Status => {
                 self.count();
                 let rates = self.kernel.rates(&self.settings);
                 let told =
                     self.servers.values().map(|server| self.with_load(server, rates.as_ref()));
                 answer.servers = told.collect();
             }
-            Question::Check => {
-                if !self.kernel.is_there().await {
+            ControlRequest::Check => {
+                if !self.kernel.verify().await {
                     tracing::warn!(
                         "director {}: its rules were removed and are made again",
                         self.id
@@ -531,12 +534,12 @@ impl Director {
                     let _tried = self.apply().await;
                 }
                 self.check_firewall().await;
-                answer.trouble = self.trouble.as_ref().map(|(_, why)| why.clone());
+                answer.trouble = self.last_error.as_ref().map(|(_, why)| why.clone());
             }
-            Question::Change(parameters) => match Settings::parse(&parameters) {
+            ControlRequest::Change(parameters) => match Settings::parse(&parameters) {
                 Ok(settings) => match self.kernel.change(&settings) {
                     Ok(()) => {
-                        self.asker.change(&settings);
+                        self.checker.reconfigure(&settings);
                         self.settings = settings;
                         self.watch();
                         self.announce_new();
@@ -545,26 +548,26 @@ impl Director {
                 },
                 Err(why) => answer.trouble = Some(why),
             },
-            Question::Stop => {
+            ControlRequest::Stop => {
                 tokio::join!(self.attributes.end(), self.handover.end());
             }
         }
         answer
     }
 
-    fn with_load(&self, server: &Server, rates: Option<&BTreeMap<Place, Rates>>) -> Server {
+    fn with_load(&self, server: &Server, rates: Option<&BTreeMap<ServerAddress, Rates>>) -> Server {
         if !self.kernel.has_counts(&self.settings) {
             return server.clone();
         }
-        let is_it = |place: &Place| {
+        let is_it = |place: &ServerAddress| {
             self.settings.servers.iter().any(|known| {
                 known.name() == server.name
                     && known.ip == place.ip
                     && (known.port == place.port || known.port.is_none() || place.port.is_none())
             })
         };
-        let counts = self.connections.iter().filter(|(place, _)| is_it(place));
-        let connections = Some(counts.map(|(_, count)| count).sum());
+        let needs_counts = self.connections.iter().filter(|(place, _)| is_it(place));
+        let connections = Some(needs_counts.map(|(_, count)| count).sum());
         let rates = rates.map(|all| {
             let mut sum = Rates::default();
             all.iter().filter(|(place, _)| is_it(place)).for_each(|(_, rates)| sum += *rates);

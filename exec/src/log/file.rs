@@ -9,38 +9,39 @@ use std::path::{Path, PathBuf};
 use tracing::Level;
 
 use super::queue::Sink;
-use crate::files::{self, Keeping};
+use crate::files::{self, FileOptions};
 
 /// The size at which a log file is rotated.
 const SIZE_MAX: u64 = 16 << 20;
 
 /// The number of rotated files to keep, named `NAME.1` (the newest) to `NAME.4`.
-const FORMER_MAX: u32 = 4;
+const ROTATED_MAX: u32 = 4;
 
 /// Opens a log file for appending, creating the file and its directory if necessary.
-pub fn open(path: &Path, keeping: Keeping) -> io::Result<File> {
+pub fn open(path: &Path, file_options: FileOptions) -> io::Result<File> {
     let directory = path.parent().unwrap_or(Path::new("/"));
-    let shared = keeping.mode & 0o070 != 0;
-    files::make_directory(directory, if shared { 0o770 } else { 0o700 }, keeping.owner)?;
-    let open = |keeping: Keeping| {
-        OpenOptions::new().append(true).create(true).mode(keeping.mode).open(path)
+    let shared = file_options.mode & 0o070 != 0;
+    files::make_directory(directory, if shared { 0o770 } else { 0o700 }, file_options.owner)?;
+    let open = |file_options: FileOptions| {
+        OpenOptions::new().append(true).create(true).mode(file_options.mode).open(path)
     };
     if fs::symlink_metadata(path).is_ok() {
-        return open(crate::group_access::inherited(path, keeping));
+        return open(crate::group_access::inherited(path, file_options));
     }
-    crate::group_access::create(path, keeping, |keeping| {
-        let file = open(keeping)?;
-        files::correct(path, keeping.mode, keeping.owner)?;
+    crate::group_access::create(path, file_options, |file_options| {
+        let file = open(file_options)?;
+        files::set_owner_and_mode(path, file_options.mode, file_options.owner)?;
         Ok(file)
     })
 }
 
 /// Returns the paths of a log and of its rotated files, the newest first.
-pub fn with_former(path: &Path) -> impl Iterator<Item = PathBuf> {
-    std::iter::once(path.to_owned()).chain((1..=FORMER_MAX).map(|number| former(path, number)))
+pub fn with_rotated(path: &Path) -> impl Iterator<Item = PathBuf> {
+    std::iter::once(path.to_owned())
+        .chain((1..=ROTATED_MAX).map(|number| rotated_path(path, number)))
 }
 
-fn former(path: &Path, number: u32) -> PathBuf {
+fn rotated_path(path: &Path, number: u32) -> PathBuf {
     let mut name = path.as_os_str().to_owned();
     name.push(format!(".{number}"));
     name.into()
@@ -50,7 +51,7 @@ fn former(path: &Path, number: u32) -> PathBuf {
 #[derive(Debug)]
 pub(super) struct LogFile {
     path: PathBuf,
-    keeping: Keeping,
+    file_options: FileOptions,
     size_max: u64,
     /// `true` if this process's stderr is the log file, and must therefore be redirected when the
     /// file is reopened.
@@ -61,9 +62,9 @@ pub(super) struct LogFile {
 }
 
 impl LogFile {
-    pub(super) fn new(path: PathBuf, keeping: Keeping) -> Self {
+    pub(super) fn new(path: PathBuf, file_options: FileOptions) -> Self {
         let takes_stderr = is_stderr(&path);
-        Self { path, keeping, size_max: SIZE_MAX, takes_stderr, file: None, torn: false }
+        Self { path, file_options, size_max: SIZE_MAX, takes_stderr, file: None, torn: false }
     }
 
     /// Returns the file that is currently at the log's path, rotating or reopening it if necessary.
@@ -72,7 +73,7 @@ impl LogFile {
         let held = self.file.as_ref().and_then(|file| file.metadata().ok());
         let is_same = held.as_ref().is_some_and(|held| Some((held.dev(), held.ino())) == named);
         let is_full = held.is_some_and(|held| held.len() >= self.size_max && held.is_file());
-        let must_open = if is_same { is_full && self.make_room().is_ok() } else { true };
+        let must_open = if is_same { is_full && self.rotate().is_ok() } else { true };
         if must_open {
             // Close the old file first, so that it is not written to if opening the new one fails.
             self.file = None;
@@ -81,7 +82,7 @@ impl LogFile {
         match self.file.take() {
             Some(file) => Ok(self.file.insert(file)),
             None => {
-                let file = open(&self.path, self.keeping)?;
+                let file = open(&self.path, self.file_options)?;
                 if self.takes_stderr {
                     // Output that children write to stderr must go to the new file too.
                     nix::unistd::dup2_stderr(&file)?;
@@ -92,7 +93,7 @@ impl LogFile {
     }
 
     /// Rotates the log files, unless another process is already doing so.
-    fn make_room(&self) -> io::Result<()> {
+    fn rotate(&self) -> io::Result<()> {
         let Some(file) = &self.file else { return Ok(()) };
         // The lock is on the file that gets renamed. A process that locks it later finds a
         // different file at the path and stops.
@@ -101,17 +102,17 @@ impl LogFile {
         if named.ino() != file.metadata()?.ino() {
             return Ok(());
         }
-        for number in (1..FORMER_MAX).rev() {
-            match fs::rename(self.former(number), self.former(number + 1)) {
+        for number in (1..ROTATED_MAX).rev() {
+            match fs::rename(self.rotated_path(number), self.rotated_path(number + 1)) {
                 Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
                 _ => {}
             }
         }
-        fs::rename(&self.path, self.former(1))
+        fs::rename(&self.path, self.rotated_path(1))
     }
 
-    fn former(&self, number: u32) -> PathBuf {
-        former(&self.path, number)
+    fn rotated_path(&self, number: u32) -> PathBuf {
+        rotated_path(&self.path, number)
     }
 }
 
@@ -153,7 +154,7 @@ mod tests {
     fn a_file_that_was_moved_or_removed_is_made_again() {
         let root = tempfile::tempdir().unwrap();
         let path = root.path().join("log/pacemaker.log");
-        let mut log = LogFile::new(path.clone(), Keeping::RUNTIME);
+        let mut log = LogFile::new(path.clone(), FileOptions::RUNTIME);
         say(&mut log, "one");
         fs::rename(&path, root.path().join("old")).unwrap();
         say(&mut log, "two");
@@ -171,7 +172,7 @@ mod tests {
     fn a_large_file_makes_room_once_and_only_so_many_are_kept() {
         let root = tempfile::tempdir().unwrap();
         let path = root.path().join("pacemaker.log");
-        let mut logs = [0, 1].map(|_| LogFile::new(path.clone(), Keeping::RUNTIME));
+        let mut logs = [0, 1].map(|_| LogFile::new(path.clone(), FileOptions::RUNTIME));
         for log in &mut logs {
             log.size_max = 100;
         }
@@ -191,12 +192,12 @@ mod tests {
 
     #[test]
     fn what_cannot_be_written_is_an_error_and_no_end() {
-        let mut full = LogFile::new("/dev/full".into(), Keeping::RUNTIME);
+        let mut full = LogFile::new("/dev/full".into(), FileOptions::RUNTIME);
         full.write(Level::INFO, b"lost\n").unwrap_err();
         let root = tempfile::tempdir().unwrap();
         let path = root.path().join("pacemaker.log");
         fs::create_dir(&path).unwrap();
-        let mut log = LogFile::new(path.clone(), Keeping::RUNTIME);
+        let mut log = LogFile::new(path.clone(), FileOptions::RUNTIME);
         log.write(Level::INFO, b"lost\n").unwrap_err();
         fs::remove_dir(&path).unwrap();
         say(&mut log, "written");

@@ -19,9 +19,9 @@ use tracing_subscriber::fmt::MakeWriter;
 use tracing_subscriber::layer::{Layer, SubscriberExt as _};
 use tracing_subscriber::util::SubscriberInitExt as _;
 
-pub use file::{open, with_former};
+pub use file::{open, with_rotated};
 
-use crate::files::{Keeping, Owner};
+use crate::files::{FileOptions, Owner};
 use crate::pacemaker::Settings;
 use queue::Queue;
 use time::LocalTime;
@@ -37,11 +37,11 @@ const JOURNAL_VARIABLE: &str = "JOURNAL_STREAM";
 pub const MEMBERSHIP: &str = "membership";
 
 /// The crates for which debug logging can be enabled. Third-party libraries stay at the info level.
-const OURS: [&str; 8] =
+const OWN_CRATES: [&str; 8] =
     ["node", "lrmd", "pcsd", "membership", "crmd", "exec", "agents", "director"];
 
 /// The maximum time that an exiting daemon waits for each log sink to be flushed.
-const LAST_LINES_PATIENCE: Duration = Duration::from_secs(1);
+const FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The logging configuration of a daemon.
 #[derive(Clone, Debug)]
@@ -51,7 +51,7 @@ pub struct Setup {
     /// The log file, if any.
     pub file: Option<PathBuf>,
     /// The owner and permissions of the log file.
-    pub keeping: Keeping,
+    pub file_options: FileOptions,
     /// `true` to log to stderr as well, unless stderr is the log file or the journal.
     pub to_stderr: bool,
     /// The least severe level that is sent to the system log, or `None` to send nothing.
@@ -89,7 +89,11 @@ impl Setup {
         Self {
             name,
             file: settings.log_file.clone(),
-            keeping: Keeping { mode: settings.log_mode, owner: Owner::Cluster, synced: false },
+            file_options: FileOptions {
+                mode: settings.log_mode,
+                owner: Owner::Cluster,
+                synced: false,
+            },
             to_stderr: true,
             to_system: settings.to_system,
             syslog: paths.syslog(),
@@ -106,7 +110,7 @@ impl Default for Membership {
 }
 
 /// The queue and display name of each log sink.
-static PLACES: Mutex<Vec<(String, Queue)>> = Mutex::new(Vec::new());
+static SINKS: Mutex<Vec<(String, Queue)>> = Mutex::new(Vec::new());
 
 /// A guard that flushes the log when dropped.
 #[derive(Debug)]
@@ -115,30 +119,30 @@ pub struct Log(());
 
 impl Drop for Log {
     fn drop(&mut self) {
-        for (_, queue) in &*places() {
-            queue.flush(LAST_LINES_PATIENCE);
+        for (_, queue) in &*sinks() {
+            queue.flush(FLUSH_TIMEOUT);
         }
     }
 }
 
-fn places() -> std::sync::MutexGuard<'static, Vec<(String, Queue)>> {
-    PLACES.lock().unwrap_or_else(PoisonError::into_inner)
+fn sinks() -> std::sync::MutexGuard<'static, Vec<(String, Queue)>> {
+    SINKS.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Returns a message for each log sink that currently cannot be written.
-pub fn troubles() -> Vec<String> {
+pub fn sink_errors() -> Vec<String> {
     let trouble = |(name, queue): &(String, Queue)| {
-        let why = queue.trouble()?;
+        let why = queue.last_error()?;
         Some(format!("nothing can be logged in {name} ({why}): what happens now is not recorded"))
     };
-    places().iter().filter_map(trouble).collect()
+    sinks().iter().filter_map(trouble).collect()
 }
 
 /// Starts logging. Problems with a sink or a setting are logged to the remaining sinks.
 pub fn start(setup: &Setup) -> Log {
     let variable = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty());
-    let (filter, complaint) = filter(setup, variable(FILTER_VARIABLE).as_deref());
-    let mut complaints = Vec::from_iter(complaint);
+    let (filter, warning) = filter(setup, variable(FILTER_VARIABLE).as_deref());
+    let mut warnings = Vec::from_iter(warning);
 
     let journal = system::journal_reads_stderr(variable(JOURNAL_VARIABLE).as_deref());
     let is_log = |file: &PathBuf| file::is_stderr(file);
@@ -147,11 +151,11 @@ pub fn start(setup: &Setup) -> Log {
     // a file.
     let echoes = setup.to_stderr && !journal && !setup.file.as_ref().is_some_and(is_log);
     if let Some(path) = &setup.file {
-        let file = file::LogFile::new(path.clone(), setup.keeping);
-        main.add(Some(path), "log", file, &mut complaints);
+        let file = file::LogFile::new(path.clone(), setup.file_options);
+        main.add(Some(path), "log", file, &mut warnings);
     }
     if echoes {
-        main.add(None, "log to stderr", system::Stderr, &mut complaints);
+        main.add(None, "log to stderr", system::Stderr, &mut warnings);
     }
     let time = LocalTime(crate::zone::local_zone());
     let main = tracing_subscriber::fmt::layer()
@@ -161,11 +165,11 @@ pub fn start(setup: &Setup) -> Log {
 
     let mut system = Route::default();
     if journal {
-        system.add(None, "log to journal", system::Journal, &mut complaints);
+        system.add(None, "log to journal", system::Journal, &mut warnings);
     } else if setup.to_system.is_some() && setup.syslog.exists() {
         match system::Syslog::new(setup.syslog.clone(), setup.name) {
-            Ok(syslog) => system.add(None, "log to syslog", syslog, &mut complaints),
-            Err(error) => complaints.push(format!("no socket for the system's log: {error}")),
+            Ok(syslog) => system.add(None, "log to syslog", syslog, &mut warnings),
+            Err(error) => warnings.push(format!("no socket for the system's log: {error}")),
         }
     }
     let level = setup.to_system.map_or(LevelFilter::OFF, LevelFilter::from_level);
@@ -184,8 +188,8 @@ pub fn start(setup: &Setup) -> Log {
     let mut apart = Route::default();
     let file = setup.membership.file.as_ref().filter(|file| Some(*file) != setup.file.as_ref());
     if let Some(path) = file {
-        let file = file::LogFile::new(path.clone(), setup.keeping);
-        apart.add(Some(path), "membership log", file, &mut complaints);
+        let file = file::LogFile::new(path.clone(), setup.file_options);
+        apart.add(Some(path), "membership log", file, &mut warnings);
     }
     let apart =
         tracing_subscriber::fmt::layer().with_ansi(false).with_target(false).with_writer(apart);
@@ -205,8 +209,8 @@ pub fn start(setup: &Setup) -> Log {
         let trace = std::backtrace::Backtrace::capture();
         tracing::error!("{panic}\n{trace}");
     }));
-    for complaint in complaints {
-        tracing::warn!("{complaint}");
+    for warning in warnings {
+        tracing::warn!("{warning}");
     }
     Log(())
 }
@@ -218,8 +222,9 @@ fn is_of_membership(line: &Metadata<'_>) -> bool {
 /// Returns the log filter, and a warning if `wanted` is not a valid filter.
 fn filter(setup: &Setup, wanted: Option<&str>) -> (EnvFilter, Option<String>) {
     let mut directives = vec!["info".to_owned()];
-    let detailed =
-        OURS.iter().filter(|part| setup.debug || (setup.membership.debug && **part == MEMBERSHIP));
+    let detailed = OWN_CRATES
+        .iter()
+        .filter(|part| setup.debug || (setup.membership.debug && **part == MEMBERSHIP));
     directives.extend(detailed.map(|part| format!("{part}=debug")));
     let usual = || EnvFilter::new(directives.join(","));
     match wanted.map(EnvFilter::try_new) {
@@ -243,18 +248,18 @@ impl Route {
         path: Option<&Path>,
         thread: &str,
         sink: impl queue::Sink,
-        complaints: &mut Vec<String>,
+        warnings: &mut Vec<String>,
     ) {
         match Queue::to(thread, sink) {
             Ok(queue) => {
                 if let Some(path) = path {
-                    places().push((path.display().to_string(), queue.clone()));
+                    sinks().push((path.display().to_string(), queue.clone()));
                 } else {
-                    places().push((thread.trim_start_matches("log to ").to_owned(), queue.clone()));
+                    sinks().push((thread.trim_start_matches("log to ").to_owned(), queue.clone()));
                 }
                 self.0.push(queue);
             }
-            Err(error) => complaints.push(format!("cannot start the {thread}: {error}")),
+            Err(error) => warnings.push(format!("cannot start the {thread}: {error}")),
         }
     }
 }

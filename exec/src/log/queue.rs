@@ -31,7 +31,7 @@ struct State {
     waiting_bytes: AtomicUsize,
     /// The number of lines dropped since the last successful write.
     lost: AtomicU64,
-    trouble: Mutex<Option<String>>,
+    last_error: Mutex<Option<String>>,
 }
 
 #[derive(Debug)]
@@ -64,17 +64,17 @@ impl Queue {
     }
 
     /// Waits until all queued lines are written or `timeout` has elapsed.
-    pub(super) fn flush(&self, patience: Duration) {
+    pub(super) fn flush(&self, timeout: Duration) {
         let (done, written) = mpsc::sync_channel(1);
         if self.lines.send(Message::Flush(done)).is_ok() {
             // A sink that is too slow is abandoned.
-            let _written = written.recv_timeout(patience);
+            let _written = written.recv_timeout(timeout);
         }
     }
 
     /// Returns the error of the last write, if it failed.
-    pub(super) fn trouble(&self) -> Option<String> {
-        self.state.trouble.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    pub(super) fn last_error(&self) -> Option<String> {
+        self.state.last_error.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 }
 
@@ -109,7 +109,7 @@ impl<S: Sink> Writer<S> {
             lines.extend_from_slice(line);
             self.sink.write(level, &lines)
         };
-        let trouble = match written {
+        let last_error = match written {
             Ok(()) => {
                 self.state.lost.fetch_sub(lost, Ordering::Relaxed);
                 None
@@ -119,7 +119,7 @@ impl<S: Sink> Writer<S> {
                 Some(error.to_string())
             }
         };
-        *self.state.trouble.lock().unwrap_or_else(PoisonError::into_inner) = trouble;
+        *self.state.last_error.lock().unwrap_or_else(PoisonError::into_inner) = last_error;
     }
 }
 
@@ -162,11 +162,11 @@ mod tests {
         queue.push(Level::INFO, b"full\n".as_slice().into());
         go.send(Err(io::ErrorKind::StorageFull.into())).unwrap();
         queue.flush(Duration::from_secs(60));
-        assert!(queue.trouble().unwrap().contains("space"), "{:?}", queue.trouble());
+        assert!(queue.last_error().unwrap().contains("space"), "{:?}", queue.last_error());
         queue.push(Level::INFO, b"again\n".as_slice().into());
         go.send(Ok(())).unwrap();
         assert_eq!(read.recv().unwrap(), "(2 lines before this one could not be written)\nagain\n");
         queue.flush(Duration::from_secs(60));
-        assert_eq!(queue.trouble(), None);
+        assert_eq!(queue.last_error(), None);
     }
 }

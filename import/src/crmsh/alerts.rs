@@ -2,7 +2,7 @@
 
 use super::objects::Object;
 use super::pair;
-use crate::plan::{Command, Kind, Plan};
+use crate::plan::{Command, Plan, RemarkKind};
 
 /// An alert, or one of its recipients.
 #[derive(Debug, Default)]
@@ -40,7 +40,7 @@ pub(super) fn create(object: &Object, plan: &mut Plan) {
                 select(&mut words);
                 is_meta = false;
                 let text = "select: an alert is called for all events; CRM_alert_kind tells which one it is";
-                plan.say(Kind::Differs, &object.place, text);
+                plan.remark(RemarkKind::Differs, &object.place, text);
             }
             (_, Some(pair), Some(target)) if is_meta => target.meta.push(pair),
             (_, Some(pair), Some(target)) => target.options.push(pair),
@@ -56,7 +56,7 @@ pub(super) fn create(object: &Object, plan: &mut Plan) {
             None => Command::new("alert create").option("path", path).option("id", id),
             Some(name) => Command::new("alert recipient add").word(id).option("value", name),
         };
-        plan.run(target.add_to(command));
+        plan.push(target.add_to(command));
     }
 }
 

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::objects::Object;
 use super::pair;
-use crate::plan::{Kind, Plan};
+use crate::plan::{Plan, RemarkKind};
 
 /// The clone or bundle that contains each resource, directly or through a group.
 #[derive(Debug)]
@@ -38,9 +38,9 @@ impl Clones {
 
     /// Returns a constraint with each cloned resource replaced by its clone. Returns `None` if the
     /// constraint then relates a clone only to itself.
-    pub(super) fn named_in(&self, object: &Object, plan: &mut Plan) -> Option<Object> {
+    pub(super) fn rewrite_constraint(&self, object: &Object, plan: &mut Plan) -> Option<Object> {
         let mut named = Object { words: Vec::new(), ..object.clone() };
-        let mut said = BTreeSet::new();
+        let mut reported = BTreeSet::new();
         let mut resources = BTreeSet::new();
         // In a location constraint, the resources are followed by a score and a node.
         let last = match object.kind.as_str() {
@@ -62,11 +62,11 @@ impl Clones {
                 continue;
             }
             let clone = self.0.get(name);
-            if let Some(clone) = clone.filter(|_| said.insert(name)) {
+            if let Some(clone) = clone.filter(|_| reported.insert(name)) {
                 let text = format!(
                     "'{name}' is in '{clone}', which the constraint is about: read as that"
                 );
-                plan.say(Kind::Corrected, &object.place, text);
+                plan.remark(RemarkKind::Corrected, &object.place, text);
             }
             let is_new = resources.insert(clone.map_or(name, String::as_str));
             named.words.push(match clone {
@@ -77,10 +77,10 @@ impl Clones {
             });
         }
         let needs_two = !matches!(object.kind.as_str(), "location" | "rsc_ticket");
-        if needs_two && resources.len() == 1 && !said.is_empty() {
+        if needs_two && resources.len() == 1 && !reported.is_empty() {
             let text =
                 format!("'{}' is about members of one clone: it had no effect", object.word(0));
-            plan.say(Kind::Left, &object.place, text);
+            plan.remark(RemarkKind::Skipped, &object.place, text);
             return None;
         }
         named.words.retain(|word| !word.is_empty());
@@ -94,11 +94,15 @@ pub(super) const BRACKETS: [char; 6] = ['(', ')', '[', ']', '{', '}'];
 mod tests {
     use super::Clones;
     use crate::crmsh::objects::Object;
-    use crate::plan::{Place, Plan};
+    use crate::plan::{Plan, SourceLocation};
 
     fn object(text: &str) -> Object {
         let mut words = text.split(' ').map(str::to_owned);
-        Object { place: Place::default(), kind: words.next().unwrap(), words: words.collect() }
+        Object {
+            place: SourceLocation::default(),
+            kind: words.next().unwrap(),
+            words: words.collect(),
+        }
     }
 
     #[test]
@@ -123,7 +127,7 @@ mod tests {
             ("order k inf: a b", None),
             ("order k inf: ip other", Some("k inf: ip other")),
         ] {
-            let named = clones.named_in(&object(written), &mut Plan::default());
+            let named = clones.rewrite_constraint(&object(written), &mut Plan::default());
             assert_eq!(named.map(|object| object.words.join(" ")).as_deref(), wanted, "{written}");
         }
     }

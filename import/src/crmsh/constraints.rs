@@ -4,7 +4,7 @@ use super::groups::Groups;
 use super::objects::Object;
 use super::resources::role;
 use super::{pair, rules};
-use crate::plan::{Command, Kind, Plan, quote};
+use crate::plan::{Command, Plan, RemarkKind, quote};
 
 /// A resource set whose members share a role or an action.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -20,7 +20,7 @@ struct Set {
 pub(super) fn create(object: &Object, groups: &Groups<'_>, plan: &mut Plan) {
     if object.words.len() < 3 {
         let text = format!("{} '{}' names too little", object.kind, object.word(0));
-        plan.say(Kind::Unread, &object.place, text);
+        plan.remark(RemarkKind::NotUnderstood, &object.place, text);
         return;
     }
     match object.kind.as_str() {
@@ -86,7 +86,7 @@ fn sets<'a>(words: impl Iterator<Item = &'a String>) -> (Vec<Set>, Vec<(&'a str,
 }
 
 /// Returns both resources with their role or action, if there are exactly two and no brackets.
-fn two(sets: &[Set]) -> Option<[(&str, &str); 2]> {
+fn as_pair(sets: &[Set]) -> Option<[(&str, &str); 2]> {
     if sets.iter().any(|set| set.bracket.is_some()) {
         return None;
     }
@@ -118,11 +118,11 @@ fn add_sets(mut command: Command, sets: &[Set], mark: &str) -> Command {
 fn colocation(object: &Object, plan: &mut Plan) {
     let Some(score) = object.word(1).strip_suffix(':').and_then(score) else {
         let text = format!("'{}' is no score, as in 'inf:'", object.word(1));
-        plan.say(Kind::Unread, &object.place, text);
+        plan.remark(RemarkKind::NotUnderstood, &object.place, text);
         return;
     };
     let (sets, options) = sets(object.words.iter().skip(2));
-    let command = match two(&sets) {
+    let command = match as_pair(&sets) {
         Some([(first, first_role), (second, second_role)]) => {
             let mut command = Command::new("constraint colocation add");
             for (name, of_role, with) in [(first, first_role, "with"), (second, second_role, "")] {
@@ -138,7 +138,7 @@ fn colocation(object: &Object, plan: &mut Plan) {
         }
         None => add_sets(Command::new("constraint colocation"), &sets, "role"),
     };
-    plan.run(command.option("score", score).option("id", object.word(0)).options(options));
+    plan.push(command.option("score", score).option("id", object.word(0)).options(options));
 }
 
 fn order(object: &Object, groups: &Groups<'_>, plan: &mut Plan) {
@@ -150,17 +150,17 @@ fn order(object: &Object, groups: &Groups<'_>, plan: &mut Plan) {
     });
     let start = if first.is_some() { 2 } else { 1 };
     let (sets, options) = sets(object.words.iter().skip(start));
-    let group = match two(&sets) {
+    let group = match as_pair(&sets) {
         Some([(first, "" | "start"), (then, "" | "start")]) => groups.ordering(first, then),
         Some([(first, "stop"), (then, "" | "stop")]) => groups.ordering(then, first),
         _ => None,
     };
     if let Some(group) = group {
         let text = format!("'{}': the group '{group}' has this order already", object.word(0));
-        plan.say(Kind::Left, &object.place, text);
+        plan.remark(RemarkKind::Skipped, &object.place, text);
         return;
     }
-    let mut command = match two(&sets) {
+    let mut command = match as_pair(&sets) {
         Some([(first, first_action), (second, second_action)]) => {
             let first_action = if first_action.is_empty() { "start" } else { first_action };
             // As in the schema, the second action defaults to the first.
@@ -178,7 +178,7 @@ fn order(object: &Object, groups: &Groups<'_>, plan: &mut Plan) {
     if let Some(kind) = kind {
         command = command.option("kind", kind);
     }
-    plan.run(command.option("id", object.word(0)).options(options));
+    plan.push(command.option("id", object.word(0)).options(options));
 }
 
 fn ticket(object: &Object, plan: &mut Plan) {
@@ -194,7 +194,7 @@ fn ticket(object: &Object, plan: &mut Plan) {
         }
         sets => add_sets(Command::new("constraint ticket"), sets, "role").option("ticket", ticket),
     };
-    plan.run(command.option("id", object.word(0)).options(options));
+    plan.push(command.option("id", object.word(0)).options(options));
 }
 
 fn location(object: &Object, plan: &mut Plan) {
@@ -205,7 +205,7 @@ fn location(object: &Object, plan: &mut Plan) {
             "'{id}' is left from a move or a ban; if nobody needs it: pcs constraint delete {}",
             quote(id)
         );
-        plan.say(Kind::Todo, &object.place, text);
+        plan.remark(RemarkKind::Todo, &object.place, text);
     }
     let mut words = object.words.iter().skip(1).peekable();
     let mut subjects = Vec::new();
@@ -220,7 +220,7 @@ fn location(object: &Object, plan: &mut Plan) {
             }
         }
         let text = "a set of resources: each gets a constraint of its own";
-        plan.say(Kind::Differs, &object.place, text);
+        plan.remark(RemarkKind::Differs, &object.place, text);
     } else if let Some(pattern) = first.strip_prefix('/').and_then(|text| text.strip_suffix('/')) {
         subjects.push(format!("regexp%{pattern}"));
     } else {
@@ -252,12 +252,12 @@ fn location(object: &Object, plan: &mut Plan) {
         let known = score_and_node.and_then(|(text, node)| Some((score(text)?, node)));
         let Some((score, node)) = known else {
             let text = format!("'{}' is no score and node, as in 'inf: NODE'", rest.join(" "));
-            plan.say(Kind::Unread, &object.place, text);
+            plan.remark(RemarkKind::NotUnderstood, &object.place, text);
             return;
         };
         // pcs supports roles only in location rules.
         if options.iter().any(|(name, _)| *name == "role") {
-            plan.run(
+            plan.push(
                 Command::new("constraint location")
                     .words([subject.as_str(), "rule"])
                     .option("constraint-id", id)
@@ -267,7 +267,7 @@ fn location(object: &Object, plan: &mut Plan) {
             );
             continue;
         }
-        plan.run(
+        plan.push(
             Command::new("constraint location add")
                 .words([id.as_str(), subject, node])
                 .option("score", score)
@@ -278,7 +278,7 @@ fn location(object: &Object, plan: &mut Plan) {
 
 #[cfg(test)]
 mod tests {
-    use super::{score, sets, two};
+    use super::{as_pair, score, sets};
 
     #[test]
     fn sets_are_copied_as_crmsh_makes_them() {
@@ -292,7 +292,7 @@ mod tests {
                     format!("{bracket}{}:{}", set.resources.join(" "), set.mark)
                 })
                 .collect();
-            (shown.join(", "), two(&sets).is_some())
+            (shown.join(", "), as_pair(&sets).is_some())
         };
         assert_eq!(read("A B"), ("A B:".to_owned(), true));
         assert_eq!(read("A B C"), ("A B C:".to_owned(), false));

@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::clones::BRACKETS;
 use super::objects::Object;
 use super::pair;
-use crate::plan::{Kind, Plan};
+use crate::plan::{Plan, RemarkKind};
 
 /// The fence devices that were taken out of groups and clones.
 #[derive(Debug, Default)]
-pub(super) struct FreedDevices {
+pub(super) struct ExtractedDevices {
     /// The devices that each group or clone contained.
     devices: BTreeMap<String, Vec<String>>,
     /// The groups and clones that were removed because they contained only fence devices.
@@ -18,7 +18,7 @@ pub(super) struct FreedDevices {
     cloned: BTreeSet<String>,
 }
 
-impl FreedDevices {
+impl ExtractedDevices {
     /// Takes fence devices out of groups and clones. Each device inherits its parent's target role.
     pub(super) fn take_from(objects: &mut Vec<Object>, plan: &mut Plan) -> Self {
         let is_device =
@@ -60,7 +60,7 @@ impl FreedDevices {
                 let text = format!(
                     "{text}: every node can use a device, wherever it runs. Each device gets its locations and target-role, but no other option"
                 );
-                plan.say(Kind::Differs, &object.place, text);
+                plan.remark(RemarkKind::Differs, &object.place, text);
                 inside.insert(id.clone(), devices.clone());
                 freed.devices.insert(id, devices);
             }
@@ -80,7 +80,7 @@ impl FreedDevices {
 
     /// Returns the devices of a dissolved group or clone, or the name itself for any other
     /// resource.
-    pub(super) fn replacing<'a>(&'a self, name: &'a str) -> Vec<&'a str> {
+    pub(super) fn replacements<'a>(&'a self, name: &'a str) -> Vec<&'a str> {
         match self.devices.get(name).filter(|_| self.dissolved.contains(name)) {
             Some(devices) => devices.iter().map(String::as_str).collect(),
             None => vec![name],
@@ -89,7 +89,7 @@ impl FreedDevices {
 
     /// Returns a constraint with each dissolved group or clone replaced by its devices. Returns
     /// `None` if that would change the constraint's meaning.
-    pub(super) fn named_in(&self, object: Object, plan: &mut Plan) -> Option<Object> {
+    pub(super) fn rewrite_constraint(&self, object: Object, plan: &mut Plan) -> Option<Object> {
         if object.kind == "location" {
             return Some(self.location(object));
         }
@@ -103,13 +103,13 @@ impl FreedDevices {
                 words.push(word.clone());
                 continue;
             }
-            let devices = self.replacing(name);
+            let devices = self.replacements(name);
             if object.kind != "rsc_ticket" && (self.cloned.contains(name) || devices.len() > 1) {
                 let text = format!(
                     "'{}' is left out: '{name}' becomes fence devices that each run alone on one node, so the constraint would have another effect",
                     object.word(0)
                 );
-                plan.say(Kind::Unread, &object.place, text);
+                plan.remark(RemarkKind::NotUnderstood, &object.place, text);
                 return None;
             }
             if !self.dissolved.contains(name) || !seen.insert(name) {

@@ -2,7 +2,7 @@
 
 use super::objects::Object;
 use super::resources::Primitive;
-use crate::plan::{Command, Kind, Plan};
+use crate::plan::{Command, Plan, RemarkKind};
 
 type Pairs = Vec<(String, String)>;
 
@@ -42,8 +42,8 @@ pub(super) fn device(
             "'{}' uses the plugin {agent} of cluster-glue: create the device with a fence agent, see 'pcs stonith list'",
             primitive.id
         );
-        plan.say(Kind::Unread, &primitive.place, text);
-        plan.lacks(&primitive.id, &primitive.place);
+        plan.remark(RemarkKind::NotUnderstood, &primitive.place, text);
+        plan.note_missing(&primitive.id, &primitive.place);
         return None;
     };
     let mut params = Pairs::new();
@@ -54,7 +54,7 @@ pub(super) fn device(
                     .contains(&format!("{name}={value}").as_str()) => {}
             Some((_, "")) => {
                 let text = format!("'{}': {fence_agent} has no {name}={value}", primitive.id);
-                plan.say(Kind::Unread, &primitive.place, text);
+                plan.remark(RemarkKind::NotUnderstood, &primitive.place, text);
             }
             Some((_, today)) => params.push(((*today).to_owned(), value.clone())),
             None => params.push((name.clone(), value.clone())),
@@ -68,15 +68,15 @@ pub(super) fn device(
         let text = format!(
             "'{}' had its disks from SBD_DEVICE in /etc/sysconfig/sbd: {}",
             primitive.id,
-            command.word("devices=DISK").options(params).shown()
+            command.word("devices=DISK").options(params).to_shell()
         );
-        plan.say(Kind::Todo, &primitive.place, text);
-        plan.lacks(&primitive.id, &primitive.place);
+        plan.remark(RemarkKind::Todo, &primitive.place, text);
+        plan.note_missing(&primitive.id, &primitive.place);
         return None;
     }
     let text =
         format!("'{}' uses {fence_agent} instead of the plugin {agent}: test it", primitive.id);
-    plan.say(Kind::Differs, &primitive.place, text);
+    plan.remark(RemarkKind::Differs, &primitive.place, text);
     Some(((*fence_agent).to_owned(), params))
 }
 
@@ -97,13 +97,13 @@ pub(super) fn levels(object: &Object, plan: &mut Plan) {
             continue;
         }
         level += 1;
-        plan.run(
+        plan.push(
             Command::new("stonith level add")
                 .words([level.to_string(), target.clone()])
                 .words(word.split(',')),
         );
     }
     if level == 0 {
-        plan.say(Kind::Unread, &object.place, "names no fence device");
+        plan.remark(RemarkKind::NotUnderstood, &object.place, "names no fence device");
     }
 }

@@ -1,5 +1,6 @@
 //! Imports a Pacemaker configuration in crmsh syntax, as printed by `crm configure show`.
 
+mod acls;
 mod alerts;
 mod clones;
 mod constraints;
@@ -8,7 +9,6 @@ mod fencing;
 mod groups;
 pub(crate) mod objects;
 mod resources;
-mod rights;
 mod rules;
 mod settings;
 mod tags;
@@ -16,7 +16,7 @@ mod xml;
 
 use std::collections::BTreeSet;
 
-use crate::plan::{Command, Kind, Plan, quote};
+use crate::plan::{Command, Plan, RemarkKind, quote};
 use crate::{File, Format};
 use objects::Object;
 
@@ -27,7 +27,7 @@ const CONSTRAINTS: [&str; 5] = ["location", "colocation", "collocation", "order"
 pub(crate) fn import(files: &[File], plan: &mut Plan) {
     for file in files.iter().filter(|file| file.format == Format::Crmsh) {
         let mut objects = objects::read(file, plan);
-        let devices = devices::FreedDevices::take_from(&mut objects, plan);
+        let devices = devices::ExtractedDevices::take_from(&mut objects, plan);
         let each = |kinds: &[&str], plan: &mut Plan, create: &dyn Fn(&Object, &mut Plan)| {
             for object in objects.iter().filter(|object| kinds.contains(&object.kind.as_str())) {
                 if plan.is_full() {
@@ -47,25 +47,26 @@ pub(crate) fn import(files: &[File], plan: &mut Plan) {
             let members = object.words.iter().skip(1).filter(|word| *word != ":");
             let mut seen = BTreeSet::new();
             let members = members.filter(|member| seen.insert(*member));
-            let members = members.flat_map(|member| devices.replacing(member));
-            plan.run(Command::new("tag create").word(id).words(members));
+            let members = members.flat_map(|member| devices.replacements(member));
+            plan.push(Command::new("tag create").word(id).words(members));
         });
         let (clones, groups) = (clones::Clones::of(&objects), groups::Groups::of(&objects));
         let tags = tags::Tags::of(&objects);
         each(&CONSTRAINTS, plan, &|object, plan| {
-            let object = tags.written_out(object, plan);
-            let object = object.and_then(|object| devices.named_in(object, plan));
-            if let Some(object) = object.and_then(|object| clones.named_in(&object, plan)) {
+            let object = tags.expand(object, plan);
+            let object = object.and_then(|object| devices.rewrite_constraint(object, plan));
+            if let Some(object) = object.and_then(|object| clones.rewrite_constraint(&object, plan))
+            {
                 constraints::create(&object, &groups, plan);
             }
         });
         each(&["xml"], plan, &xml::create_other);
         each(&["fencing_topology"], plan, &fencing::levels);
-        each(&["role"], plan, &|object, plan| rights::role(object.word(0), object, plan));
-        each(&["user", "acl_target", "acl_group"], plan, &rights::user);
+        each(&["role"], plan, &|object, plan| acls::role(object.word(0), object, plan));
+        each(&["user", "acl_target", "acl_group"], plan, &acls::user);
         each(&["alert"], plan, &alerts::create);
         if objects.is_empty() {
-            plan.say(Kind::Unread, &file.place(0), "has no object of crm");
+            plan.remark(RemarkKind::NotUnderstood, &file.place(0), "has no object of crm");
         }
     }
 }
@@ -87,12 +88,16 @@ fn node(object: &Object, plan: &mut Plan) {
     let Some(name) = words.next() else { return };
     let (name, kind) = name.split_once(':').unwrap_or((name, "member"));
     if !["member", "normal", "remote"].contains(&kind) {
-        plan.say(Kind::Left, &object.place, format!("'{name}': there are no nodes of type {kind}"));
+        plan.remark(
+            RemarkKind::Skipped,
+            &object.place,
+            format!("'{name}': there are no nodes of type {kind}"),
+        );
     }
     if kind == "remote" {
         let text =
             format!("remote node: 'pcs cluster node add-remote {}' prepares it", quote(name));
-        plan.say(Kind::Todo, &object.place, text);
+        plan.remark(RemarkKind::Todo, &object.place, text);
     }
     let mut command = "node attribute";
     for word in words {
@@ -101,11 +106,15 @@ fn node(object: &Object, plan: &mut Plan) {
             None if word == "utilization" => command = "node utilization",
             Some(("standby", value)) => {
                 if ["on", "true", "yes", "y", "1"].contains(&value.to_lowercase().as_str()) {
-                    plan.run(Command::new("node standby").word(name));
+                    plan.push(Command::new("node standby").word(name));
                 }
             }
-            Some((key, value)) => plan.run(Command::new(command).word(name).option(key, value)),
-            None => plan.say(Kind::Unread, &object.place, format!("'{word}' has no value")),
+            Some((key, value)) => plan.push(Command::new(command).word(name).option(key, value)),
+            None => plan.remark(
+                RemarkKind::NotUnderstood,
+                &object.place,
+                format!("'{word}' has no value"),
+            ),
         }
     }
 }

@@ -1,8 +1,8 @@
 //! Splits the output of `crm configure show` into objects and their words.
 
 use crate::File;
-use crate::limits::{LINE_BYTES_MAX, long_line};
-use crate::plan::{Kind, Place, Plan};
+use crate::limits::{LINE_BYTES_MAX, long_line_message};
+use crate::plan::{Plan, RemarkKind, SourceLocation};
 use crate::text::shell_words;
 
 /// The keywords that start an object or a shell command.
@@ -60,7 +60,7 @@ const CONTINUE: [&str; 11] = [
 /// One crmsh statement: its kind and the words that follow.
 #[derive(Clone, Debug)]
 pub(super) struct Object {
-    pub(super) place: Place,
+    pub(super) place: SourceLocation,
     pub(super) kind: String,
     pub(super) words: Vec<String>,
 }
@@ -82,7 +82,7 @@ impl Object {
 
 /// Parses a file into objects.
 pub(super) fn read(file: &File, plan: &mut Plan) -> Vec<Object> {
-    let mut joined: Vec<(Place, String)> = Vec::new();
+    let mut joined: Vec<(SourceLocation, String)> = Vec::new();
     let mut continues = false;
     for line in &file.lines {
         let place = file.place(line.number);
@@ -92,8 +92,10 @@ pub(super) fn read(file: &File, plan: &mut Plan) -> Vec<Object> {
         if text.is_empty() || text.starts_with('#') {
             continue;
         }
-        if let Some((before, _)) = text.split_once(" # ").filter(|(before, _)| is_closed(before)) {
-            plan.say(Kind::Corrected, &place, "the remark behind the values is left out");
+        if let Some((before, _)) =
+            text.split_once(" # ").filter(|(before, _)| has_balanced_quotes(before))
+        {
+            plan.remark(RemarkKind::Corrected, &place, "the remark behind the values is left out");
             text = before.trim_end().to_owned();
         }
         let is_open = text.ends_with('\\');
@@ -101,7 +103,7 @@ pub(super) fn read(file: &File, plan: &mut Plan) -> Vec<Object> {
         let first = text.split_whitespace().next().unwrap_or_default();
         if !continues && CONTINUE.contains(&first) && !joined.is_empty() {
             let text = format!("'{first}' is read as the end of the line above, which has no '\\'");
-            plan.say(Kind::Corrected, &place, text);
+            plan.remark(RemarkKind::Corrected, &place, text);
             continues = true;
         }
         match joined.last_mut().filter(|_| continues) {
@@ -117,7 +119,7 @@ pub(super) fn read(file: &File, plan: &mut Plan) -> Vec<Object> {
 }
 
 /// Returns `true` if all quotes in a text are closed.
-fn is_closed(text: &str) -> bool {
+fn has_balanced_quotes(text: &str) -> bool {
     text.matches('"').count().is_multiple_of(2) && text.matches('\'').count().is_multiple_of(2)
 }
 
@@ -132,26 +134,26 @@ pub(crate) fn without_prompt(line: &str) -> &str {
     line.strip_prefix("configure ").unwrap_or(line)
 }
 
-fn object(place: Place, text: &str, plan: &mut Plan) -> Option<Object> {
+fn object(place: SourceLocation, text: &str, plan: &mut Plan) -> Option<Object> {
     if text.len() > LINE_BYTES_MAX {
-        plan.say(Kind::Unread, &place, long_line());
+        plan.remark(RemarkKind::NotUnderstood, &place, long_line_message());
         return None;
     }
     if let Some(xml) = text.strip_prefix("xml ") {
         return Some(Object { place, kind: "xml".to_owned(), words: vec![xml.trim().to_owned()] });
     }
-    let mut words = closed_up(shell_words(text));
+    let mut words = join_assignments(shell_words(text));
     if words.is_empty() {
         return None;
     }
     let written = words.remove(0);
     let known = OBJECTS.iter().find(|known| **known == written).copied();
     let Some(kind) = known.or_else(|| model::nearest(&written, OBJECTS)) else {
-        plan.say(Kind::Unread, &place, format!("'{written}' is no object of crm"));
+        plan.remark(RemarkKind::NotUnderstood, &place, format!("'{written}' is no object of crm"));
         return None;
     };
     if kind != written {
-        plan.say(Kind::Corrected, &place, format!("'{written}' is read as '{kind}'"));
+        plan.remark(RemarkKind::Corrected, &place, format!("'{written}' is read as '{kind}'"));
     }
     let is_command =
         ["commit", "exit", "quit", "end", "edit", "show", "up", "verify"].contains(&kind);
@@ -159,7 +161,7 @@ fn object(place: Place, text: &str, plan: &mut Plan) -> Option<Object> {
 }
 
 /// Joins the words of `a = b` into `a=b`.
-fn closed_up(words: Vec<String>) -> Vec<String> {
+fn join_assignments(words: Vec<String>) -> Vec<String> {
     let mut closed: Vec<String> = Vec::new();
     for word in words {
         let joins = word == "="

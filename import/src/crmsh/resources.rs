@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::fencing;
 use super::objects::Object;
 use super::pair;
-use crate::plan::{Command, Kind, Place, Plan, quote};
+use crate::plan::{Command, Plan, RemarkKind, SourceLocation, quote};
 
 type Pairs = Vec<(String, String)>;
 
@@ -26,7 +26,7 @@ const OPERATION: [&str; 10] = [
 /// A primitive or a template.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Primitive {
-    pub(super) place: Place,
+    pub(super) place: SourceLocation,
     pub(super) id: String,
     pub(super) agent: String,
     pub(super) params: Pairs,
@@ -46,7 +46,7 @@ pub(super) fn create(objects: &[Object], plan: &mut Plan) {
         let template = primitive(object, &BTreeMap::new(), plan);
         templates.insert(template.id.clone(), template);
         let text = "a template: its settings are written into each resource that uses it";
-        plan.say(Kind::Differs, &object.place, text);
+        plan.remark(RemarkKind::Differs, &object.place, text);
     }
     let bundles: BTreeMap<String, String> =
         of(&["bundle"]).filter_map(|object| bundle(object, plan)).collect();
@@ -66,16 +66,20 @@ pub(super) fn create(objects: &[Object], plan: &mut Plan) {
         primitive.create(bundles.get(&primitive.id), plan);
     }
     for (id, object) in monitors.iter().flat_map(|(id, all)| all.iter().map(move |one| (id, one))) {
-        plan.say(Kind::Unread, &object.place, format!("there is no primitive '{id}'"));
+        plan.remark(
+            RemarkKind::NotUnderstood,
+            &object.place,
+            format!("there is no primitive '{id}'"),
+        );
     }
     for object in of(&["group"]) {
         let (members, meta) = members_and_meta(object, plan);
         if members.is_empty() {
             continue;
         }
-        plan.run(Command::new("resource group add").word(object.word(0)).words(members));
+        plan.push(Command::new("resource group add").word(object.word(0)).words(members));
         if !meta.is_empty() {
-            plan.run(Command::new("resource meta").word(object.word(0)).options(meta));
+            plan.push(Command::new("resource meta").word(object.word(0)).options(meta));
         }
         describe(object, plan);
     }
@@ -92,7 +96,7 @@ pub(super) fn create(objects: &[Object], plan: &mut Plan) {
         if !meta.is_empty() {
             command = command.word("meta").options(meta);
         }
-        plan.run(command);
+        plan.push(command);
         describe(object, plan);
     }
 }
@@ -101,12 +105,12 @@ pub(super) fn create(objects: &[Object], plan: &mut Plan) {
 fn describe(object: &Object, plan: &mut Plan) {
     let text = object.words.iter().find_map(|word| word.strip_prefix("description="));
     if let Some(text) = text {
-        plan.run(Command::new("cib element description").words([object.word(0), text]));
+        plan.push(Command::new("cib element description").words([object.word(0), text]));
     }
 }
 
 /// Converts a legacy meta attribute name to the current one.
-fn modern(name: &str) -> String {
+fn current_name(name: &str) -> String {
     match name {
         "master-max" => "promoted-max".to_owned(),
         "master-node-max" => "promoted-node-max".to_owned(),
@@ -118,7 +122,7 @@ fn modern(name: &str) -> String {
 
 /// Converts the legacy name and role value of a meta attribute to the current ones.
 fn meta_attribute(name: &str, value: &str) -> (String, String) {
-    let name = modern(name);
+    let name = current_name(name);
     let value = if name == "target-role" { role(value) } else { value };
     (name, value.to_owned())
 }
@@ -150,20 +154,24 @@ fn members_and_meta(object: &Object, plan: &mut Plan) -> (Vec<String>, Pairs) {
             Some(("$id-ref", name)) => {
                 let text =
                     format!("'{}' uses the values of set '{name}': write them out", object.word(0));
-                plan.say(Kind::Unread, &object.place, text);
+                plan.remark(RemarkKind::NotUnderstood, &object.place, text);
             }
             Some((name, value)) => meta.push(meta_attribute(without_id(name), value)),
             None if word == "params" && object.words.last() != Some(word) => {
                 let text =
                     format!("the params of '{}' are read as meta attributes", object.word(0));
-                plan.say(Kind::Differs, &object.place, text);
+                plan.remark(RemarkKind::Differs, &object.place, text);
             }
             None if ["meta", "params"].contains(&word.as_str()) => {}
             None => members.push(word.clone()),
         }
     }
     if members.is_empty() {
-        plan.say(Kind::Unread, &object.place, format!("'{}' has no member", object.word(0)));
+        plan.remark(
+            RemarkKind::NotUnderstood,
+            &object.place,
+            format!("'{}' has no member", object.word(0)),
+        );
     }
     (members, meta)
 }
@@ -177,7 +185,11 @@ fn primitive(
     let agent = object.word(1);
     let mut read = match agent.strip_prefix('@') {
         Some(name) => templates.get(name).cloned().unwrap_or_else(|| {
-            plan.say(Kind::Unread, &object.place, format!("there is no rsc_template '{name}'"));
+            plan.remark(
+                RemarkKind::NotUnderstood,
+                &object.place,
+                format!("there is no rsc_template '{name}'"),
+            );
             Primitive::default()
         }),
         None => Primitive { agent: full_name(agent, &object.place, plan), ..Primitive::default() },
@@ -208,14 +220,14 @@ fn primitive(
                     "'{}' has values with a rule: pcs can't create these, see 'pcs cluster edit'",
                     read.id
                 );
-                plan.say(Kind::Unread, &object.place, text);
+                plan.remark(RemarkKind::NotUnderstood, &object.place, text);
                 // The rule and its values end where the next set or operation begins.
                 let sections = ["params", "meta", "utilization", "operations", "op"];
                 while words.next_if(|word| !sections.contains(&word.as_str())).is_some() {}
             }
             (_, Some(("$id-ref", name))) => {
                 let text = format!("'{}' uses the values of set '{name}': write them out", read.id);
-                plan.say(Kind::Unread, &object.place, text);
+                plan.remark(RemarkKind::NotUnderstood, &object.place, text);
             }
             (_, Some(("$id", _))) => {}
             (_, Some(("description", text))) if !matches!(section, "params" | "op") => {
@@ -223,12 +235,12 @@ fn primitive(
             }
             (_, Some((name, _))) if section != "op" && !given.insert((section, name)) => {
                 let text = format!("'{}' has {name} twice: the first value counts", read.id);
-                plan.say(Kind::Left, &object.place, text);
+                plan.remark(RemarkKind::Skipped, &object.place, text);
             }
             (_, Some((name, value))) => match section {
                 "op" if !OPERATION.contains(&name) => {
                     let text = format!("{name}={value}: pcs has no such option of an operation");
-                    plan.say(Kind::Left, &object.place, text);
+                    plan.remark(RemarkKind::Skipped, &object.place, text);
                 }
                 "op" => {
                     if let Some((_, options)) = own_operations.last_mut() {
@@ -244,7 +256,11 @@ fn primitive(
                 _ => set(&mut read.params, name, value),
             },
             (other, None) => {
-                plan.say(Kind::Unread, &object.place, format!("'{other}' has no value"));
+                plan.remark(
+                    RemarkKind::NotUnderstood,
+                    &object.place,
+                    format!("'{other}' has no value"),
+                );
             }
         }
     }
@@ -265,10 +281,10 @@ fn set(pairs: &mut Pairs, name: &str, value: &str) {
 }
 
 /// Returns an agent's full name, with class and provider.
-fn full_name(agent: &str, place: &Place, plan: &mut Plan) -> String {
+fn full_name(agent: &str, place: &SourceLocation, plan: &mut Plan) -> String {
     if agent.contains("::") {
         let plain = agent.replace("::", ":");
-        plan.say(Kind::Corrected, place, format!("'{agent}' is read as '{plain}'"));
+        plan.remark(RemarkKind::Corrected, place, format!("'{agent}' is read as '{plain}'"));
         return plain;
     }
     match agent.contains(':') {
@@ -281,7 +297,7 @@ impl Primitive {
     fn create(&self, bundle: Option<&String>, plan: &mut Plan) {
         plan.at(&self.place);
         if self.agent.is_empty() {
-            plan.lacks(&self.id, &self.place);
+            plan.note_missing(&self.id, &self.place);
             return;
         }
         let mut command = match self.agent.strip_prefix("stonith:") {
@@ -306,9 +322,9 @@ impl Primitive {
         if let Some(bundle) = bundle {
             command = command.words(["bundle", bundle]);
         }
-        plan.run(command.word("--no-default-ops"));
+        plan.push(command.word("--no-default-ops"));
         if let Some(description) = &self.description {
-            plan.run(Command::new("cib element description").words([&self.id, description]));
+            plan.push(Command::new("cib element description").words([&self.id, description]));
         }
         let has_monitor = self.operations.iter().any(|(name, _)| name == "monitor");
         if !has_monitor && !self.agent.starts_with("stonith:") {
@@ -317,11 +333,11 @@ impl Primitive {
                 self.id,
                 quote(&self.id)
             );
-            plan.say(Kind::Differs, &self.place, text);
+            plan.remark(RemarkKind::Differs, &self.place, text);
         }
         if !self.utilization.is_empty() {
             let pairs = self.utilization.iter().cloned();
-            plan.run(Command::new("resource utilization").word(&self.id).options(pairs));
+            plan.push(Command::new("resource utilization").word(&self.id).options(pairs));
         }
     }
 }
@@ -330,7 +346,11 @@ impl Primitive {
 fn monitor(object: &Object, plan: &mut Plan) -> (String, Pairs) {
     let (_, of_role) = object.word(0).split_once(':').unwrap_or_default();
     for word in object.words.iter().skip(2) {
-        plan.say(Kind::Unread, &object.place, format!("'{word}' stands behind the interval"));
+        plan.remark(
+            RemarkKind::NotUnderstood,
+            &object.place,
+            format!("'{word}' stands behind the interval"),
+        );
     }
     let (interval, timeout) = object.word(1).split_once(':').unwrap_or((object.word(1), ""));
     let all = [("interval", interval), ("timeout", timeout), ("role", role(of_role))];
@@ -360,12 +380,16 @@ fn bundle(object: &Object, plan: &mut Plan) -> Option<(String, String)> {
             _ => match pair(word) {
                 Some((name, value)) => command.option(name, value),
                 None => {
-                    plan.say(Kind::Unread, &object.place, format!("'{word}' has no value"));
+                    plan.remark(
+                        RemarkKind::NotUnderstood,
+                        &object.place,
+                        format!("'{word}' has no value"),
+                    );
                     command
                 }
             },
         };
     }
-    plan.run(command);
+    plan.push(command);
     inside.map(|primitive| (primitive, id.to_owned()))
 }

@@ -3,7 +3,7 @@
 use super::constraints::score;
 use super::objects::Object;
 use super::resources::role;
-use crate::plan::{Command, Kind, Plan};
+use crate::plan::{Command, Plan, RemarkKind};
 
 /// Creates one location constraint for each rule of a crmsh location.
 pub(super) fn location(
@@ -24,7 +24,11 @@ pub(super) fn location(
                 "id" => command = command.option("id", value),
                 "role" if role(value) == "Started" => {}
                 "role" => command = command.option("role", role(value)),
-                other => plan.say(Kind::Unread, &object.place, format!("'{other}' of a rule")),
+                other => plan.remark(
+                    RemarkKind::NotUnderstood,
+                    &object.place,
+                    format!("'{other}' of a rule"),
+                ),
             }
             rest.next();
         }
@@ -37,10 +41,10 @@ pub(super) fn location(
         }
         let rest: Vec<&str> = rest.collect();
         match expression(&rest) {
-            Some(text) => plan.run(command.word(text)),
+            Some(text) => plan.push(command.word(text)),
             None => {
                 let text = format!("the rule '{}' is not understood", rest.join(" "));
-                plan.say(Kind::Unread, &object.place, text);
+                plan.remark(RemarkKind::NotUnderstood, &object.place, text);
             }
         }
     }

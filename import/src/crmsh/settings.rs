@@ -1,13 +1,13 @@
 //! Imports crmsh cluster properties, resource defaults and operation defaults.
 
-use cib::upgrade::{Fate, fate_of_option};
+use cib::upgrade::{OptionUpgrade, option_upgrade};
 
 use super::objects::Object;
 use super::{is_label, pair};
-use crate::plan::{Command, Kind, Plan};
+use crate::plan::{Command, Plan, RemarkKind};
 
 /// The properties that the cluster sets by itself.
-const OWN: [&str; 7] = [
+const CLUSTER_MANAGED: [&str; 7] = [
     "dc-version",
     "cluster-infrastructure",
     "cluster-name",
@@ -33,16 +33,20 @@ pub(super) fn set(object: &Object, plan: &mut Plan) {
                 "{} with a rule: create the set with 'pcs resource defaults set create … rule …'",
                 object.kind
             );
-            plan.say(Kind::Todo, &object.place, text);
+            plan.remark(RemarkKind::Todo, &object.place, text);
             return;
         }
         let Some((name, value)) = pair(word) else {
-            plan.say(Kind::Unread, &object.place, format!("'{word}' has no value"));
+            plan.remark(RemarkKind::NotUnderstood, &object.place, format!("'{word}' has no value"));
             continue;
         };
         match object.kind.as_str() {
             _ if name.starts_with('$') => {
-                plan.say(Kind::Unread, &object.place, format!("'{name}': write the values out"));
+                plan.remark(
+                    RemarkKind::NotUnderstood,
+                    &object.place,
+                    format!("'{name}': write the values out"),
+                );
             }
             "property" => settings.extend(property(name, value, object, plan)),
             "rsc_defaults" => settings.push((OF_RESOURCES, name, value)),
@@ -53,7 +57,7 @@ pub(super) fn set(object: &Object, plan: &mut Plan) {
         let options = settings.iter().filter(|(of, ..)| *of == command);
         let options: Vec<_> = options.map(|(_, name, value)| (*name, *value)).collect();
         if !options.is_empty() {
-            plan.run(Command::for_cluster(command).options(options));
+            plan.push(Command::for_cluster(command).options(options));
         }
     }
 }
@@ -66,19 +70,19 @@ fn property<'a>(
     object: &Object,
     plan: &mut Plan,
 ) -> Option<(&'static str, &'a str, &'a str)> {
-    if OWN.contains(&name) {
+    if CLUSTER_MANAGED.contains(&name) {
         let text = format!("{name}: the cluster sets it by itself");
-        plan.say(Kind::Left, &object.place, text);
+        plan.remark(RemarkKind::Skipped, &object.place, text);
         return None;
     }
-    match fate_of_option(name) {
-        Fate::Keep => Some((PROPERTY, name, value)),
-        Fate::Rename(today) => Some((PROPERTY, today, value)),
-        Fate::Default("op_defaults", today) => Some((OF_OPERATIONS, today, value)),
-        Fate::Default(_, today) => Some((OF_RESOURCES, today, value)),
-        Fate::Drop => {
-            plan.say(
-                Kind::Left,
+    match option_upgrade(name) {
+        OptionUpgrade::Keep => Some((PROPERTY, name, value)),
+        OptionUpgrade::Rename(today) => Some((PROPERTY, today, value)),
+        OptionUpgrade::Default("op_defaults", today) => Some((OF_OPERATIONS, today, value)),
+        OptionUpgrade::Default(_, today) => Some((OF_RESOURCES, today, value)),
+        OptionUpgrade::Drop => {
+            plan.remark(
+                RemarkKind::Skipped,
                 &object.place,
                 format!("{name}: there is no such property any more"),
             );

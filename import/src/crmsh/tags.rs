@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use super::clones::BRACKETS;
 use super::objects::Object;
 use super::pair;
-use crate::limits::{LINE_BYTES_MAX, long_line};
-use crate::plan::{Kind, Plan};
+use crate::limits::{LINE_BYTES_MAX, long_line_message};
+use crate::plan::{Plan, RemarkKind};
 
 /// The members of each tag, and the resources that use each template.
 #[derive(Debug)]
@@ -33,7 +33,7 @@ impl<'a> Tags<'a> {
 
     /// Returns a constraint with each tag replaced by its members, or `None` if the result is too
     /// long.
-    pub(super) fn written_out(&self, object: &Object, plan: &mut Plan) -> Option<Object> {
+    pub(super) fn expand(&self, object: &Object, plan: &mut Plan) -> Option<Object> {
         let is_resource = |at: usize| {
             let word = object.word(at);
             let is_set = object.word(1).starts_with('{');
@@ -72,10 +72,10 @@ impl<'a> Tags<'a> {
             };
             bytes += members.iter().map(|member| member.len() + core.len()).sum::<usize>();
             if bytes > LINE_BYTES_MAX {
-                plan.say(
-                    Kind::Unread,
+                plan.remark(
+                    RemarkKind::NotUnderstood,
                     &object.place,
-                    format!("with the members of '{name}', {}", long_line()),
+                    format!("with the members of '{name}', {}", long_line_message()),
                 );
                 return None;
             }
@@ -83,7 +83,7 @@ impl<'a> Tags<'a> {
                 "'{}' names the members of '{name}', so it does not cover later ones",
                 object.word(0)
             );
-            plan.say(Kind::Differs, &object.place, text);
+            plan.remark(RemarkKind::Differs, &object.place, text);
             let (before, behind) = word.split_once(core).unwrap_or_default();
             let members = members.iter().map(|member| core.replacen(name, member, 1));
             let all = [before, open]

@@ -4,7 +4,7 @@
 use cib::Element;
 
 use super::objects::Object;
-use crate::plan::{Command, Kind, Plan};
+use crate::plan::{Command, Plan, RemarkKind};
 
 const RESOURCES: [&str; 5] = ["primitive", "template", "group", "clone", "bundle"];
 const CONSTRAINTS: [&str; 4] = ["rsc_location", "rsc_colocation", "rsc_order", "rsc_ticket"];
@@ -18,23 +18,27 @@ fn is_whole_resource(element: &Element) -> bool {
 /// Creates the object if it is a resource.
 pub(super) fn create_resource(object: &Object, plan: &mut Plan) {
     if let Some(element) = cib::parse(object.word(0)).ok().filter(is_whole_resource) {
-        plan.run(Command::for_xml("resources", &element, object.word(0)));
+        plan.push(Command::for_xml("resources", &element, object.word(0)));
     }
 }
 
 /// Creates the object if it is a constraint, and reports it if it is neither that nor a resource.
 pub(super) fn create_other(object: &Object, plan: &mut Plan) {
     let Ok(element) = cib::parse(object.word(0)) else {
-        plan.say(Kind::Unread, &object.place, "the text behind 'xml' is not well-formed XML");
+        plan.remark(
+            RemarkKind::NotUnderstood,
+            &object.place,
+            "the text behind 'xml' is not well-formed XML",
+        );
         return;
     };
     if CONSTRAINTS.contains(&element.name()) {
-        plan.run(Command::for_xml("constraints", &element, object.word(0)));
+        plan.push(Command::for_xml("constraints", &element, object.word(0)));
     } else if !is_whole_resource(&element) {
         let text = format!("<{}> in XML: add it with 'pcs cluster edit'", element.name());
-        plan.say(Kind::Unread, &object.place, text);
+        plan.remark(RemarkKind::NotUnderstood, &object.place, text);
         if let Some(id) = element.id() {
-            plan.lacks(id, &object.place);
+            plan.note_missing(id, &object.place);
         }
     }
 }

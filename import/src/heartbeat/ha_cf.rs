@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::plan::{Kind, Place, Plan, quote};
+use crate::plan::{Plan, RemarkKind, SourceLocation, quote};
 use crate::service::{is_host, milliseconds};
 use crate::text::without_comment;
 use crate::{File, Format};
 
 /// The directives that the import interprets.
-const READ: [&str; 23] = [
+const SUPPORTED: [&str; 23] = [
     "node",
     "autojoin",
     "bcast",
@@ -35,7 +35,7 @@ const READ: [&str; 23] = [
 ];
 
 /// The directives that are not needed and are skipped, with the reason.
-const LEFT: [(&str, &str); 23] = [
+const SKIPPED: [(&str, &str); 23] = [
     ("keepalive", "follows from the token"),
     ("warntime", "late heartbeats are logged by themselves"),
     ("hopfudge", "there are no rings of serial links"),
@@ -67,13 +67,13 @@ pub(crate) const KNOWN: [&str; 46] = known();
 const fn known() -> [&'static str; 46] {
     let mut all = [""; 46];
     let mut at = 0;
-    while at < READ.len() {
-        all[at] = READ[at];
+    while at < SUPPORTED.len() {
+        all[at] = SUPPORTED[at];
         at += 1;
     }
     let mut of_left = 0;
-    while of_left < LEFT.len() {
-        all[at] = LEFT[of_left].0;
+    while of_left < SKIPPED.len() {
+        all[at] = SKIPPED[of_left].0;
         at += 1;
         of_left += 1;
     }
@@ -99,7 +99,7 @@ const NODES_MAX: usize = 256;
 /// A list of hosts outside the cluster that Heartbeat pings.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Ping {
-    pub(crate) place: Place,
+    pub(crate) place: SourceLocation,
     pub(crate) hosts: Vec<String>,
     known: BTreeSet<String>,
 }
@@ -115,25 +115,25 @@ impl Ping {
 /// The settings from ha.cf.
 #[derive(Clone, Debug)]
 pub(crate) struct HaCf {
-    pub(crate) place: Place,
+    pub(crate) place: SourceLocation,
     pub(crate) name: String,
     pub(crate) nodes: Vec<String>,
-    pub(crate) links: Vec<(Place, String)>,
+    pub(crate) links: Vec<(SourceLocation, String)>,
     pub(crate) deadtime_ms: Option<u64>,
     pub(crate) initdead_ms: Option<u64>,
     /// `true` if resources fail back to the node named in haresources.
-    pub(crate) returns: bool,
+    pub(crate) fails_back: bool,
     pub(crate) pings: Option<Ping>,
     pub(crate) ping_groups: BTreeMap<String, Ping>,
     pub(crate) dampen_ms: Option<u64>,
-    pub(crate) deadping: Option<Place>,
+    pub(crate) deadping: Option<SourceLocation>,
     /// `true` if ipfail or pingd moves resources based on connectivity.
-    pub(crate) counts_hosts: bool,
+    pub(crate) uses_ping: bool,
     pub(crate) multiplier: Option<u32>,
     pub(crate) has_fencing: bool,
     pub(crate) uses_pacemaker: bool,
     /// The last value and location of each directive in [`SINGLE`].
-    values: BTreeMap<&'static str, (String, Place)>,
+    values: BTreeMap<&'static str, (String, SourceLocation)>,
 }
 
 /// Reads and merges the ha.cf files of all nodes. Returns `None` if there are none.
@@ -147,12 +147,12 @@ pub(crate) fn read(files: &[File], plan: &mut Plan) -> Option<HaCf> {
         links: Vec::new(),
         deadtime_ms: None,
         initdead_ms: None,
-        returns: true,
+        fails_back: true,
         pings: None,
         ping_groups: BTreeMap::new(),
         dampen_ms: None,
         deadping: None,
-        counts_hosts: false,
+        uses_ping: false,
         multiplier: None,
         has_fencing: false,
         uses_pacemaker: false,
@@ -174,25 +174,25 @@ pub(crate) fn read(files: &[File], plan: &mut Plan) -> Option<HaCf> {
 }
 
 impl HaCf {
-    fn take(&mut self, written: &str, values: &[&str], place: &Place, plan: &mut Plan) {
+    fn take(&mut self, written: &str, values: &[&str], place: &SourceLocation, plan: &mut Plan) {
         let Some(directive) = directive(written, place, plan) else { return };
         let first = values.first().copied().unwrap_or_default();
         if values.is_empty() {
-            plan.say(Kind::Unread, place, format!("'{directive}' has no value"));
+            plan.remark(RemarkKind::NotUnderstood, place, format!("'{directive}' has no value"));
             return;
         }
-        if let Some((_, why)) = LEFT.iter().find(|(name, _)| *name == directive) {
-            plan.say(Kind::Left, place, format!("{directive}: {why}"));
+        if let Some((_, why)) = SKIPPED.iter().find(|(name, _)| *name == directive) {
+            plan.remark(RemarkKind::Skipped, place, format!("{directive}: {why}"));
             return;
         }
-        let values = without_remark(directive, values, place, plan);
+        let values = without_trailing_comment(directive, values, place, plan);
         if SINGLE.contains(&directive)
             && let Some((earlier, line)) =
                 self.values.insert(directive, (first.to_owned(), place.clone()))
             && earlier != first
         {
-            plan.say(
-                Kind::Left,
+            plan.remark(
+                RemarkKind::Skipped,
                 &line,
                 format!("'{directive} {earlier}': {place} sets it to {first}"),
             );
@@ -200,7 +200,7 @@ impl HaCf {
         let mut time = || {
             let mut ms = time(directive, values, place, plan);
             if ms.take_if(|ms| *ms == 0).is_some() {
-                plan.say(Kind::Left, place, format!("{directive}: the time is 0"));
+                plan.remark(RemarkKind::Skipped, place, format!("{directive}: the time is 0"));
             }
             ms
         };
@@ -208,7 +208,11 @@ impl HaCf {
             "node" => {
                 for node in values {
                     if self.nodes.len() == NODES_MAX {
-                        plan.say(Kind::Unread, place, format!("more than {NODES_MAX} nodes"));
+                        plan.remark(
+                            RemarkKind::NotUnderstood,
+                            place,
+                            format!("more than {NODES_MAX} nodes"),
+                        );
                         return;
                     }
                     if !self.nodes.iter().any(|known| known.eq_ignore_ascii_case(node)) {
@@ -220,8 +224,8 @@ impl HaCf {
             "initdead" => {
                 self.initdead_ms = time().or(self.initdead_ms);
                 if self.initdead_ms.is_some_and(|ms| ms < super::START_WAIT_MS) {
-                    plan.say(
-                        Kind::Left,
+                    plan.remark(
+                        RemarkKind::Skipped,
                         place,
                         "initdead: the cluster waits 20 s for the other nodes",
                     );
@@ -232,17 +236,25 @@ impl HaCf {
                 self.deadping = Some(place.clone());
             }
             "auto_failback" | "nice_failback" => match yes(first) {
-                _ if first.eq_ignore_ascii_case("legacy") => self.returns = true,
-                Some(yes) => self.returns = yes == (directive == "auto_failback"),
+                _ if first.eq_ignore_ascii_case("legacy") => self.fails_back = true,
+                Some(yes) => self.fails_back = yes == (directive == "auto_failback"),
                 None => {
-                    plan.say(Kind::Unread, place, format!("'{directive} {first}': on or off?"));
+                    plan.remark(
+                        RemarkKind::NotUnderstood,
+                        place,
+                        format!("'{directive} {first}': on or off?"),
+                    );
                 }
             },
             "bcast" | "mcast" | "mcast6" | "ucast" | "ucast6" => {
                 self.links.push((place.clone(), format!("{directive} {}", values.join(" "))));
             }
             "ping" | "ping_group" if values.len() <= usize::from(directive == "ping_group") => {
-                plan.say(Kind::Unread, place, format!("'{directive}' names no host"));
+                plan.remark(
+                    RemarkKind::NotUnderstood,
+                    place,
+                    format!("'{directive}' names no host"),
+                );
             }
             "ping" => {
                 let ping = self.pings.get_or_insert_with(Ping::default);
@@ -256,7 +268,11 @@ impl HaCf {
             }
             "respawn" => self.respawn(values, place, plan),
             "crm" | "pacemaker" if yes(first).is_none() && first != "respawn" => {
-                plan.say(Kind::Unread, place, format!("'{directive} {first}': on or off?"));
+                plan.remark(
+                    RemarkKind::NotUnderstood,
+                    place,
+                    format!("'{directive} {first}': on or off?"),
+                );
             }
             "crm" | "pacemaker" => {
                 self.uses_pacemaker |= yes(first) == Some(true) || first == "respawn";
@@ -277,7 +293,7 @@ impl HaCf {
                 let text = format!(
                     "fence device of type {kind}: create it with 'pcs stonith create', see 'pcs stonith list'{run}. Nothing is recovered before"
                 );
-                plan.say(Kind::Todo, place, text);
+                plan.remark(RemarkKind::Todo, place, text);
             }
             "watchdog" => {
                 let text = format!(
@@ -286,25 +302,29 @@ impl HaCf {
                      pcs stonith sbd enable watchdog={}",
                     quote(first)
                 );
-                plan.say(Kind::Todo, place, text);
+                plan.remark(RemarkKind::Todo, place, text);
             }
             "autojoin" if first == "none" => {}
             "autojoin" => {
                 let text =
                     "nodes that are not listed could join: add each with 'pcs cluster node add'";
-                plan.say(Kind::Todo, place, text);
+                plan.remark(RemarkKind::Todo, place, text);
             }
-            "serial" => plan.say(Kind::Left, place, "serial: there are no serial links"),
-            _ => plan.say(Kind::Left, place, format!("{directive}: has no counterpart")),
+            "serial" => {
+                plan.remark(RemarkKind::Skipped, place, "serial: there are no serial links")
+            }
+            _ => {
+                plan.remark(RemarkKind::Skipped, place, format!("{directive}: has no counterpart"))
+            }
         }
     }
 
-    fn respawn(&mut self, values: &[&str], place: &Place, plan: &mut Plan) {
+    fn respawn(&mut self, values: &[&str], place: &SourceLocation, plan: &mut Plan) {
         let command = values.get(1).copied().unwrap_or_default();
         match crate::base_name(command) {
-            "ipfail" => self.counts_hosts = true,
+            "ipfail" => self.uses_ping = true,
             "pingd" => {
-                self.counts_hosts = true;
+                self.uses_ping = true;
                 let of = |option: &str| {
                     let at = values.iter().position(|word| *word == option)?;
                     values.get(at + 1).copied()
@@ -329,26 +349,28 @@ impl HaCf {
                         "'{}': of pingd's options only -m POINTS and -d TIME count",
                         others.join(" ")
                     );
-                    plan.say(Kind::Left, place, text);
+                    plan.remark(RemarkKind::Skipped, place, text);
                 }
                 self.multiplier = of("-m").and_then(|text| text.parse().ok());
                 self.dampen_ms =
                     of("-d").and_then(|text| milliseconds(text, 1_000.0)).or(self.dampen_ms);
             }
-            "dopd" => plan.say(Kind::Left, place, "dopd: DRBD's own fence handlers do that"),
+            "dopd" => {
+                plan.remark(RemarkKind::Skipped, place, "dopd: DRBD's own fence handlers do that")
+            }
             name => {
                 let text = format!("{name} ran beside Heartbeat: make it a systemd unit");
-                plan.say(Kind::Todo, place, text);
+                plan.remark(RemarkKind::Todo, place, text);
             }
         }
     }
 }
 
 /// Returns the values of a directive, without any trailing comment that lacks its `#`.
-fn without_remark<'a>(
+fn without_trailing_comment<'a>(
     directive: &str,
     values: &'a [&'a str],
-    place: &Place,
+    place: &SourceLocation,
     plan: &mut Plan,
 ) -> &'a [&'a str] {
     let hosts = |values: &[&str]| values.iter().take_while(|word| is_host(word)).count();
@@ -365,29 +387,39 @@ fn without_remark<'a>(
     let (values, remark) = values.split_at(count);
     if !remark.is_empty() {
         let text = format!("'{}' is no value of '{directive}': read as a remark", remark.join(" "));
-        plan.say(Kind::Corrected, place, text);
+        plan.remark(RemarkKind::Corrected, place, text);
     }
     values
 }
 
 /// Resolves a directive name, correcting typos.
-fn directive(written: &str, place: &Place, plan: &mut Plan) -> Option<&'static str> {
+fn directive(written: &str, place: &SourceLocation, plan: &mut Plan) -> Option<&'static str> {
     if let Some(known) = KNOWN.iter().find(|known| **known == written) {
         return Some(known);
     }
     let near = model::nearest(written, KNOWN);
     match near {
-        Some(near) => plan.say(Kind::Corrected, place, format!("'{written}' is read as '{near}'")),
-        None => plan.say(Kind::Unread, place, format!("'{written}' is no directive of ha.cf")),
+        Some(near) => {
+            plan.remark(RemarkKind::Corrected, place, format!("'{written}' is read as '{near}'"))
+        }
+        None => plan.remark(
+            RemarkKind::NotUnderstood,
+            place,
+            format!("'{written}' is no directive of ha.cf"),
+        ),
     }
     near
 }
 
 /// Parses a duration into milliseconds, ignoring any trailing text.
-fn time(directive: &str, values: &[&str], place: &Place, plan: &mut Plan) -> Option<u64> {
+fn time(directive: &str, values: &[&str], place: &SourceLocation, plan: &mut Plan) -> Option<u64> {
     let written = values.join(" ");
     let Some(ms) = milliseconds(values[0], 1_000.0) else {
-        plan.say(Kind::Unread, place, format!("'{directive} {}' is no time", values[0]));
+        plan.remark(
+            RemarkKind::NotUnderstood,
+            place,
+            format!("'{directive} {}' is no time", values[0]),
+        );
         return None;
     };
     let has_unit = |text: &str| text.ends_with("ms") || text.ends_with("us");
@@ -400,7 +432,7 @@ fn time(directive: &str, values: &[&str], place: &Place, plan: &mut Plan) -> Opt
     };
     if !is_clean {
         let text = format!("'{directive} {written}' is read as {}", crate::service::duration(ms));
-        plan.say(Kind::Corrected, place, text);
+        plan.remark(RemarkKind::Corrected, place, text);
     }
     Some(ms)
 }

@@ -2,13 +2,13 @@
 //! left to right.
 
 use crate::File;
-use crate::plan::{Kind, Place, Plan};
+use crate::plan::{Plan, RemarkKind, SourceLocation};
 use crate::service::is_ip;
 
 /// One logical line of haresources: a preferred node and its resources.
 #[derive(Clone, Debug)]
 pub(crate) struct Group {
-    pub(crate) place: Place,
+    pub(crate) place: SourceLocation,
     pub(crate) node: String,
     pub(crate) resources: Vec<Resource>,
 }
@@ -16,13 +16,13 @@ pub(crate) struct Group {
 /// A resource, written as `SCRIPT::ARGUMENT::ARGUMENT`.
 #[derive(Clone, Debug)]
 pub(crate) struct Resource {
-    pub(crate) place: Place,
+    pub(crate) place: SourceLocation,
     pub(crate) script: String,
     pub(crate) arguments: Vec<String>,
 }
 
 impl Resource {
-    fn read(word: &str, place: &Place) -> Self {
+    fn read(word: &str, place: &SourceLocation) -> Self {
         let mut parts = word.split("::").map(str::to_owned);
         let script = parts.next().unwrap_or_default();
         let mut arguments: Vec<String> = parts.collect();
@@ -71,7 +71,7 @@ fn is_resource_name(word: &str) -> bool {
 
 /// Reports the trailing words of a line that are treated as a comment, because the first of them
 /// cannot be a node or script.
-fn report_remark(words: &[&str], place: &Place, plan: &mut Plan) {
+fn report_remark(words: &[&str], place: &SourceLocation, plan: &mut Plan) {
     let Some(first) = words.first() else { return };
     let may_have_resource = first.starts_with(|c: char| c.is_ascii_alphanumeric())
         || words.iter().any(|word| word.contains("::") || is_resource_name(word));
@@ -83,7 +83,11 @@ fn report_remark(words: &[&str], place: &Place, plan: &mut Plan) {
     let rest = shown.collect::<Vec<_>>().join(" ");
     let rest = model::secret::mask("", &rest, false);
     let text = format!("'{rest}' is read as a remark: its first word cannot be a node or a script");
-    plan.say(if may_have_resource { Kind::Unread } else { Kind::Corrected }, place, text);
+    plan.remark(
+        if may_have_resource { RemarkKind::NotUnderstood } else { RemarkKind::Corrected },
+        place,
+        text,
+    );
 }
 
 /// Parses a haresources file. `nodes` lists the nodes from ha.cf, and is empty if that file is
@@ -100,7 +104,7 @@ pub(crate) fn read(file: &File, nodes: &[String], plan: &mut Plan) -> Vec<Group>
         if continues && comment.is_some() {
             let text =
                 "Heartbeat took the remark behind a continued line for resources; it is left out";
-            plan.say(Kind::Corrected, &place, text);
+            plan.remark(RemarkKind::Corrected, &place, text);
         }
         let is_open = text.trim_end().ends_with('\\');
         let words: Vec<&str> = text.trim_end().trim_end_matches('\\').split_whitespace().collect();
@@ -114,7 +118,7 @@ pub(crate) fn read(file: &File, nodes: &[String], plan: &mut Plan) -> Vec<Group>
         let is_resource = first.contains("::") || is_address(first);
         if !continues && is_resource && !groups.is_empty() {
             let text = "begins with a resource, not with a node: read as the end of the line above";
-            plan.say(Kind::Corrected, &place, text);
+            plan.remark(RemarkKind::Corrected, &place, text);
             continues = true;
         }
         let resources = |words: &[&str]| -> Vec<Resource> {
@@ -123,8 +127,8 @@ pub(crate) fn read(file: &File, nodes: &[String], plan: &mut Plan) -> Vec<Group>
         match groups.last_mut().filter(|_| continues) {
             Some(group) => group.resources.extend(resources(words)),
             None if is_resource => {
-                plan.say(
-                    Kind::Unread,
+                plan.remark(
+                    RemarkKind::NotUnderstood,
                     &place,
                     format!("'{first}' is no node: begin the line with one"),
                 );
@@ -138,7 +142,11 @@ pub(crate) fn read(file: &File, nodes: &[String], plan: &mut Plan) -> Vec<Group>
     }
     groups.retain(|group| {
         if group.resources.is_empty() {
-            plan.say(Kind::Unread, &group.place, format!("'{}' has no resource", group.node));
+            plan.remark(
+                RemarkKind::NotUnderstood,
+                &group.place,
+                format!("'{}' has no resource", group.node),
+            );
         }
         !group.resources.is_empty()
     });
@@ -146,7 +154,7 @@ pub(crate) fn read(file: &File, nodes: &[String], plan: &mut Plan) -> Vec<Group>
 }
 
 /// Returns a node's name as spelled in ha.cf, or an empty string if ha.cf has no such node.
-fn node(written: &str, nodes: &[String], place: &Place, plan: &mut Plan) -> String {
+fn node(written: &str, nodes: &[String], place: &SourceLocation, plan: &mut Plan) -> String {
     if nodes.is_empty() {
         return written.to_owned();
     }
@@ -158,7 +166,11 @@ fn node(written: &str, nodes: &[String], place: &Place, plan: &mut Plan) -> Stri
     let mut same = nodes.iter().filter(|node| letters(node) == letters(written));
     match same.next().filter(|_| same.next().is_none()) {
         Some(near) => {
-            plan.say(Kind::Corrected, place, format!("node '{written}' is read as '{near}'"));
+            plan.remark(
+                RemarkKind::Corrected,
+                place,
+                format!("node '{written}' is read as '{near}'"),
+            );
             near.clone()
         }
         None => {
@@ -166,7 +178,7 @@ fn node(written: &str, nodes: &[String], place: &Place, plan: &mut Plan) -> Stri
                 "node '{written}' is not in ha.cf, which has {}: the resources get no preference",
                 nodes.join(", ")
             );
-            plan.say(Kind::Unread, place, text);
+            plan.remark(RemarkKind::NotUnderstood, place, text);
             String::new()
         }
     }

@@ -6,11 +6,11 @@ mod scripts;
 
 use std::collections::BTreeSet;
 
-use crate::plan::{Command, Kind, Plan};
+use crate::plan::{Command, Plan, RemarkKind};
 use crate::service::{self, Mail};
 use crate::{File, Format, Names};
 use ha_cf::HaCf;
-use scripts::Around;
+use scripts::ImportContext;
 
 /// The location score for the node named in haresources. It must be lower than the stickiness used
 /// for `auto_failback off`.
@@ -27,7 +27,7 @@ const START_WAIT_MS: u64 = 20_000;
 pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) -> BTreeSet<String> {
     for file in files.iter().filter(|file| file.format == Format::AuthKeys) {
         let text = "the cluster makes its own key, and the old one is not used";
-        plan.say(Kind::Left, &file.place(0), text);
+        plan.remark(RemarkKind::Skipped, &file.place(0), text);
     }
     let settings = ha_cf::read(files, plan);
     let resources: Vec<&File> =
@@ -36,18 +36,18 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) -> BTreeSet
         form_cluster(settings, names, plan);
         if settings.uses_pacemaker {
             let text = "'crm yes': haresources was not used. Import the text of 'crm configure show' as well";
-            plan.say(Kind::Todo, &settings.place, text);
+            plan.remark(RemarkKind::Todo, &settings.place, text);
             let pings = settings.pings.iter().chain(settings.ping_groups.values());
             for place in pings.map(|ping| &ping.place).chain(&settings.deadping) {
                 let text = "with 'crm yes' the import does not ping these hosts: use a clone of ocf:pacemaker:ping";
-                plan.say(Kind::Todo, place, text);
+                plan.remark(RemarkKind::Todo, place, text);
             }
             return BTreeSet::new();
         }
         set_properties(settings, plan);
         if resources.is_empty() {
-            plan.say(
-                Kind::Todo,
+            plan.remark(
+                RemarkKind::Todo,
                 &settings.place,
                 "import it with haresources, which says what runs",
             );
@@ -55,13 +55,13 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) -> BTreeSet
     }
     let mut groups = Vec::new();
     let stickiness =
-        settings.as_ref().map(|settings| if settings.returns { 0 } else { STICKINESS });
-    let mut around = Around {
+        settings.as_ref().map(|settings| if settings.fails_back { 0 } else { STICKINESS });
+    let mut context = ImportContext {
         files,
         used: BTreeSet::new(),
         mail: Mail::default(),
         stickiness,
-        awaited: BTreeSet::new(),
+        incomplete_groups: BTreeSet::new(),
     };
     for file in resources {
         let known = settings.as_ref().map(|settings| settings.nodes.clone()).unwrap_or_default();
@@ -69,26 +69,30 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) -> BTreeSet
             if !plan.facts.has_cluster {
                 let text =
                     "ha.cf is missing: the cluster must be formed by hand, see 'pcs cluster setup'";
-                plan.say(Kind::Todo, &file.place(0), text);
+                plan.remark(RemarkKind::Todo, &file.place(0), text);
             }
-            plan.has_no_fencing(&file.place(0));
+            plan.note_no_fencing(&file.place(0));
         }
         for line in haresources::read(file, &known, plan) {
-            groups.extend(scripts::create(&line, &mut around, plan));
+            groups.extend(scripts::create(&line, &mut context, plan));
         }
         let text = "every resource is monitored each 10 s; Heartbeat monitored none";
-        plan.say(Kind::Differs, &file.place(0), text);
+        plan.remark(RemarkKind::Differs, &file.place(0), text);
     }
-    around.mail.create(plan);
+    context.mail.create(plan);
     if let Some(settings) = &settings {
-        count_hosts(settings, &groups, plan);
+        add_ping_resources(settings, &groups, plan);
     }
-    around.used
+    context.used
 }
 
 fn form_cluster(settings: &HaCf, names: &Names, plan: &mut Plan) {
     if settings.nodes.is_empty() {
-        plan.say(Kind::Unread, &settings.place, "names no node: add lines 'node NAME'");
+        plan.remark(
+            RemarkKind::NotUnderstood,
+            &settings.place,
+            "names no node: add lines 'node NAME'",
+        );
         return;
     }
     let nodes = links(settings, names, plan);
@@ -100,47 +104,50 @@ fn links(settings: &HaCf, names: &Names, plan: &mut Plan) -> Vec<(String, Vec<St
     let service::Links { nodes, named: count, names_are_link } =
         service::Links::of(&settings.nodes, names, &settings.place, plan);
     let (kind, advice) = match count {
-        _ if plan.facts.has_cluster => (Kind::Left, "the cluster keeps its links"),
+        _ if plan.facts.has_cluster => (RemarkKind::Skipped, "the cluster keeps its links"),
         0 => (
-            Kind::Todo,
+            RemarkKind::Todo,
             "the cluster uses the addresses that the nodes' names have; to add this link as a second one, name each node's address on it: 'pcs import NODE=ADDRESS … FILE…'",
         ),
         1 if !names_are_link => (
-            Kind::Todo,
+            RemarkKind::Todo,
             "the named addresses are the cluster's only link, because the nodes' names give no other. If the clients use another network, the loss of this link starts the service on both nodes: name each node's address in that network, too",
         ),
-        _ => (Kind::Left, "the cluster's links are those in 'pcs cluster setup'"),
+        _ => (RemarkKind::Skipped, "the cluster's links are those in 'pcs cluster setup'"),
     };
     for (place, what) in &settings.links {
-        plan.say(kind, place, format!("{what}: {advice}"));
+        plan.remark(kind, place, format!("{what}: {advice}"));
     }
     nodes
 }
 
 fn set_properties(settings: &HaCf, plan: &mut Plan) {
     if !settings.has_fencing {
-        plan.has_no_fencing(&settings.place);
+        plan.note_no_fencing(&settings.place);
     }
     plan.at(&settings.place);
     if let Some(ms) = settings.initdead_ms.filter(|ms| *ms > START_WAIT_MS) {
         let command = Command::for_cluster("property set");
-        plan.run(command.option("dc-deadtime", service::duration(ms)));
+        plan.push(command.option("dc-deadtime", service::duration(ms)));
     }
 }
 
 /// Adds ping resources and rules that move the groups to the better connected node, as ipfail did.
-fn count_hosts(settings: &HaCf, groups: &[String], plan: &mut Plan) {
+fn add_ping_resources(settings: &HaCf, groups: &[String], plan: &mut Plan) {
     let watched = settings.pings.iter().map(|ping| (ping, "pingd".to_owned()));
     let several = settings.ping_groups.iter().map(|(name, ping)| (ping, format!("pingd-{name}")));
     let has_hosts = settings.pings.is_some() || !settings.ping_groups.is_empty();
-    if let Some(place) = settings.deadping.as_ref().filter(|_| !settings.counts_hosts || !has_hosts)
-    {
-        plan.say(Kind::Left, place, "deadping: no resource depends on hosts that are pinged");
+    if let Some(place) = settings.deadping.as_ref().filter(|_| !settings.uses_ping || !has_hosts) {
+        plan.remark(
+            RemarkKind::Skipped,
+            place,
+            "deadping: no resource depends on hosts that are pinged",
+        );
     }
     for (ping, attribute) in watched.chain(several) {
-        if !settings.counts_hosts {
+        if !settings.uses_ping {
             let text = "no 'respawn … ipfail': the answers of these hosts moved nothing";
-            plan.say(Kind::Left, &ping.place, text);
+            plan.remark(RemarkKind::Skipped, &ping.place, text);
             continue;
         }
         if plan.is_full() {
@@ -162,10 +169,10 @@ fn count_hosts(settings: &HaCf, groups: &[String], plan: &mut Plan) {
         if let Some(dampen) = settings.dampen_ms {
             command = command.option("dampen", service::duration(dampen));
         }
-        plan.run(command.words(["op", "monitor", service::MONITOR, "timeout=60s", "clone"]));
+        plan.push(command.words(["op", "monitor", service::MONITOR, "timeout=60s", "clone"]));
         for group in groups {
             let rule = Command::new("constraint location").word(group).word("rule");
-            plan.run(if is_group {
+            plan.push(if is_group {
                 rule.option("score", PER_HOST.to_string()).word(format!("{attribute} gt 0"))
             } else {
                 rule.option("score-attribute", &attribute).word(format!("defined {attribute}"))
@@ -176,7 +183,7 @@ fn count_hosts(settings: &HaCf, groups: &[String], plan: &mut Plan) {
 
 /// Adds a location constraint for the node named in haresources.
 fn prefer(group: &str, node: &str, plan: &mut Plan) {
-    plan.run(
+    plan.push(
         Command::new("constraint location")
             .word(group)
             .word("prefers")
@@ -186,7 +193,7 @@ fn prefer(group: &str, node: &str, plan: &mut Plan) {
 
 /// Adds a location constraint that prefers `node` for the promoted instance of a clone.
 fn prefer_promotion(clone: &str, node: &str, plan: &mut Plan) {
-    plan.run(
+    plan.push(
         Command::new("constraint location")
             .words([clone, "rule", "role=Promoted"])
             .option("score", PREFERENCE.to_string())

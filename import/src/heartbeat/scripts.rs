@@ -5,12 +5,12 @@ use std::collections::BTreeSet;
 use super::haresources::{Group, Resource};
 use super::{prefer, prefer_promotion};
 use crate::File;
-use crate::plan::{Command, Kind, Plan, quote};
+use crate::plan::{Command, Plan, RemarkKind, quote};
 use crate::service::{self, Address, MONITOR, Mail, is_ip, prefix};
 
 /// The state shared by all lines of haresources during the import.
 #[derive(Debug)]
-pub(super) struct Around<'a> {
+pub(super) struct ImportContext<'a> {
     pub(super) files: &'a [File],
     /// The names of the ldirectord files that a line has already imported.
     pub(super) used: BTreeSet<String>,
@@ -18,7 +18,7 @@ pub(super) struct Around<'a> {
     /// The stickiness of each group, or `None` if there is no ha.cf.
     pub(super) stickiness: Option<u32>,
     /// The groups with a resource that the user must create manually.
-    pub(super) awaited: BTreeSet<String>,
+    pub(super) incomplete_groups: BTreeSet<String>,
 }
 
 /// Agent parameters with constant values.
@@ -59,30 +59,34 @@ fn known_scripts() -> impl Iterator<Item = (&'static str, usize)> {
 
 /// Creates the resources of a haresources line. Returns the id of the group, or of the DRBD clone
 /// if there is no group.
-pub(super) fn create(line: &Group, around: &mut Around<'_>, plan: &mut Plan) -> Option<String> {
+pub(super) fn create(
+    line: &Group,
+    context: &mut ImportContext<'_>,
+    plan: &mut Plan,
+) -> Option<String> {
     let group = plan.id("service");
     let mut promoted = Vec::new();
     // Directors are created last, because each one joins the group of its address.
     let mut resources: Vec<&Resource> = line.resources.iter().collect();
     resources.sort_by_key(|resource| resource.script.eq_ignore_ascii_case("ldirectord"));
     for resource in resources {
-        if let Some(clone) = one(resource, &group, around, plan) {
+        if let Some(clone) = create_resource(resource, &group, context, plan) {
             promoted.push(clone);
         }
     }
     plan.at(&line.place);
     let has_members = if plan.has_members(&group) {
         true
-    } else if around.awaited.contains(&group) {
+    } else if context.incomplete_groups.contains(&group) {
         // The group's constraints must be postponed as well.
-        plan.lacks(&group, &line.place);
+        plan.note_missing(&group, &line.place);
         true
     } else {
         false
     };
-    if let Some(stickiness) = around.stickiness {
+    if let Some(stickiness) = context.stickiness {
         for id in promoted.iter().chain(Some(&group).filter(|_| has_members)) {
-            service::stays(id, stickiness, plan);
+            service::set_stickiness(id, stickiness, plan);
         }
     }
     if !has_members {
@@ -92,15 +96,15 @@ pub(super) fn create(line: &Group, around: &mut Around<'_>, plan: &mut Plan) -> 
         return promoted.pop();
     }
     for clone in &promoted {
-        plan.run(
+        plan.push(
             Command::new("constraint colocation add")
                 .words([&group, "with", "Promoted", clone])
                 .word("score=INFINITY"),
         );
-        plan.run(Command::new("constraint order promote").words([clone, "then", "start", &group]));
+        plan.push(Command::new("constraint order promote").words([clone, "then", "start", &group]));
         if line.resources.first().is_some_and(|first| first.script != "drbddisk") {
             let text = "all of the group starts after DRBD is promoted, also what was before it";
-            plan.say(Kind::Differs, &line.place, text);
+            plan.remark(RemarkKind::Differs, &line.place, text);
         }
     }
     if !line.node.is_empty() {
@@ -122,7 +126,7 @@ fn script(resource: &Resource, plan: &mut Plan) -> String {
         Some(name) => {
             if name != written {
                 let text = format!("'{written}' is read as '{name}'");
-                plan.say(Kind::Corrected, &resource.place, text);
+                plan.remark(RemarkKind::Corrected, &resource.place, text);
             }
             name.to_owned()
         }
@@ -132,10 +136,10 @@ fn script(resource: &Resource, plan: &mut Plan) -> String {
 
 /// Creates one resource. If it is a promotable clone on which the group depends, returns the
 /// clone's id.
-fn one(
+fn create_resource(
     resource: &Resource,
     group: &str,
-    around: &mut Around<'_>,
+    context: &mut ImportContext<'_>,
     plan: &mut Plan,
 ) -> Option<String> {
     let place = &resource.place;
@@ -148,7 +152,7 @@ fn one(
     {
         let text =
             format!("'{script}': the arguments behind the first {count} have no counterpart");
-        plan.say(Kind::Unread, place, text);
+        plan.remark(RemarkKind::NotUnderstood, place, text);
     }
     if let Some((_, agent, parameters, fixed)) = AGENTS.iter().find(|(name, ..)| *name == script)
         && first.is_some()
@@ -158,7 +162,7 @@ fn one(
                 "'{}' has no type, which the agent needs: write it behind the directory, as in ::ext4; 'blkid' tells it",
                 first.unwrap_or_default()
             );
-            plan.say(Kind::Unread, place, text);
+            plan.remark(RemarkKind::NotUnderstood, place, text);
             return None;
         }
         let name = match script.as_str() {
@@ -170,7 +174,7 @@ fn one(
             .iter()
             .enumerate()
             .filter_map(|(at, parameter)| Some((*parameter, resource.argument(at)?)));
-        plan.run(
+        plan.push(
             Command::new("resource create")
                 .word(id)
                 .word(*agent)
@@ -181,7 +185,7 @@ fn one(
         );
         if script == "LVM" {
             let text = "set system_id_source=uname in lvm.conf of both nodes: only one may use the volume group";
-            plan.say(Kind::Todo, place, text);
+            plan.remark(RemarkKind::Todo, place, text);
         }
         return None;
     }
@@ -192,42 +196,42 @@ fn one(
             }
             None => {
                 let text = format!("'{}' is no address", first.unwrap_or_default());
-                plan.say(Kind::Unread, place, text);
+                plan.remark(RemarkKind::NotUnderstood, place, text);
             }
         },
         "drbddisk" => return drbd(resource, plan),
         "ldirectord" => {
             let file = first.map_or("ldirectord.cf", crate::base_name);
-            let Some(file) = around.files.iter().find(|known| known.base_name() == file) else {
+            let Some(file) = context.files.iter().find(|known| known.base_name() == file) else {
                 let text = format!("the virtual servers are in {file}: import it, too");
-                plan.say(Kind::Todo, place, text);
+                plan.remark(RemarkKind::Todo, place, text);
                 return None;
             };
-            if !around.used.insert(file.name.clone()) {
-                plan.say(
-                    Kind::Unread,
+            if !context.used.insert(file.name.clone()) {
+                plan.remark(
+                    RemarkKind::NotUnderstood,
                     place,
                     format!("an earlier line has the virtual servers of {}", file.name),
                 );
                 return None;
             }
-            crate::ldirectord::create(file, around.files, Some(group), plan);
+            crate::ldirectord::create(file, context.files, Some(group), plan);
         }
         "LVSSyncDaemonSwap" => {
             crate::balancer::copy_connections(resource.argument(1), None, plan);
         }
-        "SendArp" => plan.say(Kind::Left, place, "an address announces itself"),
+        "SendArp" => plan.remark(RemarkKind::Skipped, place, "an address announces itself"),
         "MailTo" => {
             let all = first.unwrap_or_default().split([',', ' ']).filter(|to| !to.is_empty());
-            around.mail.to.extend(all.map(str::to_owned));
+            context.mail.to.extend(all.map(str::to_owned));
             if let Some(subject) = resource.argument(1) {
                 let text =
                     format!("subject '{subject}': mail has a subject that says what happened");
-                plan.say(Kind::Left, place, text);
+                plan.remark(RemarkKind::Skipped, place, text);
             }
         }
         "OCF" => {
-            around.awaited.insert(group.to_owned());
+            context.incomplete_groups.insert(group.to_owned());
             let (kind, name) =
                 (first.unwrap_or_default(), resource.argument(1).unwrap_or_default());
             let text = format!(
@@ -235,37 +239,37 @@ fn one(
                 quote(name),
                 quote(kind)
             );
-            plan.say(Kind::Todo, place, text);
+            plan.remark(RemarkKind::Todo, place, text);
         }
-        name if !is_own_script(name, resource, plan) => {
+        name if !needs_script(name, resource, plan) => {
             if service::create(name, group, place, plan) {
                 let text = format!(
                     "'{name}' is taken for the systemd unit of that name, which must not start with the machine: systemctl disable {}",
                     quote(name)
                 );
-                plan.say(Kind::Differs, place, text);
+                plan.remark(RemarkKind::Differs, place, text);
             }
         }
-        name => own_script(name, resource, group, plan),
+        name => create_script_resource(name, resource, group, plan),
     }
     None
 }
 
 /// Returns `true` if a resource must keep its script instead of becoming a systemd unit. Units take
 /// no arguments, and Heartbeat searched `resource.d` first.
-fn is_own_script(name: &str, resource: &Resource, plan: &Plan) -> bool {
+fn needs_script(name: &str, resource: &Resource, plan: &Plan) -> bool {
     // Heartbeat's own `apache` script only started the distribution's service.
     let is_in_resource_d = name != "apache" && plan.facts.heartbeat_scripts.contains_key(name);
     !resource.arguments.is_empty() || name.contains('/') || is_in_resource_d
 }
 
 /// Creates a resource that calls a script as Heartbeat did.
-fn own_script(name: &str, resource: &Resource, group: &str, plan: &mut Plan) {
+fn create_script_resource(name: &str, resource: &Resource, group: &str, plan: &mut Plan) {
     let script = plan.facts.heartbeat_scripts.get(name).map_or(name, String::as_str).to_owned();
     let given = resource.arguments.iter().filter(|argument| !argument.is_empty());
     let arguments = given.cloned().collect::<Vec<String>>().join(" ");
     let id = plan.id(crate::base_name(name));
-    plan.run(
+    plan.push(
         Command::new("resource create")
             .words([&id, "ocf:systole:script"])
             .option("script", &script)
@@ -280,16 +284,20 @@ fn own_script(name: &str, resource: &Resource, group: &str, plan: &mut Plan) {
     let text = format!(
         "keep the script {path} on all nodes. Its 'status' must print 'running' or 'OK' only on a node where it is started"
     );
-    plan.say(Kind::Todo, &resource.place, text);
+    plan.remark(RemarkKind::Todo, &resource.place, text);
 }
 
 fn drbd(resource: &Resource, plan: &mut Plan) -> Option<String> {
     let Some(name) = resource.argument(0) else {
-        plan.say(Kind::Unread, &resource.place, "drbddisk without the name of its resource");
+        plan.remark(
+            RemarkKind::NotUnderstood,
+            &resource.place,
+            "drbddisk without the name of its resource",
+        );
         return None;
     };
     let id = plan.id(&format!("drbd-{name}"));
-    plan.run(
+    plan.push(
         Command::new("resource create")
             .words([&id, "ocf:linbit:drbd"])
             .option("drbd_resource", name)

@@ -5,7 +5,7 @@ use std::net::IpAddr;
 
 use super::blocks::Entry;
 use super::instances::Instance;
-use crate::plan::{Kind, Place, Plan};
+use crate::plan::{Plan, RemarkKind, SourceLocation};
 use crate::service::{Address, prefix};
 
 const KEYS: [&str; 5] = ["brd", "broadcast", "dev", "label", "scope"];
@@ -25,7 +25,7 @@ const DROPPED: [(&str, usize); 8] = [
 /// An address from a `virtual_ipaddress` block.
 #[derive(Clone, Debug)]
 pub(super) struct VirtualAddress {
-    pub(super) place: Place,
+    pub(super) place: SourceLocation,
     pub(super) ip: IpAddr,
     pub(super) address: Address,
     /// `true` if the loss of the address's interface is ignored (`no_track`).
@@ -45,7 +45,11 @@ pub(super) fn read(line: &Entry, interface: &str, plan: &mut Plan) -> Vec<Virtua
             let mask = mask.unwrap_or(if ip.is_ipv6() { "128" } else { "32" });
             let prefix = prefix(written, mask);
             if prefix.is_none() {
-                plan.say(Kind::Unread, place, format!("'{mask}' is no prefix length"));
+                plan.remark(
+                    RemarkKind::NotUnderstood,
+                    place,
+                    format!("'{mask}' is no prefix length"),
+                );
             }
             let interface = Some(interface.to_owned()).filter(|name| !name.is_empty());
             let address =
@@ -54,24 +58,30 @@ pub(super) fn read(line: &Entry, interface: &str, plan: &mut Plan) -> Vec<Virtua
             continue;
         }
         let Some(last) = all.last_mut() else {
-            plan.say(Kind::Unread, place, format!("'{word}' is no address"));
+            plan.remark(RemarkKind::NotUnderstood, place, format!("'{word}' is no address"));
             continue;
         };
         if word == "no_track" {
             last.is_untracked = true;
         } else if let Some((_, values)) = DROPPED.iter().find(|(name, _)| name == word) {
             words.by_ref().take(*values).count();
-            plan.say(Kind::Left, place, format!("{word}: the address is set without this"));
+            plan.remark(
+                RemarkKind::Skipped,
+                place,
+                format!("{word}: the address is set without this"),
+            );
         } else if let Some(key) = model::nearest(word, KEYS) {
             if key != word {
-                plan.say(Kind::Corrected, place, format!("'{word}' is read as '{key}'"));
+                plan.remark(RemarkKind::Corrected, place, format!("'{word}' is read as '{key}'"));
             }
             match words.next() {
                 Some(value) => last.take(key, value, plan),
-                None => plan.say(Kind::Unread, place, format!("'{word}' has no value")),
+                None => {
+                    plan.remark(RemarkKind::NotUnderstood, place, format!("'{word}' has no value"))
+                }
             }
         } else {
-            plan.say(Kind::Unread, place, format!("'{word}' is no address"));
+            plan.remark(RemarkKind::NotUnderstood, place, format!("'{word}' is no address"));
         }
     }
     all
@@ -79,8 +89,9 @@ pub(super) fn read(line: &Entry, interface: &str, plan: &mut Plan) -> Vec<Virtua
 
 impl VirtualAddress {
     fn take(&mut self, key: &str, value: &str, plan: &mut Plan) {
-        let mut left =
-            |why: &str| plan.say(Kind::Left, &self.place, format!("{key} {value}: {why}"));
+        let mut left = |why: &str| {
+            plan.remark(RemarkKind::Skipped, &self.place, format!("{key} {value}: {why}"))
+        };
         match (key, value.split_once(':')) {
             ("dev", _) => self.address.interface = Some(value.to_owned()),
             ("label", Some((_, label))) => self.address.label = Some(label.to_owned()),
@@ -120,10 +131,10 @@ pub(super) fn create(
             let ignore_link =
                 plan.facts.address_checks_link.then_some(("check_link_status", "false"));
             plan.at(&all[0].place);
-            common(all, sides.len(), plan).create_with(group, ignore_link, plan);
+            merge(all, sides.len(), plan).create_with(group, ignore_link, plan);
         } else {
             let text = format!("another instance has {ip} already: it is left out here");
-            plan.say(Kind::Unread, &all[0].place, text);
+            plan.remark(RemarkKind::NotUnderstood, &all[0].place, text);
         }
         is_new
     });
@@ -131,13 +142,13 @@ pub(super) fn create(
 }
 
 /// Merges the definitions of one address from all nodes, and reports their differences.
-fn common(versions: &[&VirtualAddress], nodes: usize, plan: &mut Plan) -> Address {
+fn merge(versions: &[&VirtualAddress], nodes: usize, plan: &mut Plan) -> Address {
     let first = versions[0];
     let mut address = first.address.clone();
     if versions.len() < nodes {
         let text =
             format!("only this node has {} in the instance: now each node sets it", first.ip);
-        plan.say(Kind::Unread, &first.place, text);
+        plan.remark(RemarkKind::NotUnderstood, &first.place, text);
     }
     for other in &versions[1..] {
         if other.address.interface != first.address.interface {
@@ -146,7 +157,7 @@ fn common(versions: &[&VirtualAddress], nodes: usize, plan: &mut Plan) -> Addres
                 "{} has another interface at {}: each node takes the one in the network of the address",
                 first.ip, first.place
             );
-            plan.say(Kind::Differs, &other.place, text);
+            plan.remark(RemarkKind::Differs, &other.place, text);
         }
         let interface = first.address.interface.clone();
         if (Address { interface, ..other.address.clone() }) != first.address {
@@ -154,7 +165,7 @@ fn common(versions: &[&VirtualAddress], nodes: usize, plan: &mut Plan) -> Addres
                 "{} has another prefix, broadcast address or label at {}: that one is used on all nodes",
                 first.ip, first.place
             );
-            plan.say(Kind::Unread, &other.place, text);
+            plan.remark(RemarkKind::NotUnderstood, &other.place, text);
         }
     }
     address

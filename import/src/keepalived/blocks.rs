@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use super::keys;
-use crate::plan::{Kind, Place, Plan};
+use crate::plan::{Plan, RemarkKind, SourceLocation};
 use crate::text::{Line, shell_words, without_comment};
-use crate::{File, base_name, beside, is_meant};
+use crate::{File, base_name, matches_pattern, resolve_relative};
 
 /// The node configuration from which a definition comes: one main file with its includes.
 #[derive(Clone, Debug, Default)]
@@ -20,10 +20,10 @@ pub(super) struct Origin {
 /// A key with its values and the entries of its block, if it has one.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Entry {
-    pub(super) place: Place,
+    pub(super) place: SourceLocation,
     pub(super) key: String,
     pub(super) values: Vec<String>,
-    pub(super) inside: Vec<Entry>,
+    pub(super) children: Vec<Entry>,
     /// `true` if the entry is on the same line as its block's header, where several keys may follow
     /// each other.
     pub(super) is_inline: bool,
@@ -78,7 +78,7 @@ pub(super) fn read(file: &File, all: &[File], plan: &mut Plan) -> Vec<Entry> {
             "variables or includes make {} too long, so it is not read: look for one that names itself",
             file.name
         );
-        plan.say(Kind::Unread, &place, text);
+        plan.remark(RemarkKind::NotUnderstood, &place, text);
         return Vec::new();
     }
     let mut reader = Reader { tokens: tokenizer.tokens, at: 0, open: Vec::new(), plan };
@@ -86,7 +86,7 @@ pub(super) fn read(file: &File, all: &[File], plan: &mut Plan) -> Vec<Entry> {
     while reader.at < reader.tokens.len() {
         entries.extend(reader.entries());
         if let Some((Token::Close, place)) = reader.tokens.get(reader.at).cloned() {
-            reader.plan.say(Kind::Corrected, &place, "this '}' closes nothing: left out");
+            reader.plan.remark(RemarkKind::Corrected, &place, "this '}' closes nothing: left out");
             reader.at += 1;
         }
     }
@@ -104,33 +104,33 @@ pub(crate) fn includes(lines: &[Line]) -> impl Iterator<Item = &str> {
 
 /// Returns the files that `file` includes.
 pub(super) fn included<'a>(file: &File, all: &'a [File]) -> Vec<&'a File> {
-    includes(&file.lines).flat_map(|written| meant(file, written, all)).collect()
+    includes(&file.lines).flat_map(|written| resolve_include(file, written, all)).collect()
 }
 
 /// Returns the files that an `include` refers to.
 ///
 /// Files at the exact path take precedence. Otherwise, files match by base name, except those of
 /// another node and, for a wildcard, those that contain includes themselves.
-fn meant<'a>(file: &File, written: &str, all: &'a [File]) -> Vec<&'a File> {
-    let path = beside(&file.name, written);
+fn resolve_include<'a>(file: &File, written: &str, all: &'a [File]) -> Vec<&'a File> {
+    let path = resolve_relative(&file.name, written);
     let folder = |path: &str| path.rsplit_once('/').map(|(folder, _)| folder.to_owned());
     let others = || all.iter().filter(move |other| other.name != file.name);
-    let called_so =
-        || others().filter(move |other| is_meant(base_name(written), other.base_name()));
-    let there: Vec<&File> = called_so().filter(|o| folder(&o.name) == folder(&path)).collect();
+    let same_name =
+        || others().filter(move |other| matches_pattern(base_name(written), other.base_name()));
+    let there: Vec<&File> = same_name().filter(|o| folder(&o.name) == folder(&path)).collect();
     if !there.is_empty() {
         return there;
     }
     let is_of_node = |other: &&File| other.node.is_none() || other.node == file.node;
     let is_part = |other: &&File| !written.contains('*') || includes(&other.lines).next().is_none();
-    called_so().filter(is_of_node).filter(is_part).collect()
+    same_name().filter(is_of_node).filter(is_part).collect()
 }
 
 /// Turns lines into tokens, expanding includes and variables.
 struct Tokenizer<'a> {
     all: &'a [File],
     names: BTreeMap<String, String>,
-    tokens: Vec<(Token, Place)>,
+    tokens: Vec<(Token, SourceLocation)>,
     /// The number of bytes that may still be read. Variables and includes could otherwise expand
     /// the text without limit.
     bytes_left: usize,
@@ -140,19 +140,23 @@ struct Tokenizer<'a> {
 impl Tokenizer<'_> {
     /// Appends the tokens of a file. If the text becomes too long, returns the location as an
     /// error.
-    fn tokenize(&mut self, file: &File, depth: usize) -> Result<(), Place> {
+    fn tokenize(&mut self, file: &File, depth: usize) -> Result<(), SourceLocation> {
         for line in &file.lines {
             let place = file.place(line.number);
             self.spend(line.text.len() + 1).ok_or_else(|| place.clone())?;
             let text = without_comment(&line.text, &['#', '!']).trim();
             let text = conditional(text, file, &place, self.plan);
             if text.contains("${_PWD}") {
-                self.plan.say(Kind::Differs, &place, format!("${{_PWD}} is read as {DIRECTORY}"));
+                self.plan.remark(
+                    RemarkKind::Differs,
+                    &place,
+                    format!("${{_PWD}} is read as {DIRECTORY}"),
+                );
             }
             if text.starts_with('$') && text.ends_with('\\') {
                 let text =
                     "a variable of several lines is not read: write its lines where it is used";
-                self.plan.say(Kind::Unread, &place, text);
+                self.plan.remark(RemarkKind::NotUnderstood, &place, text);
                 continue;
             }
             let definition = text.strip_prefix('$').and_then(|text| text.split_once('='));
@@ -162,23 +166,23 @@ impl Tokenizer<'_> {
             }
             if text.starts_with('~') {
                 let text = "repeated lines (~SEQ, ~LST) are not read: write them out";
-                self.plan.say(Kind::Unread, &place, text);
+                self.plan.remark(RemarkKind::NotUnderstood, &place, text);
                 continue;
             }
             if text.starts_with("include") && depth < DEPTH_MAX {
                 let written = text.split_whitespace().nth(1).unwrap_or_default();
                 let written = written.trim_matches(['"', '\'']);
-                let files = meant(file, written, self.all);
+                let files = resolve_include(file, written, self.all);
                 if files.is_empty() {
                     let text = format!("includes {written}: import it, too");
-                    self.plan.say(Kind::Unread, &place, text);
+                    self.plan.remark(RemarkKind::NotUnderstood, &place, text);
                 }
                 for other in files {
                     self.tokenize(other, depth + 1)?;
                 }
                 continue;
             }
-            let filled = filled_in(text, &self.names, &mut self.bytes_left);
+            let filled = expand_variables(text, &self.names, &mut self.bytes_left);
             for token in words(&filled.ok_or_else(|| place.clone())?) {
                 self.tokens.push((token, place.clone()));
             }
@@ -195,7 +199,7 @@ impl Tokenizer<'_> {
 
 /// Evaluates a line's `@NODE` or `@^NODE` prefix. Returns the rest of the line if it applies to
 /// this file's node, and an empty string otherwise.
-fn conditional<'a>(text: &'a str, file: &File, place: &Place, plan: &mut Plan) -> &'a str {
+fn conditional<'a>(text: &'a str, file: &File, place: &SourceLocation, plan: &mut Plan) -> &'a str {
     let Some(marked) = text.strip_prefix('@') else { return text };
     let (id, rest) = marked.split_once(char::is_whitespace).unwrap_or((marked, ""));
     let (is_not, id) = id.strip_prefix('^').map_or((false, id), |id| (true, id));
@@ -207,14 +211,14 @@ fn conditional<'a>(text: &'a str, file: &File, place: &Place, plan: &mut Plan) -
                 "counts only where the configuration is called '{id}': name the node, 'pcs import NODE={}'",
                 file.name
             );
-            plan.say(Kind::Unread, place, text);
+            plan.remark(RemarkKind::NotUnderstood, place, text);
             ""
         }
     }
 }
 
 /// Expands `$NAME` and `${NAME}`. Returns `None` if the values exceed `bytes_left`.
-fn filled_in(
+fn expand_variables(
     text: &str,
     names: &BTreeMap<String, String>,
     bytes_left: &mut usize,
@@ -281,7 +285,7 @@ fn words(text: &str) -> Vec<Token> {
 }
 
 struct Reader<'a> {
-    tokens: Vec<(Token, Place)>,
+    tokens: Vec<(Token, SourceLocation)>,
     at: usize,
     /// The keys of the open blocks, innermost last.
     open: Vec<String>,
@@ -313,13 +317,13 @@ impl Reader<'_> {
                     let head = Entry { place: place.clone(), ..Entry::default() };
                     self.block(&head);
                     let text = "a block without a name in front of its '{' is left out";
-                    self.plan.say(Kind::Unread, &place, text);
+                    self.plan.remark(RemarkKind::NotUnderstood, &place, text);
                     continue;
                 }
                 Token::Word(word) => word,
                 Token::End => continue,
             };
-            if keys::ends(&self.open, &key) {
+            if keys::implies_missing_brace(&self.open, &key) {
                 return entries;
             }
             self.at += 1;
@@ -333,11 +337,11 @@ impl Reader<'_> {
             self.skip_ends();
             if self.peek() == Some(&Token::Open) {
                 self.at += 1;
-                entry.inside = self.block(&entry);
-            } else if keys::is_block(&entry.key, &entry.values) && self.has_inside(&entry.key) {
+                entry.children = self.block(&entry);
+            } else if keys::is_block(&entry.key, &entry.values) && self.next_is_key_of(&entry.key) {
                 let text = format!("'{}' has no '{{': read as if it had", entry.key);
-                self.plan.say(Kind::Corrected, &entry.place, text);
-                entry.inside = self.block(&entry);
+                self.plan.remark(RemarkKind::Corrected, &entry.place, text);
+                entry.children = self.block(&entry);
             } else {
                 self.at = after_line;
             }
@@ -346,7 +350,7 @@ impl Reader<'_> {
     }
 
     /// Returns `true` if the next word is a valid key of `block`.
-    fn has_inside(&self, block: &str) -> bool {
+    fn next_is_key_of(&self, block: &str) -> bool {
         matches!(self.peek(), Some(Token::Word(word)) if keys::of(block).contains(&word.as_str()))
     }
 
@@ -356,26 +360,26 @@ impl Reader<'_> {
             let text = format!(
                 "more than {NESTING_MAX} blocks are open, so the rest is not read: add the missing '}}'"
             );
-            self.plan.say(Kind::Unread, &head.place, text);
+            self.plan.remark(RemarkKind::NotUnderstood, &head.place, text);
             self.at = self.tokens.len();
             return Vec::new();
         }
         self.open.push(head.key.clone());
-        let inside = self.entries();
+        let children = self.entries();
         self.open.pop();
         match self.tokens.get(self.at).cloned() {
             Some((Token::Close, _)) => self.at += 1,
             Some((_, place)) => {
                 let text = format!("'}}' of '{}' is missing before line {}", head.key, place.line);
-                self.plan.say(Kind::Corrected, &head.place, text);
+                self.plan.remark(RemarkKind::Corrected, &head.place, text);
             }
             None => {
                 let text = format!("'}}' of '{}' is missing at the end of the file", head.key);
-                self.plan.say(Kind::Corrected, &head.place, text);
+                self.plan.remark(RemarkKind::Corrected, &head.place, text);
             }
         }
         let marked = |entry: Entry| Entry { is_inline: entry.place == head.place, ..entry };
-        inside.into_iter().flat_map(|entry| keys::apart(&head.key, marked(entry))).collect()
+        children.into_iter().flat_map(|entry| keys::split_line(&head.key, marked(entry))).collect()
     }
 }
 

@@ -8,7 +8,7 @@ use super::scripts::{Purpose, purpose};
 use super::tracking::{Subject, Tracked};
 use super::values::{NodeValue, for_all_nodes};
 use crate::File;
-use crate::plan::{Command, Kind, Plan, has_secret};
+use crate::plan::{Command, Plan, RemarkKind, has_secret};
 use crate::service::duration;
 
 /// The parameters of `ocf:systole:check`, in the order in which they appear in the command.
@@ -109,13 +109,17 @@ impl<'a> Checks<'a> {
         let (key, name) = (tracked.subject.definition_key(), &tracked.name);
         match near {
             Some(near) => {
-                plan.say(
-                    Kind::Corrected,
+                plan.remark(
+                    RemarkKind::Corrected,
                     &tracked.place,
                     format!("'{name}' is read as '{}'", near.name),
                 );
             }
-            None => plan.say(Kind::Unread, &tracked.place, format!("there is no {key} '{name}'")),
+            None => plan.remark(
+                RemarkKind::NotUnderstood,
+                &tracked.place,
+                format!("there is no {key} '{name}'"),
+            ),
         }
         near
     }
@@ -131,7 +135,7 @@ impl<'a> Checks<'a> {
         let key = &resolved.key;
         match key.0 {
             Subject::File => return Some(Source::File(resolved.text.clone())),
-            Subject::Script if !self.only_checks(key, group, plan) => return None,
+            Subject::Script if !self.classify_script(key, group, plan) => return None,
             _ => {}
         }
         if !self.ids.contains_key(key) {
@@ -143,7 +147,7 @@ impl<'a> Checks<'a> {
 
     /// Returns `true` if a script is a pure health check. If it keeps a service running, adds that
     /// service to the group instead.
-    fn only_checks(&mut self, key: &Key, group: &str, plan: &mut Plan) -> bool {
+    fn classify_script(&mut self, key: &Key, group: &str, plan: &mut Plan) -> bool {
         let script = &self.definitions[key][0];
         let (name, place) = (&script.name, &script.place);
         let classify = || {
@@ -155,7 +159,7 @@ impl<'a> Checks<'a> {
                     let text = format!(
                         "'{name}' does not start or stop the same as at {place}: make both scripts only check, and repeat the import"
                     );
-                    plan.say(Kind::Unread, &other.place, text);
+                    plan.remark(RemarkKind::NotUnderstood, &other.place, text);
                 }
             }
             first
@@ -169,29 +173,29 @@ impl<'a> Checks<'a> {
                 let text = format!(
                     "{program} is taken for a script that only checks (exit 0 = good), and fails where it is missing. If it starts a service, or ends keepalived, import the script as well"
                 );
-                plan.say(Kind::Todo, place, text);
+                plan.remark(RemarkKind::Todo, place, text);
                 true
             }
-            Purpose::Ends => {
+            Purpose::StopsKeepalived => {
                 let text = format!(
                     "'{name}' ends keepalived, and names no service: write a script that only checks (exit 0 = good), and import that"
                 );
-                plan.say(Kind::Unread, place, text);
+                plan.remark(RemarkKind::NotUnderstood, place, text);
                 false
             }
-            Purpose::Keeps(service) => {
+            Purpose::RestartsService(service) => {
                 if self.services.insert((group.to_owned(), key.clone())) {
                     plan.at(place);
                     let agent = crate::service::agent(service, place, plan);
                     let command = Command::new("resource create").words([plan.id(service), agent]);
                     let command = command.words(["op", "monitor"]);
-                    plan.run(
+                    plan.push(
                         command.option("interval", duration(script.interval_ms)).in_group(group),
                     );
                     let text = format!(
                         "'{name}' kept {service} running: the cluster does that now, and moves the address when it cannot: systemctl disable --now {service}"
                     );
-                    plan.say(Kind::Differs, place, text);
+                    plan.remark(RemarkKind::Differs, place, text);
                 }
                 false
             }
@@ -220,7 +224,7 @@ impl<'a> Checks<'a> {
         let interval_ms = sides.iter().map(|side| side.interval_ms).min().unwrap_or(INTERVAL_MS);
         for side in sides.iter().filter(|side| side.interval_ms != interval_ms) {
             let text = format!("'{}' runs every {} on all nodes", side.name, duration(interval_ms));
-            plan.say(Kind::Differs, &side.place, text);
+            plan.remark(RemarkKind::Differs, &side.place, text);
         }
         command = command.words(["op", "monitor"]).option("interval", duration(interval_ms));
         let limits =
@@ -229,7 +233,7 @@ impl<'a> Checks<'a> {
             let timeout = format!("timeout={}s", seconds + OPERATION_MARGIN);
             command = command.words([timeout.as_str(), "op", "start", &timeout]);
         }
-        plan.run(command.word("clone"));
+        plan.push(command.word("clone"));
         id
     }
 
@@ -238,7 +242,7 @@ impl<'a> Checks<'a> {
         let unused = self.definitions.iter().filter(|(key, _)| !self.used.contains(*key));
         for definition in unused.flat_map(|(_, sides)| sides) {
             let text = format!("'{}': no instance tracks it", definition.name);
-            plan.say(Kind::Left, &definition.place, text);
+            plan.remark(RemarkKind::Skipped, &definition.place, text);
         }
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::blocks::Entry;
 use super::values::{join, report_surplus};
-use crate::plan::{Kind, Place, Plan};
+use crate::plan::{Plan, RemarkKind, SourceLocation};
 use crate::text::shell_words;
 
 /// The keys that define notify scripts. They are also parameters of `ocf:systole:vrrp`.
@@ -34,11 +34,15 @@ pub(super) fn read_notify(
     plan: &mut Plan,
 ) {
     let Some((command, rest)) = entry.values.split_first() else {
-        return plan.say(Kind::Unread, &entry.place, format!("{} names no script", entry.key));
+        return plan.remark(
+            RemarkKind::NotUnderstood,
+            &entry.place,
+            format!("{} names no script", entry.key),
+        );
     };
     if all.contains_key(&entry.key) {
         let text = format!("{} stands twice: the first one counts, as in keepalived", entry.key);
-        return plan.say(Kind::Corrected, &entry.place, text);
+        return plan.remark(RemarkKind::Corrected, &entry.place, text);
     }
     let is_name = |word: &String| {
         word.starts_with(|c: char| c.is_alphabetic() || c == '_')
@@ -49,7 +53,7 @@ pub(super) fn read_notify(
             "{}: only a user and a group may follow the script. Put arguments in quotes together with the script",
             entry.key
         );
-        return plan.say(Kind::Unread, &entry.place, text);
+        return plan.remark(RemarkKind::NotUnderstood, &entry.place, text);
     }
     let line = command_line(command, &entry.place, plan);
     let user =
@@ -59,13 +63,13 @@ pub(super) fn read_notify(
             "{}: the script runs as '{}'. If that is an argument, put it in quotes together with the script",
             entry.key, rest[0]
         );
-        plan.say(Kind::Todo, &entry.place, text);
+        plan.remark(RemarkKind::Todo, &entry.place, text);
     }
     all.insert(entry.key.clone(), Notify { line, user });
 }
 
 /// Converts `USER [GROUP]` to the `user` parameter of our agents. Returns an empty string for root.
-pub(super) fn user(words: &[String], place: &Place, plan: &mut Plan) -> String {
+pub(super) fn user(words: &[String], place: &SourceLocation, plan: &mut Plan) -> String {
     let (names, surplus) = words.split_at(words.len().min(2));
     report_surplus(surplus, place, plan);
     if names.iter().all(|name| name == "root") { String::new() } else { join(names) }
@@ -76,17 +80,17 @@ pub(super) fn user(words: &[String], place: &Place, plan: &mut Plan) -> String {
 ///
 /// A command that does not start with a program can only have worked in keepalived 1, which used a
 /// shell. It is wrapped in `bash -c`.
-pub(super) fn command_line(text: &str, place: &Place, plan: &mut Plan) -> String {
+pub(super) fn command_line(text: &str, place: &SourceLocation, plan: &mut Plan) -> String {
     let words = shell_words(text);
     let first = words.first().map_or("", String::as_str);
     if SHELL_WORDS.contains(&first) || first.starts_with(['<', '(']) || first.starts_with("$(") {
         let remark = "this command needs a shell, so only keepalived 1 ran it: bash runs it now";
-        plan.say(Kind::Corrected, place, remark);
+        plan.remark(RemarkKind::Corrected, place, remark);
         return join(["bash", "-c", text]);
     }
     if first.contains('$') {
-        plan.say(
-            Kind::Unread,
+        plan.remark(
+            RemarkKind::NotUnderstood,
             place,
             "the name of this script has a variable that nothing defines",
         );
@@ -94,7 +98,7 @@ pub(super) fn command_line(text: &str, place: &Place, plan: &mut Plan) -> String
         let remark = format!(
             "'{operator}' is passed to the program as an argument, as keepalived 2 does. If a shell must read the line, as in keepalived 1, write \"/bin/sh -c 'LINE'\" and repeat the import"
         );
-        plan.say(Kind::Todo, place, remark);
+        plan.remark(RemarkKind::Todo, place, remark);
     }
     join(words)
 }

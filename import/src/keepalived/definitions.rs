@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use super::blocks::{Entry, Origin};
 use super::commands::{command_line, user};
-use super::keys::meant;
+use super::keys::valid_entries;
 use super::scripts::{Purpose, purpose};
 use super::tracking::Subject;
 use super::values::{join, number, report_surplus};
-use crate::plan::{Kind, Place, Plan};
+use crate::plan::{Plan, RemarkKind, SourceLocation};
 use crate::service::milliseconds;
 
 /// The default check interval of keepalived, which is also the shortest supported one.
@@ -18,7 +18,7 @@ pub(super) const INTERVAL_MS: u64 = 1_000;
 #[derive(Clone, Debug)]
 pub(super) struct Definition {
     pub(super) origin: Origin,
-    pub(super) place: Place,
+    pub(super) place: SourceLocation,
     pub(super) name: String,
     /// The command as written, or the path of a tracked file.
     pub(super) text: String,
@@ -45,7 +45,7 @@ impl Definition {
         if subject == Subject::Script {
             definition.parameters.insert("user", origin.script_user.clone());
         }
-        for entry in meant(block, plan) {
+        for entry in valid_entries(block, plan) {
             if entry.key == "weight" {
                 definition.take_weight(&entry, subject.weight_max(), plan);
             } else {
@@ -58,13 +58,13 @@ impl Definition {
         }
         if definition.text.is_empty() {
             let text = format!("'{}' names nothing to track", definition.name);
-            plan.say(Kind::Unread, &block.place, text);
+            plan.remark(RemarkKind::NotUnderstood, &block.place, text);
         }
         definition
     }
 
     /// Returns `true` if `other` is equivalent to this definition.
-    pub(super) fn has_effect_of(&self, other: &Self) -> bool {
+    pub(super) fn is_equivalent_to(&self, other: &Self) -> bool {
         let effect = |one: &Self| (one.interval_ms, one.weight, one.is_reversed);
         effect(self) == effect(other)
             && self.text == other.text
@@ -76,7 +76,7 @@ impl Definition {
             self.weight = weight.clamp(-max, max);
             if self.weight != weight {
                 let text = format!("weight {weight} is read as {}, the limit", self.weight);
-                plan.say(Kind::Corrected, &entry.place, text);
+                plan.remark(RemarkKind::Corrected, &entry.place, text);
             }
         }
         self.is_reversed = entry.values.get(1).is_some_and(|word| word == "reverse");
@@ -119,7 +119,7 @@ impl Definition {
             }
             "param_match" => {
                 let text = format!("param_match '{value}' is neither initial nor partial");
-                return plan.say(Kind::Unread, place, text);
+                return plan.remark(RemarkKind::NotUnderstood, place, text);
             }
             "interval" | "timeout" | "delay" | "fork_delay" | "terminate_delay" => {
                 return self.take_time(entry, plan);
@@ -129,7 +129,7 @@ impl Definition {
                 let text = format!(
                     "{key}: nothing writes this file, and a missing one counts as 0: create it at boot"
                 );
-                return plan.say(Kind::Todo, place, text);
+                return plan.remark(RemarkKind::Todo, place, text);
             }
         };
         self.parameters.extend(value.map(|value| (name, value)));
@@ -138,13 +138,17 @@ impl Definition {
     fn take_time(&mut self, entry: &Entry, plan: &mut Plan) {
         let (key, value) = (entry.key.as_str(), entry.value());
         let Some(ms) = milliseconds(value, 1_000.0) else {
-            return plan.say(Kind::Unread, &entry.place, format!("{key} '{value}' is no time"));
+            return plan.remark(
+                RemarkKind::NotUnderstood,
+                &entry.place,
+                format!("{key} '{value}' is no time"),
+            );
         };
         let seconds = ms.div_ceil(1_000);
         let names: &[&str] = match key {
             "interval" => {
                 if ms < INTERVAL_MS {
-                    plan.say(Kind::Differs, &entry.place, "the script runs once a second");
+                    plan.remark(RemarkKind::Differs, &entry.place, "the script runs once a second");
                 }
                 self.interval_ms = ms.max(INTERVAL_MS);
                 return;
@@ -165,14 +169,15 @@ impl Definition {
 
 fn script_line(entry: &Entry, plan: &mut Plan) -> String {
     // This script is replaced by a service resource or dropped, so its syntax needs no remark.
-    if matches!(purpose(&entry.text(), &[]), Purpose::Keeps(_) | Purpose::Ends) {
+    if matches!(purpose(&entry.text(), &[]), Purpose::RestartsService(_) | Purpose::StopsKeepalived)
+    {
         return join(crate::text::shell_words(&entry.text()));
     }
     if entry.values.len() < 2 {
         return command_line(entry.value(), &entry.place, plan);
     }
     let text = "the command has no quotes around it, so keepalived 2 ran it without arguments: it gets them now";
-    plan.say(Kind::Corrected, &entry.place, text);
+    plan.remark(RemarkKind::Corrected, &entry.place, text);
     let mut words = crate::text::shell_words(entry.value());
     words.extend(entry.values[1..].iter().cloned());
     join(words)

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use super::instances::{Instance, SyncGroup};
-use crate::plan::{Kind, Plan};
+use crate::plan::{Plan, RemarkKind};
 
 /// The maximum cluster size, which also limits the number of definitions of one instance.
 const NODES_MAX: usize = 32;
@@ -30,7 +30,7 @@ pub(super) fn build(instances: Vec<Instance>, sync: &[SyncGroup], plan: &mut Pla
     }
     let mut groups: Vec<Group> = Vec::new();
     let mut group_of_sync = BTreeMap::<usize, usize>::new();
-    for sides in pair(instances, plan) {
+    for sides in match_instances(instances, plan) {
         let mut own = Vec::new();
         for side in &sides {
             if let Some((index, is_found)) = sync_of.get_mut(&(side.origin.file, side.name.clone()))
@@ -51,7 +51,7 @@ pub(super) fn build(instances: Vec<Instance>, sync: &[SyncGroup], plan: &mut Pla
                 "the nodes differ on the sync group of '{}': it moves with '{}' on all of them",
                 sides[0].name, groups[at].name
             );
-            plan.say(Kind::Unread, &sides[0].place, text);
+            plan.remark(RemarkKind::NotUnderstood, &sides[0].place, text);
         }
         for index in own {
             group_of_sync.entry(index).or_insert_with(|| {
@@ -62,14 +62,18 @@ pub(super) fn build(instances: Vec<Instance>, sync: &[SyncGroup], plan: &mut Pla
         groups[at].members.push(sides);
     }
     for ((_, name), (index, _)) in sync_of.iter().filter(|(_, (_, is_found))| !is_found) {
-        plan.say(Kind::Unread, &sync[*index].place, format!("there is no vrrp_instance '{name}'"));
+        plan.remark(
+            RemarkKind::NotUnderstood,
+            &sync[*index].place,
+            format!("there is no vrrp_instance '{name}'"),
+        );
     }
     groups
 }
 
 /// Collects the per-node definitions of each instance. They are matched by a common address or,
 /// failing that, by router id and interface.
-fn pair(instances: Vec<Instance>, plan: &mut Plan) -> Vec<Vec<Instance>> {
+fn match_instances(instances: Vec<Instance>, plan: &mut Plan) -> Vec<Vec<Instance>> {
     let mut pairs: Vec<Vec<Instance>> = Vec::new();
     let mut by_address = BTreeMap::<IpAddr, usize>::new();
     let mut by_router = BTreeMap::<(String, String, bool), usize>::new();
@@ -102,7 +106,7 @@ fn pair(instances: Vec<Instance>, plan: &mut Plan) -> Vec<Vec<Instance>> {
                 "the same address has another virtual_router_id at {}, so keepalived did not pair the two: they are one instance now",
                 sides[0].place
             );
-            plan.say(Kind::Corrected, &instance.place, text);
+            plan.remark(RemarkKind::Corrected, &instance.place, text);
         }
         sides.push(instance);
     }

@@ -3,21 +3,21 @@
 use super::addresses::{self, VirtualAddress};
 use super::blocks::{Entry, Origin};
 use super::commands::{NOTIFY_KEYS, Notifications, read_notify};
-use super::keys::meant;
+use super::keys::valid_entries;
 use super::routes::Route;
 use super::tracking::{self, Subject, Tracked};
 use super::values::{number, report_surplus};
-use crate::plan::{Kind, Place, Plan};
+use crate::plan::{Plan, RemarkKind, SourceLocation};
 use crate::service::milliseconds;
 
 /// The VRRP priority of the address owner.
-pub(super) const OWNER: i32 = 255;
+pub(super) const OWNER_PRIORITY: i32 = 255;
 
 /// One node's definition of a VRRP instance.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Instance {
     pub(super) origin: Origin,
-    pub(super) place: Place,
+    pub(super) place: SourceLocation,
     pub(super) name: String,
     pub(super) interface: String,
     pub(super) router_id: String,
@@ -35,7 +35,7 @@ pub(super) struct Instance {
 }
 
 /// The keys that are not needed and are skipped, with the reason.
-const LEFT: [(&str, &str); 12] = [
+const SKIPPED: [(&str, &str); 12] = [
     ("authentication", "the cluster makes its own key, and the old password is not used"),
     ("virtual_rules", "rules for routes are settings of the network"),
     ("unicast_peer", "the cluster has its own links"),
@@ -63,7 +63,7 @@ impl Instance {
             ..Self::default()
         };
         report_surplus(block.values.get(1..).unwrap_or_default(), &block.place, plan);
-        let entries = meant(block, plan);
+        let entries = valid_entries(block, plan);
         if let Some(interface) = entries.iter().find(|entry| entry.key == "interface") {
             interface.value().clone_into(&mut instance.interface);
         }
@@ -71,27 +71,31 @@ impl Instance {
             instance.take(entry, plan);
         }
         if instance.priority == 0 {
-            instance.priority = if instance.is_master { OWNER } else { 100 };
+            instance.priority = if instance.is_master { OWNER_PRIORITY } else { 100 };
         }
         instance.drop_ineffective_preemption(plan);
         let needs_interface = !entries.iter().any(|entry| entry.key == "dont_track_primary");
         instance.track_needed_interfaces(needs_interface, plan);
         if instance.addresses.is_empty() {
-            plan.say(Kind::Unread, &block.place, format!("'{}' has no address", instance.name));
+            plan.remark(
+                RemarkKind::NotUnderstood,
+                &block.place,
+                format!("'{}' has no address", instance.name),
+            );
         }
         instance
     }
 
     fn drop_ineffective_preemption(&mut self, plan: &mut Plan) {
         let reason = match self.priority {
-            OWNER => "priority 255",
+            OWNER_PRIORITY => "priority 255",
             _ if self.is_master => "state MASTER",
             _ => return,
         };
         let set = [("nopreempt", self.nopreempt), ("preempt_delay", self.preempt_delay_ms > 0)];
         for (key, _) in set.into_iter().filter(|(_, is_set)| *is_set) {
             let text = format!("{key} is left out, because keepalived ignored it with {reason}");
-            plan.say(Kind::Corrected, &self.place, text);
+            plan.remark(RemarkKind::Corrected, &self.place, text);
         }
         (self.nopreempt, self.preempt_delay_ms) = (false, 0);
     }
@@ -117,7 +121,7 @@ impl Instance {
                     "weight {weight}: the instance needs {}, so its addresses leave a node that loses it, whatever the weight is",
                     tracked.name
                 );
-                plan.say(Kind::Left, &tracked.place, text);
+                plan.remark(RemarkKind::Skipped, &tracked.place, text);
             }
         }
         self.tracked.splice(0..0, needed.iter().map(|name| Tracked::interface(name, &self.place)));
@@ -125,8 +129,8 @@ impl Instance {
 
     fn take(&mut self, entry: &Entry, plan: &mut Plan) {
         let (key, place, value) = (entry.key.as_str(), &entry.place, entry.value());
-        if let Some((_, why)) = LEFT.iter().find(|(name, _)| *name == key) {
-            return plan.say(Kind::Left, place, format!("{key}: {why}"));
+        if let Some((_, why)) = SKIPPED.iter().find(|(name, _)| *name == key) {
+            return plan.remark(RemarkKind::Skipped, place, format!("{key}: {why}"));
         }
         if let Some(subject) = Subject::of_list(key) {
             return self.tracked.extend(tracking::read(entry, subject, plan));
@@ -134,7 +138,11 @@ impl Instance {
         let mut time = || {
             let ms = milliseconds(value, 1_000.0);
             if ms.is_none() {
-                plan.say(Kind::Unread, place, format!("{key} '{value}' is no time"));
+                plan.remark(
+                    RemarkKind::NotUnderstood,
+                    place,
+                    format!("{key} '{value}' is no time"),
+                );
             }
             ms
         };
@@ -144,7 +152,7 @@ impl Instance {
                 self.is_master = value == "MASTER";
                 if !self.is_master && value != "BACKUP" {
                     let text = format!("state '{value}' is read as BACKUP, as keepalived did");
-                    plan.say(Kind::Corrected, place, text);
+                    plan.remark(RemarkKind::Corrected, place, text);
                 }
             }
             "virtual_router_id" => value.clone_into(&mut self.router_id),
@@ -152,21 +160,26 @@ impl Instance {
             "preempt" => self.nopreempt = false,
             "preempt_delay" => self.preempt_delay_ms = time().unwrap_or(0),
             "advert_int" => self.advert_ms = time().filter(|ms| *ms > 0).unwrap_or(1_000),
-            "priority" => self.priority = number(entry, 1..=OWNER, plan).unwrap_or(100),
+            "priority" => self.priority = number(entry, 1..=OWNER_PRIORITY, plan).unwrap_or(100),
             "virtual_ipaddress" | "virtual_ipaddress_excluded" => {
-                for line in &entry.inside {
+                for line in &entry.children {
                     self.addresses.extend(addresses::read(line, &self.interface, plan));
                 }
             }
             "virtual_routes" => {
-                self.routes.extend(entry.inside.iter().filter_map(|line| Route::read(line, plan)));
+                self.routes
+                    .extend(entry.children.iter().filter_map(|line| Route::read(line, plan)));
             }
             "unicast_src_ip" | "mcast_src_ip" => self.own_address = Some(value.to_owned()),
             _ if NOTIFY_KEYS.contains(&key) => {
                 read_notify(entry, &self.origin.script_user, &mut self.notifications, plan);
             }
             _ if key.starts_with("garp") => {
-                plan.say(Kind::Left, place, format!("{key}: an address announces itself"));
+                plan.remark(
+                    RemarkKind::Skipped,
+                    place,
+                    format!("{key}: an address announces itself"),
+                );
             }
             _ if key.starts_with("lvs_sync") => {
                 crate::balancer::copy_connections(Some(value), None, plan);
@@ -180,7 +193,7 @@ impl Instance {
 #[derive(Clone, Debug, Default)]
 pub(super) struct SyncGroup {
     pub(super) origin: Origin,
-    pub(super) place: Place,
+    pub(super) place: SourceLocation,
     pub(super) name: String,
     pub(super) members: Vec<String>,
     pub(super) tracked: Vec<Tracked>,
@@ -194,11 +207,11 @@ impl SyncGroup {
         let (origin, place, name) = (origin.clone(), block.place.clone(), block.value().to_owned());
         let mut group = Self { origin, place, name, ..Self::default() };
         report_surplus(block.values.get(1..).unwrap_or_default(), &block.place, plan);
-        for entry in meant(block, plan) {
+        for entry in valid_entries(block, plan) {
             match (entry.key.as_str(), Subject::of_list(&entry.key)) {
                 (_, Some(subject)) => group.tracked.extend(tracking::read(&entry, subject, plan)),
                 ("group", _) => {
-                    let lines = entry.inside.iter();
+                    let lines = entry.children.iter();
                     let inside =
                         lines.flat_map(|line| std::iter::once(&line.key).chain(&line.values));
                     group.members.extend(inside.chain(&entry.values).cloned());
@@ -220,8 +233,8 @@ fn report_unsupported(entry: &Entry, plan: &mut Plan) {
     match entry.key.as_str() {
         "track_bfd" => {
             let text = "track_bfd: nothing watches BFD sessions, so their loss moves no address; track a script instead";
-            plan.say(Kind::Unread, &entry.place, text);
+            plan.remark(RemarkKind::NotUnderstood, &entry.place, text);
         }
-        key => plan.say(Kind::Left, &entry.place, format!("{key}: has no counterpart")),
+        key => plan.remark(RemarkKind::Skipped, &entry.place, format!("{key}: has no counterpart")),
     }
 }

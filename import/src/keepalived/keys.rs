@@ -1,7 +1,7 @@
 //! The valid keys of each block in keepalived.conf, and the correction of misspelled keys.
 
 use super::blocks::Entry;
-use crate::plan::{Kind, Plan};
+use crate::plan::{Plan, RemarkKind};
 
 /// Expands to the keys common to all checks, followed by the given ones.
 macro_rules! check_keys {
@@ -312,7 +312,7 @@ pub(super) fn is_block(key: &str, values: &[String]) -> bool {
 
 /// Returns `true` if `word` implies that the innermost open block lacks its closing brace, because
 /// it starts a block that belongs to an outer level.
-pub(super) fn ends(open: &[String], word: &str) -> bool {
+pub(super) fn implies_missing_brace(open: &[String], word: &str) -> bool {
     let Some((block, around)) = open.split_last() else { return false };
     let begins_block = BLOCKS.iter().any(|(name, _)| *name == word);
     let belongs_around = around.iter().any(|around| of(around).contains(&word));
@@ -320,7 +320,7 @@ pub(super) fn ends(open: &[String], word: &str) -> bool {
 }
 
 /// Splits an entry whose line contains several keys.
-pub(super) fn apart(block: &str, mut entry: Entry) -> Vec<Entry> {
+pub(super) fn split_line(block: &str, mut entry: Entry) -> Vec<Entry> {
     let keys = of(block);
     // The words of a command must not be mistaken for keys.
     if ["script", "process", "misc_path"].contains(&entry.key.as_str()) && !entry.is_inline {
@@ -339,27 +339,27 @@ pub(super) fn apart(block: &str, mut entry: Entry) -> Vec<Entry> {
         }
     }
     // A block that follows the line belongs to the last key that can open one.
-    let inside = std::mem::take(&mut all[0].inside);
+    let inside = std::mem::take(&mut all[0].children);
     let is_block = |entry: &Entry| BLOCKS.iter().any(|(name, _)| *name == entry.key);
     let owner = all.iter().rposition(is_block).unwrap_or(0);
-    all[owner].inside = inside;
+    all[owner].children = inside;
     all
 }
 
 /// Returns the entries of a block, with misspelled keys corrected. Entries with an unknown key or a
 /// placeholder value are reported and dropped.
-pub(super) fn meant(block: &Entry, plan: &mut Plan) -> Vec<Entry> {
+pub(super) fn valid_entries(block: &Entry, plan: &mut Plan) -> Vec<Entry> {
     let known = of(&block.key);
     let mut entries = Vec::new();
-    for entry in &block.inside {
+    for entry in &block.children {
         let Some(key) = key(&entry.key, known) else {
             let text = format!("'{}' is no key of {}", entry.key, block.key);
-            plan.say(Kind::Unread, &entry.place, text);
+            plan.remark(RemarkKind::NotUnderstood, &entry.place, text);
             continue;
         };
         if key != entry.key {
             let text = format!("'{}' is read as '{key}', which keepalived did not", entry.key);
-            plan.say(Kind::Corrected, &entry.place, text);
+            plan.remark(RemarkKind::Corrected, &entry.place, text);
         }
         let is_command = ["script", "notify", "quorum_", "regex", "path", "process"]
             .iter()
@@ -370,7 +370,7 @@ pub(super) fn meant(block: &Entry, plan: &mut Plan) -> Vec<Entry> {
             || (value.starts_with('<') && value.ends_with('>'));
         if !is_command && is_placeholder {
             let text = format!("{key}: '{value}' is a placeholder, not a value");
-            plan.say(Kind::Unread, &entry.place, text);
+            plan.remark(RemarkKind::NotUnderstood, &entry.place, text);
             continue;
         }
         if NO_VALUE.contains(&key) || ONE_VALUE.contains(&key) {

@@ -19,7 +19,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use crate::balancer::VirtualServer;
-use crate::plan::{Kind, Place, Plan};
+use crate::plan::{Plan, RemarkKind, SourceLocation};
 use crate::service::{self, Mail};
 use crate::{File, Format, Names};
 pub(crate) use blocks::includes;
@@ -55,7 +55,7 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
     let Some(first) = main.first() else {
         if let Some(file) = own.first() {
             let text = "no file is the first: they include each other";
-            plan.say(Kind::Unread, &file.place(0), text);
+            plan.remark(RemarkKind::NotUnderstood, &file.place(0), text);
         }
         return;
     };
@@ -69,7 +69,7 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
     }
     let groups = groups::build(std::mem::take(&mut config.instances), &config.sync_groups, plan);
     form_cluster(&groups, &main, &nodes, names, plan);
-    plan.has_no_fencing(&first.place(0));
+    plan.note_no_fencing(&first.place(0));
     let mut servers = BTreeMap::<Option<IpAddr>, Vec<VirtualServer>>::new();
     let mut strays = Vec::new();
     for server in std::mem::take(&mut config.servers) {
@@ -107,7 +107,7 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
                 "no instance has the address of {}: the cluster brings it, and nothing else may configure it any more",
                 server.address
             );
-            plan.say(Kind::Differs, &server.place, text);
+            plan.remark(RemarkKind::Differs, &server.place, text);
         }
     }
     checks.finish(plan);
@@ -123,12 +123,12 @@ fn top_blocks(entries: Vec<Entry>, plan: &mut Plan) -> Vec<Entry> {
         let known = keys::TOP.iter().chain(&["track_file"]).find(|key| **key == entry.key).copied();
         let Some(key) = known.or_else(|| model::nearest(&entry.key, keys::TOP)) else {
             let text = format!("'{}' is no block of keepalived.conf", entry.key);
-            plan.say(Kind::Unread, &entry.place, text);
+            plan.remark(RemarkKind::NotUnderstood, &entry.place, text);
             continue;
         };
         if key != entry.key {
             let text = format!("'{}' is read as '{key}', which keepalived did not", entry.key);
-            plan.say(Kind::Corrected, &entry.place, text);
+            plan.remark(RemarkKind::Corrected, &entry.place, text);
         }
         // `track_file` is the newer name of `vrrp_track_file`. The old name is used internally,
         // because inside an instance `track_file` is a list.
@@ -172,7 +172,7 @@ impl Config {
                 key => {
                     let text =
                         format!("{key}: belongs to the settings of the network, and never moved");
-                    plan.say(Kind::Left, &block.place, text);
+                    plan.remark(RemarkKind::Skipped, &block.place, text);
                 }
             }
         }
@@ -182,18 +182,18 @@ impl Config {
         let definition = Definition::read(block, subject, origin, plan);
         let sides = self.definitions.entry((subject, definition.name.clone())).or_default();
         match sides.iter().find(|known| known.origin.file == origin.file) {
-            Some(known) if known.has_effect_of(&definition) => {}
+            Some(known) if known.is_equivalent_to(&definition) => {}
             Some(known) => {
                 let text = format!(
                     "'{}' is defined differently at {}: that definition is used",
                     known.name, known.place
                 );
-                plan.say(Kind::Unread, &block.place, text);
+                plan.remark(RemarkKind::NotUnderstood, &block.place, text);
             }
             None => {
                 if self.tracked_so_far.contains(&(subject, definition.name.clone())) {
                     let text = "stands below an instance that tracks it, where keepalived did not find it: it counts now";
-                    plan.say(Kind::Corrected, &block.place, text);
+                    plan.remark(RemarkKind::Corrected, &block.place, text);
                 }
                 sides.push(definition);
             }
@@ -213,15 +213,15 @@ impl Config {
                 "{} is defined differently at {}: that definition is used on all nodes",
                 server.address, known.place
             );
-            plan.say(Kind::Unread, &server.place, text);
+            plan.remark(RemarkKind::NotUnderstood, &server.place, text);
         }
     }
 
     fn global(&mut self, block: &Entry, origin: &mut Origin, plan: &mut Plan) {
-        for entry in keys::meant(block, plan) {
+        for entry in keys::valid_entries(block, plan) {
             match entry.key.as_str() {
                 "notification_email" => {
-                    let lines = entry.inside.iter();
+                    let lines = entry.children.iter();
                     let inside =
                         lines.flat_map(|line| std::iter::once(&line.key).chain(&line.values));
                     let mut known: BTreeSet<String> = self.mail.to.iter().cloned().collect();
@@ -248,7 +248,7 @@ impl Config {
                 }
                 "enable_script_security" => {
                     let text = "enable_script_security: scripts run whoever may change them; let only root do so";
-                    plan.say(Kind::Differs, &entry.place, text);
+                    plan.remark(RemarkKind::Differs, &entry.place, text);
                 }
                 "lvs_sync_daemon" => {
                     let mut words = entry.values.iter().skip_while(|word| *word != "id");
@@ -258,11 +258,11 @@ impl Config {
                 key if key.ends_with("notify_fifo") || key.ends_with("_script") => {
                     let text =
                         format!("{key}: nothing writes to it or calls it; use a notify script");
-                    plan.say(Kind::Todo, &entry.place, text);
+                    plan.remark(RemarkKind::Todo, &entry.place, text);
                 }
                 key => {
                     let text = format!("{key}: the cluster has its own protocol and settings");
-                    plan.say(Kind::Left, &entry.place, text);
+                    plan.remark(RemarkKind::Skipped, &entry.place, text);
                 }
             }
         }
@@ -273,7 +273,11 @@ impl Config {
 fn set_once(slot: &mut Option<String>, value: String, entry: &Entry, plan: &mut Plan) {
     let known = slot.get_or_insert_with(|| value.clone());
     if *known != value {
-        plan.say(Kind::Differs, &entry.place, format!("{}: all nodes use {known}", entry.key));
+        plan.remark(
+            RemarkKind::Differs,
+            &entry.place,
+            format!("{}: all nodes use {known}", entry.key),
+        );
     }
 }
 
@@ -288,10 +292,10 @@ fn form_cluster(
     let pairs = || groups.iter().flat_map(|group| &group.members);
     // keepalived considered a peer lost after slightly more than three advertisement intervals.
     let token = pairs().flatten().map(|instance| instance.advert_ms * 3).min();
-    let place: Place = files.first().map(|file| file.place(0)).unwrap_or_default();
+    let place: SourceLocation = files.first().map(|file| file.place(0)).unwrap_or_default();
     if files.len() == 1 && pairs().all(|sides| sides.len() == 1) {
         let text = "this is the file of one node: import that of the other node, too, 'pcs import NODE=FILE NODE=FILE'";
-        plan.say(Kind::Todo, &place, text);
+        plan.remark(RemarkKind::Todo, &place, text);
     }
     // With a token below one second, a busy node could be mistaken for a lost one.
     let token = token.map(|ms| ms.max(corosync_conf::TOKEN_MS_SAFE));
@@ -299,7 +303,7 @@ fn form_cluster(
         if !plan.facts.has_cluster {
             let token = token.map(|ms| format!(" totem token={ms}")).unwrap_or_default();
             let text = format!("form the cluster first: pcs cluster setup NAME NODE NODE{token}");
-            plan.say(Kind::Todo, &place, text);
+            plan.remark(RemarkKind::Todo, &place, text);
         }
         return;
     }
@@ -314,7 +318,7 @@ fn links(
     instances: &[&Instance],
     members: &[String],
     names: &Names,
-    place: &Place,
+    place: &SourceLocation,
     plan: &mut Plan,
 ) -> Vec<(String, Vec<String>)> {
     let service::Links { nodes, named, .. } = service::Links::of(members, names, place, plan);
@@ -329,7 +333,7 @@ fn links(
         let text = format!(
             "keepalived watched its peer on {list}. If the cluster's link is in another network and only that one fails, both nodes take the addresses: add a link with 'pcs import NODE=ADDRESS …'"
         );
-        plan.say(Kind::Differs, place, text);
+        plan.remark(RemarkKind::Differs, place, text);
     }
     sources.filter(|_| named == 0).unwrap_or(nodes)
 }

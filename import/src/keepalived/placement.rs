@@ -9,10 +9,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::checks::{Checks, Source};
 use super::commands::{NOTIFY_KEYS, Notifications};
 use super::groups::Group;
-use super::instances::{Instance, OWNER};
+use super::instances::{Instance, OWNER_PRIORITY};
 use super::tracking::Subject;
 use super::values::{NodeValue, for_all_nodes, join};
-use crate::plan::{Command, Kind, Place, Plan};
+use crate::plan::{Command, Plan, RemarkKind, SourceLocation};
 use crate::service;
 
 /// The stickiness that emulates `nopreempt`. It exceeds any difference between priorities.
@@ -21,7 +21,7 @@ const STICKINESS: u32 = 1_000;
 /// The effect of a tracked result on the priority. With weight 0, a failure causes the VRRP fault
 /// state.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct Effect {
+struct TrackEffect {
     source: Source,
     weight: i32,
     is_reversed: bool,
@@ -29,15 +29,15 @@ struct Effect {
 
 /// One node's configuration of a group.
 #[derive(Debug)]
-struct Side<'a> {
+struct NodeConfig<'a> {
     /// The group's first instance, whose priority applies to the whole group.
     instance: &'a Instance,
-    effects: Vec<Effect>,
+    effects: Vec<TrackEffect>,
     nopreempt: bool,
     preempt_delay_ms: u64,
 }
 
-impl<'a> Side<'a> {
+impl<'a> NodeConfig<'a> {
     /// Collects everything that the group's instances track on the node that defines
     /// `group.members[0][column]`.
     fn read(
@@ -54,27 +54,27 @@ impl<'a> Side<'a> {
         let of_sync = sync.iter().flat_map(|sync| &sync.tracked).map(|tracked| (tracked, false));
         let of_members =
             members().flat_map(|member| &member.tracked).map(|tracked| (tracked, true));
-        let mut effects: Vec<Effect> = Vec::new();
+        let mut effects: Vec<TrackEffect> = Vec::new();
         let mut positions = BTreeMap::new();
         for (tracked, is_of_member) in of_members.chain(of_sync) {
             let Some(resolved) = checks.resolve(tracked, file, plan) else { continue };
             let is_restricted = is_of_member
                 && sync.is_some_and(|sync| !sync.allows_weights)
                 && matches!(tracked.subject, Subject::Script | Subject::File);
-            if resolved.weight != 0 && (instance.priority == OWNER || is_restricted) {
+            if resolved.weight != 0 && (instance.priority == OWNER_PRIORITY || is_restricted) {
                 let reason =
                     if is_restricted { "in a member of a sync group" } else { "with priority 255" };
                 let text = format!(
                     "'{}' is not tracked, because keepalived ignored a weight {reason}",
                     tracked.name
                 );
-                plan.say(Kind::Corrected, &tracked.place, text);
+                plan.remark(RemarkKind::Corrected, &tracked.place, text);
                 continue;
             }
             plan.at(&tracked.place);
             let Some(source) = checks.source(&resolved, id, plan) else { continue };
             let effect =
-                Effect { source, weight: resolved.weight, is_reversed: resolved.is_reversed };
+                TrackEffect { source, weight: resolved.weight, is_reversed: resolved.is_reversed };
             let at = *positions.entry(effect.source.clone()).or_insert(effects.len());
             match effects.get_mut(at) {
                 None => effects.push(effect),
@@ -90,12 +90,12 @@ impl<'a> Side<'a> {
     /// Returns `true` if location rules can express this node's priority. This requires that no
     /// file is tracked, the sum stays within VRRP's limits, and no preemption delay applies.
     fn fits_rules(&self) -> bool {
-        let changes = || self.effects.iter().map(Effect::change);
+        let changes = || self.effects.iter().map(TrackEffect::change);
         let lowest = self.instance.priority + changes().filter(|change| *change < 0).sum::<i32>();
         let highest = self.instance.priority + changes().filter(|change| *change > 0).sum::<i32>();
         let has_file = self.effects.iter().any(|effect| matches!(effect.source, Source::File(_)));
         lowest >= 1
-            && (highest < OWNER || self.instance.priority == OWNER)
+            && (highest < OWNER_PRIORITY || self.instance.priority == OWNER_PRIORITY)
             && !has_file
             && (self.nopreempt || self.preempt_delay_ms == 0)
     }
@@ -123,7 +123,7 @@ fn in_file(sides: &[Instance], column: usize, file: usize) -> Option<&Instance> 
     sides.get(column).filter(is_there).or_else(|| sides.iter().find(is_there))
 }
 
-impl Effect {
+impl TrackEffect {
     /// Returns the change in priority while the weight applies.
     fn change(&self) -> i32 {
         if self.is_reversed { -self.weight } else { self.weight }
@@ -146,7 +146,7 @@ impl Effect {
 }
 
 fn rule(group: &str, option: &str, score: &str, when: &str, plan: &mut Plan) {
-    plan.run(
+    plan.push(
         Command::new("constraint location").words([group, "rule"]).option(option, score).word(when),
     );
 }
@@ -159,7 +159,7 @@ fn order(first: [&str; 2], then: [&str; 2], is_symmetrical: bool, plan: &mut Pla
         .word("then")
         .words(then)
         .word("kind=Optional");
-    plan.run(command.options((!is_symmetrical).then_some(("symmetrical", "false"))));
+    plan.push(command.options((!is_symmetrical).then_some(("symmetrical", "false"))));
 }
 
 /// Creates the checks, rules and notify scripts of the group `id`. `nodes` lists all nodes that
@@ -172,11 +172,11 @@ pub(super) fn create(
     plan: &mut Plan,
 ) {
     let columns = 0..group.members[0].len();
-    let sides: Vec<Side<'_>> =
-        columns.map(|column| Side::read(id, group, column, checks, plan)).collect();
+    let sides: Vec<NodeConfig<'_>> =
+        columns.map(|column| NodeConfig::read(id, group, column, checks, plan)).collect();
     let first = &sides[0];
     plan.at(&first.instance.place);
-    let sets: Vec<BTreeSet<&Effect>> =
+    let sets: Vec<BTreeSet<&TrackEffect>> =
         sides.iter().map(|side| side.effects.iter().collect()).collect();
     let has_scripts = group.sync.iter().any(|sync| !sync.notifications.is_empty())
         || group.members.iter().flatten().any(|instance| !instance.notifications.is_empty());
@@ -190,10 +190,10 @@ pub(super) fn create(
         && sets.iter().all(|set| *set == sets[0])
         && sides.iter().all(|side| side.fits_rules() && side.nopreempt == first.nopreempt);
     let stays = fits_rules && first.nopreempt;
-    service::stays(id, if stays { STICKINESS } else { 0 }, plan);
+    service::set_stickiness(id, if stays { STICKINESS } else { 0 }, plan);
     // A fault that all nodes track always becomes a rule, because a rule reacts slightly sooner
     // than the agent.
-    let is_rule = |effect: &&Effect| {
+    let is_rule = |effect: &&TrackEffect| {
         fits_rules || (effect.weight == 0 && sets.iter().all(|set| set.contains(effect)))
     };
     for effect in first.effects.iter().filter(is_rule) {
@@ -205,7 +205,7 @@ pub(super) fn create(
         });
         let scores: BTreeMap<&str, String> = scores.collect();
         if !scores.is_empty() {
-            plan.run(Command::new("constraint location").words([id, "prefers"]).options(scores));
+            plan.push(Command::new("constraint location").words([id, "prefers"]).options(scores));
         }
     } else {
         create_agents(id, group, &sides, plan);
@@ -213,7 +213,7 @@ pub(super) fn create(
     report_nodes(id, group, &sides, nodes, plan);
 }
 
-fn check_clones(sides: &[Side<'_>]) -> BTreeSet<String> {
+fn check_clones(sides: &[NodeConfig<'_>]) -> BTreeSet<String> {
     let sources = sides.iter().flat_map(|side| &side.effects).map(|effect| &effect.source);
     let clones = sources.filter_map(|source| match source {
         Source::Check(id) => Some(format!("{id}-clone")),
@@ -224,7 +224,13 @@ fn check_clones(sides: &[Side<'_>]) -> BTreeSet<String> {
 
 /// Bans the group from nodes that lack the instance, and reports priorities that cannot be
 /// imported.
-fn report_nodes(id: &str, group: &Group, sides: &[Side<'_>], nodes: &[String], plan: &mut Plan) {
+fn report_nodes(
+    id: &str,
+    group: &Group,
+    sides: &[NodeConfig<'_>],
+    nodes: &[String],
+    plan: &mut Plan,
+) {
     for instance in sides.iter().map(|side| side.instance).filter(|side| side.origin.node.is_none())
     {
         let master = if instance.is_master { " (the master)" } else { "" };
@@ -232,19 +238,19 @@ fn report_nodes(id: &str, group: &Group, sides: &[Side<'_>], nodes: &[String], p
             "priority {}{master}: of which node? Name it: 'pcs import NODE={}', or: pcs constraint location {id} prefers NODE={}",
             instance.priority, instance.place.file, instance.priority
         );
-        plan.say(Kind::Todo, &instance.place, text);
+        plan.remark(RemarkKind::Todo, &instance.place, text);
     }
     let named: Option<Vec<&String>> =
         sides.iter().map(|side| side.instance.origin.node.as_ref()).collect();
     for node in
         nodes.iter().filter(|node| named.as_ref().is_some_and(|named| !named.contains(node)))
     {
-        plan.run(Command::new("constraint location").words([id, "avoids", node]));
+        plan.push(Command::new("constraint location").words([id, "avoids", node]));
         let text = format!(
             "the file of {node} lacks '{}', so it never runs there",
             sides[0].instance.name
         );
-        plan.say(Kind::Todo, &sides[0].instance.place, text);
+        plan.remark(RemarkKind::Todo, &sides[0].instance.place, text);
     }
     let best = |sides: &[Instance]| {
         sides.iter().max_by_key(|side| side.priority).map(|side| side.origin.file)
@@ -254,21 +260,21 @@ fn report_nodes(id: &str, group: &Group, sides: &[Side<'_>], nodes: &[String], p
             "'{}' prefers another node than '{}' of the same sync group: the priorities of that one count",
             other[0].name, sides[0].instance.name
         );
-        plan.say(Kind::Differs, &other[0].place, text);
+        plan.remark(RemarkKind::Differs, &other[0].place, text);
     }
 }
 
 /// One node's instance or sync group, with the data that its notify scripts need.
 struct Notifier<'a> {
     name: &'a str,
-    place: &'a Place,
+    place: &'a SourceLocation,
     priority: i32,
     notifications: &'a Notifications,
 }
 
 /// Creates an `ocf:systole:vrrp` clone for each instance or sync group with notify scripts. One
 /// clone also publishes the score, based on the first instance's priority.
-fn create_agents(id: &str, group: &Group, sides: &[Side<'_>], plan: &mut Plan) {
+fn create_agents(id: &str, group: &Group, sides: &[NodeConfig<'_>], plan: &mut Plan) {
     let has_scripts =
         |member: &[Instance]| member.iter().any(|side| !side.notifications.is_empty());
     let sync_has_scripts = group.sync.iter().any(|sync| !sync.notifications.is_empty());
@@ -314,7 +320,7 @@ struct Role {
 fn create_agent(
     group: &str,
     role: Role,
-    sides: &[Side<'_>],
+    sides: &[NodeConfig<'_>],
     notifiers: &[Option<Notifier<'_>>],
     plan: &mut Plan,
 ) {
@@ -326,14 +332,14 @@ fn create_agent(
     command = command.options(role.scores.then_some(("attribute", &attribute)));
     command = command.options(role.is_sync_group.then_some(("sync_group", "true")));
     command = command.options(parameters(role, sides, notifiers, plan));
-    plan.run(command.word("promotable"));
+    plan.push(command.word("promotable"));
     let clone = format!("{id}-clone");
     if role.scores {
         rule(group, "score", "-INFINITY", &format!("not_defined {attribute}"), plan);
         rule(group, "score-attribute", &attribute, &format!("defined {attribute}"), plan);
     }
     let with = Command::new("constraint colocation add");
-    plan.run(with.words(["Promoted", &clone, "with", group, "score=INFINITY"]));
+    plan.push(with.words(["Promoted", &clone, "with", group, "score=INFINITY"]));
     for check in check_clones(sides) {
         order(["start", &check], ["start", &clone], true, plan);
     }
@@ -341,17 +347,17 @@ fn create_agent(
     order(["stop", group], ["demote", &clone], false, plan);
     let promotion =
         Command::new("constraint order start").words([group, "then", "promote", &clone]);
-    plan.run(promotion.word("symmetrical=false"));
+    plan.push(promotion.word("symmetrical=false"));
 }
 
 fn parameters(
     role: Role,
-    sides: &[Side<'_>],
+    sides: &[NodeConfig<'_>],
     notifiers: &[Option<Notifier<'_>>],
     plan: &mut Plan,
 ) -> Vec<(String, String)> {
     let mut all = Vec::new();
-    let mut add = |name: &str, text: &dyn Fn(&Side<'_>, &Notifier<'_>) -> String| {
+    let mut add = |name: &str, text: &dyn Fn(&NodeConfig<'_>, &Notifier<'_>) -> String| {
         let values = sides.iter().zip(notifiers).map(|(side, notifier)| match notifier {
             Some(notifier) => {
                 NodeValue { place: notifier.place, ..side.value(text(side, notifier)) }

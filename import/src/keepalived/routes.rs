@@ -3,7 +3,7 @@
 use super::blocks::Entry;
 use super::instances::Instance;
 use super::values::{NodeValue, for_all_nodes, join};
-use crate::plan::{Command, Kind, Place, Plan};
+use crate::plan::{Command, Plan, RemarkKind, SourceLocation};
 use crate::service::{MONITOR, is_ip};
 
 const TYPES: [&str; 7] =
@@ -50,7 +50,7 @@ const SIMPLE: [(&str, &str); 3] = [("via", "gateway"), ("dev", "device"), ("tabl
 /// A route in `ip route` syntax.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Route {
-    pub(super) place: Place,
+    pub(super) place: SourceLocation,
     kind: Option<String>,
     destination: String,
     /// The options of the route as a whole. A flag has an empty value.
@@ -89,7 +89,7 @@ impl Route {
                     if value.is_empty() || (["via", "src"].contains(&name) && !is_ip(value)) {
                         let text =
                             format!("'{word} {value}' lacks a valid value: the route is left out");
-                        plan.say(Kind::Unread, &line.place, text);
+                        plan.remark(RemarkKind::NotUnderstood, &line.place, text);
                         return None;
                     }
                     // The gateway's family must be stated only for an IPv4 route with an IPv6
@@ -107,14 +107,14 @@ impl Route {
                 }
                 _ => {
                     let text = format!("'{word}' is no part of a route: the route is left out");
-                    plan.say(Kind::Unread, &line.place, text);
+                    plan.remark(RemarkKind::NotUnderstood, &line.place, text);
                     return None;
                 }
             }
         }
         route.share_device();
         if route.destination.is_empty() {
-            plan.say(Kind::Unread, &line.place, "this route has no destination");
+            plan.remark(RemarkKind::NotUnderstood, &line.place, "this route has no destination");
             return None;
         }
         Some(route)
@@ -207,6 +207,6 @@ pub(super) fn create(group: &str, sides: &[Instance], plan: &mut Plan) {
             Some(parameters) => command.word("ocf:heartbeat:Route").options(parameters),
             None => command.word("ocf:systole:route").option("route", text),
         };
-        plan.run(command.words(["op", "monitor", MONITOR]).in_group(group));
+        plan.push(command.words(["op", "monitor", MONITOR]).in_group(group));
     }
 }

@@ -10,15 +10,15 @@ pub(super) enum Purpose {
     /// The script only checks health. It becomes a check resource that sets a node attribute.
     Checks,
     /// The script keeps this service running. The cluster manages the service instead.
-    Keeps(String),
+    RestartsService(String),
     /// The script stops keepalived and names no service.
-    Ends,
+    StopsKeepalived,
     /// The script's file is not among the imported files.
     Unknown,
 }
 
 /// The command fragments that test for a service, and are followed by its name.
-const LOOKS: [&str; 8] = [
+const CHECK_COMMANDS: [&str; 8] = [
     "killall -0",
     "pidof",
     "pgrep",
@@ -68,15 +68,15 @@ pub(super) fn purpose(command: &str, files: &[File]) -> Purpose {
             .filter(|line| !line.trim_start().starts_with('#'))
             .collect::<Vec<&str>>()
             .join("\n"),
-        None if is_script(program) => return Purpose::Unknown,
+        None if is_custom_script(program) => return Purpose::Unknown,
         None => command.to_owned(),
     };
-    if !ends_keepalived(&text) && !restarts(&text) {
+    if !stops_keepalived(&text) && !restarts(&text) {
         return Purpose::Checks;
     }
     match service(&text) {
-        Some(service) => Purpose::Keeps(service),
-        None => Purpose::Ends,
+        Some(service) => Purpose::RestartsService(service),
+        None => Purpose::StopsKeepalived,
     }
 }
 
@@ -86,7 +86,7 @@ pub(crate) fn named(lines: &[Line]) -> Vec<String> {
         .iter()
         .filter(|line| line.text.trim_start().starts_with("script"))
         .flat_map(|line| line.text.split(|c: char| c.is_whitespace() || matches!(c, '"' | '\'')))
-        .filter(|word| is_script(word))
+        .filter(|word| is_custom_script(word))
         .map(str::to_owned)
         .collect();
     paths.dedup();
@@ -98,7 +98,7 @@ fn is_shell(word: &str) -> bool {
 }
 
 /// Returns `true` if a program has an absolute path outside the system's binary directories.
-fn is_script(program: &str) -> bool {
+fn is_custom_script(program: &str) -> bool {
     let system = ["/bin/", "/sbin/", "/usr/bin/", "/usr/sbin/"];
     program.starts_with('/') && !system.iter().any(|directory| program.starts_with(directory))
 }
@@ -108,7 +108,7 @@ fn commands(text: &str) -> impl Iterator<Item = &str> {
     text.split(['\n', ';', '|', '&'])
 }
 
-fn ends_keepalived(text: &str) -> bool {
+fn stops_keepalived(text: &str) -> bool {
     commands(text).filter(|command| command.contains("keepalived")).any(|command| {
         ["stop", "killall", "pkill", "kill "].iter().any(|word| command.contains(word))
             && !command.contains("-0 ")
@@ -116,7 +116,7 @@ fn ends_keepalived(text: &str) -> bool {
 }
 
 /// Returns the program or unit that a command starts or restarts.
-fn started(command: &str) -> Option<&str> {
+fn started_service(command: &str) -> Option<&str> {
     let is_prefix = |word: &&str| {
         is_shell(word) || ["then", "else", "do", "if", "!", "{", "(", "nohup"].contains(word)
     };
@@ -133,7 +133,7 @@ fn started(command: &str) -> Option<&str> {
 }
 
 fn restarts(text: &str) -> bool {
-    commands(text).filter_map(started).any(|name| !name.contains("keepalived"))
+    commands(text).filter_map(started_service).any(|name| !name.contains("keepalived"))
 }
 
 /// Returns the service that a script starts or checks.
@@ -145,10 +145,10 @@ fn service(text: &str) -> Option<String> {
         (!name.is_empty() && name != "keepalived").then(|| name.to_owned())
     };
     commands(text)
-        .filter_map(started)
+        .filter_map(started_service)
         .find_map(name_of)
         .or_else(|| {
-            LOOKS.iter().find_map(|look| {
+            CHECK_COMMANDS.iter().find_map(|look| {
                 let (_, rest) = text.split_once(look)?;
                 name_of(rest.split_whitespace().next()?)
             })
@@ -180,12 +180,12 @@ mod tests {
 
     #[test]
     fn what_starts_or_ends_a_service_names_it() {
-        let keeps = |name: &str| Purpose::Keeps(name.to_owned());
+        let keeps = |name: &str| Purpose::RestartsService(name.to_owned());
         for (command, wanted) in [
             ("pidof nginx || systemctl restart nginx", keeps("nginx")),
             ("killall -0 haproxy || systemctl stop keepalived", keeps("haproxy")),
             ("service haproxy start; killall keepalived", keeps("haproxy")),
-            ("ping -c1 10.0.0.1 || killall keepalived", Purpose::Ends),
+            ("ping -c1 10.0.0.1 || killall keepalived", Purpose::StopsKeepalived),
         ] {
             assert_eq!(purpose(command, &[]), wanted, "{command}");
         }

@@ -5,10 +5,10 @@ mod check;
 use std::net::Ipv4Addr;
 
 use super::blocks::Entry;
-use super::keys::meant;
+use super::keys::valid_entries;
 use super::values::report_surplus;
 use crate::balancer::{Check, Server, VirtualServer};
-use crate::plan::{Kind, Place, Plan, quote};
+use crate::plan::{Plan, RemarkKind, SourceLocation, quote};
 use crate::service::{self, duration, endpoint, is_ip, milliseconds};
 use crate::text::shell_words;
 
@@ -70,7 +70,7 @@ impl Timers {
             Some(ms) => *slot = Some(duration(ms)),
             None => {
                 let text = format!("{} '{}' is no time", entry.key, entry.value());
-                plan.say(Kind::Unread, &entry.place, text);
+                plan.remark(RemarkKind::NotUnderstood, &entry.place, text);
             }
         }
         true
@@ -101,7 +101,7 @@ pub(super) fn read(
     let is_mark = block.value() == "fwmark";
     if !is_mark && !entries.iter().any(|entry| entry.key == "protocol") {
         let text = "no protocol is said: read as TCP; keepalived 2 took UDP";
-        plan.say(Kind::Corrected, &server.place, text);
+        plan.remark(RemarkKind::Corrected, &server.place, text);
     }
     if server.get("scheduler").is_none() {
         server.set("scheduler", "wlc");
@@ -127,7 +127,7 @@ pub(super) fn read(
 fn addresses(
     words: &[String],
     groups: &[&Entry],
-    place: &Place,
+    place: &SourceLocation,
     plan: &mut Plan,
 ) -> Vec<(Option<String>, String)> {
     let count =
@@ -139,10 +139,10 @@ fn addresses(
         ["group", name, ..] => {
             let Some(group) = groups.iter().find(|group| group.value() == *name) else {
                 let text = format!("there is no virtual_server_group '{name}'");
-                plan.say(Kind::Unread, place, text);
+                plan.remark(RemarkKind::NotUnderstood, place, text);
                 return Vec::new();
             };
-            let members = group.inside.iter().flat_map(|line| {
+            let members = group.children.iter().flat_map(|line| {
                 let mut words = vec![line.key.clone()];
                 words.extend(line.values.iter().cloned());
                 addresses(&words, &[], &line.place, plan)
@@ -153,17 +153,17 @@ fn addresses(
             let port = service::port(port).unwrap_or_default();
             let all = range(ip);
             if all.is_empty() {
-                plan.say(Kind::Unread, place, format!("'{ip}' is no address"));
+                plan.remark(RemarkKind::NotUnderstood, place, format!("'{ip}' is no address"));
             }
             all.into_iter().map(|ip| (Some(ip), port.clone())).collect()
         }
         [both, ..] if both.rsplit_once(':').is_some_and(|(ip, _)| is_ip(ip)) => {
             let (ip, port) = both.rsplit_once(':').unwrap_or_default();
-            plan.say(Kind::Corrected, place, format!("'{both}' is read as '{ip} {port}'"));
+            plan.remark(RemarkKind::Corrected, place, format!("'{both}' is read as '{ip} {port}'"));
             vec![(Some(ip.to_owned()), port.to_owned())]
         }
         _ => {
-            plan.say(Kind::Unread, place, "needs an address and a port");
+            plan.remark(RemarkKind::NotUnderstood, place, "needs an address and a port");
             Vec::new()
         }
     }
@@ -199,7 +199,11 @@ fn range(text: &str) -> Vec<String> {
 fn option(server: &mut VirtualServer, entry: &Entry, script_user: Option<&str>, plan: &mut Plan) {
     let (place, value) = (&entry.place, entry.value());
     let mut unknown = |what: &str| {
-        plan.say(Kind::Unread, place, format!("{} '{value}' is no {what}", entry.key));
+        plan.remark(
+            RemarkKind::NotUnderstood,
+            place,
+            format!("{} '{value}' is no {what}", entry.key),
+        );
     };
     match entry.key.as_str() {
         "lvs_sched" | "lb_algo" => server.set("scheduler", value.to_lowercase()),
@@ -214,7 +218,7 @@ fn option(server: &mut VirtualServer, entry: &Entry, script_user: Option<&str>, 
                 entry.key,
                 entry.text()
             );
-            plan.say(Kind::Unread, place, text);
+            plan.remark(RemarkKind::NotUnderstood, place, text);
         }
         "lvs_method" | "lb_kind" => match value.to_lowercase().as_str() {
             "nat" => server.set("forward", "nat"),
@@ -240,7 +244,9 @@ fn option(server: &mut VirtualServer, entry: &Entry, script_user: Option<&str>, 
             let name = if entry.key == "quorum" { "quorum" } else { "hysteresis" };
             server.set(name, value);
         }
-        "quorum" => plan.say(Kind::Differs, place, "quorum 0: at least one server must work"),
+        "quorum" => {
+            plan.remark(RemarkKind::Differs, place, "quorum 0: at least one server must work")
+        }
         "quorum_up" | "quorum_down" => {
             let own = entry.values.get(1..).unwrap_or_default().join(" ");
             let user = Some(own.as_str()).filter(|own| !own.is_empty()).or(script_user);
@@ -254,7 +260,7 @@ fn option(server: &mut VirtualServer, entry: &Entry, script_user: Option<&str>, 
         }
         "virtualhost" => server.set("virtualhost", value),
         "smtp_alert" | "hysteresis" => {}
-        key => plan.say(Kind::Left, place, format!("{key}: has no counterpart")),
+        key => plan.remark(RemarkKind::Skipped, place, format!("{key}: has no counterpart")),
     }
 }
 
@@ -268,13 +274,13 @@ fn real_server(
 ) {
     let ip = block.value().to_owned();
     if !is_ip(&ip) {
-        plan.say(Kind::Unread, &block.place, format!("'{ip}' is no address"));
+        plan.remark(RemarkKind::NotUnderstood, &block.place, format!("'{ip}' is no address"));
         return;
     }
     let port = block.values.get(1).and_then(|written| {
         let port = service::port(written);
         if port.is_none() {
-            plan.say(Kind::Unread, &block.place, format!("'{written}' is no port"));
+            plan.remark(RemarkKind::NotUnderstood, &block.place, format!("'{written}' is no port"));
         }
         port.filter(|port| port != virtual_port && port != "0")
     });
@@ -290,7 +296,7 @@ fn real_server(
         match entry.key.as_str() {
             "weight" if entry.value().parse::<u32>().is_err() => {
                 let text = format!("weight '{}' is no number", entry.value());
-                plan.say(Kind::Unread, &entry.place, text);
+                plan.remark(RemarkKind::NotUnderstood, &entry.place, text);
             }
             "weight" => real.weight = Some(entry.value().to_owned()).filter(|text| text != "1"),
             "uthreshold" => real.max = Some(entry.value().to_owned()),
@@ -299,18 +305,20 @@ fn real_server(
                 let text = format!(
                     "{key}: this script was called when the real server changed, and is not called now. An alert is called with each change, and CRM_alert_attribute_name and CRM_alert_attribute_value tell which: adapt the script, then 'pcs alert create path=SCRIPT'"
                 );
-                plan.say(Kind::Todo, &entry.place, text);
+                plan.remark(RemarkKind::Todo, &entry.place, text);
             }
             "virtualhost" => site = Some(entry.value().to_owned()),
             key if key.ends_with("_CHECK") || key.ends_with("_GET") => checks.push(entry),
             "smtp_alert" => {}
-            key => plan.say(Kind::Left, &entry.place, format!("{key}: has no counterpart")),
+            key => {
+                plan.remark(RemarkKind::Skipped, &entry.place, format!("{key}: has no counterpart"))
+            }
         }
     }
     for more in checks.iter().skip(1) {
         let text =
             format!("{}: a server has one check, the first; use check=command:LINE", more.key);
-        plan.say(Kind::Todo, &more.place, text);
+        plan.remark(RemarkKind::Todo, &more.place, text);
     }
     real.check = match checks.first() {
         Some(entry) => check::read(entry, &timers, site, script_user, plan),
@@ -333,7 +341,7 @@ fn is_on(entry: &Entry, plan: &mut Plan) -> bool {
 /// Returns the entries of a block like [`valid_entries`], and reports surplus words after their
 /// values.
 fn entries(block: &Entry, plan: &mut Plan) -> Vec<Entry> {
-    let entries = meant(block, plan);
+    let entries = valid_entries(block, plan);
     for entry in &entries {
         let count = match entry.key.as_str() {
             "ops" | "misc_dynamic" | "enable_sni" | "url" | "host" => 0,
@@ -351,13 +359,13 @@ fn entries(block: &Entry, plan: &mut Plan) -> Vec<Entry> {
 
 /// Converts a command to `exec:` syntax, because keepalived runs it without a shell. `user` is
 /// `USER` or `USER GROUP`.
-fn program(line: &str, user: Option<&str>, place: &Place, plan: &mut Plan) -> String {
+fn program(line: &str, user: Option<&str>, place: &SourceLocation, plan: &mut Plan) -> String {
     let words = shell_words(line);
     if words.iter().any(|word| {
         word.starts_with(['|', '&', '<', '>']) || word.starts_with("2>") || word.ends_with(';')
     }) {
         let text = "the command runs without a shell, as under keepalived 2, so signs such as ; | > are arguments. If a shell should read them, write: /bin/sh -c 'LINE'";
-        plan.say(Kind::Todo, place, text);
+        plan.remark(RemarkKind::Todo, place, text);
     }
     let user = user.filter(|user| *user != "root").unwrap_or_default().split_whitespace();
     let user = ["user", "group"].into_iter().zip(user).map(|(key, name)| format!("{key}={name}"));

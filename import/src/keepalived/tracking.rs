@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::blocks::Entry;
 use super::values::report_surplus;
-use crate::plan::{Kind, Place, Plan};
+use crate::plan::{Plan, RemarkKind, SourceLocation};
 
 /// The kind of a tracked object. Each kind has its own namespace.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -48,7 +48,7 @@ impl Subject {
 /// An entry of a `track_…` block. Unset options default to those of the object's definition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Tracked {
-    pub(super) place: Place,
+    pub(super) place: SourceLocation,
     pub(super) subject: Subject,
     pub(super) name: String,
     pub(super) weight: Option<i32>,
@@ -57,7 +57,7 @@ pub(super) struct Tracked {
 
 impl Tracked {
     /// Creates an entry for an interface whose loss is a fault.
-    pub(super) fn interface(name: &str, place: &Place) -> Self {
+    pub(super) fn interface(name: &str, place: &SourceLocation) -> Self {
         let (place, name) = (place.clone(), name.to_owned());
         Self { place, subject: Subject::Interface, name, weight: None, is_reversed: None }
     }
@@ -68,9 +68,9 @@ pub(super) fn read(block: &Entry, subject: Subject, plan: &mut Plan) -> Vec<Trac
     let mut all = Vec::new();
     if !block.values.is_empty() {
         let text = format!("{} needs its names between braces", block.key);
-        plan.say(Kind::Unread, &block.place, text);
+        plan.remark(RemarkKind::NotUnderstood, &block.place, text);
     }
-    for line in &block.inside {
+    for line in &block.children {
         let words: Vec<String> = std::iter::once(&line.key).chain(&line.values).cloned().collect();
         let mut rest = words.as_slice();
         while !rest.is_empty() {
@@ -84,7 +84,7 @@ pub(super) fn read(block: &Entry, subject: Subject, plan: &mut Plan) -> Vec<Trac
     let mut names = BTreeSet::new();
     for again in all.extract_if(.., |tracked| !names.insert(tracked.name.clone())) {
         let text = format!("'{}' stands twice: the first one counts, as in keepalived", again.name);
-        plan.say(Kind::Corrected, &again.place, text);
+        plan.remark(RemarkKind::Corrected, &again.place, text);
     }
     all
 }
@@ -93,7 +93,7 @@ pub(super) fn read(block: &Entry, subject: Subject, plan: &mut Plan) -> Vec<Trac
 fn read_one(
     words: &mut &[String],
     subject: Subject,
-    place: &Place,
+    place: &SourceLocation,
     plan: &mut Plan,
 ) -> Option<Tracked> {
     let mut name = words.split_off_first()?.as_str();
@@ -104,7 +104,7 @@ fn read_one(
     let is_number = words.first().is_some_and(|word| word.parse::<i32>().is_ok());
     let joined = name.strip_suffix("weight").filter(|start| !start.is_empty());
     if let Some(start) = joined.filter(|_| !has_weight && is_number) {
-        plan.say(Kind::Corrected, place, format!("'{name}' is read as '{start} weight'"));
+        plan.remark(RemarkKind::Corrected, place, format!("'{name}' is read as '{start} weight'"));
         (name, has_weight) = (start, true);
     }
     let mut weight = None;
@@ -116,9 +116,13 @@ fn read_one(
             Ok(_) => {
                 let text =
                     format!("weight {written} is not from -{max} to {max}: keepalived ignored it");
-                plan.say(Kind::Corrected, place, text);
+                plan.remark(RemarkKind::Corrected, place, text);
             }
-            Err(_) => plan.say(Kind::Unread, place, format!("weight '{written}' is no number")),
+            Err(_) => plan.remark(
+                RemarkKind::NotUnderstood,
+                place,
+                format!("weight '{written}' is no number"),
+            ),
         }
     }
     let mut is_reversed = take(words, "reverse").then_some(true);
@@ -129,7 +133,7 @@ fn read_one(
         let text = format!(
             "'{name}' is not tracked: keepalived ignored a line with a direction but no weight"
         );
-        plan.say(Kind::Corrected, place, text);
+        plan.remark(RemarkKind::Corrected, place, text);
         return None;
     }
     Some(Tracked { place: place.clone(), subject, name: name.to_owned(), weight, is_reversed })

@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 
 use super::blocks::Entry;
-use crate::plan::{Kind, Place, Plan};
+use crate::plan::{Plan, RemarkKind, SourceLocation};
 
 /// Quotes and joins words so that a shell or an agent splits the result into the same words.
 pub(super) fn join<T: AsRef<str>>(words: impl IntoIterator<Item = T>) -> String {
@@ -31,7 +31,7 @@ fn quote(word: &str) -> String {
 #[derive(Debug)]
 pub(super) struct NodeValue<'a> {
     pub(super) node: Option<&'a str>,
-    pub(super) place: &'a Place,
+    pub(super) place: &'a SourceLocation,
     pub(super) text: String,
 }
 
@@ -55,7 +55,7 @@ pub(super) fn for_all_nodes<'a>(
             "{name} differs at {}, and that value is used on all nodes. To keep both, import one file for each node: 'pcs import NODE=FILE NODE=FILE'",
             first.place
         );
-        plan.say(Kind::Unread, other.place, text);
+        plan.remark(RemarkKind::NotUnderstood, other.place, text);
         return Some(first.text.clone()).filter(|text| !text.is_empty());
     }
     let own = values.iter().filter(|value| !value.text.is_empty());
@@ -74,20 +74,24 @@ pub(super) fn number(entry: &Entry, range: RangeInclusive<i32>, plan: &mut Plan)
             let (min, max) = range.into_inner();
             let text =
                 format!("{key} {value} is not from {min} to {max}: keepalived took the default");
-            plan.say(Kind::Corrected, &entry.place, text);
+            plan.remark(RemarkKind::Corrected, &entry.place, text);
         }
-        Err(_) => plan.say(Kind::Unread, &entry.place, format!("{key} '{value}' is no number")),
+        Err(_) => plan.remark(
+            RemarkKind::NotUnderstood,
+            &entry.place,
+            format!("{key} '{value}' is no number"),
+        ),
     }
     None
 }
 
 /// Reports surplus words, which keepalived ignored.
-pub(super) fn report_surplus(words: &[String], place: &Place, plan: &mut Plan) {
+pub(super) fn report_surplus(words: &[String], place: &SourceLocation, plan: &mut Plan) {
     if !words.is_empty() {
         let line = words.join(" ");
         let shown = if crate::plan::has_secret(&line) { "the rest of the line" } else { &line };
-        plan.say(
-            Kind::Corrected,
+        plan.remark(
+            RemarkKind::Corrected,
             place,
             format!("'{shown}' is left out, as keepalived ignored it"),
         );

@@ -2,7 +2,7 @@
 
 use super::options::{Options, Section};
 use crate::balancer::{Check, page};
-use crate::plan::{Kind, Place, Plan};
+use crate::plan::{Plan, RemarkKind, SourceLocation};
 
 /// The default service for each virtual port.
 const PORTS: [(&str, &str); 18] = [
@@ -58,7 +58,7 @@ impl Checks<'_> {
         server: (&str, &str),
         request: Option<&str>,
         receive: Option<&str>,
-        place: &Place,
+        place: &SourceLocation,
         plan: &mut Plan,
     ) -> Option<Check> {
         let options = &self.section.options;
@@ -81,7 +81,7 @@ impl Checks<'_> {
                     let text = format!(
                         "checktype={kind} asked for an answer each {kind} checks only: each check does now"
                     );
-                    plan.say(Kind::Differs, &self.section.place, text);
+                    plan.remark(RemarkKind::Differs, &self.section.place, text);
                 }
                 self.negotiation(request, receive, place, plan)
             }
@@ -96,7 +96,7 @@ impl Checks<'_> {
         &self,
         request: Option<&str>,
         receive: Option<&str>,
-        place: &Place,
+        place: &SourceLocation,
         plan: &mut Plan,
     ) -> Check {
         let options = &self.section.options;
@@ -131,7 +131,7 @@ impl Checks<'_> {
                     let text = format!(
                         "receive '{expected}': that the name is found is enough; to compare the answer use check=command:LINE"
                     );
-                    plan.say(Kind::Differs, place, text);
+                    plan.remark(RemarkKind::Differs, place, text);
                 }
                 let protocol = if self.is_udp { "" } else { " protocol=tcp" };
                 Check::new(format!("dns:{}{protocol}", request.unwrap_or(".")))
@@ -142,7 +142,7 @@ impl Checks<'_> {
                 let text = format!(
                     "{service}: a connection is checked, not the answer; for that use check=command:LINE"
                 );
-                plan.say(Kind::Differs, place, text);
+                plan.remark(RemarkKind::Differs, place, text);
                 Check::new(plain)
             }
         }

@@ -6,7 +6,7 @@ mod servers;
 
 use crate::File;
 use crate::balancer::VirtualServer;
-use crate::plan::{Kind, Place, Plan};
+use crate::plan::{Plan, RemarkKind, SourceLocation};
 use crate::service::{Mail, duration, endpoint, milliseconds};
 use options::{Options, Section};
 
@@ -16,7 +16,7 @@ pub(crate) fn create(file: &File, files: &[File], group: Option<&str>, plan: &mu
     for (_, other, place) in global.0.iter().filter(|(name, ..)| *name == "execute") {
         if !files.iter().any(|known| known.base_name() == crate::base_name(other)) {
             let text = format!("execute: a second ldirectord works with {other}: import it, too");
-            plan.say(Kind::Todo, place, text);
+            plan.remark(RemarkKind::Todo, place, text);
         }
     }
     let mut mail =
@@ -31,11 +31,15 @@ pub(crate) fn create(file: &File, files: &[File], group: Option<&str>, plan: &mu
             let text = format!(
                 "the cluster brings the address {ip}, too: nothing else may configure it any more"
             );
-            plan.say(Kind::Differs, &file.place(0), text);
+            plan.remark(RemarkKind::Differs, &file.place(0), text);
         }
     }
     if sections.is_empty() {
-        plan.say(Kind::Unread, &file.place(0), "has no line 'virtual=ADDRESS:PORT'");
+        plan.remark(
+            RemarkKind::NotUnderstood,
+            &file.place(0),
+            "has no line 'virtual=ADDRESS:PORT'",
+        );
     }
     mail.create(plan);
 }
@@ -59,7 +63,7 @@ fn virtual_server(section: &Section, global: &Options, plan: &mut Plan) -> Optio
     let of = |name: &str| section.options.get(name).or_else(|| global.get(name));
     let Some(service) = servers::service(&section.address) else {
         let text = format!("'{}' is neither ADDRESS:PORT nor a firewall mark", section.address);
-        plan.say(Kind::Unread, place, text);
+        plan.remark(RemarkKind::NotUnderstood, place, text);
         return None;
     };
     let (ip, port) = &service;
@@ -106,7 +110,7 @@ fn virtual_server(section: &Section, global: &Options, plan: &mut Plan) -> Optio
                     "fallback {ip}: a firewall mark has no port to send its clients to: add sorry={}",
                     endpoint(&ip, "PORT")
                 );
-                plan.say(Kind::Todo, &section.place, text);
+                plan.remark(RemarkKind::Todo, &section.place, text);
             }
         }
     }
@@ -118,16 +122,16 @@ fn virtual_server(section: &Section, global: &Options, plan: &mut Plan) -> Optio
     let is_udp = protocol.as_deref() == Some("udp");
     let checks = check::Checks { section, global, port, is_udp };
     servers::add(&mut server, section, &checks, plan);
-    times(&mut server, &checks, &of, place, plan);
+    set_timing(&mut server, &checks, &of, place, plan);
     Some(server)
 }
 
 /// Sets the interval, timeout and retry count of the checks.
-fn times<'a>(
+fn set_timing<'a>(
     server: &mut VirtualServer,
     checks: &check::Checks<'_>,
     of: &impl Fn(&str) -> Option<&'a str>,
-    place: &Place,
+    place: &SourceLocation,
     plan: &mut Plan,
 ) {
     let mut time = |names: [&str; 2], default: u64| {
@@ -135,7 +139,7 @@ fn times<'a>(
         let ms = written.map(|text| milliseconds(text, 1_000.0));
         if ms == Some(None) {
             let text = format!("'{}' is no time", written.unwrap_or_default());
-            plan.say(Kind::Unread, place, text);
+            plan.remark(RemarkKind::NotUnderstood, place, text);
         }
         duration(ms.flatten().unwrap_or(default))
     };

@@ -1,7 +1,7 @@
 //! Parses ldirectord.cf into global options and virtual server sections.
 
 use crate::File;
-use crate::plan::{Kind, Place, Plan};
+use crate::plan::{Plan, RemarkKind, SourceLocation};
 use crate::text::without_comment;
 
 /// The options that are valid both globally and in a virtual server.
@@ -60,7 +60,7 @@ const SECTION: [&str; 23] = [
     "comment",
 ];
 /// The options that are not needed and are skipped, with the reason.
-const LEFT: [(&str, &str); 19] = [
+const SKIPPED: [(&str, &str); 19] = [
     ("httpmethod", "pages are asked for with GET"),
     ("emailalertfreq", "mail is sent once for each change"),
     ("emailalertstatus", "mail is sent for each change"),
@@ -88,7 +88,7 @@ const CHECK_TYPES: [&str; 7] =
 
 /// A list of options, each with its value and location.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Options(pub(super) Vec<(&'static str, String, Place)>);
+pub(super) struct Options(pub(super) Vec<(&'static str, String, SourceLocation)>);
 
 impl Options {
     /// Returns the last value of an option.
@@ -104,7 +104,7 @@ impl Options {
 /// The unconverted section of one virtual server.
 #[derive(Clone, Debug)]
 pub(super) struct Section {
-    pub(super) place: Place,
+    pub(super) place: SourceLocation,
     pub(super) address: String,
     pub(super) options: Options,
 }
@@ -114,7 +114,7 @@ pub(super) fn read(file: &File, plan: &mut Plan) -> (Options, Vec<Section>) {
     let mut global = Options::default();
     let mut sections: Vec<Section> = Vec::new();
     let mut is_inside = false;
-    let mut told_of_indent = false;
+    let mut reported_indent = false;
     for line in &file.lines {
         let place = file.place(line.number);
         let text = without_comment(&line.text, &['#']);
@@ -125,7 +125,7 @@ pub(super) fn read(file: &File, plan: &mut Plan) -> (Options, Vec<Section>) {
         }
         let Some((written, value)) = text.split_once('=') else {
             let word = text.split_whitespace().next().unwrap_or_default();
-            plan.say(Kind::Unread, &place, format!("'{word}' has no '='"));
+            plan.remark(RemarkKind::NotUnderstood, &place, format!("'{word}' has no '='"));
             continue;
         };
         let written = written.trim();
@@ -139,7 +139,7 @@ pub(super) fn read(file: &File, plan: &mut Plan) -> (Options, Vec<Section>) {
         let is_indented = text.starts_with("    ") || text.starts_with('\t');
         let Some(name) = option(written, &place, plan) else { continue };
         let belongs = SECTION.contains(&name) || (is_indented && !GLOBAL.contains(&name));
-        if belongs && !(is_indented && is_inside) && !told_of_indent {
+        if belongs && !(is_indented && is_inside) && !reported_indent {
             let text = if is_indented {
                 format!(
                     "'{name}' stands behind a blank line: read as an option of the 'virtual' above"
@@ -149,21 +149,25 @@ pub(super) fn read(file: &File, plan: &mut Plan) -> (Options, Vec<Section>) {
                     "'{name}' should be indented by 4 blanks: read as an option of the 'virtual' above"
                 )
             };
-            plan.say(Kind::Corrected, &place, text);
-            told_of_indent = true;
+            plan.remark(RemarkKind::Corrected, &place, text);
+            reported_indent = true;
         }
         is_inside = belongs || (is_inside && is_indented);
-        if let Some((_, why)) = LEFT.iter().find(|(known, _)| *known == name) {
-            plan.say(Kind::Left, &place, format!("{name}: {why}"));
+        if let Some((_, why)) = SKIPPED.iter().find(|(known, _)| *known == name) {
+            plan.remark(RemarkKind::Skipped, &place, format!("{name}: {why}"));
             continue;
         }
         // `real=` lines keep their quotes because they are split into words later.
         let value = if name.starts_with("real") { value.to_owned() } else { unquoted(value) };
-        let value = normal(name, value, &place, plan);
+        let value = normalize(name, value, &place, plan);
         match sections.last_mut().filter(|_| belongs) {
             Some(section) => section.options.0.push((name, value, place)),
             None if belongs => {
-                plan.say(Kind::Unread, &place, format!("'{name}' belongs below a line 'virtual='"));
+                plan.remark(
+                    RemarkKind::NotUnderstood,
+                    &place,
+                    format!("'{name}' belongs below a line 'virtual='"),
+                );
             }
             None => global.0.push((name, value, place)),
         }
@@ -172,15 +176,21 @@ pub(super) fn read(file: &File, plan: &mut Plan) -> (Options, Vec<Section>) {
 }
 
 /// Resolves an option name, correcting typos.
-fn option(written: &str, place: &Place, plan: &mut Plan) -> Option<&'static str> {
+fn option(written: &str, place: &SourceLocation, plan: &mut Plan) -> Option<&'static str> {
     let known = || BOTH.iter().chain(&GLOBAL).chain(&SECTION).copied();
     if let Some(name) = known().find(|name| *name == written) {
         return Some(name);
     }
     let near = model::nearest(written, known());
     match near {
-        Some(near) => plan.say(Kind::Corrected, place, format!("'{written}' is read as '{near}'")),
-        None => plan.say(Kind::Unread, place, format!("'{written}' is no option of ldirectord.cf")),
+        Some(near) => {
+            plan.remark(RemarkKind::Corrected, place, format!("'{written}' is read as '{near}'"))
+        }
+        None => plan.remark(
+            RemarkKind::NotUnderstood,
+            place,
+            format!("'{written}' is no option of ldirectord.cf"),
+        ),
     }
     near
 }
@@ -191,7 +201,7 @@ fn unquoted(value: &str) -> String {
 }
 
 /// Normalizes an option's value. For a single-word option, drops any trailing text.
-fn normal(name: &str, value: String, place: &Place, plan: &mut Plan) -> String {
+fn normalize(name: &str, value: String, place: &SourceLocation, plan: &mut Plan) -> String {
     let is_word = ["quiescent", "ops", "scheduler", "protocol", "checktype", "service"]
         .contains(&name)
         || (name.starts_with("check") && name != "checkcommand")
@@ -204,14 +214,18 @@ fn normal(name: &str, value: String, place: &Place, plan: &mut Plan) -> String {
             Some(near) => near.clone_into(&mut plain),
             None => {
                 let text = format!("checktype={value}: there are {}", CHECK_TYPES.join(", "));
-                plan.say(Kind::Unread, place, text);
+                plan.remark(RemarkKind::NotUnderstood, place, text);
                 "negotiate".clone_into(&mut plain);
                 return plain;
             }
         }
     }
     if plain != value {
-        plan.say(Kind::Corrected, place, format!("'{name}={value}' is read as '{name}={plain}'"));
+        plan.remark(
+            RemarkKind::Corrected,
+            place,
+            format!("'{name}={value}' is read as '{name}={plain}'"),
+        );
     }
     plain
 }

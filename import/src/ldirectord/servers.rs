@@ -5,7 +5,7 @@ use std::net::Ipv4Addr;
 use super::check::Checks;
 use super::options::Section;
 use crate::balancer::{Server, VirtualServer};
-use crate::plan::{Kind, Place, Plan};
+use crate::plan::{Plan, RemarkKind, SourceLocation};
 use crate::service::{is_ip, port};
 use crate::text::shell_words;
 
@@ -45,13 +45,13 @@ pub(super) fn add(
         let spaced = line.replace("\",", "\" ");
         let words = shell_words(&spaced);
         let Some((hosts, rest)) = words.split_first() else { continue };
-        let real = Real::read(rest, line.contains('"'), place, plan);
+        let real = RealOptions::read(rest, line.contains('"'), place, plan);
         if server.get("forward").is_some_and(|known| known != real.forward) {
             let text = format!(
                 "forwards by {}, the servers above do not: all servers of a director are reached in one way",
                 real.forward
             );
-            plan.say(Kind::Unread, place, text);
+            plan.remark(RemarkKind::NotUnderstood, place, text);
             continue;
         }
         server.set("forward", real.forward);
@@ -68,7 +68,7 @@ pub(super) fn add(
             );
             let Some(check) = check else {
                 let text = format!("{ip} is left out: checktype=off gave it no connections");
-                plan.say(Kind::Left, place, text);
+                plan.remark(RemarkKind::Skipped, place, text);
                 continue;
             };
             server.servers.push(Server {
@@ -84,15 +84,15 @@ pub(super) fn add(
 
 /// The options that follow the address in a `real=` line.
 #[derive(Debug)]
-struct Real {
+struct RealOptions {
     forward: &'static str,
     weight: Option<String>,
     max: Option<String>,
     texts: Vec<String>,
 }
 
-impl Real {
-    fn read(words: &[String], has_texts: bool, place: &Place, plan: &mut Plan) -> Self {
+impl RealOptions {
+    fn read(words: &[String], has_texts: bool, place: &SourceLocation, plan: &mut Plan) -> Self {
         let mut forward = None;
         let mut real = Self { forward: "dr", weight: None, max: None, texts: Vec::new() };
         let mut is_weight = false;
@@ -108,11 +108,15 @@ impl Real {
             } else if let Some(limit) = word.strip_prefix("u:") {
                 real.max = Some(limit.to_owned());
             } else if word.starts_with("l:") {
-                plan.say(Kind::Left, place, "l: a server returns when it is below its upper limit");
+                plan.remark(
+                    RemarkKind::Skipped,
+                    place,
+                    "l: a server returns when it is below its upper limit",
+                );
             } else if word == "-w" {
                 is_weight = true;
-                plan.say(
-                    Kind::Corrected,
+                plan.remark(
+                    RemarkKind::Corrected,
                     place,
                     "'-w' is an option of ipvsadm: read as the weight",
                 );
@@ -122,12 +126,16 @@ impl Real {
             } else if has_texts && !is_weight {
                 real.texts.push(word.trim_matches(',').to_owned());
             } else {
-                plan.say(Kind::Corrected, place, format!("'{word}' is taken for a remark"));
+                plan.remark(
+                    RemarkKind::Corrected,
+                    place,
+                    format!("'{word}' is taken for a remark"),
+                );
             }
         }
         if forward.is_none() {
             let text = "says neither gate, masq nor ipip: read as gate (direct routing)";
-            plan.say(Kind::Corrected, place, text);
+            plan.remark(RemarkKind::Corrected, place, text);
         }
         real.forward = forward.unwrap_or("dr");
         real
@@ -135,15 +143,15 @@ impl Real {
 }
 
 /// Expands `FIRST->LAST:PORT` or a single address to the list of addresses and the port.
-fn range(text: &str, place: &Place, plan: &mut Plan) -> (Vec<String>, Option<String>) {
+fn range(text: &str, place: &SourceLocation, plan: &mut Plan) -> (Vec<String>, Option<String>) {
     let Some((first, rest)) = text.split_once("->") else {
         if text.contains("::") && !is_ip(text) && !text.starts_with('[') {
-            plan.say(Kind::Corrected, place, format!("'{text}' is read with one colon"));
+            plan.remark(RemarkKind::Corrected, place, format!("'{text}' is read with one colon"));
         }
         let (host, port) = host_and_port(text);
         if !is_ip(&host) {
             let text = format!("'{host}' is no address: write it instead of the name");
-            plan.say(Kind::Unread, place, text);
+            plan.remark(RemarkKind::NotUnderstood, place, text);
             return (Vec::new(), port);
         }
         return (vec![host], port);
@@ -151,11 +159,15 @@ fn range(text: &str, place: &Place, plan: &mut Plan) -> (Vec<String>, Option<Str
     let (last, port) = host_and_port(rest);
     let both = (first.parse::<Ipv4Addr>().map(u32::from), last.parse::<Ipv4Addr>().map(u32::from));
     let (Ok(low), Ok(high)) = both else {
-        plan.say(Kind::Unread, place, format!("'{text}' is no range of addresses"));
+        plan.remark(RemarkKind::NotUnderstood, place, format!("'{text}' is no range of addresses"));
         return (Vec::new(), port);
     };
     if high < low || high - low >= RANGE_MAX {
-        plan.say(Kind::Unread, place, format!("'{text}' ends before it begins, or is too long"));
+        plan.remark(
+            RemarkKind::NotUnderstood,
+            place,
+            format!("'{text}' ends before it begins, or is too long"),
+        );
         return (Vec::new(), port);
     }
     ((low..=high).map(|ip| Ipv4Addr::from(ip).to_string()).collect(), port)

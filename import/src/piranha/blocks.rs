@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 
 use crate::File;
-use crate::plan::{Kind, Place, Plan, quote};
+use crate::plan::{Plan, RemarkKind, SourceLocation, quote};
 use crate::service::{is_ip, milliseconds, prefix};
 use crate::text::shell_words;
 
@@ -71,11 +71,11 @@ const SERVER: &[&str] = &["address", "active", "weight", "port"];
 /// The top level of the file, or a `virtual`, `failover` or `server` block.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Block {
-    pub(super) place: Place,
+    pub(super) place: SourceLocation,
     pub(super) kind: String,
     pub(super) name: String,
-    pub(super) values: Vec<(&'static str, Vec<String>, Place)>,
-    pub(super) inside: Vec<Block>,
+    pub(super) values: Vec<(&'static str, Vec<String>, SourceLocation)>,
+    pub(super) children: Vec<Block>,
     /// The keys that the import has read.
     used: RefCell<BTreeSet<&'static str>>,
 }
@@ -89,7 +89,7 @@ impl Block {
     }
 
     /// Returns the location of a key, or of the block if the key is missing.
-    pub(super) fn place_of(&self, key: &str) -> &Place {
+    pub(super) fn place_of(&self, key: &str) -> &SourceLocation {
         let found = self.values.iter().find(|(known, ..)| *known == key);
         found.map_or(&self.place, |(.., place)| place)
     }
@@ -98,7 +98,11 @@ impl Block {
     pub(super) fn report_unused(&self, plan: &mut Plan) {
         let used = self.used.borrow();
         for (key, _, place) in self.values.iter().filter(|(key, ..)| !used.contains(key)) {
-            plan.say(Kind::Left, place, format!("{key}: has no effect with the other settings"));
+            plan.remark(
+                RemarkKind::Skipped,
+                place,
+                format!("{key}: has no effect with the other settings"),
+            );
         }
     }
 
@@ -144,7 +148,7 @@ pub(super) fn read(file: &File, plan: &mut Plan) -> Block {
                 value(&mut open, text, &place, plan);
             }
             if open.len() == 1 {
-                plan.say(Kind::Corrected, &place, "this '}' closes nothing: left out");
+                plan.remark(RemarkKind::Corrected, &place, "this '}' closes nothing: left out");
             }
             close(&mut open);
             continue;
@@ -157,12 +161,12 @@ pub(super) fn read(file: &File, plan: &mut Plan) -> Block {
             while open.len() > depth {
                 let name = open.last().map(|block| block.name.clone()).unwrap_or_default();
                 let text = format!("'}}' of '{name}' is missing before this line");
-                plan.say(Kind::Corrected, &place, text);
+                plan.remark(RemarkKind::Corrected, &place, text);
                 close(&mut open);
             }
             if !text.ends_with('{') {
-                plan.say(
-                    Kind::Corrected,
+                plan.remark(
+                    RemarkKind::Corrected,
                     &place,
                     format!("'{head}' has no '{{': read as if it had"),
                 );
@@ -182,7 +186,7 @@ pub(super) fn read(file: &File, plan: &mut Plan) -> Block {
     }
     while open.len() > 1 {
         let place = open.last().map(|block| block.place.clone()).unwrap_or_default();
-        plan.say(Kind::Corrected, &place, "'}' is missing at the end of the file");
+        plan.remark(RemarkKind::Corrected, &place, "'}' is missing at the end of the file");
         close(&mut open);
     }
     open.pop().unwrap_or_default()
@@ -193,12 +197,12 @@ fn close(open: &mut Vec<Block>) {
         && let Some(done) = open.pop()
         && let Some(outer) = open.last_mut()
     {
-        outer.inside.push(done);
+        outer.children.push(done);
     }
 }
 
 /// Adds a `key = value` line to the innermost open block.
-fn value(open: &mut [Block], text: &str, place: &Place, plan: &mut Plan) {
+fn value(open: &mut [Block], text: &str, place: &SourceLocation, plan: &mut Plan) {
     let Some(block) = open.last_mut() else { return };
     let (written, rest) = match text.split_once('=') {
         Some((key, rest)) => (key.trim(), rest),
@@ -207,11 +211,11 @@ fn value(open: &mut [Block], text: &str, place: &Place, plan: &mut Plan) {
     let keys = block.keys();
     let known = keys.iter().find(|key| **key == written).copied();
     let Some(key) = known.or_else(|| model::nearest(written, keys.iter().copied())) else {
-        plan.say(Kind::Unread, place, format!("'{written}' is no key here"));
+        plan.remark(RemarkKind::NotUnderstood, place, format!("'{written}' is no key here"));
         return;
     };
     if key != written {
-        plan.say(Kind::Corrected, place, format!("'{written}' is read as '{key}'"));
+        plan.remark(RemarkKind::Corrected, place, format!("'{written}' is read as '{key}'"));
     }
     let mut values = shell_words(rest);
     if matches!(key, "address" | "nat_router") {
@@ -233,21 +237,29 @@ fn value(open: &mut [Block], text: &str, place: &Place, plan: &mut Plan) {
     }
     if values.len() > count {
         let text = format!("what stands behind the value of '{key}' is taken for a remark");
-        plan.say(Kind::Corrected, place, text);
+        plan.remark(RemarkKind::Corrected, place, text);
         values.truncate(count);
     }
     if values.is_empty() {
-        plan.say(Kind::Unread, place, format!("'{key}' has no value"));
+        plan.remark(RemarkKind::NotUnderstood, place, format!("'{key}' has no value"));
         return;
     }
     if let Some(expected) = expected_value(key, &values[0]) {
-        plan.say(Kind::Unread, place, format!("{key}: '{}' is not {expected}", values[0]));
+        plan.remark(
+            RemarkKind::NotUnderstood,
+            place,
+            format!("{key}: '{}' is not {expected}", values[0]),
+        );
         return;
     }
     if let Some(at) = block.values.iter().position(|(known, ..)| *known == key) {
         let (_, earlier, line) = block.values.remove(at);
         if earlier != values {
-            plan.say(Kind::Left, &line, format!("{key}: line {} sets it again", place.line));
+            plan.remark(
+                RemarkKind::Skipped,
+                &line,
+                format!("{key}: line {} sets it again", place.line),
+            );
         }
     }
     block.values.push((key, values, place.clone()));

@@ -6,7 +6,7 @@ mod blocks;
 use std::collections::BTreeMap;
 
 use crate::balancer::{Check, Server, VirtualServer, copy_connections};
-use crate::plan::{Command, Kind, Plan, quote};
+use crate::plan::{Command, Plan, RemarkKind, quote};
 use crate::service::{self, Address, duration, endpoint, milliseconds, prefix};
 use crate::{File, Format, Names, base_name};
 use blocks::Block;
@@ -17,7 +17,7 @@ const PREFERENCE: &str = "50";
 const STICKINESS: u32 = 100;
 
 /// The keys that are not needed and are skipped, with the reason.
-const LEFT: [(&str, &str); 15] = [
+const SKIPPED: [(&str, &str); 15] = [
     ("serial_no", "counted the changes of the web page"),
     ("heartbeat_port", "the cluster has its own port, 5405"),
     ("keepalive", "follows from the token"),
@@ -40,8 +40,8 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
     for file in files.iter().filter(|file| file.format == Format::Piranha) {
         let config = blocks::read(file, plan);
         for (key, _, place) in &config.values {
-            if let Some((_, why)) = LEFT.iter().find(|(name, _)| name == key) {
-                plan.say(Kind::Left, place, format!("{key}: {why}"));
+            if let Some((_, why)) = SKIPPED.iter().find(|(name, _)| name == key) {
+                plan.remark(RemarkKind::Skipped, place, format!("{key}: {why}"));
                 config.all(key);
             } else if key.ends_with("active_cmd") {
                 config.all(key);
@@ -49,18 +49,18 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
                 let text = format!(
                     "{key}: it was called when a node {when} the active one. Make a systemd unit of what is started and stopped there, and add it with 'pcs resource create NAME systemd:NAME group GROUP --future'"
                 );
-                plan.say(Kind::Todo, place, text);
+                plan.remark(RemarkKind::Todo, place, text);
             }
         }
         if config.get("heartbeat") == Some("0") {
-            plan.say(
-                Kind::Differs,
+            plan.remark(
+                RemarkKind::Differs,
                 &config.place,
                 "heartbeat = 0: the nodes always watch each other",
             );
         }
         let primary = form_cluster(&config, names, plan);
-        plan.has_no_fencing(&file.place(0));
+        plan.note_no_fencing(&file.place(0));
         let group = plan.id("piranha");
         create(&config, &group, plan);
         plan.at(config.place_of("syncdaemon"));
@@ -70,12 +70,16 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
         config.report_unused(plan);
         plan.at(&config.place);
         if !plan.has_members(&group) {
-            plan.say(Kind::Unread, &file.place(0), "has no active service that could be read");
+            plan.remark(
+                RemarkKind::NotUnderstood,
+                &file.place(0),
+                "has no active service that could be read",
+            );
             continue;
         }
-        service::stays(&group, STICKINESS, plan);
+        service::set_stickiness(&group, STICKINESS, plan);
         if let Some(node) = primary {
-            plan.run(
+            plan.push(
                 Command::new("constraint location")
                     .words([&group, "prefers"])
                     .option(&node, PREFERENCE),
@@ -95,9 +99,9 @@ fn form_cluster(config: &Block, names: &Names, plan: &mut Plan) -> Option<String
         .map(|address| address.filter(|address| *address != "0.0.0.0"));
     let is_active = config.get("backup_active").is_none() || config.is_on("backup_active");
     let Some(backup) = backup.filter(|_| is_active) else {
-        plan.has_nodes(1, place);
+        plan.note_node_count(1, place);
         let text = "has no active backup: with one node nothing can move";
-        plan.say(Kind::Todo, place, text);
+        plan.remark(RemarkKind::Todo, place, text);
         return names.get(primary).cloned();
     };
     let (Some(first), Some(second)) = (names.get(primary), names.get(backup)) else {
@@ -107,7 +111,7 @@ fn form_cluster(config: &Block, names: &Names, plan: &mut Plan) -> Option<String
             quote(backup),
             quote(&place.file)
         );
-        plan.say(Kind::Todo, place, text);
+        plan.remark(RemarkKind::Todo, place, text);
         return names.get(primary).cloned();
     };
     let mut nodes =
@@ -121,7 +125,7 @@ fn form_cluster(config: &Block, names: &Names, plan: &mut Plan) -> Option<String
         [of_primary, _] => {
             let key = if of_primary.is_some() { "primary_private" } else { "backup_private" };
             let text = format!("{key}: a second link needs an address of each node");
-            plan.say(Kind::Left, config.place_of(key), text);
+            plan.remark(RemarkKind::Skipped, config.place_of(key), text);
         }
     }
     service::form_cluster("piranha", &nodes, token, place, plan);
@@ -136,14 +140,14 @@ fn create(config: &Block, group: &str, plan: &mut Plan) {
         let (words, mask, place) = (block.all(key), block.get(mask), block.place_of(key));
         let Some(ip) = words.first() else { return };
         if !service::is_ip(ip) {
-            plan.say(Kind::Unread, place, format!("'{ip}' is no address"));
+            plan.remark(RemarkKind::NotUnderstood, place, format!("'{ip}' is no address"));
             return;
         }
         let settings = (words.get(1).cloned(), mask.map(str::to_owned));
         if let Some(first) = created.get(ip) {
             if *first != settings {
                 let text = format!("{ip} keeps the interface, label and netmask of its first line");
-                plan.say(Kind::Left, place, text);
+                plan.remark(RemarkKind::Skipped, place, text);
             }
             return;
         }
@@ -168,14 +172,18 @@ fn create(config: &Block, group: &str, plan: &mut Plan) {
         Some("fos") => "failover",
         _ => "virtual",
     };
-    for block in &config.inside {
+    for block in &config.children {
         if block.kind != wanted {
             let text = format!("'{}': the file says that {wanted} services count", block.name);
-            plan.say(Kind::Left, &block.place, text);
+            plan.remark(RemarkKind::Skipped, &block.place, text);
             continue;
         }
         if !block.is_on("active") {
-            plan.say(Kind::Left, &block.place, format!("'{}' was not active", block.name));
+            plan.remark(
+                RemarkKind::Skipped,
+                &block.place,
+                format!("'{}' was not active", block.name),
+            );
             continue;
         }
         address(block, "address", "vip_nmask", plan);
@@ -228,28 +236,36 @@ fn virtual_server(block: &Block, forward: &str, plan: &mut Plan) -> VirtualServe
     server.set("return", duration(reentry.unwrap_or(180_000)));
     if block.get("load_monitor").is_some_and(|program| program != "none") {
         let text = "load_monitor: weights stay as they are";
-        plan.say(Kind::Left, &block.place, text);
+        plan.remark(RemarkKind::Skipped, &block.place, text);
     }
     let is_mark = block.get("fwmark").is_some();
     let common = check(block, port, plan);
-    for real in block.inside.iter().filter(|inside| inside.kind == "server") {
+    for real in block.children.iter().filter(|inside| inside.kind == "server") {
         let Some(ip) = real.get("address") else {
-            plan.say(Kind::Unread, &real.place, format!("'{}' has no address", real.name));
+            plan.remark(
+                RemarkKind::NotUnderstood,
+                &real.place,
+                format!("'{}' has no address", real.name),
+            );
             continue;
         };
         if !real.is_on("active") {
-            plan.say(Kind::Left, &real.place, format!("'{}' was not active", real.name));
+            plan.remark(
+                RemarkKind::Skipped,
+                &real.place,
+                format!("'{}' was not active", real.name),
+            );
             continue;
         }
         if !service::is_ip(ip) {
             let text = format!("'{ip}' is no address: write it instead of the name");
-            plan.say(Kind::Unread, &real.place, text);
+            plan.remark(RemarkKind::NotUnderstood, &real.place, text);
             continue;
         }
         let weight = real.get("weight").filter(|weight| *weight != "1");
         if weight.is_some_and(|weight| weight.parse::<u32>().is_err()) {
             let text = format!("weight '{}' is no number", weight.unwrap_or_default());
-            plan.say(Kind::Unread, &real.place, text);
+            plan.remark(RemarkKind::NotUnderstood, &real.place, text);
         }
         let own_port = &self::port(real, port, plan);
         let mut check = common.clone();
@@ -269,7 +285,7 @@ fn virtual_server(block: &Block, forward: &str, plan: &mut Plan) -> VirtualServe
 fn port(block: &Block, usual: &str, plan: &mut Plan) -> String {
     let Some(written) = block.get("port") else { return usual.to_owned() };
     service::port(written).unwrap_or_else(|| {
-        plan.say(Kind::Unread, &block.place, format!("'{written}' is no port"));
+        plan.remark(RemarkKind::NotUnderstood, &block.place, format!("'{written}' is no port"));
         usual.to_owned()
     })
 }
@@ -277,7 +293,7 @@ fn port(block: &Block, usual: &str, plan: &mut Plan) -> String {
 fn check(block: &Block, port: &str, plan: &mut Plan) -> Check {
     let expect = block.get("expect").filter(|text| *text != "*");
     if block.is_on("use_regex") && expect.is_some() {
-        plan.say(Kind::Differs, &block.place, "use_regex: 'expect' is read as plain text");
+        plan.remark(RemarkKind::Differs, &block.place, "use_regex: 'expect' is read as plain text");
     }
     if block.get("send_program").is_some() {
         let program = block.command("send_program");
@@ -297,14 +313,14 @@ fn check(block: &Block, port: &str, plan: &mut Plan) -> Check {
     let Some(path) = request else {
         if !send.is_empty() || expect.is_some() {
             let text = "a connection is checked, not the answer; for that use check=command:LINE";
-            plan.say(Kind::Differs, &block.place, text);
+            plan.remark(RemarkKind::Differs, &block.place, text);
         }
         return Check::new(if is_udp { "udp" } else { "tcp" });
     };
     let mut lines = send.split("\\n").map(|line| line.trim_end_matches("\\r"));
     if lines.any(|line| line.contains(": ")) {
         let text = "send: the check requests the path, without the headers of this line";
-        plan.say(Kind::Differs, block.place_of("send"), text);
+        plan.remark(RemarkKind::Differs, block.place_of("send"), text);
     }
     let mut check = Check::new(format!("http:{path}"));
     match expect {
@@ -318,7 +334,7 @@ fn check(block: &Block, port: &str, plan: &mut Plan) -> Check {
         }
         Some(_) => {
             let text = "the status of the answer is checked, not its first words; for these use expect=REGEX";
-            plan.say(Kind::Differs, &block.place, text);
+            plan.remark(RemarkKind::Differs, &block.place, text);
         }
     }
     check
@@ -340,18 +356,18 @@ fn failover(block: &Block, group: &str, plan: &mut Plan) {
             block.name,
             quote(&block.name)
         );
-        plan.say(Kind::Unread, &block.place, text);
+        plan.remark(RemarkKind::NotUnderstood, &block.place, text);
         return;
     };
     service::create(name, group, &block.place, plan);
     let stop = block.all("stop_cmd").join(" ");
     if !stop.is_empty() && stop != command.replace("start", "stop") {
         let text = format!("'{}': systemd stops it; stop_cmd is not run", block.name);
-        plan.say(Kind::Differs, &block.place, text);
+        plan.remark(RemarkKind::Differs, &block.place, text);
     }
-    for server in &block.inside {
-        plan.say(
-            Kind::Left,
+    for server in &block.children {
+        plan.remark(
+            RemarkKind::Skipped,
             &server.place,
             format!("'{}': a failover service has no servers", server.name),
         );
@@ -360,6 +376,6 @@ fn failover(block: &Block, group: &str, plan: &mut Plan) {
     if checks.iter().any(Option::is_some) {
         let text =
             format!("'{}': systemd tells whether it runs, its answers are not checked", block.name);
-        plan.say(Kind::Differs, &block.place, text);
+        plan.remark(RemarkKind::Differs, &block.place, text);
     }
 }

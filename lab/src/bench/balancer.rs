@@ -8,19 +8,19 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use super::keepalived::{self, ADDRESS as THEIRS};
 use super::monitors::percent_of_a_core;
 use super::options::Options;
-use super::steps::{PATIENCE, failed, lose_power, until_idle};
+use super::steps::{TIMEOUT, failed, lose_power, until_idle};
 use super::table::Table;
 use crate::cluster::{Cluster, PASSWORD};
-use crate::face::pause;
+use crate::console::pause;
 use crate::hosts::{Host, LabError, io_error, ip, run as run_program};
-use crate::web_client::{WebClient, ask};
+use crate::web_client::{WebClient, fetch_page};
 use crate::web_server::WebServer;
 
 /// The default number of servers to check.
 const SERVERS: u32 = 2000;
 
 /// The virtual address of the Systole director.
-const OURS: Ipv4Addr = Ipv4Addr::new(172, 25, 0, 100);
+const DIRECTOR_ADDRESS: Ipv4Addr = Ipv4Addr::new(172, 25, 0, 100);
 
 /// The real servers, shared by Systole and keepalived.
 const REAL: [Ipv4Addr; 2] = [Ipv4Addr::new(172, 25, 0, 201), Ipv4Addr::new(172, 25, 0, 202)];
@@ -46,7 +46,7 @@ pub(crate) fn run(
     ] {
         cluster.must(0, &line)?;
     }
-    cluster.wait(0, PATIENCE, "a DC", |said| said.stdout.contains(": ser"), "crmadmin -D")?;
+    cluster.wait(0, TIMEOUT, "a DC", |output| output.stdout.contains(": ser"), "crmadmin -D")?;
     cluster.must(0, "pcs property set stonith-enabled=false")?;
     checks(cluster, options, table)?;
     let has_keepalived = keepalived::is_installed();
@@ -78,10 +78,13 @@ fn checks(cluster: &Cluster, options: &Options, table: &mut Table) -> Result<(),
     let servers: String = servers.collect();
     let every = SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, 80);
     let _server = WebServer::start(every, "").map_err(io_error("serve all addresses"))?;
-    cluster.must(0, &format!("pcs director create many {OURS}:80{servers} interval=1s --wait"))?;
+    cluster.must(
+        0,
+        &format!("pcs director create many {DIRECTOR_ADDRESS}:80{servers} interval=1s --wait"),
+    )?;
     until_idle(cluster, 0)?;
-    let home = cluster.home_of(0, "many")?.ok_or_else(|| failed("the director runs nowhere"))?;
-    deliver_elsewhere(&cluster.lab.hosts()[home])?;
+    let home = cluster.host_of(0, "many")?.ok_or_else(|| failed("the director runs nowhere"))?;
+    steer_to_second_cpu(&cluster.lab.hosts()[home])?;
     for _ in 0..options.runs {
         let percent = percent_of_a_core(&cluster.lab.hosts()[home], "agent balance")?;
         table.row("checks_percent_of_a_core").add(percent);
@@ -97,7 +100,7 @@ fn checks(cluster: &Cluster, options: &Options, table: &mut Table) -> Result<(),
 
 /// Steers the processing of received packets to the second CPU, as a network card would. The
 /// servers share this kernel, so their work would otherwise be charged to the director.
-fn deliver_elsewhere(host: &Host) -> Result<(), LabError> {
+fn steer_to_second_cpu(host: &Host) -> Result<(), LabError> {
     if std::thread::available_parallelism().map_or(1, usize::from) < 2 {
         return Ok(());
     }
@@ -132,23 +135,23 @@ fn lost_servers(
     cluster.must(
         0,
         &format!(
-            "pcs director create web {OURS}:80 server={} server={} scheduler=rr interval={every}ms timeout={every}ms \
+            "pcs director create web {DIRECTOR_ADDRESS}:80 server={} server={} scheduler=rr interval={every}ms timeout={every}ms \
              retries=1 delay={every}ms --wait",
             REAL[0], REAL[1]
         ),
     )?;
     until_idle(cluster, 0)?;
-    let client = WebClient::start(SocketAddrV4::new(OURS, 80).into());
+    let client = WebClient::start(SocketAddrV4::new(DIRECTOR_ADDRESS, 80).into());
     for run in 0..options.runs {
         both_answer(&client)?;
         if has_keepalived {
-            told(cluster, "up")?;
+            wait_for_notify(cluster, "up")?;
         }
         pause(phase(INTERVAL, run, options.runs));
         let (died, died_at) = (Instant::now(), SystemTime::now());
         drop(server.take());
         if has_keepalived {
-            let noticed = told(cluster, "down")?;
+            let noticed = wait_for_notify(cluster, "down")?;
             let took = noticed.duration_since(died_at).unwrap_or_default();
             table.row("keepalived_notices_server_ms").add_ms(took);
         }
@@ -169,9 +172,9 @@ fn phase(interval: Duration, run: u8, runs: u8) -> Duration {
 
 fn both_answer(client: &WebClient) -> Result<(), LabError> {
     let began = Instant::now();
-    while client.seen(began).answers.len() < 2 {
-        if began.elapsed() > PATIENCE {
-            return Err(failed(&format!("clients see {:?}", client.seen(began))));
+    while client.stats(began).answers.len() < 2 {
+        if began.elapsed() > TIMEOUT {
+            return Err(failed(&format!("clients see {:?}", client.stats(began))));
         }
         pause(Duration::from_millis(20));
     }
@@ -190,21 +193,23 @@ fn lost_directors(
     let after = Duration::from_millis(300) + phase(advertisements(options), run, options.runs);
     for (change, servers_up, suffix) in [("replace", 2, ""), ("delete", 1, "_one_server_off")] {
         ip(&format!("address {change} {}/32 dev br0", REAL[1]))?;
-        cluster.wait_online(0, 2, PATIENCE)?;
+        cluster.wait_online(0, 2, TIMEOUT)?;
         until_idle(cluster, 0)?;
-        let home = cluster.home_of(0, "web")?.ok_or_else(|| failed("the director runs nowhere"))?;
-        let is_known = |said: &crate::Said| said.stdout.matches("  up").count() == servers_up;
+        let home = cluster.host_of(0, "web")?.ok_or_else(|| failed("the director runs nowhere"))?;
+        let is_known =
+            |output: &crate::CommandOutput| output.stdout.matches("  up").count() == servers_up;
         cluster.wait(
             home,
-            PATIENCE,
+            TIMEOUT,
             "the states of the servers",
             is_known,
             "pcs director status",
         )?;
-        let outage = lose_power(cluster, OURS, home, after)?;
+        let outage = lose_power(cluster, DIRECTOR_ADDRESS, home, after)?;
         table.row(&format!("address_outage{suffix}_ms")).add_ms(outage);
         // The first check of the unreachable server is still running.
-        let failures = (0..10).filter(|_| ask(SocketAddrV4::new(OURS, 80).into()).is_err());
+        let failures =
+            (0..10).filter(|_| fetch_page(SocketAddrV4::new(DIRECTOR_ADDRESS, 80).into()).is_err());
         table
             .row(&format!("failed_requests_of_10{suffix}"))
             .add(failures.fold(0.0, |count, _| count + 1.0));
@@ -225,15 +230,15 @@ fn advertisements(options: &Options) -> Duration {
 
 /// Waits until keepalived has run its notify script for the first server, and returns the time at
 /// which it ran.
-fn told(cluster: &Cluster, word: &str) -> Result<SystemTime, LabError> {
+fn wait_for_notify(cluster: &Cluster, word: &str) -> Result<SystemTime, LabError> {
     let mut at = None;
-    let is_told = |said: &crate::Said| {
-        at = said.stdout.trim().parse().ok();
+    let is_told = |output: &crate::CommandOutput| {
+        at = output.stdout.trim().parse().ok();
         at.is_some()
     };
     let file = format!("/run/server-{word}");
     let line = format!("[ -s {file} ] && cat {file} && rm /run/server-*");
-    cluster.wait(KEEPALIVED[0], PATIENCE, "keepalived to notice a server", is_told, &line)?;
+    cluster.wait(KEEPALIVED[0], TIMEOUT, "keepalived to notice a server", is_told, &line)?;
     Ok(UNIX_EPOCH + Duration::from_nanos(at.unwrap_or_default()))
 }
 

@@ -3,13 +3,13 @@
 use std::time::Instant;
 
 use super::options::Options;
-use super::steps::{all_started, dummies, serve_address, until_idle};
+use super::steps::{dummies, serve_address, until_idle, wait_all_started};
 use super::table::Table;
 use crate::cluster::Cluster;
 use crate::hosts::LabError;
 
 /// The commands that only read, or that set a value to what it already is.
-const LOOKS: &[(&str, &str)] = &[
+const READ_ONLY: &[(&str, &str)] = &[
     ("pcs_status", "pcs status"),
     ("pcs_status_full", "pcs status --full"),
     ("pcs_status_xml", "pcs status xml"),
@@ -72,7 +72,7 @@ pub(crate) fn run(cluster: &Cluster, options: &Options, table: &mut Table) -> Re
             table.row(&format!("{name}_ms")).add_ms(took.saturating_sub(entry));
             Ok(())
         };
-        for (name, line) in LOOKS {
+        for (name, line) in READ_ONLY {
             measure(name, line)?;
         }
         measure(
@@ -110,5 +110,5 @@ fn serve_many(cluster: &Cluster, count: u32, monitors_s: u32) -> Result<(), LabE
         cluster.must(0, &format!("cibadmin --replace --scope {section} --xml-file {file}"))?;
     }
     // The start time is not recorded here, because the `scale` benchmark measures it.
-    all_started(cluster, count, Instant::now(), &mut Table::default())
+    wait_all_started(cluster, count, Instant::now(), &mut Table::default())
 }

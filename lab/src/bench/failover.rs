@@ -4,10 +4,10 @@ use std::time::{Duration, Instant};
 
 use super::keepalived;
 use super::options::{Holder, Options};
-use super::steps::{ADDRESS, PATIENCE, failed, lose_power, probe, serve_address, until_idle};
+use super::steps::{ADDRESS, TIMEOUT, failed, lose_power, probe, serve_address, until_idle};
 use super::table::Table;
 use crate::cluster::Cluster;
-use crate::face::{note, pause};
+use crate::console::{note, pause};
 use crate::hosts::LabError;
 
 /// Repeatedly cuts the power of the node that holds the address, then measures standby and,
@@ -36,7 +36,7 @@ pub(super) fn failover(
             note(&format!("run {}: {} ms ({name}, {role})", run + 1, outage.as_millis()));
         }
         cluster.reboot(holder)?;
-        cluster.wait_online(observer, count, PATIENCE)?;
+        cluster.wait_online(observer, count, TIMEOUT)?;
         until_idle(cluster, observer)?;
     }
     for _ in 0..options.runs {
@@ -75,7 +75,7 @@ fn keepalived_failover(
 }
 
 fn home(cluster: &Cluster, observer: usize) -> Result<usize, LabError> {
-    cluster.home_of(observer, "ClusterIP")?.ok_or_else(|| failed("the address runs nowhere"))
+    cluster.host_of(observer, "ClusterIP")?.ok_or_else(|| failed("the address runs nowhere"))
 }
 
 /// Moves the address to the requested kind of node if necessary, and returns that node's index.
@@ -109,14 +109,14 @@ fn standby(cluster: &Cluster, observer: usize, table: &mut Table) -> Result<(), 
     let name = cluster.lab.hosts()[holder].name().to_owned();
     let prober = probe(ADDRESS)?;
     prober
-        .wait_for_answer(Instant::now(), PATIENCE)
+        .wait_for_answer(Instant::now(), TIMEOUT)
         .ok_or_else(|| failed("the address does not answer before the standby"))?;
     pause(Duration::from_millis(200));
     let asked = Instant::now();
     cluster.must(observer, &format!("pcs node standby {name}"))?;
     until_idle(cluster, observer)?;
     prober
-        .wait_for_answer(Instant::now(), PATIENCE)
+        .wait_for_answer(Instant::now(), TIMEOUT)
         .ok_or_else(|| failed("the address does not come back after the standby"))?;
     pause(Duration::from_millis(100));
     let outage = prober.outage(asked).ok_or_else(|| failed("there was no standby"))?;

@@ -7,7 +7,7 @@ use super::options::Options;
 use super::steps::{failed, until_idle};
 use super::table::Table;
 use crate::cluster::Cluster;
-use crate::face::pause;
+use crate::console::pause;
 use crate::hosts::{Host, LabError};
 
 /// The events per second to which the result is scaled.
@@ -26,7 +26,7 @@ const EVENTS: &str = "cat /var/lib/pacemaker/events/* | wc -l";
 pub(crate) fn run(cluster: &Cluster, options: &Options, table: &mut Table) -> Result<(), LabError> {
     cluster.start_all()?;
     cluster.must(0, "pcs property set stonith-enabled=false")?;
-    let dc = cluster.must(0, "crmadmin -D -q")?.both();
+    let dc = cluster.must(0, "crmadmin -D -q")?.combined();
     let hosts = cluster.lab.hosts();
     let busy =
         hosts.iter().position(|host| host.name() == dc.trim()).ok_or_else(|| failed("no DC"))?;

@@ -3,7 +3,7 @@
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
-use super::steps::{PATIENCE, lose_power};
+use super::steps::{TIMEOUT, lose_power};
 use crate::cluster::Cluster;
 use crate::hosts::LabError;
 
@@ -34,8 +34,8 @@ pub(super) fn outage(
     home: usize,
     after: Duration,
 ) -> Result<Duration, LabError> {
-    let has_address = |said: &crate::Said| said.stdout.contains(&ADDRESS.to_string());
-    cluster.wait(home, PATIENCE, "keepalived's address", has_address, "ip -4 address")?;
+    let has_address = |output: &crate::CommandOutput| output.stdout.contains(&ADDRESS.to_string());
+    cluster.wait(home, TIMEOUT, "keepalived's address", has_address, "ip -4 address")?;
     let outage = lose_power(cluster, ADDRESS, home, after)?;
     cluster.reboot(home)?;
     start(cluster, home)?;

@@ -17,12 +17,12 @@ use std::time::{Duration, Instant};
 pub use options::Arguments;
 use options::{Benchmark, Options};
 pub use steps::until_idle;
-use steps::{PATIENCE, all_started, dummies, serve_address};
-pub use table::{Figures, Table};
+use steps::{TIMEOUT, dummies, serve_address, wait_all_started};
+pub use table::{Samples, Table};
 
 use crate::cluster::{Cluster, ClusterPlan};
+use crate::console::{note, own_arguments, pause, run_in_lab};
 use crate::enter;
-use crate::face::{note, own_arguments, pause, run_in_lab};
 use crate::hosts::LabError;
 use crate::power::PowerSwitch;
 
@@ -94,7 +94,7 @@ fn measure(mut cluster: Cluster, options: &Options) -> Result<(), LabError> {
 fn formation(cluster: &Cluster, options: &Options, table: &mut Table) -> Result<(), LabError> {
     for run in 0..options.runs {
         let took = cluster.start_all()?;
-        cluster.wait(0, PATIENCE, "a DC", |said| said.code == 0, "crmadmin -D")?;
+        cluster.wait(0, TIMEOUT, "a DC", |output| output.code == 0, "crmadmin -D")?;
         table.row("start_all_ms").add_ms(took);
         if !options.json {
             note(&format!("run {}: {} ms", run + 1, took.as_millis()));
@@ -153,7 +153,7 @@ fn scale(cluster: &Cluster, options: &Options, table: &mut Table) -> Result<(), 
         let began = Instant::now();
         cluster.must(0, &format!("{push}/resources.xml"))?;
         table.row("push_ms").add_ms(began.elapsed());
-        all_started(cluster, count, began, table)?;
+        wait_all_started(cluster, count, began, table)?;
         let took = (began.elapsed().as_secs_f64() * 100.0).round() / 100.0;
         table.row("all_started_s").add(took);
         if !options.json {

@@ -5,10 +5,10 @@ use std::fs;
 use std::time::{Duration, Instant};
 
 use super::options::Options;
-use super::steps::{all_started, until_idle};
+use super::steps::{until_idle, wait_all_started};
 use super::table::Table;
 use crate::cluster::Cluster;
-use crate::face::pause;
+use crate::console::pause;
 use crate::hosts::{Host, LabError};
 
 /// The default number of addresses.
@@ -28,7 +28,7 @@ pub(crate) fn run(cluster: &Cluster, options: &Options, table: &mut Table) -> Re
     let host = &cluster.lab.hosts()[0];
     host.write_file("/run/resources.xml", &addresses(count, options.monitors_s))?;
     cluster.must(0, "cibadmin --replace --scope resources --xml-file /run/resources.xml")?;
-    all_started(cluster, count, Instant::now(), &mut Table::default())?;
+    wait_all_started(cluster, count, Instant::now(), &mut Table::default())?;
     until_idle(cluster, 0)?;
     for _ in 0..options.runs {
         table.row("executor_percent_of_a_core").add(percent_of_a_core(host, "systole lrmd")?);

@@ -6,14 +6,14 @@ use std::time::{Duration, Instant};
 use super::options::Options;
 use super::table::Table;
 use crate::cluster::Cluster;
-use crate::face::pause;
+use crate::console::pause;
 use crate::hosts::LabError;
 use crate::probe::Prober;
 
 pub(super) const ADDRESS: Ipv4Addr = Ipv4Addr::new(172, 25, 0, 100);
 
 /// The timeout of a benchmark step.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(90);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(90);
 
 /// Starts the cluster with one floating address, and waits until the address responds.
 pub(crate) fn serve_address(cluster: &Cluster, options: &Options) -> Result<(), LabError> {
@@ -35,7 +35,7 @@ pub(crate) fn serve_address(cluster: &Cluster, options: &Options) -> Result<(), 
 
 fn wait_answering(address: Ipv4Addr) -> Result<(), LabError> {
     let prober = probe(address)?;
-    match prober.wait_for_answer(Instant::now(), PATIENCE) {
+    match prober.wait_for_answer(Instant::now(), TIMEOUT) {
         Some(_) => Ok(()),
         None => Err(failed("the address does not come up")),
     }
@@ -60,14 +60,14 @@ pub(crate) fn lose_power(
 ) -> Result<Duration, LabError> {
     let prober = probe(address)?;
     prober
-        .wait_for_answer(Instant::now(), PATIENCE)
+        .wait_for_answer(Instant::now(), TIMEOUT)
         .ok_or_else(|| failed("the address does not answer before the fault"))?;
     pause(after);
     let name = cluster.lab.hosts()[holder].name().to_owned();
     let fault = Instant::now();
     cluster.lab.host(&name)?.crash()?;
     prober
-        .wait_for_answer(fault + Duration::from_millis(100), PATIENCE)
+        .wait_for_answer(fault + Duration::from_millis(100), TIMEOUT)
         .ok_or_else(|| failed("the address does not come back"))?;
     pause(Duration::from_millis(300));
     let outage = prober.outage(fault).ok_or_else(|| failed("there was no outage"))?;
@@ -95,7 +95,7 @@ pub(crate) fn dummies(count: u32, monitors_s: u32) -> String {
 
 /// Waits until the given number of resources have started, and records the duration of each status
 /// query.
-pub(crate) fn all_started(
+pub(crate) fn wait_all_started(
     cluster: &Cluster,
     resources: u32,
     began: Instant,
@@ -103,13 +103,13 @@ pub(crate) fn all_started(
 ) -> Result<(), LabError> {
     let wanted = usize::try_from(resources).unwrap_or(usize::MAX);
     loop {
-        let said = cluster.must(0, "pcs status resources")?;
-        table.row("status_while_starting_ms").add_ms(said.took);
-        let started = said.stdout.lines().filter(|line| line.contains("Started")).count();
+        let output = cluster.must(0, "pcs status resources")?;
+        table.row("status_while_starting_ms").add_ms(output.took);
+        let started = output.stdout.lines().filter(|line| line.contains("Started")).count();
         if started >= wanted {
             return Ok(());
         }
-        if began.elapsed() > PATIENCE * 3 {
+        if began.elapsed() > TIMEOUT * 3 {
             return Err(failed(&format!("only {started} of {wanted} are started")));
         }
         pause(Duration::from_millis(500));

@@ -5,15 +5,15 @@ use std::time::Duration;
 use serde_json::{Map, Value, json};
 
 use super::options::Options;
-use crate::face::out;
+use crate::console::out;
 
 /// The samples of one measurement, in the order in which they were taken.
 #[derive(Clone, Debug, Default)]
-pub struct Figures {
+pub struct Samples {
     all: Vec<f64>,
 }
 
-impl Figures {
+impl Samples {
     pub fn add_ms(&mut self, time: Duration) {
         self.all.push((time.as_secs_f64() * 100_000.0).round() / 100.0);
     }
@@ -40,15 +40,15 @@ impl Figures {
 /// A table of named measurements, in insertion order.
 #[derive(Debug, Default)]
 pub struct Table {
-    rows: Vec<(String, Figures)>,
+    rows: Vec<(String, Samples)>,
 }
 
 impl Table {
-    pub fn row(&mut self, name: &str) -> &mut Figures {
+    pub fn row(&mut self, name: &str) -> &mut Samples {
         if let Some(at) = self.rows.iter().position(|(known, _)| known == name) {
             return &mut self.rows[at].1;
         }
-        self.rows.push((name.to_owned(), Figures::default()));
+        self.rows.push((name.to_owned(), Samples::default()));
         let last = self.rows.len() - 1;
         &mut self.rows[last].1
     }
@@ -101,8 +101,8 @@ mod tests {
 
     #[test]
     fn figures_are_summed_up_as_min_median_max() {
-        let figures = Figures { all: vec![3.0, 1.0, 2.0, 10.0] };
+        let figures = Samples { all: vec![3.0, 1.0, 2.0, 10.0] };
         assert_eq!(figures.summary(), Some((1.0, 2.5, 10.0)));
-        assert_eq!(Figures::default().summary(), None);
+        assert_eq!(Samples::default().summary(), None);
     }
 }

@@ -3,7 +3,7 @@
 use model::ExecutorPolicy;
 
 /// The lowest limit that high load can impose, so that one hung agent does not block all others.
-const ALWAYS: usize = 2;
+const MIN_THROTTLED_LIMIT: usize = 2;
 
 /// The inputs that determine how many agents may run at once.
 #[derive(Clone, Debug, Default)]
@@ -24,7 +24,7 @@ impl Capacity {
         Self { cores, own_limit, ..Self::default() }
     }
 
-    pub(crate) fn obey(&mut self, policy: &ExecutorPolicy) {
+    pub(crate) fn set_policy(&mut self, policy: &ExecutorPolicy) {
         self.cluster_limit = policy.jobs_max;
         self.load_threshold = policy.load_threshold;
     }
@@ -34,19 +34,19 @@ impl Capacity {
     }
 
     /// Returns how many agents may run at once on an idle node.
-    pub(crate) fn most(&self) -> usize {
+    pub(crate) fn idle_limit(&self) -> usize {
         self.own_limit.or(self.cluster_limit).unwrap_or(self.cores * 2).max(1)
     }
 
     /// Returns how many agents may run now. Above the load threshold, the limit shrinks in
     /// proportion to the load.
-    pub(crate) fn now(&self) -> usize {
-        let most = self.most();
+    pub(crate) fn current_limit(&self) -> usize {
+        let idle_limit = self.idle_limit();
         let Some(threshold) = self.load_threshold.filter(|threshold| *threshold < self.load) else {
-            return most;
+            return idle_limit;
         };
-        let fewer = most.saturating_mul(threshold as usize) / self.load as usize;
-        fewer.max(ALWAYS).min(most)
+        let fewer = idle_limit.saturating_mul(threshold as usize) / self.load as usize;
+        fewer.max(MIN_THROTTLED_LIMIT).min(idle_limit)
     }
 }
 
@@ -68,22 +68,22 @@ mod tests {
             (Some(0), None, 1),
         ] {
             let mut capacity = Capacity::new(8, own);
-            capacity.obey(&policy(cluster, Some(80)));
-            assert_eq!(capacity.now(), wanted, "{own:?} {cluster:?}");
+            capacity.set_policy(&policy(cluster, Some(80)));
+            assert_eq!(capacity.current_limit(), wanted, "{own:?} {cluster:?}");
         }
     }
 
     #[test]
     fn a_load_above_the_threshold_lets_fewer_run_but_never_only_one() {
         let mut capacity = Capacity::new(8, None);
-        capacity.obey(&policy(None, Some(80)));
+        capacity.set_policy(&policy(None, Some(80)));
         for (load, wanted) in [(0, 16), (80, 16), (100, 12), (160, 8), (320, 4), (5_000, 2)] {
             capacity.set_load(load);
-            assert_eq!(capacity.now(), wanted, "at {load} %");
+            assert_eq!(capacity.current_limit(), wanted, "at {load} %");
         }
-        capacity.obey(&policy(None, None));
-        assert_eq!(capacity.now(), 16, "without a threshold the load does not count");
-        capacity.obey(&policy(Some(1), Some(80)));
-        assert_eq!(capacity.now(), 1);
+        capacity.set_policy(&policy(None, None));
+        assert_eq!(capacity.current_limit(), 16, "without a threshold the load does not count");
+        capacity.set_policy(&policy(Some(1), Some(80)));
+        assert_eq!(capacity.current_limit(), 1);
     }
 }

@@ -6,7 +6,7 @@ use model::{Authority, OperationName};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Refusal {
     /// The command's authority is lower than the highest seen.
-    Outranked,
+    StaleAuthority,
     /// The command could activate a resource, and this node's partition has no quorum.
     Inquorate,
 }
@@ -36,7 +36,7 @@ impl Gate {
 
     /// Resets the highest authority, because the replicated log that it came from is no longer
     /// valid.
-    pub(crate) fn begin_anew(&mut self) {
+    pub(crate) fn reset_authority(&mut self) {
         self.highest = Authority::default();
     }
 
@@ -46,7 +46,7 @@ impl Gate {
     /// highest authority never decreases.
     pub(crate) fn join(&mut self, authority: Authority) -> Result<(), Refusal> {
         if (authority.generation, authority.term) < (self.highest.generation, self.highest.term) {
-            return Err(Refusal::Outranked);
+            return Err(Refusal::StaleAuthority);
         }
         self.highest = self.highest.max(authority);
         Ok(())
@@ -56,7 +56,7 @@ impl Gate {
     /// commands such as cancel and forget.
     pub(crate) fn command(&mut self, authority: Authority) -> Result<(), Refusal> {
         if authority < self.highest {
-            return Err(Refusal::Outranked);
+            return Err(Refusal::StaleAuthority);
         }
         self.highest = authority;
         Ok(())
@@ -71,7 +71,7 @@ impl Gate {
     ) -> Result<(), Refusal> {
         if !self.quorate && operation.may_activate() {
             return Err(if authority < self.highest {
-                Refusal::Outranked
+                Refusal::StaleAuthority
             } else {
                 Refusal::Inquorate
             });
@@ -100,8 +100,8 @@ mod tests {
         gate.set_quorate(true);
         assert_eq!(gate.command(authority(1, 5, 3)), Ok(()));
         for low in [authority(1, 5, 2), authority(1, 4, 99), authority(0, 9, 99)] {
-            assert_eq!(gate.command(low), Err(Refusal::Outranked), "{low}");
-            assert_eq!(gate.execute(low, &once("start")), Err(Refusal::Outranked), "{low}");
+            assert_eq!(gate.command(low), Err(Refusal::StaleAuthority), "{low}");
+            assert_eq!(gate.execute(low, &once("start")), Err(Refusal::StaleAuthority), "{low}");
         }
         assert_eq!(gate.highest(), authority(1, 5, 3));
         assert_eq!(gate.execute(authority(2, 0, 0), &once("start")), Ok(()));
@@ -113,9 +113,9 @@ mod tests {
         assert_eq!(gate.command(authority(1, 5, 30)), Ok(()));
         assert_eq!(gate.join(authority(1, 5, 0)), Ok(()));
         assert_eq!(gate.highest(), authority(1, 5, 30));
-        assert_eq!(gate.join(authority(1, 4, 0)), Err(Refusal::Outranked));
+        assert_eq!(gate.join(authority(1, 4, 0)), Err(Refusal::StaleAuthority));
         assert_eq!(gate.join(authority(1, 6, 0)), Ok(()));
-        assert_eq!(gate.command(authority(1, 5, 31)), Err(Refusal::Outranked));
+        assert_eq!(gate.command(authority(1, 5, 31)), Err(Refusal::StaleAuthority));
     }
 
     #[test]

@@ -58,7 +58,7 @@ impl History {
     }
 
     /// Removes the results of a cancelled recurring operation.
-    pub(crate) fn cancelled(&mut self, name: &OperationName) {
+    pub(crate) fn remove_cancelled(&mut self, name: &OperationName) {
         self.recurring.remove(name);
         self.finished.retain(|record| record.name() != *name);
     }
@@ -74,7 +74,7 @@ impl History {
     }
 
     /// Returns the recorded result with this transition key, if any.
-    pub(crate) fn answer(&self, transition_key: &str) -> Option<&OpRecord> {
+    pub(crate) fn result_for(&self, transition_key: &str) -> Option<&OpRecord> {
         self.finished.iter().find(|record| record.transition_key == transition_key)
     }
 

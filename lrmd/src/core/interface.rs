@@ -74,7 +74,7 @@ pub enum Event {
     ///
     /// The executor responds with [`Effect::Watch`]. This event is sent before the first node
     /// daemon connects.
-    TakenUp {
+    Recovered {
         /// The call ID that the previous incarnation assigned.
         call_id: i64,
         operation: Arc<Operation>,

@@ -10,7 +10,7 @@ use model::{
 
 use super::Token;
 use super::history::History;
-use super::pace::Pace;
+use super::run_stats::RunStats;
 
 /// The maximum number of queued operations per resource.
 ///
@@ -34,9 +34,9 @@ pub(crate) struct Recurring {
     pub(crate) job: Job,
     pub(crate) next_at: Monotonic,
     /// The status and return code last reported to the node daemon.
-    pub(crate) told: Option<(ExecStatus, i32)>,
+    pub(crate) last_reported: Option<(ExecStatus, i32)>,
     pub(crate) runs: u64,
-    pub(crate) pace: Pace,
+    pub(crate) pace: RunStats,
 }
 
 /// The agent and parameters that a resource was started with. Stop and demote must use them even if
@@ -60,7 +60,7 @@ pub(crate) enum Activity {
 
 /// The scheduling data of a lane's next operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Wish {
+pub(crate) struct NextRun {
     pub(crate) at: Monotonic,
     pub(crate) arrival: u64,
     /// `true` for a repeated run of a recurring operation, `false` if the node daemon is waiting
@@ -85,7 +85,7 @@ pub(crate) struct Lane {
     pub(crate) latest: Option<Arc<Operation>>,
     pub(crate) longest_timeout_ms: u64,
     /// This lane's current entry in the executor's scheduling index.
-    pub(crate) indexed: Option<Wish>,
+    pub(crate) indexed: Option<NextRun>,
 }
 
 /// The next job to run in a lane.
@@ -97,14 +97,14 @@ pub(crate) enum Turn {
 impl Lane {
     /// Returns when this lane's next operation is due, or `None` if the lane is busy or has no
     /// work. Queued operations take priority over recurring ones.
-    pub(crate) fn wish(&self) -> Option<Wish> {
+    pub(crate) fn next_run(&self) -> Option<NextRun> {
         if self.active.is_some() {
             return None;
         }
         if let Some(job) = self.queue.front() {
-            return Some(Wish { at: job.not_before, arrival: job.arrival, repeat: false });
+            return Some(NextRun { at: job.not_before, arrival: job.arrival, repeat: false });
         }
-        self.next_recurring().map(|recurring| Wish {
+        self.next_recurring().map(|recurring| NextRun {
             at: recurring.next_at,
             arrival: recurring.job.arrival,
             repeat: recurring.runs > 0,
@@ -149,7 +149,12 @@ impl Lane {
 
     /// Updates the resource's state from a result. Returns `true` if the stored start parameters
     /// changed.
-    pub(crate) fn learn(&mut self, operation: &Operation, record: &OpRecord, order: u64) -> bool {
+    pub(crate) fn apply_result(
+        &mut self,
+        operation: &Operation,
+        record: &OpRecord,
+        order: u64,
+    ) -> bool {
         use AgentAction::{
             Demote, MigrateFrom, Monitor, Promote, Reload, ReloadAgent, Start, Stop,
         };

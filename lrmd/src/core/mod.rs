@@ -14,9 +14,9 @@ mod history;
 mod interface;
 mod lane;
 mod outbox;
-mod pace;
 mod repetitions;
 mod results;
+mod run_stats;
 mod withdraw;
 mod without_daemon;
 
@@ -31,26 +31,26 @@ use model::{
 pub use digests::{AgentTraits, ParameterTraits, Reload};
 pub use interface::{Effect, Event, Level, Outcome, Settings, Token};
 pub use lane::Started;
-pub use pace::Repetition;
 pub use results::timed_out;
+pub use run_stats::Repetition;
 
 use capacity::Capacity;
 use gate::{Gate, Refusal};
-use lane::{Job, Lane, QUEUE_MAX, Recurring, Turn, Wish};
+use lane::{Job, Lane, NextRun, QUEUE_MAX, Recurring, Turn};
 use outbox::Outbox;
-use pace::Pace;
 use results::STUCK_MS;
+use run_stats::RunStats;
 use without_daemon::WithoutDaemon;
 
 /// The minimum time to wait for the result of an operation inherited from a previous incarnation,
 /// in milliseconds.
-const TAKING_UP_MS: u64 = 2_000;
+const RECOVERY_GRACE_MS: u64 = 2_000;
 
 /// The reason for killing an execution.
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum Ending {
+enum KillReason {
     /// The operation timed out.
-    Late,
+    TimedOut,
     /// The operation was cancelled. Holds the transition key of the cancel request, if there was
     /// one.
     Cancelled(Option<String>),
@@ -64,7 +64,7 @@ struct Running {
     started: Monotonic,
     started_wall: WallTime,
     deadline: Monotonic,
-    ending: Option<Ending>,
+    ending: Option<KillReason>,
 }
 
 /// The current monotonic and wall-clock time.
@@ -85,7 +85,7 @@ pub struct Executor {
     repeats_running: usize,
     /// The lanes whose next operation was requested by the node daemon, ordered by due time and
     /// arrival. Repeated runs are indexed in `repeats`.
-    asked: BTreeSet<(Monotonic, u64, ResourceId)>,
+    requested: BTreeSet<(Monotonic, u64, ResourceId)>,
     repeats: BTreeSet<(Monotonic, u64, ResourceId)>,
     traits: BTreeMap<AgentSpec, Arc<AgentTraits>>,
     without_daemon: WithoutDaemon,
@@ -107,7 +107,7 @@ impl Executor {
             lanes: BTreeMap::new(),
             running: BTreeMap::new(),
             repeats_running: 0,
-            asked: BTreeSet::new(),
+            requested: BTreeSet::new(),
             repeats: BTreeSet::new(),
             traits: BTreeMap::new(),
             without_daemon: WithoutDaemon::default(),
@@ -125,7 +125,7 @@ impl Executor {
             Event::Connected => {
                 self.gate.set_quorate(false);
                 self.without_daemon.connected();
-                out.extend(self.outbox.retell().map(Effect::Report));
+                out.extend(self.outbox.unacknowledged().map(Effect::Report));
             }
             Event::Disconnected => {
                 self.gate.set_quorate(false);
@@ -150,8 +150,8 @@ impl Executor {
             Event::Described { agent, traits } => {
                 self.traits.insert(agent, traits);
             }
-            Event::TakenUp { call_id, operation, ran_ms } => {
-                self.take_up(now, call_id, operation, ran_ms, out);
+            Event::Recovered { call_id, operation, ran_ms } => {
+                self.recover_operation(now, call_id, operation, ran_ms, out);
             }
             Event::Remembered { resource, started } => {
                 self.lanes.entry(resource).or_default().started = Some(started);
@@ -162,18 +162,18 @@ impl Executor {
         self.expire(now, out);
         self.stop_without_daemon(now, out);
         self.dispatch(now, out);
-        self.answer_when_empty(out);
+        self.respond_to_deferred_join(out);
     }
 
     /// Returns the deadline for the next [`Event::Tick`].
     pub fn next_wake(&self) -> Option<Monotonic> {
-        let asked = self.asked.first().filter(|_| self.may_ask());
-        let repeats = self.repeats.first().filter(|_| self.may_repeat());
+        let requested = self.requested.first().filter(|_| self.can_start_requested());
+        let repeats = self.repeats.first().filter(|_| self.can_start_repeat());
         let ends = self.running.values().map(|running| match running.ending {
             None => running.deadline,
             Some(_) => running.deadline + STUCK_MS,
         });
-        asked
+        requested
             .into_iter()
             .chain(repeats)
             .map(|(at, _, _)| *at)
@@ -196,9 +196,9 @@ impl Executor {
         match command {
             ExecutorCommand::Join { authority } => match self.gate.join(authority) {
                 Ok(()) if self.without_daemon.gives_way() => {
-                    self.without_daemon.answer_later(authority);
+                    self.without_daemon.defer_join(authority);
                 }
-                Ok(()) => out.push(Effect::Report(self.read_out(authority))),
+                Ok(()) => out.push(Effect::Report(self.history_report(authority))),
                 Err(refusal) => self.refuse(refusal, authority, "join", "", out),
             },
             ExecutorCommand::Execute { authority, operation } => {
@@ -232,13 +232,13 @@ impl Executor {
             ExecutorCommand::Quorate { quorate } => self.gate.set_quorate(quorate),
             ExecutorCommand::GiveWay { keeps_authority, only } => {
                 if !keeps_authority {
-                    self.gate.begin_anew();
+                    self.gate.reset_authority();
                 }
                 self.give_way(only.as_deref(), out);
             }
             ExecutorCommand::Policy(policy) => {
                 self.without_daemon.set_policy(policy.stop_without_daemon_ms);
-                self.capacity.obey(&policy);
+                self.capacity.set_policy(&policy);
             }
         }
     }
@@ -253,7 +253,7 @@ impl Executor {
     ) {
         let highest = self.gate.highest();
         let text = match refusal {
-            Refusal::Outranked => format!(
+            Refusal::StaleAuthority => format!(
                 "refused {what} under authority {authority}: {highest} has been here already"
             ),
             Refusal::Inquorate => {
@@ -267,14 +267,14 @@ impl Executor {
 
     /// Builds the history report for a new DC. Unfinished operations follow each resource's
     /// results, marked as pending.
-    fn read_out(&self, authority: Authority) -> ExecutorReport {
+    fn history_report(&self, authority: Authority) -> ExecutorReport {
         let mut records = Vec::new();
         for lane in self.lanes.values() {
             records.extend(lane.history.records());
             let running = lane.active.and_then(|token| self.running.get(&token));
             if let Some(running) = running
-                && matches!(running.ending, None | Some(Ending::Late))
-                && self.is_news(lane, &running.job, running.repeat)
+                && matches!(running.ending, None | Some(KillReason::TimedOut))
+                && self.should_report_pending(lane, &running.job, running.repeat)
             {
                 records.push(self.pending(&running.job, running.started_wall));
             }
@@ -293,7 +293,7 @@ impl Executor {
 
     /// Returns `true` if a running job should be reported as pending. A repeated run is not
     /// reported if it has an earlier result.
-    fn is_news(&self, lane: &Lane, job: &Job, repeat: bool) -> bool {
+    fn should_report_pending(&self, lane: &Lane, job: &Job, repeat: bool) -> bool {
         let operation = &job.operation;
         !repeat || lane.history.recurring(&operation.name()).is_none()
     }
@@ -332,7 +332,7 @@ impl Executor {
         }
     }
 
-    fn tell(&mut self, record: OpRecord, out: &mut Vec<Effect>) {
+    fn report_result(&mut self, record: OpRecord, out: &mut Vec<Effect>) {
         let (report, dropped) = self.outbox.add(record);
         out.push(Effect::Report(report));
         if let Some(dropped) = dropped {
@@ -358,7 +358,7 @@ impl Executor {
             Adoption::Done(record) => {
                 let text = format!("{} was done already; telling its result", operation.key());
                 out.push(Effect::Log { level: Level::Info, resource: Some(resource), text });
-                self.tell(*record, out);
+                self.report_result(*record, out);
                 return;
             }
         }
@@ -398,7 +398,7 @@ impl Executor {
         }
         let running = lane.active.and_then(|token| self.running.get(&token));
         let in_flight = running
-            .filter(|running| running.ending != Some(Ending::Cancelled(None)))
+            .filter(|running| running.ending != Some(KillReason::Cancelled(None)))
             .map(|running| &running.job)
             .into_iter()
             .chain(&lane.queue)
@@ -406,7 +406,7 @@ impl Executor {
         if in_flight {
             return Adoption::InFlight;
         }
-        match lane.history.answer(key) {
+        match lane.history.result_for(key) {
             Some(record) => Adoption::Done(Box::new(record.clone())),
             None => Adoption::New,
         }
@@ -429,10 +429,10 @@ impl Executor {
                 exec_time_ms: 0,
             };
             let record = self.record(&job, outcome, now.wall, 0);
-            self.tell(record, out);
+            self.report_result(record, out);
             return;
         }
-        if operation.name().ends_repeated() {
+        if operation.name().cancels_recurring() {
             lane.recurring.clear();
             if let Some(token) = lane.active {
                 self.end_if_recurring(now, token, None, out);
@@ -447,9 +447,9 @@ impl Executor {
         let name = job.operation.name();
         let lane = self.lanes.entry(job.operation.resource.clone()).or_default();
         let next_at = job.not_before;
-        lane.history.cancelled(&name);
-        let pace = Pace::default();
-        let begun = Recurring { job, next_at, told: None, runs: 0, pace };
+        lane.history.remove_cancelled(&name);
+        let pace = RunStats::default();
+        let begun = Recurring { job, next_at, last_reported: None, runs: 0, pace };
         let former = lane.recurring.insert(name, begun);
         let active = lane.active;
         if let (Some(former), Some(token)) = (former, active)
@@ -472,7 +472,7 @@ impl Executor {
         if running.job.operation.interval_ms == 0 || running.ending.is_some() {
             return false;
         }
-        running.ending = Some(Ending::Cancelled(transition_key));
+        running.ending = Some(KillReason::Cancelled(transition_key));
         running.deadline = now.at;
         out.push(Effect::Kill { token });
         true
@@ -487,7 +487,7 @@ impl Executor {
         out: &mut Vec<Effect>,
     ) {
         let removed = self.lanes.get_mut(resource).and_then(|lane| {
-            lane.history.cancelled(&name);
+            lane.history.remove_cancelled(&name);
             lane.recurring.remove(&name).map(|recurring| (recurring.job, lane.active))
         });
         let job = match removed {
@@ -504,11 +504,11 @@ impl Executor {
             }
             None => unknown_job(now, resource, name),
         };
-        self.tell_cancelled(now, &job, transition_key, out);
+        self.report_cancelled(now, &job, transition_key, out);
         self.reindex(resource);
     }
 
-    fn tell_cancelled(
+    fn report_cancelled(
         &mut self,
         now: Now,
         job: &Job,
@@ -523,7 +523,7 @@ impl Executor {
         };
         let mut record = self.record(job, outcome, now.wall, 0);
         record.transition_key = transition_key;
-        self.tell(record, out);
+        self.report_result(record, out);
     }
 
     fn forget(
@@ -538,7 +538,7 @@ impl Executor {
             Some(name) => {
                 lane.history.forget(&name);
                 if let Some(recurring) = lane.recurring.get_mut(&name) {
-                    recurring.told = None;
+                    recurring.last_reported = None;
                 }
             }
             None => {
@@ -556,7 +556,7 @@ impl Executor {
         self.reindex(resource);
     }
 
-    fn take_up(
+    fn recover_operation(
         &mut self,
         now: Now,
         call_id: i64,
@@ -575,7 +575,7 @@ impl Executor {
         out.push(Effect::Log { level: Level::Info, resource, text });
         // The operation may have succeeded long ago, so allow time to read its result before timing
         // out. Its runner process enforced the deadline while the executor was down.
-        let left = timeout_ms.saturating_sub(ran_ms).max(TAKING_UP_MS);
+        let left = timeout_ms.saturating_sub(ran_ms).max(RECOVERY_GRACE_MS);
         let token = self.run(job, false, began, now.wall, now.at + left);
         if let Some(running) = self.running.get_mut(&token) {
             running.started_wall = WallTime(now.wall.0.saturating_sub_unsigned(ran_ms));
@@ -606,24 +606,25 @@ impl Executor {
         token
     }
 
-    fn may_ask(&self) -> bool {
-        self.running.len() - self.repeats_running < self.capacity.now()
+    fn can_start_requested(&self) -> bool {
+        self.running.len() - self.repeats_running < self.capacity.current_limit()
     }
 
-    fn may_repeat(&self) -> bool {
-        self.repeats_running < self.capacity.most()
+    fn can_start_repeat(&self) -> bool {
+        self.repeats_running < self.capacity.idle_limit()
     }
 
     /// Starts due operations, up to the concurrency limits.
     fn dispatch(&mut self, now: Now, out: &mut Vec<Effect>) {
         loop {
             let due = |(at, _, _): &&(Monotonic, u64, ResourceId)| *at <= now.at;
-            let asked = self.asked.first().filter(due).filter(|_| self.may_ask());
-            let next =
-                asked.or_else(|| self.repeats.first().filter(due).filter(|_| self.may_repeat()));
+            let requested =
+                self.requested.first().filter(due).filter(|_| self.can_start_requested());
+            let next = requested
+                .or_else(|| self.repeats.first().filter(due).filter(|_| self.can_start_repeat()));
             let Some((_, _, resource)) = next.cloned() else { return };
             let Some(lane) = self.lanes.get_mut(&resource) else { return };
-            let repeat = lane.indexed.is_some_and(|wish| wish.repeat);
+            let repeat = lane.indexed.is_some_and(|next_run| next_run.repeat);
             let Some(turn) = lane.take_turn() else {
                 // The index entry is stale. Refresh it so that it does not block other resources.
                 self.reindex(&resource);
@@ -645,17 +646,17 @@ impl Executor {
     /// Updates a lane's entry in the scheduling index, and drops the lane if it is empty.
     fn reindex(&mut self, resource: &ResourceId) {
         let Some(lane) = self.lanes.get_mut(resource) else { return };
-        let wish = lane.wish();
-        if lane.indexed != wish {
-            if let Some(Wish { at, arrival, repeat }) = lane.indexed {
-                let index = if repeat { &mut self.repeats } else { &mut self.asked };
+        let next_run = lane.next_run();
+        if lane.indexed != next_run {
+            if let Some(NextRun { at, arrival, repeat }) = lane.indexed {
+                let index = if repeat { &mut self.repeats } else { &mut self.requested };
                 index.remove(&(at, arrival, resource.clone()));
             }
-            if let Some(Wish { at, arrival, repeat }) = wish {
-                let index = if repeat { &mut self.repeats } else { &mut self.asked };
+            if let Some(NextRun { at, arrival, repeat }) = next_run {
+                let index = if repeat { &mut self.repeats } else { &mut self.requested };
                 index.insert((at, arrival, resource.clone()));
             }
-            lane.indexed = wish;
+            lane.indexed = next_run;
         }
         if lane.is_blank() {
             self.lanes.remove(resource);

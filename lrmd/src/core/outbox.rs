@@ -35,7 +35,7 @@ impl Outbox {
     }
 
     /// Returns all unacknowledged reports in order, for resending to a newly connected node daemon.
-    pub(crate) fn retell(&self) -> impl Iterator<Item = ExecutorReport> + '_ {
+    pub(crate) fn unacknowledged(&self) -> impl Iterator<Item = ExecutorReport> + '_ {
         self.waiting.iter().map(|(report, record)| ExecutorReport::Result {
             report: *report,
             record: record.clone(),

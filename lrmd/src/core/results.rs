@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use model::{ExecStatus, OcfCode, OpRecord, Operation, WallTime};
 
-use super::{Effect, Ending, Executor, Level, Now, Outcome, Running, Token};
+use super::{Effect, Executor, KillReason, Level, Now, Outcome, Running, Token};
 
 /// The time to wait for a process to exit after its deadline, in milliseconds.
 ///
@@ -33,14 +33,16 @@ impl Executor {
             lane.active = None;
         }
         match running.ending.clone() {
-            Some(Ending::Cancelled(Some(key))) => self.tell_cancelled(now, &running.job, key, out),
-            Some(Ending::Cancelled(None)) => {}
-            Some(Ending::Late) if outcome.status != ExecStatus::Timeout => {
+            Some(KillReason::Cancelled(Some(key))) => {
+                self.report_cancelled(now, &running.job, key, out)
+            }
+            Some(KillReason::Cancelled(None)) => {}
+            Some(KillReason::TimedOut) if outcome.status != ExecStatus::Timeout => {
                 let timeout_ms = running.job.operation.timeout_ms;
                 let late = timed_out(timeout_ms, outcome.exec_time_ms.max(timeout_ms));
                 self.finish(now, running, late, out);
             }
-            Some(Ending::Late) | None => self.finish(now, running, outcome, out),
+            Some(KillReason::TimedOut) | None => self.finish(now, running, outcome, out),
         }
         self.reindex(&resource);
     }
@@ -55,7 +57,7 @@ impl Executor {
         let level = if failed { Level::Warn } else { Level::Info };
         let Some(lane) = self.lanes.get_mut(&operation.resource) else { return };
         self.arrivals += 1;
-        let news = if operation.interval_ms > 0 {
+        let should_report = if operation.interval_ms > 0 {
             let name = operation.name();
             let recurring =
                 lane.recurring.get_mut(&name).filter(|r| r.job.call_id == running.job.call_id);
@@ -64,25 +66,26 @@ impl Executor {
                 record.last_rc_change = changed_at(former, &record);
             }
             recurring.runs += 1;
-            recurring.pace.note(now.wall, record.exec_time_ms);
+            recurring.pace.record_run(now.wall, record.exec_time_ms);
             recurring.next_at = now.at + pause_ms(operation, recurring.runs);
             let result = (record.status, record.rc);
-            let news = recurring.told != Some(result) || (failed && self.settings.repeat_failures);
-            recurring.told = Some(result);
-            news
+            let should_report = recurring.last_reported != Some(result)
+                || (failed && self.settings.repeat_failures);
+            recurring.last_reported = Some(result);
+            should_report
         } else {
             true
         };
-        if lane.learn(operation, &record, self.arrivals) {
+        if lane.apply_result(operation, &record, self.arrivals) {
             let (resource, started) = (operation.resource.clone(), lane.started.clone());
             out.push(Effect::Remember { resource, started });
         }
         lane.history.add(&record);
-        if news {
+        if should_report {
             let text = describe(&record);
             let resource = Some(operation.resource.clone());
             out.push(Effect::Log { level, resource, text });
-            self.tell(record, out);
+            self.report_result(record, out);
         }
     }
 
@@ -92,7 +95,7 @@ impl Executor {
         for (token, running) in &mut self.running {
             match running.ending {
                 None if running.deadline <= now.at => {
-                    running.ending = Some(Ending::Late);
+                    running.ending = Some(KillReason::TimedOut);
                     out.push(Effect::Kill { token: *token });
                 }
                 Some(_) if running.deadline + STUCK_MS <= now.at => stuck.push(*token),

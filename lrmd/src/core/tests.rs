@@ -554,7 +554,7 @@ fn a_start_in_flight_of_a_former_life_is_taken_up_and_not_repeated() {
     let mut world = World::new();
     let operation = Arc::new(start("a"));
     world.at = 5_000;
-    world.event(Event::TakenUp { call_id: 41, operation, ran_ms: 3_000 });
+    world.event(Event::Recovered { call_id: 41, operation, ran_ms: 3_000 });
     let watched = world.take(|effect| match effect {
         Effect::Watch { token, call_id: 41 } => Some(token),
         _ => None,
@@ -575,7 +575,7 @@ fn what_ended_well_while_the_executor_was_away_longer_than_its_timeout_is_no_tim
     let mut world = World::new();
     let operation = Arc::new(start("a"));
     world.at = 500_000;
-    world.event(Event::TakenUp { call_id: 41, operation, ran_ms: 400_000 });
+    world.event(Event::Recovered { call_id: 41, operation, ran_ms: 400_000 });
     let watched = world.take(|effect| match effect {
         Effect::Watch { token, call_id: 41 } => Some(token),
         _ => None,

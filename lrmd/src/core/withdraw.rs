@@ -22,7 +22,7 @@ impl Executor {
             let running = lane.active.and_then(|token| self.running.get(&token));
             let has_begun = running
                 .is_some_and(|running| running.job.operation.transition_key == transition_key);
-            if has_begun || lane.history.answer(&transition_key).is_some() {
+            if has_begun || lane.history.result_for(&transition_key).is_some() {
                 return;
             }
             let place =
@@ -30,7 +30,7 @@ impl Executor {
             waiting = place.and_then(|place| lane.queue.remove(place));
         }
         let job = waiting.unwrap_or_else(|| unknown_job(now, resource, operation));
-        self.tell_cancelled(now, &job, transition_key, out);
+        self.report_cancelled(now, &job, transition_key, out);
         self.reindex(resource);
     }
 }

@@ -58,7 +58,7 @@ impl WithoutDaemon {
     }
 
     /// Defers the response to a join until the resources have stopped.
-    pub(super) fn answer_later(&mut self, authority: Authority) {
+    pub(super) fn defer_join(&mut self, authority: Authority) {
         self.waiting = self.waiting.max(Some(authority));
     }
 
@@ -96,7 +96,7 @@ impl Executor {
     }
 
     /// Responds to the deferred join once the resources have stopped.
-    pub(super) fn answer_when_empty(&mut self, out: &mut Vec<Effect>) {
+    pub(super) fn respond_to_deferred_join(&mut self, out: &mut Vec<Effect>) {
         let stopping = self.without_daemon.stopping.as_ref().is_some_and(|left| !left.is_empty());
         if !self.without_daemon.gives_way || stopping {
             return;
@@ -104,7 +104,7 @@ impl Executor {
         if let Some(authority) = self.without_daemon.waiting.take() {
             self.without_daemon.gives_way = false;
             self.without_daemon.stopping = None;
-            out.push(Effect::Report(self.read_out(authority)));
+            out.push(Effect::Report(self.history_report(authority)));
         }
     }
 
@@ -137,7 +137,7 @@ impl Executor {
                 AgentAction::Stop
             };
             let resource = resource.clone();
-            self.stop_alone(now, &resource, action, out);
+            self.enqueue_local_stop(now, &resource, action, out);
         }
         self.without_daemon.stopping = Some(stopping);
     }
@@ -152,8 +152,8 @@ impl Executor {
                 matches!(job.operation.action, AgentAction::Stop | AgentAction::Demote)
             });
             let runs = lane.active.is_some() || !lane.queue.is_empty();
-            let is_meant = only.is_none_or(|only| only.contains(resource));
-            if is_meant && (lane.activity != Activity::Inactive || runs) {
+            let is_selected = only.is_none_or(|only| only.contains(resource));
+            if is_selected && (lane.activity != Activity::Inactive || runs) {
                 // A resource that is still starting counts as the most recently started.
                 let order =
                     if lane.activity == Activity::Inactive { u64::MAX } else { lane.activated };
@@ -174,7 +174,7 @@ impl Executor {
         self.without_daemon.stopping = Some(untouched.collect());
     }
 
-    fn stop_alone(
+    fn enqueue_local_stop(
         &mut self,
         now: Now,
         resource: &ResourceId,

@@ -5,10 +5,10 @@ use std::process::Command;
 
 use model::{ExecutorCommand, OpRecord};
 
-use crate::bench::{Daemon, Node, op, with};
-use crate::stories::{Story, addresses, in_own_network, root, stories, wait_for};
+use crate::fixtures::{Daemon, Node, op, with};
+use crate::stories::{TestCase, addresses, in_own_network, root, stories, wait_for};
 
-pub(crate) fn all() -> Vec<Story> {
+pub(crate) fn all() -> Vec<TestCase> {
     stories![
         root: an_address_fails_on_a_link_without_carrier_unless_that_is_accepted,
         root: the_same_address_on_another_interface_is_left_alone,
@@ -37,7 +37,7 @@ fn run(daemon: &mut Daemon, action: &str, parameters: &[(&str, &str)]) -> OpReco
     operation.interval_ms = if action == "recurring" { 600_000 } else { 0 };
     let record = daemon.run(operation);
     let (authority, resource) = (daemon.authority(), resource.as_str().into());
-    daemon.say(ExecutorCommand::Forget { authority, resource, operation: None });
+    daemon.send(ExecutorCommand::Forget { authority, resource, operation: None });
     record
 }
 

@@ -11,7 +11,7 @@
 )]
 
 mod address_stories;
-mod bench;
+mod fixtures;
 mod runner_stories;
 mod stories;
 mod systemd;
@@ -27,7 +27,7 @@ fn main() -> ExitCode {
     match words.first().and_then(|word| word.to_str()) {
         Some("op-runner") => return lrmd::runner::main(words.get(1).map(Into::into)),
         Some("agent") => return agents::main(&words[1..]),
-        Some("lrmd") => return bench::lrmd_main(&words[1..]),
+        Some("lrmd") => return fixtures::lrmd_main(&words[1..]),
         _ => {}
     }
     let arguments = Arguments::from_args();

@@ -4,10 +4,10 @@ use std::process::Command;
 
 use model::{ExecStatus, ExecutorCommand};
 
-use crate::bench::{Daemon, Node, op, with};
-use crate::stories::{KEEPER, Story, is_running, nothing, stories, wait_for};
+use crate::fixtures::{Daemon, Node, op, with};
+use crate::stories::{JOURNAL_AGENT, TestCase, is_running, nothing, stories, wait_for};
 
-pub(crate) fn all() -> Vec<Story> {
+pub(crate) fn all() -> Vec<TestCase> {
     stories![
         nothing: a_start_in_flight_survives_kill_minus_9_of_the_executor,
         nothing: a_start_that_ended_while_the_executor_was_dead_is_told,
@@ -24,7 +24,7 @@ pub(crate) fn all() -> Vec<Story> {
 
 fn a_start_in_flight_survives_kill_minus_9_of_the_executor() {
     let mut node = Node::new();
-    node.agent("Keeper", KEEPER);
+    node.agent("Keeper", JOURNAL_AGENT);
     let mut daemon = node.daemon();
     let before = daemon.join().0;
     let start = with(op("ocf:test:Keeper", "a", "start"), &[("slow", "1.5"), ("value", "v")]);
@@ -46,7 +46,7 @@ fn a_start_in_flight_survives_kill_minus_9_of_the_executor() {
 
 fn a_start_that_ended_while_the_executor_was_dead_is_told() {
     let mut node = Node::new();
-    node.agent("Keeper", KEEPER);
+    node.agent("Keeper", JOURNAL_AGENT);
     let mut daemon = node.daemon();
     daemon.execute(with(op("ocf:test:Keeper", "a", "start"), &[("slow", "0.5")]));
     wait_for(|| !node.journal().is_empty());
@@ -60,7 +60,7 @@ fn a_start_that_ended_while_the_executor_was_dead_is_told() {
 
 fn a_start_handed_over_but_not_begun_is_run_once() {
     let mut node = Node::new();
-    node.agent("Keeper", KEEPER);
+    node.agent("Keeper", JOURNAL_AGENT);
     let mut daemon = node.daemon();
     daemon.run(op("ocf:test:Keeper", "a", "start"));
     node.kill();
@@ -83,13 +83,13 @@ fn a_start_handed_over_but_not_begun_is_run_once() {
 
 fn what_was_acknowledged_leaves_nothing_behind() {
     let mut node = Node::new();
-    node.agent("Keeper", KEEPER);
+    node.agent("Keeper", JOURNAL_AGENT);
     let mut daemon = node.daemon();
     daemon.run(op("ocf:test:Keeper", "a", "start"));
     let operations = node.path("run/ops");
     let count = || std::fs::read_dir(&operations).map_or(0, Iterator::count);
     assert_eq!(count(), 1);
-    daemon.say(ExecutorCommand::Acknowledge { through: u64::MAX });
+    daemon.send(ExecutorCommand::Acknowledge { through: u64::MAX });
     wait_for(|| count() == 0);
     node.kill();
     node.restart();
@@ -114,10 +114,10 @@ fn a_deadline_holds_also_while_the_executor_is_dead() {
 
 fn a_stop_after_kill_minus_9_uses_the_parameters_of_the_start() {
     let mut node = Node::new();
-    node.agent("Keeper", KEEPER);
+    node.agent("Keeper", JOURNAL_AGENT);
     let mut daemon = node.daemon();
     daemon.run(with(op("ocf:test:Keeper", "a", "start"), &[("value", "old")]));
-    daemon.say(ExecutorCommand::Acknowledge { through: u64::MAX });
+    daemon.send(ExecutorCommand::Acknowledge { through: u64::MAX });
     node.kill();
     node.restart();
     let mut daemon = node.daemon();

@@ -6,10 +6,10 @@ use std::time::{Duration, Instant};
 
 use model::{ExecStatus, ExecutorCommand, ExecutorPolicy};
 
-use crate::bench::{Node, op, with};
+use crate::fixtures::{Node, op, with};
 
 /// A test case with its precondition.
-pub(crate) struct Story {
+pub(crate) struct TestCase {
     pub(crate) name: &'static str,
     pub(crate) lacks: fn() -> Option<&'static str>,
     pub(crate) tell: fn(),
@@ -17,12 +17,12 @@ pub(crate) struct Story {
 
 macro_rules! stories {
     ($($lacks:ident: $name:ident,)*) => {
-        vec![$($crate::stories::Story { name: stringify!($name), lacks: $lacks, tell: $name },)*]
+        vec![$($crate::stories::TestCase { name: stringify!($name), lacks: $lacks, tell: $name },)*]
     };
 }
 pub(crate) use stories;
 
-pub(crate) fn all() -> Vec<Story> {
+pub(crate) fn all() -> Vec<TestCase> {
     stories![
         nothing: an_agent_gets_its_environment_and_gives_its_reason,
         nothing: a_value_that_is_kept_out_of_the_document_reaches_the_agent,
@@ -64,7 +64,7 @@ fn resource_agents_as_root() -> Option<&'static str> {
 }
 
 /// An agent script that logs its calls to a journal and keeps a state file.
-pub(crate) const KEEPER: &str = r#"
+pub(crate) const JOURNAL_AGENT: &str = r#"
 [ $1 = meta-data ] || echo "$1 $OCF_RESKEY_value" >> $DIR/journal
 case $1 in
 start) sleep ${OCF_RESKEY_slow:-0}; touch $DIR/state; echo "started $OCF_RESKEY_value" >> $DIR/journal;;
@@ -101,7 +101,7 @@ fn an_agent_gets_its_environment_and_gives_its_reason() {
 
 fn a_value_that_is_kept_out_of_the_document_reaches_the_agent() {
     let node = Node::new();
-    node.agent("Keeper", KEEPER);
+    node.agent("Keeper", JOURNAL_AGENT);
     let with_mark = |resource: &str, action: &str| {
         with(op("ocf:test:Keeper", resource, action), &[("value", "lrm://")])
     };
@@ -152,7 +152,7 @@ fn an_init_script_is_run_with_status_for_monitor() {
         assert_eq!(daemon.run(again).rc, 0);
         assert_eq!(daemon.run(op(agent, "a", "stop")).rc, 0);
         let authority = daemon.authority();
-        daemon.say(ExecutorCommand::Forget { authority, resource: "a".into(), operation: None });
+        daemon.send(ExecutorCommand::Forget { authority, resource: "a".into(), operation: None });
     }
 }
 
@@ -175,16 +175,16 @@ fn what_is_not_installed_says_so() {
 
 fn the_newest_daemon_wins() {
     let node = Node::new();
-    node.agent("Keeper", KEEPER);
+    node.agent("Keeper", JOURNAL_AGENT);
     let mut old = node.daemon();
     let mut new = node.daemon();
-    assert!(old.is_cut_off());
+    assert!(old.wait_for_disconnect());
     assert_eq!(new.run(op("ocf:test:Keeper", "a", "start")).rc, 0);
 }
 
 fn results_wait_for_a_daemon() {
     let node = Node::new();
-    node.agent("Keeper", KEEPER);
+    node.agent("Keeper", JOURNAL_AGENT);
     let mut daemon = node.daemon();
     daemon.execute(with(op("ocf:test:Keeper", "a", "start"), &[("slow", "0.3")]));
     wait_for(|| node.journal().iter().any(|line| line == "start "));
@@ -213,9 +213,9 @@ pub(crate) fn wait_for(mut happens: impl FnMut() -> bool) {
 
 fn a_node_daemon_that_hangs_counts_as_gone() {
     let node = Node::new();
-    node.agent("Keeper", KEEPER);
+    node.agent("Keeper", JOURNAL_AGENT);
     let mut daemon = node.daemon();
-    daemon.say(ExecutorCommand::Policy(ExecutorPolicy {
+    daemon.send(ExecutorCommand::Policy(ExecutorPolicy {
         stop_without_daemon_ms: Some(200),
         ..ExecutorPolicy::default()
     }));
@@ -291,7 +291,7 @@ fn a_second_lrmd_is_refused() {
 
 fn a_hundred_resources_start_at_once() {
     let node = Node::new();
-    node.agent("Keeper", KEEPER);
+    node.agent("Keeper", JOURNAL_AGENT);
     let mut daemon = node.daemon();
     for n in 0..100 {
         daemon.execute(op("ocf:test:Keeper", &format!("r{n}"), "start"));

@@ -18,13 +18,13 @@ pub(crate) enum Start {
     /// The unit becomes active immediately.
     Runs,
     /// The start job stays pending until the test completes it.
-    Lasts,
+    StaysPending,
     /// The start fails.
     Fails,
     /// The unit finishes its work and becomes inactive again.
     Ends,
     /// A dependency of the unit fails to start.
-    Lacks,
+    DependencyFails,
 }
 
 #[derive(Debug)]
@@ -260,10 +260,10 @@ impl Manager {
         }
         let end = match start {
             Start::Runs => Some(("active", "done")),
-            Start::Lasts => None,
+            Start::StaysPending => None,
             Start::Fails => Some(("failed", "failed")),
             Start::Ends => Some(("inactive", "done")),
-            Start::Lacks => Some(("inactive", "dependency")),
+            Start::DependencyFails => Some(("inactive", "dependency")),
         };
         self.begin("StartUnit", name, "activating", end)
     }

@@ -4,11 +4,11 @@ use std::path::Path;
 
 use model::{ExecStatus, OpRecord};
 
-use crate::bench::{Daemon, Node, op};
-use crate::stories::{Story, sleep_ms, stories, wait_for};
+use crate::fixtures::{Daemon, Node, op};
+use crate::stories::{TestCase, sleep_ms, stories, wait_for};
 use crate::systemd::{Start, Systemd};
 
-pub(crate) fn all() -> Vec<Story> {
+pub(crate) fn all() -> Vec<TestCase> {
     stories![
         dbus: a_unit_is_started_watched_and_stopped,
         dbus: a_unit_that_does_not_start_says_why,
@@ -63,7 +63,7 @@ fn a_unit_is_started_watched_and_stopped() {
         let (start, stop) = (format!("StartUnit {unit}"), format!("StopUnit {unit}"));
         assert_eq!(systemd.calls()[before..], ["Reload", &start, "Reload", &stop, "Reload"]);
         let authority = daemon.authority();
-        daemon.say(model::ExecutorCommand::Forget {
+        daemon.send(model::ExecutorCommand::Forget {
             authority,
             resource: "a".into(),
             operation: None,
@@ -78,7 +78,7 @@ fn a_unit_that_does_not_start_says_why() {
     for (start, words, then) in [
         (Start::Fails, "web.service failed (exit-code); `journalctl -u web.service`", "failed"),
         (Start::Ends, "web.service has ended already", ""),
-        (Start::Lacks, "a unit that web.service needs did not start", ""),
+        (Start::DependencyFails, "a unit that web.service needs did not start", ""),
     ] {
         systemd.unit("web.service", start);
         let record = run(&mut daemon, "systemd:web", "start");
@@ -118,7 +118,7 @@ fn a_missing_or_masked_unit_is_stopped_and_starts_once_it_is_there() {
 fn a_start_that_outlives_the_executor_is_asked_for_once() {
     let mut node = Node::new();
     let systemd = Systemd::new(&node.path(""));
-    systemd.unit("web.service", Start::Lasts);
+    systemd.unit("web.service", Start::StaysPending);
     let mut daemon = node.daemon();
     daemon.execute(op("systemd:web", "a", "start"));
     wait_for(|| systemd.calls().len() == 2);
@@ -135,7 +135,7 @@ fn a_start_that_outlives_the_executor_is_asked_for_once() {
 fn a_start_that_takes_too_long_is_given_up_and_can_be_stopped() {
     let node = Node::new();
     let systemd = Systemd::new(&node.path(""));
-    systemd.unit("web.service", Start::Lasts);
+    systemd.unit("web.service", Start::StaysPending);
     let mut daemon = node.daemon();
     let mut start = op("systemd:web", "a", "start");
     start.timeout_ms = 2_000;
@@ -147,7 +147,7 @@ fn a_start_that_takes_too_long_is_given_up_and_can_be_stopped() {
 fn a_monitor_waits_for_a_unit_that_is_starting() {
     let node = Node::new();
     let systemd = Systemd::new(&node.path(""));
-    systemd.unit("web.service", Start::Lasts);
+    systemd.unit("web.service", Start::StaysPending);
     let mut daemon = node.daemon();
     daemon.execute(op("systemd:web", "a", "start"));
     wait_for(|| systemd.calls().len() == 2);

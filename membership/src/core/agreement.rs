@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::{BootId, Incarnation, NodeId};
 
-use super::beat::{Proposal, Worth};
+use super::beat::{Proposal, SetScore};
 
 /// A safety limit on the steps of one search. With 16 nodes, any network partition needs fewer than 400.
 const SEARCH_STEPS_MAX: usize = 50_000;
@@ -32,7 +32,7 @@ pub(super) struct Candidates {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Choice {
     pub(super) members: Vec<NodeId>,
-    pub(super) worth: Worth,
+    pub(super) score: SetScore,
 }
 
 impl Candidates {
@@ -50,43 +50,43 @@ impl Candidates {
             .copied()
             .filter(|node| !without.contains(node) && self.pairs.contains(&(me, *node)))
             .collect();
-        let mut search = Search { candidates: self, best: self.worth_of(vec![me]), steps: 0 };
+        let mut search = Search { candidates: self, best: self.score_set(vec![me]), steps: 0 };
         search.grow(&mut vec![me], &open, &[]);
         search.best
     }
 
-    fn worth_of(&self, mut members: Vec<NodeId>) -> Choice {
+    fn score_set(&self, mut members: Vec<NodeId>) -> Choice {
         members.sort_unstable();
         let mut views: BTreeMap<(u64, u64), usize> = BTreeMap::new();
         for view in members.iter().filter_map(|node| self.views.get(node)) {
             *views.entry(*view).or_default() += 1;
         }
         let small = |count: usize| u8::try_from(count).unwrap_or(u8::MAX);
-        let worth = Worth {
+        let score = SetScore {
             votes: members.iter().filter_map(|node| self.votes.get(node)).sum(),
-            together: small(views.values().copied().max().unwrap_or(0)),
+            largest_shared_view: small(views.values().copied().max().unwrap_or(0)),
             doubted: small(members.iter().filter(|node| self.doubted.contains(node)).count()),
         };
-        Choice { members, worth }
+        Choice { members, score }
     }
 }
 
 impl Choice {
     /// Compares this set with another. The greater set has, in order of priority: more votes, more
     /// nodes, more nodes that already share a view, fewer doubted nodes, lower node IDs.
-    pub(super) fn compare(&self, worth: &Worth, members: &[NodeId]) -> Ordering {
-        self.worth
+    pub(super) fn compare(&self, score: &SetScore, members: &[NodeId]) -> Ordering {
+        self.score
             .votes
-            .cmp(&worth.votes)
+            .cmp(&score.votes)
             .then(self.members.len().cmp(&members.len()))
-            .then(self.worth.together.cmp(&worth.together))
-            .then(worth.doubted.cmp(&self.worth.doubted))
+            .then(self.score.largest_shared_view.cmp(&score.largest_shared_view))
+            .then(score.doubted.cmp(&self.score.doubted))
             .then_with(|| members.cmp(&self.members))
     }
 
     /// Returns `true` if `proposal` ranks higher than this set.
     pub(super) fn is_beaten_by(&self, proposal: &Proposal) -> bool {
-        self.compare(&proposal.worth, &proposal.members) == Ordering::Less
+        self.compare(&proposal.score, &proposal.members) == Ordering::Less
     }
 }
 
@@ -105,8 +105,8 @@ impl Search<'_> {
         }
         if open.is_empty() {
             if done.is_empty() {
-                let found = self.candidates.worth_of(chosen.clone());
-                if found.compare(&self.best.worth, &self.best.members) == Ordering::Greater {
+                let found = self.candidates.score_set(chosen.clone());
+                if found.compare(&self.best.score, &self.best.members) == Ordering::Greater {
                     self.best = found;
                 }
             }
@@ -220,7 +220,8 @@ mod tests {
             .flat_map(|i| [(3 * i + 1, 3 * i + 2), (3 * i + 1, 3 * i + 3), (3 * i + 2, 3 * i + 3)])
             .collect();
         let all = candidates(15, &threes);
-        let mut search = Search { candidates: &all, best: all.worth_of(vec![NodeId(1)]), steps: 0 };
+        let mut search =
+            Search { candidates: &all, best: all.score_set(vec![NodeId(1)]), steps: 0 };
         let open: Vec<NodeId> = (4..=15).map(NodeId).collect();
         search.grow(&mut vec![NodeId(1)], &open, &[]);
         assert!(search.steps < 400, "{}", search.steps);

@@ -91,16 +91,16 @@ pub struct Proposal {
     /// The members, sorted by node ID.
     pub members: Vec<NodeId>,
     /// The score that the sender computed for these members.
-    pub worth: Worth,
+    pub score: SetScore,
 }
 
 /// The criteria for ranking sets of nodes. Node IDs break ties.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Worth {
+pub struct SetScore {
     /// The total votes of the members.
     pub votes: u32,
     /// The size of the largest subset of members that already share a view.
-    pub together: u8,
+    pub largest_shared_view: u8,
     /// The number of members that a peer has lost contact with, but that still report the contact
     /// as working.
     pub doubted: u8,
@@ -128,13 +128,13 @@ pub struct ContactReport {
 pub enum DecodeError {
     /// The message is truncated.
     #[error("the heartbeat is cut short")]
-    Short,
+    Truncated,
     /// A count or number exceeds its limit.
     #[error("the heartbeat names too many nodes")]
     TooMany,
     /// The sender's name is not valid UTF-8.
     #[error("the heartbeat has a name that is no text")]
-    NoName,
+    InvalidName,
     /// The message has an unsupported format version.
     #[error("the heartbeat has form {0}, this version reads form {FORMAT}")]
     Format(u8),
@@ -210,9 +210,9 @@ impl Heartbeat {
         put_var(out, self.proposal.number);
         out.extend_from_slice(&self.proposal.digest.to_be_bytes());
         put_nodes(out, &self.proposal.members);
-        put_var(out, self.proposal.worth.votes.into());
-        out.push(self.proposal.worth.together);
-        out.push(self.proposal.worth.doubted);
+        put_var(out, self.proposal.score.votes.into());
+        out.push(self.proposal.score.largest_shared_view);
+        out.push(self.proposal.score.doubted);
         put_var(out, self.contacts.len() as u64);
         for contact in &self.contacts {
             put_var(out, contact.node.0.into());
@@ -278,9 +278,9 @@ impl Heartbeat {
                 number: from.var()?,
                 digest: from.fixed()?,
                 members: from.nodes()?,
-                worth: Worth {
+                score: SetScore {
                     votes: from.var32()?,
-                    together: from.byte()?,
+                    largest_shared_view: from.byte()?,
                     doubted: from.byte()?,
                 },
             },
@@ -332,7 +332,7 @@ struct Reader<'a>(&'a [u8]);
 
 impl Reader<'_> {
     fn array<const N: usize>(&mut self) -> Result<[u8; N], DecodeError> {
-        let (head, rest) = self.0.split_first_chunk::<N>().ok_or(DecodeError::Short)?;
+        let (head, rest) = self.0.split_first_chunk::<N>().ok_or(DecodeError::Truncated)?;
         self.0 = rest;
         Ok(*head)
     }
@@ -354,7 +354,7 @@ impl Reader<'_> {
                 return Ok(value);
             }
         }
-        Err(DecodeError::Short)
+        Err(DecodeError::Truncated)
     }
 
     fn var32(&mut self) -> Result<u32, DecodeError> {
@@ -372,9 +372,9 @@ impl Reader<'_> {
 
     fn name(&mut self) -> Result<NodeName, DecodeError> {
         let length = self.count(NAME_BYTES_MAX)?;
-        let (name, rest) = self.0.split_at_checked(length).ok_or(DecodeError::Short)?;
+        let (name, rest) = self.0.split_at_checked(length).ok_or(DecodeError::Truncated)?;
         self.0 = rest;
-        std::str::from_utf8(name).map(NodeName::new).map_err(|_| DecodeError::NoName)
+        std::str::from_utf8(name).map(NodeName::new).map_err(|_| DecodeError::InvalidName)
     }
 
     fn contact(&mut self) -> Result<ContactReport, DecodeError> {
@@ -416,7 +416,7 @@ mod tests {
                 number: 1 << 40,
                 digest: 5,
                 members: members.clone(),
-                worth: Worth { votes: 3, together: 2, doubted: 1 },
+                score: SetScore { votes: 3, largest_shared_view: 2, doubted: 1 },
             },
             contacts: members
                 .into_iter()
@@ -468,7 +468,7 @@ mod tests {
     fn no_cut_and_no_noise_makes_the_reader_fall_over() {
         let whole = bytes(&heartbeat(5));
         for end in 0..whole.len() {
-            assert_eq!(Heartbeat::decode(&whole[..end]), Err(DecodeError::Short));
+            assert_eq!(Heartbeat::decode(&whole[..end]), Err(DecodeError::Truncated));
         }
         let mut noise = fastrand::Rng::with_seed(1);
         for _ in 0..2_000 {

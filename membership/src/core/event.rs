@@ -94,7 +94,7 @@ impl GroupConf {
 #[derive(Clone, Debug, PartialEq)]
 pub enum Event {
     /// An authenticated heartbeat was received.
-    Heard { link: LinkId, heartbeat: Box<Heartbeat> },
+    HeartbeatReceived { link: LinkId, heartbeat: Box<Heartbeat> },
     /// A packet was received that failed authentication.
     Unreadable {
         /// The source address, used in warnings.
@@ -207,14 +207,14 @@ pub enum PeerChange {
 
 /// The side that is probably misconfigured when two nodes cannot read each other's packets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Fault {
+pub enum FaultySide {
     /// There is no third node to compare with.
     Unknown,
     /// The peer is misconfigured, because this node has contact with other nodes.
-    There,
+    Remote,
     /// This node is misconfigured, because it cannot read packets from several peers and has
     /// contact with none.
-    Here,
+    Local,
 }
 
 /// A membership problem that the administrator should fix.
@@ -255,7 +255,7 @@ pub enum Warning {
         address: String,
         why: Unreadable,
         /// The side that is probably misconfigured.
-        fault: Fault,
+        fault: FaultySide,
     },
     /// Some peers send heartbeats to this node but do not receive its heartbeats.
     Unheard {
@@ -272,7 +272,7 @@ pub enum Warning {
 impl Warning {
     /// Returns `true` if both warnings describe the same problem, so that only one needs to be
     /// logged.
-    pub(super) fn is_same_matter(&self, other: &Self) -> bool {
+    pub(super) fn is_same_problem(&self, other: &Self) -> bool {
         match (self, other) {
             // Ignore the address, because an attacker could send garbage from many addresses.
             (
@@ -326,9 +326,9 @@ impl fmt::Display for Warning {
                      other; copy /etc/corosync/authkey "
                 )?;
                 f.write_str(match fault {
-                    Fault::There => "from here to it, then restart the cluster there",
-                    Fault::Here => "from it to this node, then restart the cluster here",
-                    Fault::Unknown => {
+                    FaultySide::Remote => "from here to it, then restart the cluster there",
+                    FaultySide::Local => "from it to this node, then restart the cluster here",
+                    FaultySide::Unknown => {
                         "from the node that serves to the other one, then restart the cluster there"
                     }
                 })
@@ -340,9 +340,9 @@ impl fmt::Display for Warning {
                      node, so neither hears the other; correct it "
                 )?;
                 f.write_str(match fault {
-                    Fault::There => "there, then restart the cluster there",
-                    Fault::Here => "here, then restart the cluster here",
-                    Fault::Unknown => "where it is wrong, then restart the cluster there",
+                    FaultySide::Remote => "there, then restart the cluster there",
+                    FaultySide::Local => "here, then restart the cluster here",
+                    FaultySide::Unknown => "where it is wrong, then restart the cluster there",
                 })
             }
             Self::Unheard { by } => write!(

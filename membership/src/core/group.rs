@@ -13,9 +13,11 @@ use model::{Member, Monotonic, NodeId, Safeguard, View};
 
 use super::agreement::{self, Choice};
 use super::beat::{Heartbeat, Proposal, ViewStamp, heartbeat_interval_ms};
-use super::event::{Effect, Event, Fault, GroupConf, Identity, PeerChange, Unreadable, Warning};
-use super::peer::{Contact, Heard, Peer};
-use super::pulse::{Pauses, SendBudget, Warned};
+use super::bookkeeping::{Pauses, RecentWarnings, SendBudget};
+use super::event::{
+    Effect, Event, FaultySide, GroupConf, Identity, PeerChange, Unreadable, Warning,
+};
+use super::peer::{Contact, HeartbeatOutcome, Peer};
 use super::quorum::{VoteHistory, configured_votes};
 
 /// The threshold below which a late timer counts as scheduling jitter rather than a pause.
@@ -36,10 +38,10 @@ pub struct Group {
     pub(super) me: Identity,
     pub(super) conf: GroupConf,
     pub(super) peers: BTreeMap<NodeId, Peer>,
-    pub(super) installed: Option<Installed>,
+    pub(super) installed: Option<InstalledView>,
     pub(super) quorum: Quorum,
     pub(super) pauses: Pauses,
-    pub(super) warned: Warned,
+    pub(super) warned: RecentWarnings,
     /// The number of times that each node has joined the view.
     pub(super) joins: BTreeMap<NodeId, u32>,
     proposal: Proposal,
@@ -50,9 +52,9 @@ pub struct Group {
     budget: SendBudget,
     sequence: u64,
     last_sent: Option<Heartbeat>,
-    has_unsent_news: bool,
+    has_unsent_changes: bool,
     /// `true` if the view, the votes and the outgoing heartbeat must be recomputed.
-    has_news: bool,
+    has_changes: bool,
     /// The time at which the view must be recomputed even if no event arrives.
     wake_at: Option<Monotonic>,
     next_beat: Monotonic,
@@ -65,12 +67,12 @@ pub struct Group {
     /// The quorate peers whose newer corosync.conf no longer lists this node.
     removed_by: BTreeSet<NodeId>,
     /// The peers whose packets have failed authentication.
-    unread: BTreeSet<NodeId>,
+    unreadable_peers: BTreeSet<NodeId>,
 }
 
 /// This node's current view.
 #[derive(Clone, Debug)]
-pub(super) struct Installed {
+pub(super) struct InstalledView {
     pub(super) stamp: ViewStamp,
     pub(super) view: View,
     /// The time at which the view was installed.
@@ -87,7 +89,7 @@ impl Group {
             installed: None,
             quorum: Quorum::default(),
             pauses: Pauses::default(),
-            warned: Warned::default(),
+            warned: RecentWarnings::default(),
             joins: BTreeMap::new(),
             proposal: Proposal::default(),
             highest: me.last_view,
@@ -96,8 +98,8 @@ impl Group {
             budget: SendBudget::new(now),
             sequence: 0,
             last_sent: None,
-            has_unsent_news: false,
-            has_news: true,
+            has_unsent_changes: false,
+            has_changes: true,
             wake_at: None,
             next_beat: now,
             started: now,
@@ -106,7 +108,7 @@ impl Group {
             stuck: false,
             serves_without_quorum: false,
             removed_by: BTreeSet::new(),
-            unread: BTreeSet::new(),
+            unreadable_peers: BTreeSet::new(),
             me,
         }
     }
@@ -129,37 +131,39 @@ impl Group {
     /// Processes one event and appends the resulting effects to `out`.
     pub fn handle(&mut self, now: Monotonic, event: Event, out: &mut Vec<Effect>) {
         match event {
-            Event::Heard { link, heartbeat } => self.hear(now, link, *heartbeat, out),
-            Event::Unreadable { address, claims, why } => {
-                self.cannot_read(now, address, claims, why, out);
+            Event::HeartbeatReceived { link, heartbeat } => {
+                self.on_heartbeat(now, link, *heartbeat, out)
             }
-            Event::Tick { late_ms } => self.pass(now, late_ms, out),
+            Event::Unreadable { address, claims, why } => {
+                self.on_unreadable_packet(now, address, claims, why, out);
+            }
+            Event::Tick { late_ms } => self.on_tick(now, late_ms, out),
             Event::ConfChanged(conf) => self.reconfigure(now, *conf, out),
             Event::LeaveRequested => {
                 self.leaving_since.get_or_insert(now);
-                self.has_news = true;
+                self.has_changes = true;
             }
             Event::Stuck(stuck) => self.stuck = stuck,
             Event::WaitForAllSatisfied => {
                 self.history.wait_for_all_satisfied = true;
-                self.has_news = true;
+                self.has_changes = true;
             }
             Event::HoldsTieBreaker(holds) => {
                 self.history.holds_tie_breaker = holds;
-                self.has_news = true;
+                self.has_changes = true;
             }
             Event::ExpectedVotes(votes) => {
-                self.history.expect(votes);
-                self.has_news = true;
+                self.history.set_expected(votes);
+                self.has_changes = true;
             }
             Event::ServesWithoutQuorum(serves) => self.serves_without_quorum = serves,
         }
         self.expire(now, out);
         self.end_needless_holds(now);
         // Most heartbeats repeat the previous one, in which case nothing needs recomputing.
-        self.has_news |= self.wake_at.is_some_and(|at| now >= at);
-        if self.has_news {
-            self.second_losses(now);
+        self.has_changes |= self.wake_at.is_some_and(|at| now >= at);
+        if self.has_changes {
+            self.bar_lost_suspects(now);
             // Installing a view may enable the next one. This converges within a few rounds.
             for _ in 0..4 {
                 if !self.agree(now, out) {
@@ -169,7 +173,7 @@ impl Group {
             self.count_votes(now, out);
             self.wake_at = self.timers().filter(|at| *at > now).min();
         }
-        self.speak(now, out);
+        self.send_heartbeat_if_needed(now, out);
     }
 
     /// Returns the deadline for the next `Event::Tick`.
@@ -181,7 +185,7 @@ impl Group {
             .map(|contact| contact.deadline(token))
             .chain(links.filter(|link| link.up).map(|link| link.down_at))
             .chain(self.wake_at)
-            .chain(self.has_unsent_news.then(|| self.budget.next_at(now)))
+            .chain(self.has_unsent_changes.then(|| self.budget.next_at(now)))
             .filter(|at| *at > now)
             .min();
         // Past deadlines have been handled already. Only the heartbeat can be overdue.
@@ -191,12 +195,12 @@ impl Group {
 
     /// Returns the times at which the view or the votes may change without any incoming heartbeat.
     fn timers(&self) -> impl Iterator<Item = Monotonic> {
-        let patience = self.patience_ms();
+        let timeout_ms = self.settle_timeout_ms();
         let peers = self.peers.values().flat_map(move |peer| {
-            let outbid = peer.outbid_since.map(|since| since + patience);
+            let outbid = peer.outbid_since.map(|since| since + timeout_ms);
             let contact = peer.contact.as_ref();
-            let taken = contact.map(|contact| contact.taken_from);
-            let settled = contact.map(|contact| contact.usable_since() + patience);
+            let taken = contact.map(|contact| contact.eligible_from);
+            let settled = contact.map(|contact| contact.usable_since() + timeout_ms);
             outbid
                 .into_iter()
                 .chain(taken)
@@ -209,11 +213,17 @@ impl Group {
 
     /// Returns how long to wait for a peer's competing proposal, or a new peer's contacts, before
     /// continuing without that peer.
-    fn patience_ms(&self) -> u64 {
+    fn settle_timeout_ms(&self) -> u64 {
         self.conf.token_ms / 2
     }
 
-    fn hear(&mut self, now: Monotonic, link: LinkId, heartbeat: Heartbeat, out: &mut Vec<Effect>) {
+    fn on_heartbeat(
+        &mut self,
+        now: Monotonic,
+        link: LinkId,
+        heartbeat: Heartbeat,
+        out: &mut Vec<Effect>,
+    ) {
         let from = heartbeat.from;
         if from == self.me.node {
             if heartbeat.boot != self.me.boot {
@@ -222,15 +232,15 @@ impl Group {
             return;
         }
         if heartbeat.to_unlisted {
-            self.hear_of_removal(now, &heartbeat, out);
+            self.on_removal_notice(now, &heartbeat, out);
             return;
         }
         // An ordinary heartbeat shows that the sender's corosync.conf lists this node, so any
         // removal is undone.
-        self.has_news |= self.removed_by.remove(&from);
+        self.has_changes |= self.removed_by.remove(&from);
         let Some(peer) = self.peers.get_mut(&from) else {
             self.warn(now, Warning::NotInNodelist { node: from }, out);
-            let heartbeat = Heartbeat { to_unlisted: true, ..self.compose(now) };
+            let heartbeat = Heartbeat { to_unlisted: true, ..self.build_heartbeat(now) };
             out.push(Effect::AnswerUnlisted { link, heartbeat });
             return;
         };
@@ -239,25 +249,25 @@ impl Group {
             && known.name != *name
         {
             known.name.clone_from(name);
-            self.has_news = true;
+            self.has_changes = true;
         }
         let (boot, incarnation) = (heartbeat.boot, heartbeat.incarnation);
         let (theirs, digest) = (heartbeat.conf_version, heartbeat.conf_digest);
         let random = &mut self.random;
         let token = self.conf.token_ms;
-        let heard = peer.hear(now, link, heartbeat, &self.me, token, || random.u64(..));
+        let heard = peer.on_heartbeat(now, link, heartbeat, &self.me, token, || random.u64(..));
         let in_view = self.installed.as_ref().is_some_and(|i| i.view.members.contains_key(&from));
         match heard {
-            Heard::Nothing => {}
-            Heard::News => self.has_news = true,
-            Heard::Leaving => {
-                self.has_news = true;
+            HeartbeatOutcome::Unchanged => {}
+            HeartbeatOutcome::Changed => self.has_changes = true,
+            HeartbeatOutcome::Leaving => {
+                self.has_changes = true;
                 peer.barred |= in_view;
                 out.push(Effect::Peer { node: from, change: PeerChange::Left });
                 self.downscale(from);
             }
-            Heard::NewIncarnation(before) => {
-                self.has_news = true;
+            HeartbeatOutcome::NewIncarnation(before) => {
+                self.has_changes = true;
                 let same_boot = before.as_ref().is_some_and(|before| before.boot == boot);
                 let left = before.as_ref().is_some_and(|before| before.last.leaving);
                 if before.is_some() && !same_boot && !left {
@@ -277,7 +287,7 @@ impl Group {
         }
         let name = self.conf.name_of(from);
         let same_conf = digest == self.conf.digest;
-        self.warned.take_back(|known| {
+        self.warned.remove_resolved(|known| {
             matches!(known, Warning::Unreadable { node, .. } if *node == name)
                 || matches!(known, Warning::ConfDiffers { node, .. } if same_conf && *node == name)
         });
@@ -291,18 +301,18 @@ impl Group {
     /// Handles a peer's report that its corosync.conf does not list this node.
     ///
     /// This node counts as removed only if the peer's file is newer and the peer has quorum.
-    fn hear_of_removal(&mut self, now: Monotonic, heartbeat: &Heartbeat, out: &mut Vec<Effect>) {
+    fn on_removal_notice(&mut self, now: Monotonic, heartbeat: &Heartbeat, out: &mut Vec<Effect>) {
         let newer = heartbeat.conf_version > self.conf.version;
         if !newer || !heartbeat.quorate || !self.peers.contains_key(&heartbeat.from) {
             return;
         }
-        self.has_news |= self.removed_by.is_empty();
+        self.has_changes |= self.removed_by.is_empty();
         self.removed_by.insert(heartbeat.from);
         let by = self.conf.name_of(heartbeat.from);
         self.warn(now, Warning::Removed { by }, out);
     }
 
-    fn cannot_read(
+    fn on_unreadable_packet(
         &mut self,
         now: Monotonic,
         address: String,
@@ -312,28 +322,28 @@ impl Group {
     ) {
         // Ignore packets that claim to come from this node or from an unknown node.
         let Some(claims) = claims.filter(|node| self.peers.contains_key(node)) else { return };
-        self.unread.insert(claims);
+        self.unreadable_peers.insert(claims);
         if now.since(self.started) < self.conf.token_ms {
             // Wait for contact with other peers first, which shows which side is misconfigured.
             return;
         }
         let hears_others = self.peers.values().any(|peer| peer.contact.is_some());
-        let fault = match (hears_others, self.unread.len()) {
-            (true, _) => Fault::There,
-            (false, 2..) => Fault::Here,
-            (false, _) => Fault::Unknown,
+        let fault = match (hears_others, self.unreadable_peers.len()) {
+            (true, _) => FaultySide::Remote,
+            (false, 2..) => FaultySide::Local,
+            (false, _) => FaultySide::Unknown,
         };
         let node = self.conf.name_of(claims);
         self.warn(now, Warning::Unreadable { node, address, why, fault }, out);
     }
 
-    fn pass(&mut self, now: Monotonic, late_ms: u64, out: &mut Vec<Effect>) {
+    fn on_tick(&mut self, now: Monotonic, late_ms: u64, out: &mut Vec<Effect>) {
         self.pauses.note(now, late_ms);
         if late_ms < LATENESS_IGNORED_MS {
             return;
         }
         for peer in self.peers.values_mut() {
-            peer.allow(late_ms);
+            peer.extend_deadlines(late_ms);
         }
         let token_ms = self.conf.token_ms;
         if late_ms >= token_ms / 2 {
@@ -372,11 +382,11 @@ impl Group {
             }
         }
         if after != before {
-            self.history.expect(after);
+            self.history.set_expected(after);
         }
         self.warned.forget();
         self.removed_by.clear();
-        self.has_news = true;
+        self.has_changes = true;
         self.conf = conf;
     }
 
@@ -386,31 +396,31 @@ impl Group {
         let expired = self.take_expired(now);
         let is_own_fault = !expired.is_empty() && self.is_isolated(now);
         for (node, peer) in &mut self.peers {
-            self.has_news |= peer.forget_candidate(now, token_ms);
+            self.has_changes |= peer.forget_candidate(now, token_ms);
             if expired.contains(node)
                 && let Some(lost) = peer.lose(now, is_own_fault)
             {
-                self.has_news = true;
-                let in_view = |i: &Installed| i.view.members.contains_key(node);
+                self.has_changes = true;
+                let in_view = |i: &InstalledView| i.view.members.contains_key(node);
                 peer.barred |= self.installed.as_ref().is_some_and(in_view);
                 if !lost.last.leaving {
                     let change = PeerChange::Lost { silent_ms: now.since(lost.heard_at) };
                     out.push(Effect::Peer { node: *node, change });
                 }
             }
-            for (link, up) in peer.judge_links(now) {
+            for (link, up) in peer.update_links(now) {
                 out.push(Effect::LinkChange { node: *node, link, up });
             }
         }
     }
 
     /// Returns `true` if a peer is eligible to be a member of the next view.
-    pub(super) fn is_taken(&self, now: Monotonic, node: NodeId, peer: &Peer) -> bool {
+    pub(super) fn is_eligible(&self, now: Monotonic, node: NodeId, peer: &Peer) -> bool {
         let Some(contact) = &peer.contact else { return false };
         contact.hears_us
             && !contact.last.leaving
             && !peer.barred
-            && now >= contact.taken_from
+            && now >= contact.eligible_from
             && !self.has_left_us_out(node, contact)
     }
 
@@ -429,9 +439,9 @@ impl Group {
                 (false, true) if Safeguard::IsolatedNodeAbstains.is_enabled() => true,
                 (false, _) => held_ms >= HOLD_MS_WITHOUT_QUORUM,
             };
-            if contact.taken_from > now && (is_needless || anyway) {
-                contact.taken_from = now;
-                self.has_news = true;
+            if contact.eligible_from > now && (is_needless || anyway) {
+                contact.eligible_from = now;
+                self.has_changes = true;
             }
         }
     }
@@ -471,17 +481,17 @@ impl Group {
         };
         let number = same_set.map(|proposal| proposal.number).fold(own, u64::max);
         let all_want_it = others().all(|contact| {
-            let wish = &contact.last.proposal;
-            (wish.digest, wish.number) == (digest, number)
+            let their_proposal = &contact.last.proposal;
+            (their_proposal.digest, their_proposal.number) == (digest, number)
         });
-        let Choice { members: ids, worth } = choice;
+        let Choice { members: ids, score: worth } = choice;
         self.highest = self.highest.max(number);
-        self.proposal = Proposal { number, digest, members: ids.clone(), worth };
+        self.proposal = Proposal { number, digest, members: ids.clone(), score: worth };
         let holds = self
             .installed
             .as_ref()
             .is_some_and(|i| (i.stamp.number, i.stamp.digest) == (number, digest));
-        if holds || !all_want_it || self.waits_for_company(now, ids.len()) {
+        if holds || !all_want_it || self.is_waiting_for_peers(now, ids.len()) {
             return false;
         }
         self.listen_if_given_up(now, &ids, out);
@@ -491,7 +501,7 @@ impl Group {
 
     /// Returns `true` if this node has just started and must keep waiting for peers before it forms
     /// a view alone.
-    fn waits_for_company(&self, now: Monotonic, members: usize) -> bool {
+    fn is_waiting_for_peers(&self, now: Monotonic, members: usize) -> bool {
         self.installed.is_none()
             && members == 1
             && !self.peers.is_empty()
@@ -534,34 +544,35 @@ impl Group {
         }
         self.history.last_man_standing_at = None;
         let claims = self.claims(&stamp.members);
-        self.history.enter(&claims);
+        self.history.enter_view(&claims);
         let members = members.into_iter().map(|member| (member.id, member)).collect();
         let had_quorum = self.quorum.quorate;
-        self.judge(stamp.number, &claims);
+        self.update_quorum(stamp.number, &claims);
         if self.quorum.quorate && !had_quorum {
             // This node was itself cut off from the majority, so do not count its lost contacts
             // against the absent nodes.
             let absent = self.peers.iter_mut().filter(|(node, _)| !stamp.members.contains(node));
-            absent.for_each(|(_, peer)| peer.forgive(now));
+            absent.for_each(|(_, peer)| peer.reset_flaps(now));
         }
         let view = View { number: stamp.number, members, quorate: self.quorum.quorate };
         out.push(Effect::View(view.clone()));
-        self.installed = Some(Installed { stamp, view, at: now });
+        self.installed = Some(InstalledView { stamp, view, at: now });
     }
 
     /// Warns about peers that send heartbeats but have not received this node's heartbeats for two
     /// token timeouts.
     fn watch_unheard(&mut self, now: Monotonic, out: &mut Vec<Effect>) {
-        let patience = 2 * self.conf.token_ms;
+        let timeout_ms = 2 * self.conf.token_ms;
         let mut by = Vec::new();
         for (node, peer) in &mut self.peers {
             if !peer.is_deaf(now) {
                 peer.deaf_since = None;
-            } else if now.since(*peer.deaf_since.get_or_insert(now)) >= patience {
+            } else if now.since(*peer.deaf_since.get_or_insert(now)) >= timeout_ms {
                 by.push(self.conf.name_of(*node));
             }
         }
-        self.warned.take_back(|known| matches!(known, Warning::Unheard { by: old } if *old != by));
+        self.warned
+            .remove_resolved(|known| matches!(known, Warning::Unheard { by: old } if *old != by));
         if !by.is_empty() {
             self.warn(now, Warning::Unheard { by }, out);
         }
@@ -571,7 +582,7 @@ impl Group {
     /// reach other members.
     fn watch_connections(&mut self, now: Monotonic, out: &mut Vec<Effect>) {
         let Some(installed) = &self.installed else { return };
-        let patience = 2 * self.conf.token_ms;
+        let timeout_ms = 2 * self.conf.token_ms;
         let left_out: Vec<String> = self
             .peers
             .iter()
@@ -580,30 +591,30 @@ impl Group {
                     && peer.contact.as_ref().is_some_and(|contact| {
                         contact.hears_us
                             && !contact.last.leaving
-                            && now.since(contact.usable_since()) >= patience
-                            && now.since(installed.at) >= patience
+                            && now.since(contact.usable_since()) >= timeout_ms
+                            && now.since(installed.at) >= timeout_ms
                     })
             })
             .map(|(node, _)| self.conf.name_of(*node))
             .collect();
         let is_over = |known: &Warning| matches!(known, Warning::NotAllConnected { left_out: old } if *old != left_out);
-        self.warned.take_back(is_over);
+        self.warned.remove_resolved(is_over);
         if !left_out.is_empty() {
             self.warn(now, Warning::NotAllConnected { left_out }, out);
         }
     }
 
     fn warn(&mut self, now: Monotonic, warning: Warning, out: &mut Vec<Effect>) {
-        if self.warned.is_news(now, &warning) {
+        if self.warned.insert_if_new(now, &warning) {
             out.push(Effect::Warning(warning));
         }
     }
 
-    fn compose(&self, now: Monotonic) -> Heartbeat {
+    fn build_heartbeat(&self, now: Monotonic) -> Heartbeat {
         let contacts = self
             .peers
             .iter()
-            .flat_map(|(node, peer)| peer.reports(now, *node, self.is_taken(now, *node, peer)));
+            .flat_map(|(node, peer)| peer.reports(now, *node, self.is_eligible(now, *node, peer)));
         let own = self.conf.nodes.get(&self.me.node);
         Heartbeat {
             from: self.me.node,
@@ -629,7 +640,7 @@ impl Group {
     }
 
     /// Sends a heartbeat if one is due or if its contents have changed.
-    fn speak(&mut self, now: Monotonic, out: &mut Vec<Effect>) {
+    fn send_heartbeat_if_needed(&mut self, now: Monotonic, out: &mut Vec<Effect>) {
         let due = now >= self.next_beat;
         if due {
             let interval_ms = heartbeat_interval_ms(self.conf.token_ms);
@@ -643,17 +654,17 @@ impl Group {
             self.watch_unheard(now, out);
             self.watch_connections(now, out);
         }
-        if !self.stuck && (due || self.has_news || self.has_unsent_news) {
-            let heartbeat = self.compose(now);
+        if !self.stuck && (due || self.has_changes || self.has_unsent_changes) {
+            let heartbeat = self.build_heartbeat(now);
             let news = self.last_sent.as_ref() != Some(&heartbeat);
-            self.has_unsent_news = news && !due && !self.budget.take(now);
-            if due || (news && !self.has_unsent_news) {
+            self.has_unsent_changes = news && !due && !self.budget.take(now);
+            if due || (news && !self.has_unsent_changes) {
                 self.sequence += 1;
                 self.last_sent = Some(heartbeat.clone());
                 self.send(Heartbeat { sequence: self.sequence, ..heartbeat }, out);
             }
         }
-        self.has_news = false;
+        self.has_changes = false;
         self.end_leave(now, out);
     }
 
@@ -698,7 +709,6 @@ fn peers_of(conf: &GroupConf, me: NodeId) -> BTreeMap<NodeId, Peer> {
     peers.collect()
 }
 
-mod ballot;
 mod blame;
 mod choice;
 #[cfg(test)]
@@ -707,3 +717,4 @@ mod simulation;
 #[cfg(test)]
 #[allow(clippy::wildcard_enum_match_arm, reason = "a story looks for one effect among many")]
 mod tests;
+mod vote_count;

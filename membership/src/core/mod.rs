@@ -25,10 +25,10 @@
 
 mod agreement;
 pub mod beat;
+mod bookkeeping;
 mod event;
 mod group;
 mod peer;
-mod pulse;
 pub mod quorum;
 mod status;
 
@@ -39,6 +39,6 @@ mod status;
 pub(crate) const STUCK_MS: u64 = 5_000;
 
 pub use event::{
-    Effect, Event, Fault, GroupConf, Identity, NodeConf, PeerChange, Unreadable, Warning,
+    Effect, Event, FaultySide, GroupConf, Identity, NodeConf, PeerChange, Unreadable, Warning,
 };
 pub use group::Group;

@@ -70,7 +70,7 @@ pub(super) struct Contact {
     /// The time since which the peer has echoed this node's challenge.
     pub(super) hears_us_since: Monotonic,
     /// The earliest time at which the peer may join a view.
-    pub(super) taken_from: Monotonic,
+    pub(super) eligible_from: Monotonic,
     /// The time until which a restarted member is presumed to have the same contacts as its
     /// previous incarnation.
     pub(super) presumed_until: Option<Monotonic>,
@@ -96,11 +96,11 @@ pub(super) struct Link {
 
 /// The change that a received heartbeat caused in the peer's state.
 #[derive(Debug)]
-pub(super) enum Heard {
+pub(super) enum HeartbeatOutcome {
     /// The heartbeat was stale or contained no changes.
-    Nothing,
+    Unchanged,
     /// The heartbeat contained changes.
-    News,
+    Changed,
     /// The peer has begun to leave the cluster.
     Leaving,
     /// A new incarnation completed the handshake. Holds the previous contact, if there was one.
@@ -153,7 +153,7 @@ impl Contact {
 
     /// Returns the time from which contact is two-way and any readmission delay has ended.
     pub(super) fn usable_since(&self) -> Monotonic {
-        self.hears_us_since.max(self.taken_from)
+        self.hears_us_since.max(self.eligible_from)
     }
 
     pub(super) fn is_presumed(&self, now: Monotonic) -> bool {
@@ -162,7 +162,7 @@ impl Contact {
 
     /// Records a heartbeat. Returns `true` if it differs from the previous one in more than its
     /// sequence number.
-    fn take(&mut self, now: Monotonic, heartbeat: Heartbeat, me: &Identity) -> bool {
+    fn record_heartbeat(&mut self, now: Monotonic, heartbeat: Heartbeat, me: &Identity) -> bool {
         let report = heartbeat.report_on(me.node, me.incarnation);
         let hears_us = report.is_some_and(|report| report.echo == self.challenge);
         if let Some(report) = report {
@@ -186,7 +186,7 @@ impl Contact {
 }
 
 impl Link {
-    fn hear(&mut self, now: Monotonic, heartbeat: &Heartbeat) {
+    fn on_heartbeat(&mut self, now: Monotonic, heartbeat: &Heartbeat) {
         if heartbeat.sequence > self.sequence {
             self.sequence = heartbeat.sequence;
             self.down_at = now + overdue_ms(heartbeat.interval_ms);
@@ -204,7 +204,7 @@ impl Peer {
     ///
     /// Only a new heartbeat from an incarnation that has completed the handshake shows that the
     /// peer is alive. Duplicates and heartbeats from old incarnations do not.
-    pub(super) fn hear(
+    pub(super) fn on_heartbeat(
         &mut self,
         now: Monotonic,
         link: LinkId,
@@ -212,23 +212,23 @@ impl Peer {
         me: &Identity,
         token_ms: u64,
         mut random: impl FnMut() -> u64,
-    ) -> Heard {
+    ) -> HeartbeatOutcome {
         if let Some(contact) = &mut self.contact {
             if contact.incarnation == heartbeat.incarnation {
-                self.links.entry(link).or_default().hear(now, &heartbeat);
+                self.links.entry(link).or_default().on_heartbeat(now, &heartbeat);
                 if heartbeat.sequence <= contact.last.sequence {
-                    return Heard::Nothing;
+                    return HeartbeatOutcome::Unchanged;
                 }
                 let leaves = heartbeat.leaving && !contact.last.leaving;
-                let news = contact.take(now, heartbeat, me);
+                let news = contact.record_heartbeat(now, heartbeat, me);
                 return match (leaves, news) {
-                    (true, _) => Heard::Leaving,
-                    (false, true) => Heard::News,
-                    (false, false) => Heard::Nothing,
+                    (true, _) => HeartbeatOutcome::Leaving,
+                    (false, true) => HeartbeatOutcome::Changed,
+                    (false, false) => HeartbeatOutcome::Unchanged,
                 };
             }
             if heartbeat.incarnation < contact.incarnation {
-                return Heard::Nothing;
+                return HeartbeatOutcome::Unchanged;
             }
         }
         let fresh = Candidate {
@@ -244,12 +244,12 @@ impl Peer {
                 if known.incarnation > heartbeat.incarnation
                     && now.since(known.heard_at) < token_ms =>
             {
-                return Heard::Nothing;
+                return HeartbeatOutcome::Unchanged;
             }
             other => other.insert(fresh),
         };
         if heartbeat.sequence <= candidate.sequence {
-            return Heard::Nothing;
+            return HeartbeatOutcome::Unchanged;
         }
         let known = (candidate.sequence > 0, candidate.their_challenge);
         candidate.sequence = heartbeat.sequence;
@@ -259,7 +259,7 @@ impl Peer {
         if report.is_none_or(|report| report.echo != candidate.challenge) {
             // This node's next heartbeat must carry the new challenge or echo.
             let same = known == (true, candidate.their_challenge);
-            return if same { Heard::Nothing } else { Heard::News };
+            return if same { HeartbeatOutcome::Unchanged } else { HeartbeatOutcome::Changed };
         }
         let candidate = *candidate;
         self.promote(now, link, heartbeat, candidate, token_ms)
@@ -272,7 +272,7 @@ impl Peer {
         heartbeat: Heartbeat,
         candidate: Candidate,
         token_ms: u64,
-    ) -> Heard {
+    ) -> HeartbeatOutcome {
         let hold_ms = match self.flaps {
             Some((incarnation, at, times))
                 if incarnation == heartbeat.incarnation && now.since(at) < FLAPS_FORGOTTEN_MS =>
@@ -300,16 +300,16 @@ impl Peer {
             missed_at,
             hears_us: true,
             hears_us_since: now,
-            taken_from: now + hold_ms,
+            eligible_from: now + hold_ms,
             presumed_until: None,
             last: heartbeat,
         };
         for known in self.links.values_mut() {
             known.sequence = 0;
         }
-        self.links.entry(link).or_default().hear(now, &contact.last);
+        self.links.entry(link).or_default().on_heartbeat(now, &contact.last);
         self.candidate = None;
-        Heard::NewIncarnation(self.contact.replace(contact).map(Box::new))
+        HeartbeatOutcome::NewIncarnation(self.contact.replace(contact).map(Box::new))
     }
 
     /// Returns `true` if heartbeats arrive from the peer but do not echo this node's challenge.
@@ -324,7 +324,7 @@ impl Peer {
     }
 
     /// Extends the deadlines of the peer and its links by the length of a local pause.
-    pub(super) fn allow(&mut self, late_ms: u64) {
+    pub(super) fn extend_deadlines(&mut self, late_ms: u64) {
         if let Some(contact) = &mut self.contact {
             contact.grace_ms += late_ms;
         }
@@ -348,17 +348,17 @@ impl Peer {
     }
 
     /// Resets the flap count and ends the readmission delay.
-    pub(super) fn forgive(&mut self, now: Monotonic) {
+    pub(super) fn reset_flaps(&mut self, now: Monotonic) {
         if let Some((_, _, times)) = &mut self.flaps {
             *times = 0;
         }
         if let Some(contact) = &mut self.contact {
-            contact.taken_from = contact.taken_from.min(now);
+            contact.eligible_from = contact.eligible_from.min(now);
         }
     }
 
     /// Updates the link states and returns the links that changed, with `true` for up.
-    pub(super) fn judge_links(&mut self, now: Monotonic) -> Vec<(LinkId, bool)> {
+    pub(super) fn update_links(&mut self, now: Monotonic) -> Vec<(LinkId, bool)> {
         let mut changed = Vec::new();
         let heard = self.contact.is_some();
         for (id, link) in &mut self.links {

@@ -96,15 +96,15 @@ impl VoteHistory {
     ///
     /// Values announced by quorate members take precedence. The result is at least the sum of the
     /// members' votes.
-    pub fn enter(&mut self, members: &BTreeMap<NodeId, VoteClaim>) {
+    pub fn enter_view(&mut self, members: &BTreeMap<NodeId, VoteClaim>) {
         let total: u32 = members.values().map(|claim| claim.votes).sum();
         let quorate = members.values().filter(|claim| claim.quorate).map(|claim| claim.expected);
         let claimed = quorate.max().or_else(|| members.values().map(|c| c.expected).max());
-        self.expect(claimed.unwrap_or(0).max(total));
+        self.set_expected(claimed.unwrap_or(0).max(total));
     }
 
     /// Sets the expected votes.
-    pub fn expect(&mut self, votes: u32) {
+    pub fn set_expected(&mut self, votes: u32) {
         self.expected = votes.max(1);
         self.highest_expected = self.highest_expected.max(self.expected);
     }
@@ -114,7 +114,7 @@ impl VoteHistory {
 ///
 /// `members` holds the claims of all members, including this node. `nodelist` holds the votes from
 /// corosync.conf. All members see the same claims, so all get the same result.
-pub fn judge(
+pub fn compute_quorum(
     rules: &VoteRules,
     nodelist: &BTreeMap<NodeId, u32>,
     number: u64,
@@ -218,9 +218,14 @@ mod tests {
             };
             self.number += 1;
             let members = members.into_iter().map(|id| (NodeId(id), claim)).collect();
-            self.history.enter(&members);
-            let quorum =
-                judge(&self.rules, &self.nodelist, self.number, &members, &mut self.history);
+            self.history.enter_view(&members);
+            let quorum = compute_quorum(
+                &self.rules,
+                &self.nodelist,
+                self.number,
+                &members,
+                &mut self.history,
+            );
             self.quorate = quorum.quorate;
             quorum
         }
@@ -302,8 +307,8 @@ mod tests {
         let old = VoteClaim { votes: 1, expected: 2, quorate: true, ..Default::default() };
         let new = VoteClaim { votes: 1, expected: 8, ..Default::default() };
         let members = [(NodeId(1), old), (NodeId(2), old), (NodeId(3), new)].into();
-        history.enter(&members);
-        let quorum = judge(&rules, &nodelist, 1, &members, &mut history);
+        history.enter_view(&members);
+        let quorum = compute_quorum(&rules, &nodelist, 1, &members, &mut history);
         assert!(quorum.quorate);
         assert_eq!((quorum.expected, quorum.highest_expected), (3, 8));
     }
@@ -344,10 +349,10 @@ mod tests {
             VoteClaim { votes: 1, expected: 4, tie: Some((7, NodeId(1))), ..Default::default() };
         let new = VoteClaim { tie: None, ..old };
         let members = [(NodeId(1), old), (NodeId(4), new)].into();
-        assert!(judge(&rules, &BTreeMap::new(), 8, &members, &mut history).by_tie_breaker);
+        assert!(compute_quorum(&rules, &BTreeMap::new(), 8, &members, &mut history).by_tie_breaker);
         let stale = VoteClaim { tie: Some((5, NodeId(4))), ..old };
         let members = [(NodeId(3), old), (NodeId(4), stale)].into();
-        assert!(!judge(&rules, &BTreeMap::new(), 8, &members, &mut history).quorate);
+        assert!(!compute_quorum(&rules, &BTreeMap::new(), 8, &members, &mut history).quorate);
     }
 
     #[test]
@@ -378,7 +383,7 @@ mod tests {
         let rules = VoteRules::default();
         let mut history = VoteHistory::new(5);
         let big = VoteClaim { votes: 3, expected: 5, ..Default::default() };
-        let quorum = judge(&rules, &nodelist, 1, &[(NodeId(1), big)].into(), &mut history);
+        let quorum = compute_quorum(&rules, &nodelist, 1, &[(NodeId(1), big)].into(), &mut history);
         assert!(quorum.quorate);
         assert_eq!(quorum.needed, 3);
     }

@@ -28,7 +28,7 @@ pub enum KeyError {
     },
     /// The key file is accessible to all users.
     #[error("{path} can be read by everybody (mode {mode:03o}); run 'chmod 400 {path}'")]
-    Open {
+    WorldAccessible {
         path: PathBuf,
         /// The file's permission bits.
         mode: u32,
@@ -52,7 +52,7 @@ pub fn cluster_key(conf: &Conf, default: &Path) -> Result<Vec<u8>, KeyError> {
     let path = match (&conf.totem.keyfile, &conf.totem.key) {
         (Some(path), _) => Path::new(path),
         (None, Some(key)) => {
-            return checked(key.clone().into_bytes(), format!("totem.key in {}", conf.file));
+            return check_length(key.clone().into_bytes(), format!("totem.key in {}", conf.file));
         }
         (None, None) => default,
     };
@@ -63,9 +63,9 @@ pub fn cluster_key(conf: &Conf, default: &Path) -> Result<Vec<u8>, KeyError> {
     })?;
     let mode = about.permissions().mode() & 0o777;
     if mode & 0o007 != 0 {
-        return Err(KeyError::Open { path: path.to_owned(), mode });
+        return Err(KeyError::WorldAccessible { path: path.to_owned(), mode });
     }
-    checked(bytes, path.display().to_string())
+    check_length(bytes, path.display().to_string())
 }
 
 /// Returns `true` if the file `default` holds a different key than `key`.
@@ -76,7 +76,7 @@ pub fn is_other_than_default(key: &[u8], default: &Path) -> bool {
     fs::read(default).is_ok_and(|there| there != key)
 }
 
-fn checked(bytes: Vec<u8>, place: String) -> Result<Vec<u8>, KeyError> {
+fn check_length(bytes: Vec<u8>, place: String) -> Result<Vec<u8>, KeyError> {
     if bytes.len() < KEY_BYTES_MIN {
         return Err(KeyError::TooShort { place, length: bytes.len() });
     }

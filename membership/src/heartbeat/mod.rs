@@ -24,7 +24,9 @@ use model::{Incarnation, NodeId, NodeName, View};
 use nix::time::ClockId;
 
 pub use keys::{KeyError, cluster_key, is_other_than_default};
-pub use realtime::{TOKEN_MS_ELSE, TOKEN_MS_REAL_TIME, default_token_ms, sees_hypervisor};
+pub use realtime::{
+    TOKEN_MS_CONSERVATIVE, TOKEN_MS_REAL_TIME, default_token_ms, is_virtual_machine,
+};
 pub use silence::Silence;
 pub use sockets::{Addresses, LinkError, resolve};
 
@@ -34,7 +36,7 @@ use corosync_conf::Conf;
 use model::group::GroupStatus;
 
 /// The interval between attempts to resolve host names that failed to resolve.
-const RESOLVE_AGAIN: Duration = Duration::from_secs(10);
+const RESOLVE_RETRY_INTERVAL: Duration = Duration::from_secs(10);
 
 /// The configuration of the heartbeat thread.
 #[derive(Clone, Debug)]
@@ -78,7 +80,7 @@ pub enum Notice {
     /// A warning from the membership state machine.
     Warning(Warning),
     /// A local problem, such as a link that cannot be opened or a name that does not resolve.
-    Trouble(String),
+    LocalProblem(String),
     /// This node has finished leaving the cluster, and the thread is exiting.
     Left,
 }
@@ -169,7 +171,7 @@ impl Shared {
 /// must not block.
 pub fn spawn(
     config: Config,
-    tell: impl FnMut(Notice) + Send + 'static,
+    notify: impl FnMut(Notice) + Send + 'static,
 ) -> Result<Handle, StartError> {
     let Config { identity, conf, key, host_name } = config;
     if !conf.nodes.contains_key(&identity.node) {
@@ -207,7 +209,7 @@ pub fn spawn(
         };
         std::thread::Builder::new()
             .name("heartbeat".into())
-            .spawn(move || thread::run(start, &inbox, tell))
+            .spawn(move || thread::run(start, &inbox, notify))
             .map_err(StartError::Thread)?
     };
     let handle =
@@ -356,7 +358,7 @@ impl Handle {
         let resolver = move || {
             let (_never, wait) = channel::<()>();
             loop {
-                wait.recv_timeout(RESOLVE_AGAIN).ok();
+                wait.recv_timeout(RESOLVE_RETRY_INTERVAL).ok();
                 let (mut addresses, failed) = sockets::resolve(&conf);
                 sockets::keep_known(&mut addresses, &conf, &conf, &known);
                 known.clone_from(&addresses);

@@ -45,7 +45,7 @@ impl Neighbors {
     pub(super) fn refresh(&mut self, peers: impl Iterator<Item = IpAddr> + Clone) {
         let mut buffer = std::mem::take(&mut self.buffer);
         while let Ok(datagram @ [_, ..]) = self.socket.receive(&mut buffer) {
-            for answer in self.answers(datagram, peers.clone()) {
+            for answer in self.requests(datagram, peers.clone()) {
                 let lists = matches!(answer, RouteNetlinkMessage::GetNeighbour(_));
                 // A failed request is harmless, because the neighbor table stays unchanged.
                 let _sent = self
@@ -60,19 +60,19 @@ impl Neighbors {
     ///
     /// A returning carrier triggers a dump of the neighbor table. Each incomplete or failed entry
     /// for a peer triggers a deletion. Static entries are left alone.
-    fn answers(
+    fn requests(
         &mut self,
         datagram: &[u8],
         peers: impl Iterator<Item = IpAddr> + Clone,
     ) -> Vec<RouteNetlinkMessage> {
-        let mut answers = Vec::new();
+        let mut requests = Vec::new();
         for payload in netlink::decode(datagram) {
             match payload {
                 Ok(NetlinkPayload::InnerMessage(RouteNetlinkMessage::NewLink(link))) => {
                     let has_carrier = link.header.flags.contains(LinkFlags::Running);
                     let before = self.carriers.insert(link.header.index, has_carrier);
                     if has_carrier && before != Some(true) {
-                        answers
+                        requests
                             .push(RouteNetlinkMessage::GetNeighbour(NeighbourMessage::default()));
                     }
                 }
@@ -82,13 +82,13 @@ impl Neighbors {
                         matches!(state, NeighbourState::Incomplete | NeighbourState::Failed);
                     let address = address(&neighbor).filter(|_| is_open);
                     if address.is_some_and(|address| peers.clone().any(|peer| peer == address)) {
-                        answers.push(RouteNetlinkMessage::DelNeighbour(neighbor));
+                        requests.push(RouteNetlinkMessage::DelNeighbour(neighbor));
                     }
                 }
                 Ok(_) | Err(_) => {}
             }
         }
-        answers
+        requests
     }
 }
 
@@ -123,7 +123,7 @@ mod tests {
     #[test]
     fn a_carrier_that_is_back_is_noticed_once() {
         let mut neighbors = Neighbors::watch().unwrap();
-        let mut asks = |messages: &[u8]| neighbors.answers(messages, std::iter::empty()).len();
+        let mut asks = |messages: &[u8]| neighbors.requests(messages, std::iter::empty()).len();
         let up = LinkFlags::Up | LinkFlags::Running;
         assert_eq!(asks(&[told(2, LinkFlags::Up), told(3, up)].concat()), 1);
         assert_eq!(asks(&told(3, up)), 0);
@@ -144,7 +144,7 @@ mod tests {
             let destination = NeighbourAddress::Inet(address);
             neighbor.attributes.push(NeighbourAttribute::Destination(destination));
             let message = encoded(RouteNetlinkMessage::NewNeighbour(neighbor));
-            match neighbors.answers(&message, std::iter::once(peer.into())).as_slice() {
+            match neighbors.requests(&message, std::iter::once(peer.into())).as_slice() {
                 [] => false,
                 [RouteNetlinkMessage::DelNeighbour(told)] => told.header.ifindex == 2,
                 other => panic!("{other:?}"),

@@ -9,15 +9,15 @@ pub const TOKEN_MS_REAL_TIME: u64 = 1_000;
 
 /// The default token timeout in a virtual machine or without real-time scheduling. High load or a
 /// hypervisor can then delay heartbeats by a second.
-pub const TOKEN_MS_ELSE: u64 = 3_000;
+pub const TOKEN_MS_CONSERVATIVE: u64 = 3_000;
 
 /// Returns the token timeout to use if corosync.conf sets none.
 pub fn default_token_ms(real_time: bool, hypervisor: bool) -> u64 {
-    if real_time && !hypervisor { TOKEN_MS_REAL_TIME } else { TOKEN_MS_ELSE }
+    if real_time && !hypervisor { TOKEN_MS_REAL_TIME } else { TOKEN_MS_CONSERVATIVE }
 }
 
 /// Returns `true` if this host appears to be a virtual machine.
-pub fn sees_hypervisor() -> bool {
+pub fn is_virtual_machine() -> bool {
     let processor = fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
     let flag = |line: &str| {
         (line.starts_with("flags") || line.starts_with("Features"))

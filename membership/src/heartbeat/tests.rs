@@ -82,13 +82,13 @@ fn start_with(conf: &Conf, id: u32, life: u64, key: u8, hangs: bool) -> Node {
 }
 
 /// The timeout for all waits, long enough for a heavily loaded machine.
-const PATIENCE: Duration = Duration::from_secs(120);
+const WAIT_TIMEOUT: Duration = Duration::from_secs(120);
 const PAUSE: Duration = Duration::from_millis(50);
 
 impl Node {
     /// Waits for a notice.
     fn wait_for(&self, what: &str, mut test: impl FnMut(&Notice) -> bool) -> Notice {
-        let end = Instant::now() + PATIENCE;
+        let end = Instant::now() + WAIT_TIMEOUT;
         while Instant::now() < end {
             match self.notices.recv_timeout(PAUSE) {
                 Ok(notice) if test(&notice) => return notice,
@@ -164,7 +164,7 @@ fn a_hung_controller_silences_its_node() {
         matches!(notice, Notice::Peer { change: PeerChange::Lost { .. }, .. })
     });
     two.wait_for("word of it", |notice| {
-        matches!(notice, Notice::Trouble(text) if text.contains("the controller has hung"))
+        matches!(notice, Notice::LocalProblem(text) if text.contains("the controller has hung"))
     });
     two.hangs.store(false, Ordering::Relaxed);
     one.wait_for_view(2);
@@ -218,7 +218,7 @@ fn a_second_link_that_has_no_interface_is_told_and_the_first_carries_on() {
     let one = start(&conf, 1, 1, 1);
     let two = start(&conf, 2, 1, 1);
     one.wait_for("trouble", |notice| {
-        matches!(notice, Notice::Trouble(text)
+        matches!(notice, Notice::LocalProblem(text)
             if text.starts_with("no interface of this machine has the address 192.0.2.1 "))
     });
     one.wait_for_view(2);
@@ -227,7 +227,7 @@ fn a_second_link_that_has_no_interface_is_told_and_the_first_carries_on() {
     assert_eq!(links[0].address, "127.0.0.1", "of the family that the file wants");
     let shows_it = |wanted: bool| {
         let is_it = |text: &String| text.starts_with("no interface of this machine");
-        let end = Instant::now() + PATIENCE;
+        let end = Instant::now() + WAIT_TIMEOUT;
         while one.handle.snapshot().warnings.iter().any(is_it) != wanted {
             assert!(Instant::now() < end, "{:?}", one.handle.snapshot().warnings);
             let _passed = one.notices.recv_timeout(PAUSE);

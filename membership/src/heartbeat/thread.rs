@@ -11,13 +11,13 @@ use std::sync::atomic::Ordering;
 use std::sync::mpsc::{Sender, TryRecvError};
 use std::time::Duration;
 
-use exec::on_time;
+use exec::realtime;
 use model::{Monotonic, NodeId, NodeName};
 use nix::poll::{PollFd, PollFlags, ppoll};
 use nix::sys::time::TimeSpec;
 
 use super::neighbors::Neighbors;
-use super::realtime::{default_token_ms, sees_hypervisor};
+use super::realtime::{default_token_ms, is_virtual_machine};
 use super::sockets::{self, Addresses, LinkError};
 use super::{Command, Inbox, Notice, Shared};
 use crate::core::beat::Heartbeat;
@@ -27,20 +27,20 @@ use corosync_conf::Conf;
 
 /// The gap between two clock reads that counts as a pause. While the thread runs, reads are
 /// normally microseconds apart.
-const STANDSTILL_MS: u64 = 20;
+const PAUSE_THRESHOLD_MS: u64 = 20;
 
 /// The time allowed before the controller's first sign of progress.
 ///
 /// At startup, the controller reads the replicated log, which is slow on a busy machine. With a
 /// shorter limit, the node could be fenced after every boot.
-const BEGINNING_MS: u64 = 60_000;
+const STARTUP_TIMEOUT_MS: u64 = 60_000;
 
 /// The interval between attempts to open a link.
 const REOPEN_MS: u64 = 2_000;
 
 /// The maximum number of packets read from one socket per loop iteration. This is about two seconds
 /// of traffic from 16 peers.
-const PACKETS_A_TURN: usize = 512;
+const PACKETS_PER_ITERATION: usize = 512;
 
 /// The size of the receive buffer, larger than any valid packet.
 const PACKET_BYTES_MAX: usize = 2_048;
@@ -49,7 +49,7 @@ const PACKET_BYTES_MAX: usize = 2_048;
 pub(super) struct Links {
     links: BTreeMap<LinkId, Link>,
     /// The errors from opening links and resolving names, reported once the thread runs.
-    troubles: Vec<String>,
+    error_messages: Vec<String>,
     unresolved: bool,
 }
 
@@ -57,7 +57,7 @@ struct Link {
     local: SocketAddr,
     socket: Option<UdpSocket>,
     /// The error from the last attempt to open the socket.
-    trouble: Option<String>,
+    error_message: Option<String>,
     tried_at: Monotonic,
 }
 
@@ -75,23 +75,23 @@ impl Links {
         let mut errors = Vec::new();
         for (link, local) in own {
             let opened = conf.nodes.get(&me).map(|node| sockets::open(conf, node, link, local));
-            let (socket, trouble) = match opened {
+            let (socket, error_message) = match opened {
                 Some(Ok(socket)) => (Some(socket), None),
                 Some(Err(error)) => {
-                    let trouble = model::with_causes(&error);
+                    let error_message = model::with_causes(&error);
                     errors.push(error);
-                    (None, Some(trouble))
+                    (None, Some(error_message))
                 }
                 None => (None, None),
             };
-            links.insert(link, Link { local, socket, trouble, tried_at: Monotonic(0) });
+            links.insert(link, Link { local, socket, error_message, tried_at: Monotonic(0) });
         }
         errors.extend(failed);
         if links.values().all(|link| link.socket.is_none()) && !errors.is_empty() {
             return Err(errors.swap_remove(0));
         }
-        let troubles = errors.iter().map(|error| model::with_causes(error)).collect();
-        Ok(Self { links, troubles, unresolved })
+        let error_messages = errors.iter().map(|error| model::with_causes(error)).collect();
+        Ok(Self { links, error_messages, unresolved })
     }
 
     pub(super) fn has_unresolved(&self) -> bool {
@@ -135,25 +135,25 @@ struct Thread<Tell> {
     stuck_grace_ms: u64,
     alive_ms: u64,
     /// The time without progress after which the controller counts as hung.
-    patience_ms: u64,
+    controller_timeout_ms: u64,
     /// The time at which this thread last read the clock.
     seen_at: Monotonic,
     left: bool,
     stop: bool,
-    tell: Tell,
+    notify: Tell,
     effects: Vec<Effect>,
     payload: Vec<u8>,
     buffer: Vec<u8>,
 }
 
 /// Runs the heartbeat loop until the node has left the cluster or the handle is dropped.
-pub(super) fn run(start: Start, inbox: &Inbox, tell: impl FnMut(Notice)) {
-    let real_time = on_time::make_real_time();
-    on_time::lock_memory();
+pub(super) fn run(start: Start, inbox: &Inbox, notify: impl FnMut(Notice)) {
+    let real_time = realtime::make_real_time();
+    realtime::lock_memory();
     let Start { identity, conf, key, host_name, addresses, links, shared, mut woken, ready } =
         start;
-    let Links { links, troubles, unresolved: _ } = links;
-    let default_ms = default_token_ms(real_time, sees_hypervisor());
+    let Links { links, error_messages, unresolved: _ } = links;
+    let default_ms = default_token_ms(real_time, is_virtual_machine());
     let cluster_name = conf.totem.cluster_name.clone().unwrap_or_default();
     let cipher = Cipher::from_conf(conf.totem.crypto_cipher.as_deref());
     let keyring = Keyring::new(&cluster_name, cipher, key);
@@ -179,23 +179,23 @@ pub(super) fn run(start: Start, inbox: &Inbox, tell: impl FnMut(Notice)) {
         stuck: false,
         stuck_grace_ms: 0,
         alive_ms: now.0,
-        patience_ms: BEGINNING_MS,
+        controller_timeout_ms: STARTUP_TIMEOUT_MS,
         seen_at: now,
         left: false,
         stop: false,
-        tell,
+        notify,
         effects: Vec::new(),
         payload: Vec::new(),
         buffer: vec![0; PACKET_BYTES_MAX],
     };
     thread.publish(now);
     ready.send(()).ok();
-    for trouble in troubles {
-        (thread.tell)(Notice::Trouble(trouble));
+    for error_message in error_messages {
+        (thread.notify)(Notice::LocalProblem(error_message));
     }
     // Start the controller's timeout now, so that name resolution does not count against it.
     thread.shared.alive_ms.fetch_max(now.0, Ordering::Relaxed);
-    thread.happen(Event::Tick { late_ms: 0 });
+    thread.handle_event(Event::Tick { late_ms: 0 });
     while !thread.left && !thread.stop {
         // Compute the deadline from the last event, so that any pause since then shows up as
         // lateness.
@@ -205,13 +205,13 @@ pub(super) fn run(start: Start, inbox: &Inbox, tell: impl FnMut(Notice)) {
         let late_ms = thread.seen_at.since(due);
         // Report the lateness before any other event, or the state machine would declare its peers
         // lost.
-        thread.happen(Event::Tick { late_ms });
+        thread.handle_event(Event::Tick { late_ms });
         thread.refresh_neighbors();
         thread.watch_controller();
-        thread.listen();
+        thread.receive_packets();
         let mut drained = [0; 64];
         while woken.read(&mut drained).is_ok_and(|count| count > 0) {}
-        thread.obey(inbox);
+        thread.process_commands(inbox);
         thread.reopen();
     }
 }
@@ -234,12 +234,12 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
         ppoll(&mut fds, Some(TimeSpec::from_duration(left)), None).ok();
     }
 
-    fn happen(&mut self, event: Event) {
+    fn handle_event(&mut self, event: Event) {
         let now = self.now();
         // The host can be paused at any moment, not only while this thread sleeps.
         let late_ms = now.since(self.seen_at);
         self.seen_at = now;
-        let late_ms = if late_ms >= STANDSTILL_MS { late_ms } else { 0 };
+        let late_ms = if late_ms >= PAUSE_THRESHOLD_MS { late_ms } else { 0 };
         let (late_ms, event) = match event {
             Event::Tick { late_ms: overslept_ms } => (late_ms + overslept_ms, None),
             other => (late_ms, Some(other)),
@@ -279,7 +279,7 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
             };
             // Publish first, so that the receiver of the notice sees an up-to-date status.
             self.publish(now);
-            (self.tell)(notice);
+            (self.notify)(notice);
         }
         if changed {
             self.publish(now);
@@ -293,8 +293,8 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
             published.at_ms = now.0;
             published.status = self.group.status(now);
             published.status.real_time = self.real_time;
-            let troubles = self.links.values().filter_map(|link| link.trouble.clone());
-            published.status.warnings.extend(troubles);
+            let error_messages = self.links.values().filter_map(|link| link.error_message.clone());
+            published.status.warnings.extend(error_messages);
             published.addresses.clone_from(&self.addresses);
         }
     }
@@ -326,10 +326,10 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
     }
 
     /// Receives and processes the pending packets on all links.
-    fn listen(&mut self) {
+    fn receive_packets(&mut self) {
         let links: Vec<LinkId> = self.links.keys().copied().collect();
         for link in links {
-            for _ in 0..PACKETS_A_TURN {
+            for _ in 0..PACKETS_PER_ITERATION {
                 let mut buffer = std::mem::take(&mut self.buffer);
                 buffer.resize(PACKET_BYTES_MAX, 0);
                 let socket = self.links.get(&link).and_then(|link| link.socket.as_ref());
@@ -349,7 +349,7 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
                 };
                 self.buffer = buffer;
                 if let Some(event) = event {
-                    self.happen(event);
+                    self.handle_event(event);
                 }
             }
         }
@@ -362,11 +362,11 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
         match self.opener.open(packet) {
             Ok(opened) => {
                 let heartbeat = Heartbeat::decode(opened.payload).ok()?;
-                let honest = (opened.sender, opened.life, opened.link)
+                let honest = (opened.sender, opened.incarnation, opened.link)
                     == (heartbeat.from, heartbeat.incarnation, link);
-                honest.then(|| Event::Heard { link, heartbeat: Box::new(heartbeat) })
+                honest.then(|| Event::HeartbeatReceived { link, heartbeat: Box::new(heartbeat) })
             }
-            Err(Refused::Foreign | Refused::Repeated) => None,
+            Err(Refused::Foreign | Refused::Replayed) => None,
             Err(Refused::Unreadable { claims, why }) => {
                 // Another cluster may use the same node IDs, so check the source address too.
                 let known = self.addresses.get(&claims).into_iter().flat_map(BTreeMap::values);
@@ -387,36 +387,38 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
             self.alive_ms = alive_ms;
             // The controller may have run last just before a pause of the whole host.
             self.stuck_grace_ms = self.seen_at.0.saturating_sub(alive_ms);
-            self.patience_ms = STUCK_MS;
+            self.controller_timeout_ms = STUCK_MS;
         }
         let silent_ms = self.seen_at.0.saturating_sub(alive_ms);
-        let stuck = silent_ms > self.patience_ms + self.stuck_grace_ms;
+        let stuck = silent_ms > self.controller_timeout_ms + self.stuck_grace_ms;
         if stuck != self.stuck {
             self.stuck = stuck;
             if stuck {
-                (self.tell)(Notice::Trouble(format!(
+                (self.notify)(Notice::LocalProblem(format!(
                     "the controller has hung for {silent_ms} ms: heartbeats stop until it goes on"
                 )));
             }
-            self.happen(Event::Stuck(stuck));
+            self.handle_event(Event::Stuck(stuck));
         }
     }
 
-    fn obey(&mut self, inbox: &Inbox) {
+    fn process_commands(&mut self, inbox: &Inbox) {
         loop {
             match inbox.try_recv() {
                 Ok(Command::Reload(conf, addresses, key)) => self.reload(*conf, addresses, key),
                 Ok(Command::Resolved(number, addresses)) => {
                     if number == self.shared.configuration.load(Ordering::Acquire) {
-                        self.move_to(addresses);
+                        self.set_addresses(addresses);
                     }
                 }
-                Ok(Command::Leave) => self.happen(Event::LeaveRequested),
-                Ok(Command::WaitForAllSatisfied) => self.happen(Event::WaitForAllSatisfied),
-                Ok(Command::HoldsTieBreaker(holds)) => self.happen(Event::HoldsTieBreaker(holds)),
-                Ok(Command::ExpectedVotes(votes)) => self.happen(Event::ExpectedVotes(votes)),
+                Ok(Command::Leave) => self.handle_event(Event::LeaveRequested),
+                Ok(Command::WaitForAllSatisfied) => self.handle_event(Event::WaitForAllSatisfied),
+                Ok(Command::HoldsTieBreaker(holds)) => {
+                    self.handle_event(Event::HoldsTieBreaker(holds))
+                }
+                Ok(Command::ExpectedVotes(votes)) => self.handle_event(Event::ExpectedVotes(votes)),
                 Ok(Command::ServesWithoutQuorum(serves)) => {
-                    self.happen(Event::ServesWithoutQuorum(serves));
+                    self.handle_event(Event::ServesWithoutQuorum(serves));
                 }
                 Ok(Command::DropPreviousKey) => {
                     self.keyring.drop_previous();
@@ -437,18 +439,18 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
             self.sealer.rekey(&self.keyring);
             self.opener.set_keyring(self.keyring.clone());
         }
-        let default_ms = default_token_ms(self.real_time, sees_hypervisor());
+        let default_ms = default_token_ms(self.real_time, is_virtual_machine());
         let me = self.identity.node;
         let group_conf = GroupConf::new(&conf, default_ms, me, &self.host_name);
         if conf.nodes.contains_key(&self.identity.node) {
             self.conf = conf;
         }
-        self.move_to(addresses);
-        self.happen(Event::ConfChanged(Box::new(group_conf)));
+        self.set_addresses(addresses);
+        self.handle_event(Event::ConfChanged(Box::new(group_conf)));
     }
 
     /// Applies new addresses. Local links whose address changed are closed, to be reopened later.
-    fn move_to(&mut self, mut addresses: Addresses) {
+    fn set_addresses(&mut self, mut addresses: Addresses) {
         let me = self.identity.node;
         if let (false, Some(own)) = (addresses.contains_key(&me), self.addresses.remove(&me)) {
             addresses.insert(me, own);
@@ -457,7 +459,8 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
         let own = self.addresses.get(&me).cloned().unwrap_or_default();
         self.links.retain(|link, state| own.get(link) == Some(&state.local));
         for (link, local) in own {
-            let fresh = || Link { local, socket: None, trouble: None, tried_at: Monotonic(0) };
+            let fresh =
+                || Link { local, socket: None, error_message: None, tried_at: Monotonic(0) };
             self.links.entry(link).or_insert_with(fresh);
         }
     }
@@ -473,13 +476,13 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
             state.tried_at = now;
             let Some(node) = self.conf.nodes.get(&self.identity.node) else { continue };
             match sockets::open(&self.conf, node, *link, state.local) {
-                Ok(socket) => (state.socket, state.trouble) = (Some(socket), None),
+                Ok(socket) => (state.socket, state.error_message) = (Some(socket), None),
                 Err(error) => {
-                    let trouble = model::with_causes(&error);
+                    let error_message = model::with_causes(&error);
                     if first {
-                        (self.tell)(Notice::Trouble(trouble.clone()));
+                        (self.notify)(Notice::LocalProblem(error_message.clone()));
                     }
-                    state.trouble = Some(trouble);
+                    state.error_message = Some(error_message);
                 }
             }
         }

@@ -16,8 +16,8 @@ use super::event::{Config, Effect, Event, Leadership, Licence, Rejection, Reques
 use super::lineage;
 use super::memory::MemoryLog;
 use super::peers::Replica;
-use super::record::{Ancestor, Base, Context, OwnState, Voters};
-use super::recovery::Attempt;
+use super::record::{Ancestor, Base, Context, InternalState, Voters};
+use super::recovery::RecoveryAttempt;
 
 /// The length of one raft tick in milliseconds.
 pub const TICK_MS: u64 = 20;
@@ -46,7 +46,7 @@ const ROUNDS_MAX: usize = 16;
 
 /// This node's role in the replicated log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Standing {
+pub enum LogRole {
     /// The node has no log. It waits for the whole nodelist to create one, or for an existing
     /// cluster to admit it.
     Empty,
@@ -64,12 +64,12 @@ pub enum Standing {
 
 /// The reason that this node cannot commit entries, shown in the cluster status.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Obstacle {
+pub enum CommitBlocker {
     /// The log has not been created yet, because the nodes in `waiting_for` are absent or not
     /// empty.
-    Unborn { waiting_for: BTreeSet<NodeId> },
+    NotCreated { waiting_for: BTreeSet<NodeId> },
     /// This node waits for a leader to admit it.
-    NotTakenIn,
+    NotAdmitted,
     /// Fewer than a majority of the voters are present with their copy of the log.
     VotersMissing { voters: usize, missing: BTreeSet<NodeId> },
     /// An election is in progress.
@@ -116,11 +116,11 @@ pub(super) struct Handover {
 
 /// The internal state captured when a snapshot is requested from the caller.
 #[derive(Clone, Debug)]
-pub(super) struct Mark {
+pub(super) struct SnapshotPoint {
     /// The index of the last entry delivered to the caller.
-    pub(super) told: u64,
+    pub(super) delivered_index: u64,
     pub(super) applied: u64,
-    pub(super) own: OwnState,
+    pub(super) own: InternalState,
     pub(super) voters: Voters,
 }
 
@@ -139,9 +139,9 @@ pub struct Consensus {
     /// it.
     last_term: Term,
 
-    pub(super) own: OwnState,
+    pub(super) own: InternalState,
     pub(super) applied: u64,
-    pub(super) told: u64,
+    pub(super) delivered_index: u64,
     pub(super) store: u64,
     pub(super) stores_made: u64,
     pub(super) blank: bool,
@@ -153,7 +153,7 @@ pub struct Consensus {
     pub(super) peers: BTreeMap<NodeId, Replica>,
     pub(super) condemned: BTreeSet<NodeId>,
     pub(super) version: (u64, u64),
-    pub(super) wish: BTreeSet<NodeId>,
+    pub(super) desired_nodes: BTreeSet<NodeId>,
 
     pub(super) seq: u64,
     pub(super) in_flight: VecDeque<InFlight>,
@@ -164,14 +164,14 @@ pub struct Consensus {
     pub(super) responded_while_busy: Monotonic,
     /// A `MsgTimeoutNow` that is deferred until pending writes finish. Otherwise a sole voter could
     /// become leader with entries that are not on disk.
-    pub(super) urged: Option<eraftpb::Message>,
+    pub(super) deferred_timeout_now: Option<eraftpb::Message>,
     /// The recipients of raft messages that could not be sent, each with `true` if the message was
     /// a snapshot.
     pub(super) undelivered: Vec<(NodeId, bool)>,
     pub(super) snapshots_sent: BTreeMap<NodeId, Monotonic>,
     /// The time of the last raft message from each peer.
     pub(super) heard: BTreeMap<NodeId, Monotonic>,
-    pub(super) mark: Option<Mark>,
+    pub(super) snapshot_point: Option<SnapshotPoint>,
 
     pub(super) proposals: BTreeSet<RequestId>,
     pub(super) changes: BTreeSet<RequestId>,
@@ -183,7 +183,7 @@ pub struct Consensus {
     pub(super) unconfirmed: bool,
 
     /// The running attempt to continue without permanently lost voters, if any.
-    pub(super) recovery: Option<Attempt>,
+    pub(super) recovery: Option<RecoveryAttempt>,
     pub(super) recoveries: u64,
 
     pub(super) leadership: Leadership,
@@ -200,7 +200,7 @@ pub struct Consensus {
     pub(super) lingering: BTreeMap<NodeId, (u64, Monotonic)>,
     /// The time until which the disk counts as too slow for this node to lead.
     pub(super) slow_until: Monotonic,
-    pub(super) slow_told: bool,
+    pub(super) slow_disk_reported: bool,
 }
 
 impl std::fmt::Debug for Consensus {
@@ -226,7 +226,7 @@ impl Consensus {
         now: Monotonic,
         out: &mut Vec<Effect>,
     ) -> Self {
-        let wish = config.nodelist.clone();
+        let desired_nodes = config.nodelist.clone();
         let mut core = Self {
             logger: super::logging::logger(),
             raw: None,
@@ -234,9 +234,9 @@ impl Consensus {
             stopped: None,
             last_voters: Voters::default(),
             last_term: Term::default(),
-            own: OwnState::default(),
+            own: InternalState::default(),
             applied: 0,
-            told: 0,
+            delivered_index: 0,
             store: 0,
             stores_made: 0,
             blank: false,
@@ -247,16 +247,16 @@ impl Consensus {
             peers: BTreeMap::new(),
             condemned: BTreeSet::new(),
             version: (0, 0),
-            wish,
+            desired_nodes,
             seq: 0,
             in_flight: VecDeque::new(),
             disk_busy_until: Monotonic(0),
             responded_while_busy: Monotonic(0),
-            urged: None,
+            deferred_timeout_now: None,
             undelivered: Vec::new(),
             snapshots_sent: BTreeMap::new(),
             heard: BTreeMap::new(),
-            mark: None,
+            snapshot_point: None,
             proposals: BTreeSet::new(),
             changes: BTreeSet::new(),
             handovers: Vec::new(),
@@ -273,14 +273,14 @@ impl Consensus {
             marker_proposed: 0,
             lingering: BTreeMap::new(),
             slow_until: Monotonic(0),
-            slow_told: false,
+            slow_disk_reported: false,
             config,
         };
-        core.guarded(out, |core, out| {
+        core.catch_panic(out, |core, out| {
             match state {
                 Some(base) => core.resume(base, out),
                 None if core.config.marked && core.is_listed() => {
-                    core.be_born(BTreeMap::new(), out);
+                    core.create_log(BTreeMap::new(), out);
                 }
                 None => {}
             }
@@ -298,7 +298,7 @@ impl Consensus {
             return;
         }
         self.applied = snapshot.index;
-        self.told = snapshot.index;
+        self.delivered_index = snapshot.index;
         if !snapshot.data.is_empty() {
             out.push(Effect::Restore { index: snapshot.index, data: snapshot.data });
         }
@@ -320,7 +320,7 @@ impl Consensus {
             return;
         }
         self.note_lateness();
-        self.guarded(out, |core, out| {
+        self.catch_panic(out, |core, out| {
             core.dispatch(event, out);
             core.advance(out);
         });
@@ -340,7 +340,11 @@ impl Consensus {
     ///
     /// A panic in raft stops this node's participation in the log but not the node daemon.
     /// Otherwise one bad message could crash each new leader in turn.
-    fn guarded(&mut self, out: &mut Vec<Effect>, step: impl FnOnce(&mut Self, &mut Vec<Effect>)) {
+    fn catch_panic(
+        &mut self,
+        out: &mut Vec<Effect>,
+        step: impl FnOnce(&mut Self, &mut Vec<Effect>),
+    ) {
         let before = out.len();
         let outcome = catch_unwind(AssertUnwindSafe(|| step(self, out)));
         if let Err(panic) = outcome {
@@ -365,11 +369,11 @@ impl Consensus {
             Event::Propose { id, data } => self.propose(id, data, out),
             Event::View(view) => self.change_view(view, out),
             Event::Token(token_ms) => self.config.token_ms = token_ms,
-            Event::Wish(nodes) => {
+            Event::DesiredNodes(nodes) => {
                 if self.own.lineage.is_empty() {
                     self.config.nodelist = nodes.clone();
                 }
-                self.wish = nodes;
+                self.desired_nodes = nodes;
             }
             Event::Change { id, changes } => self.change_voters(id, &changes, out),
             Event::TransferLeadership { id, to } => self.transfer(id, to, out),
@@ -383,7 +387,7 @@ impl Consensus {
             }
             Event::Snapshot { index, data } => self.take_snapshot(index, data, out),
             Event::Confirm { id } => self.confirm(Some(id), out),
-            Event::PersistDone { seq, took_ms } => self.persisted(seq, took_ms, out),
+            Event::PersistDone { seq, took_ms } => self.on_persisted(seq, took_ms, out),
             Event::PersistFailed { seq, error } => {
                 tracing::debug!(seq, "a batch is not on disk");
                 self.urge_successor(out);
@@ -405,7 +409,7 @@ impl Consensus {
             if self.stopped.is_some() {
                 return;
             }
-            self.tell_leadership(out);
+            self.report_leadership(out);
             self.note_candidacy();
             let again = self.elect() || self.adjust_voters(out) || self.deliver_failures();
             if !again {
@@ -413,7 +417,7 @@ impl Consensus {
             }
         }
         self.pump(out);
-        self.tell_leadership(out);
+        self.report_leadership(out);
         self.ask_for_snapshot(out);
     }
 
@@ -424,8 +428,8 @@ impl Consensus {
         self.tick_seen = self.now;
         let due = self.now.since(self.ticked) / TICK_MS;
         self.ticked = if due > CATCH_UP_TICKS { self.now } else { self.ticked + due * TICK_MS };
-        let may_lead = self.quorum_is_here();
-        self.be_patient_with_peers();
+        let may_lead = self.has_voter_quorum();
+        self.mark_recent_peers_active();
         for _ in 0..due.min(CATCH_UP_TICKS) {
             let Some(raw) = &mut self.raw else { break };
             // A follower's election timeout is only a fallback. Do not advance it while this node
@@ -519,15 +523,15 @@ impl Consensus {
 
     /// Stops participating in the log. This node no longer votes or acknowledges entries.
     pub(super) fn stop(&mut self, reason: String, out: &mut Vec<Effect>) {
-        self.void_recovery(&reason, out);
+        self.abort_recovery(&reason, out);
         self.last_voters = self.voters_now();
         self.last_term = self.authority().1;
         self.raw = None;
         self.replacing = None;
         self.in_flight.clear();
-        self.urged = None;
+        self.deferred_timeout_now = None;
         self.stopped = Some(reason.clone());
-        self.tell_leadership(out);
+        self.report_leadership(out);
         out.push(Effect::Stopped { reason });
     }
 
@@ -584,41 +588,41 @@ impl Consensus {
     }
 
     /// Returns this node's role in the replicated log.
-    pub fn standing(&self) -> Standing {
+    pub fn standing(&self) -> LogRole {
         let me = self.config.node;
         if self.stopped.is_some() {
-            Standing::Stopped
+            LogRole::Stopped
         } else if self.own.lineage.is_empty() {
-            Standing::Empty
+            LogRole::Empty
         } else if self.blank {
-            Standing::Blank
+            LogRole::Blank
         } else if self.voters().contains(&me) {
-            Standing::Voter
+            LogRole::Voter
         } else if self.learners().contains(&me) {
-            Standing::Learner
+            LogRole::Learner
         } else {
-            Standing::Outsider
+            LogRole::Outsider
         }
     }
 
     /// Returns the reason that no entry can be committed now, if there is one.
-    pub fn obstacle(&self) -> Option<Obstacle> {
+    pub fn obstacle(&self) -> Option<CommitBlocker> {
         if let Some(reason) = &self.stopped {
-            return Some(Obstacle::Stopped { reason: reason.clone() });
+            return Some(CommitBlocker::Stopped { reason: reason.clone() });
         }
         if self.own.lineage.is_empty() {
-            return Some(Obstacle::Unborn { waiting_for: self.birth_waits_for() });
+            return Some(CommitBlocker::NotCreated { waiting_for: self.nodes_blocking_creation() });
         }
         if self.blank {
-            return Some(Obstacle::NotTakenIn);
+            return Some(CommitBlocker::NotAdmitted);
         }
         let voters = self.voters();
         let missing: BTreeSet<NodeId> =
             voters.iter().copied().filter(|id| !self.can_vote(*id)).collect();
-        if !missing.is_empty() && !self.quorum_is_here() {
-            return Some(Obstacle::VotersMissing { voters: voters.len(), missing });
+        if !missing.is_empty() && !self.has_voter_quorum() {
+            return Some(CommitBlocker::VotersMissing { voters: voters.len(), missing });
         }
-        self.known_leader().is_none().then_some(Obstacle::NoLeader)
+        self.known_leader().is_none().then_some(CommitBlocker::NoLeader)
     }
 
     /// Returns `true` if this node is the leader but has had no tick for half a token timeout, so
@@ -664,7 +668,7 @@ impl Consensus {
         self.config.nodelist.contains(&self.config.node)
     }
 
-    pub(super) fn is_here(&self, node: NodeId) -> bool {
+    pub(super) fn is_present(&self, node: NodeId) -> bool {
         node == self.config.node || self.view.members.contains_key(&node)
     }
 
@@ -684,10 +688,10 @@ impl Consensus {
         let token_ms = self.config.token_ms.clamp(1_000, 60_000);
         let election = usize::try_from(token_ms / TICK_MS).unwrap_or(50);
         // The timeout can be long, because the membership view reports a lost or hung leader first.
-        let patience = usize::try_from(STUCK_MS / TICK_MS).unwrap_or(election);
+        let stuck_ticks = usize::try_from(STUCK_MS / TICK_MS).unwrap_or(election);
         // Use a fixed timeout per node instead of a random one, to stay deterministic.
         let own =
-            election.max(patience) + 3 * usize::try_from(self.config.node.0 % 16).unwrap_or(0);
+            election.max(stuck_ticks) + 3 * usize::try_from(self.config.node.0 % 16).unwrap_or(0);
         raft::Config {
             id: u64::from(self.config.node.0),
             election_tick: election,
@@ -732,7 +736,7 @@ fn request_of(event: &Event) -> Option<RequestId> {
         | Event::Tick
         | Event::View(_)
         | Event::Token(_)
-        | Event::Wish(_)
+        | Event::DesiredNodes(_)
         | Event::Condemned { .. }
         | Event::Version { .. }
         | Event::Snapshot { .. }

@@ -3,13 +3,13 @@
 use prost::Message as _;
 use raft::eraftpb;
 
-use super::record::{Hard, LogEntry, OwnState, Voters};
+use super::record::{Hard, InternalState, LogEntry, Voters};
 
 /// The `data` of a raft snapshot: the log's internal state and the caller's bytes.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub(super) struct SnapshotBody {
     #[prost(message, optional, tag = "1")]
-    pub(super) own: Option<OwnState>,
+    pub(super) own: Option<InternalState>,
     #[prost(bytes = "vec", tag = "2")]
     pub(super) data: Vec<u8>,
 }
@@ -79,6 +79,6 @@ pub(super) fn conf_change(entry: &eraftpb::Entry) -> Option<eraftpb::ConfChangeV
 }
 
 /// Encodes the `data` of a raft snapshot.
-pub(super) fn snapshot_body(own: &OwnState, data: &[u8]) -> Vec<u8> {
+pub(super) fn snapshot_body(own: &InternalState, data: &[u8]) -> Vec<u8> {
     SnapshotBody { own: Some(own.clone()), data: data.to_vec() }.encode_to_vec()
 }

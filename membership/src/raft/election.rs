@@ -19,7 +19,7 @@ use super::event::{Effect, Leadership, Rejection, RequestId};
 const RANK_MS: u64 = 20;
 /// The time to wait for an existing leader before campaigning, in milliseconds. It is longer than
 /// the leader's heartbeat interval.
-const HEARSAY_MS: u64 = 150;
+const LEADER_DISCOVERY_MS: u64 = 150;
 /// The interval between pre-vote attempts, in milliseconds. A peer rejects pre-votes until it also
 /// detects the loss of the leader.
 const RETRY_MS: u64 = 20;
@@ -27,23 +27,23 @@ const RETRY_MS: u64 = 20;
 /// each attempt.
 const VOTE_MS: u64 = 200;
 /// The maximum number of times that `VOTE_MS` is doubled.
-const DOUBLED_MAX: u32 = 4;
+const BACKOFF_DOUBLINGS_MAX: u32 = 4;
 /// The time for which a silent follower still counts as active, in milliseconds.
 ///
 /// It is shorter than [`STUCK_MS`], so that a leader without a quorum steps down before its
 /// followers elect another.
 const FOLLOWER_SILENCE_MS: u64 = STUCK_MS / 2;
 /// The minimum disk throughput expected of a leader: 5 MB/s, as on an old hard disk.
-const DISK_BYTES_A_MS: usize = 5_000;
+const DISK_BYTES_PER_MS: usize = 5_000;
 /// The number of copies of a large CIB that a node writes to disk.
-const WRITTEN_TIMES: usize = 4;
+const COPIES_WRITTEN: usize = 4;
 /// The time for which a disk counts as slow after a slow write, in milliseconds.
 const SLOW_MS: u64 = 10_000;
 
 impl Consensus {
     /// Returns `true` if the view is quorate and contains a majority of the voters with their copy
     /// of the log.
-    pub(super) fn quorum_is_here(&self) -> bool {
+    pub(super) fn has_voter_quorum(&self) -> bool {
         let Some(raw) = &self.raw else { return false };
         let conf = raw.raft.prs().conf().to_conf_state();
         let here =
@@ -58,7 +58,7 @@ impl Consensus {
     /// Clears the known leader if it has left the view or the view has no quorum. Otherwise raft's
     /// leader lease would reject votes until it expires.
     pub(super) fn forget_lost_leader(&mut self) {
-        let lost = self.known_leader().filter(|leader| !self.is_here(*leader));
+        let lost = self.known_leader().filter(|leader| !self.is_present(*leader));
         if lost.is_some() || !self.view.quorate {
             self.forget_leader();
         }
@@ -79,7 +79,7 @@ impl Consensus {
     /// Starts a campaign if one is due, or steps down if this node may not lead. Returns `true` if
     /// raft's state changed.
     pub(super) fn elect(&mut self) -> bool {
-        let may_lead = self.quorum_is_here();
+        let may_lead = self.has_voter_quorum();
         let Some(raw) = &self.raw else {
             self.campaign_at = None;
             return false;
@@ -103,7 +103,8 @@ impl Consensus {
             return false;
         }
         let Some(at) = self.campaign_at else {
-            let wait = if self.leader_lost || self.is_sole_voter() { 0 } else { HEARSAY_MS };
+            let wait =
+                if self.leader_lost || self.is_sole_voter() { 0 } else { LEADER_DISCOVERY_MS };
             self.campaign_at = Some(self.now + wait + self.election_delay());
             return self.campaign_now();
         };
@@ -120,7 +121,7 @@ impl Consensus {
         }
         let me = self.config.node;
         let ahead =
-            self.voters().into_iter().filter(|node| *node < me && self.is_here(*node)).count();
+            self.voters().into_iter().filter(|node| *node < me && self.is_present(*node)).count();
         // With a slow disk, wait long enough for a faster node to win, but still campaign in case
         // there is none.
         let slow = if self.now < self.slow_until { self.disk_limit_ms() } else { 0 };
@@ -146,7 +147,7 @@ impl Consensus {
         // Voters must write a real vote to disk. Retrying too soon would restart the election
         // forever.
         let wait = if raw.raft.state == StateRole::Candidate {
-            VOTE_MS << self.attempts.min(DOUBLED_MAX)
+            VOTE_MS << self.attempts.min(BACKOFF_DOUBLINGS_MAX)
         } else {
             RETRY_MS
         };
@@ -177,7 +178,8 @@ impl Consensus {
         let voters = self.voters_now();
         let everybody: BTreeSet<u64> =
             voters.voters.iter().chain(&voters.outgoing).copied().collect();
-        let here = |id: &&u64| super::consensus::node_id(**id).is_some_and(|id| self.is_here(id));
+        let here =
+            |id: &&u64| super::consensus::node_id(**id).is_some_and(|id| self.is_present(id));
         raw.raft.state == StateRole::Candidate
             && rejected > 0
             && granted + rejected >= everybody.iter().filter(here).count()
@@ -194,7 +196,7 @@ impl Consensus {
         }
         let Some(raw) = &self.raw else { return };
         if raw.raft.state == StateRole::Candidate {
-            let patience = self.now + (VOTE_MS << self.attempts.min(DOUBLED_MAX));
+            let patience = self.now + (VOTE_MS << self.attempts.min(BACKOFF_DOUBLINGS_MAX));
             if self.campaign_at.is_some_and(|at| at < patience) && !self.candidate {
                 self.campaign_at = Some(patience + self.election_delay());
             }
@@ -203,7 +205,7 @@ impl Consensus {
             if self.candidate && raw.raft.leader_id == 0 {
                 // The election was lost. Increase the offset between the candidates with each
                 // attempt to avoid another split vote.
-                let apart = u64::from(self.attempts.clamp(1, 1 << DOUBLED_MAX));
+                let apart = u64::from(self.attempts.clamp(1, 1 << BACKOFF_DOUBLINGS_MAX));
                 self.campaign_at = Some(self.now + RETRY_MS + self.election_delay() * apart);
             }
             self.candidate = false;
@@ -212,11 +214,11 @@ impl Consensus {
 
     /// Emits `Effect::Leadership` if the leadership has changed, and resolves the requests that
     /// depended on it.
-    pub(super) fn tell_leadership(&mut self, out: &mut Vec<Effect>) {
+    pub(super) fn report_leadership(&mut self, out: &mut Vec<Effect>) {
         let (generation, term) = self.authority();
         let is_leader = self.raw.as_ref().is_some_and(|raw| raw.raft.state == StateRole::Leader);
         let has_applied = self.raw.as_ref().is_some_and(|raw| raw.raft.apply_to_current_term());
-        let may_lead = is_leader && self.quorum_is_here();
+        let may_lead = is_leader && self.has_voter_quorum();
         let leadership = Leadership {
             leader: self.known_leader(),
             term,
@@ -274,7 +276,7 @@ impl Consensus {
         let me = self.config.node;
         let usable = |node: &NodeId| {
             *node != me
-                && self.is_here(*node)
+                && self.is_present(*node)
                 && self.peers.get(node).is_some_and(super::peers::Replica::is_usable)
         };
         let matched =
@@ -305,7 +307,7 @@ impl Consensus {
     /// A large CIB is written four times: as an entry, a snapshot, the CIB file and a scheduler
     /// input.
     pub(super) fn note_large_write(&mut self, bytes: usize) {
-        let ms = (WRITTEN_TIMES * bytes / DISK_BYTES_A_MS) as u64;
+        let ms = (COPIES_WRITTEN * bytes / DISK_BYTES_PER_MS) as u64;
         self.disk_busy_until = self.disk_busy_until.max(self.now) + ms;
     }
 
@@ -313,7 +315,7 @@ impl Consensus {
     ///
     /// Raft expects a response within each token timeout, but a follower with a busy disk responds
     /// less often. The membership view decides which nodes are lost.
-    pub(super) fn be_patient_with_peers(&mut self) {
+    pub(super) fn mark_recent_peers_active(&mut self) {
         let now = self.now;
         let Some(raw) = &mut self.raw else { return };
         for (node, heard) in &self.heard {
@@ -349,11 +351,11 @@ impl Consensus {
     }
 
     /// Checks the duration of a completed write, because a node with a slow disk should not lead.
-    pub(super) fn judge_disk(&mut self, took_ms: u64, out: &mut Vec<Effect>) {
+    pub(super) fn check_write_duration(&mut self, took_ms: u64, out: &mut Vec<Effect>) {
         if took_ms > self.disk_limit_ms() && self.now >= self.disk_busy_until {
-            self.disk_is_slow(took_ms, out);
+            self.handle_slow_disk(took_ms, out);
         } else {
-            self.slow_told = false;
+            self.slow_disk_reported = false;
         }
     }
 
@@ -361,7 +363,7 @@ impl Consensus {
         let Some(oldest) = self.in_flight.front() else { return };
         let waited = self.now.since(oldest.since);
         if waited > self.disk_limit_ms() && self.now >= self.disk_busy_until {
-            self.disk_is_slow(waited, out);
+            self.handle_slow_disk(waited, out);
         }
     }
 
@@ -378,12 +380,12 @@ impl Consensus {
     }
 
     /// Warns about a slow disk, and transfers leadership if another voter is faster.
-    fn disk_is_slow(&mut self, waited: u64, out: &mut Vec<Effect>) {
+    fn handle_slow_disk(&mut self, waited: u64, out: &mut Vec<Effect>) {
         self.slow_until = self.now + SLOW_MS;
         let successor =
             if self.leadership.is_leader { self.successor_with_a_faster_disk() } else { None };
-        if !self.slow_told {
-            self.slow_told = true;
+        if !self.slow_disk_reported {
+            self.slow_disk_reported = true;
             let then = match successor {
                 Some(successor) => format!("node {successor} is asked to lead instead"),
                 None => "writes wait for it".to_owned(),

@@ -95,7 +95,7 @@ pub enum Event {
     /// The leader adds each listed node that is present as a learner, and promotes it once it has
     /// caught up. If there are more than two voters, the leader also removes voters that are
     /// neither present nor listed.
-    Wish(BTreeSet<NodeId>),
+    DesiredNodes(BTreeSet<NodeId>),
     /// Change the voters or learners. The response is `Done` or `Rejected`.
     Change { id: RequestId, changes: Vec<VoterChange> },
     /// Transfer leadership to a voter. The response is `Done` once this node is no longer the
@@ -248,5 +248,5 @@ pub enum ResetReason {
     /// the fork, then the lower node ID.
     Diverged,
     /// The log's creation did not complete on all nodes. The store holds no data.
-    Stillborn,
+    CreationIncomplete,
 }

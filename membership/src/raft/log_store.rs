@@ -98,7 +98,7 @@ pub enum AppendError {
     #[error(
         "the log `{path}` could not be written earlier: restart this node to read back what is on disk"
     )]
-    Doubtful { path: PathBuf },
+    EarlierWriteFailed { path: PathBuf },
     /// The first batch does not contain a `Base` record.
     #[error("the log in `{path}` cannot begin with a change of something that is not there")]
     NoBase {
@@ -235,7 +235,7 @@ impl LogStore {
     pub fn append(&mut self, records: &[Record], sync: bool) -> Result<Written, AppendError> {
         if self.has_failed {
             let path = self.segment.as_ref().map_or(self.dir.clone(), |s| s.path.clone());
-            return Err(AppendError::Doubtful { path });
+            return Err(AppendError::EarlierWriteFailed { path });
         }
         let written = self.restore().and_then(|()| self.write(records, sync));
         self.has_failed = written.is_err();
@@ -256,7 +256,7 @@ impl LogStore {
             Ok(file)
         });
         segment.file =
-            written.map_err(|source| refused("write again", segment.path.clone(), source))?;
+            written.map_err(|source| append_error("write again", segment.path.clone(), source))?;
         (segment.synced, segment.reserved) = (segment.end, segment.end);
         // Locking fails if only the log file was deleted, because this process still holds the old
         // lock.
@@ -264,7 +264,7 @@ impl LogStore {
             self._lock = lock;
         }
         files::sync_directory(dir)
-            .map_err(|source| refused("sync the directory", dir.clone(), source))?;
+            .map_err(|source| append_error("sync the directory", dir.clone(), source))?;
         self.restores += 1;
         Ok(())
     }
@@ -297,7 +297,7 @@ impl LogStore {
         if let Err(source) = segment.file.write_all_at(&frame, segment.end) {
             // If this fails too, the partial frame is truncated at the next start.
             drop(segment.file.set_len(segment.end));
-            return Err(refused("write to", segment.path.clone(), source));
+            return Err(append_error("write to", segment.path.clone(), source));
         }
         segment.end += len;
         if sync {
@@ -306,7 +306,7 @@ impl LogStore {
                 // the cache so that the next incarnation does not read them.
                 let forget = PosixFadviseAdvice::POSIX_FADV_DONTNEED;
                 posix_fadvise(&segment.file, 0, 0, forget).ok();
-                return Err(refused("sync", segment.path.clone(), source));
+                return Err(append_error("sync", segment.path.clone(), source));
             }
             segment.synced = segment.end;
         }
@@ -328,7 +328,7 @@ impl LogStore {
             Err(source) => {
                 // If this fails, the file is removed at the next start.
                 drop(std::fs::remove_file(&temporary));
-                return Err(refused("write", temporary, source));
+                return Err(append_error("write", temporary, source));
             }
         };
         // The rename has made the new file the newest, so switch to it even if the directory sync
@@ -338,7 +338,7 @@ impl LogStore {
         self.number = number;
         self.segment = Some(Segment { file, path, end, synced: end, reserved: end });
         files::sync_directory(&self.dir)
-            .map_err(|source| refused("sync the directory", self.dir.clone(), source))?;
+            .map_err(|source| append_error("sync the directory", self.dir.clone(), source))?;
         if let Some(old) = old
             && let Err(error) = std::fs::remove_file(&old.path)
         {
@@ -374,13 +374,13 @@ impl LogStore {
                 outcome => outcome,
             })
             .and_then(|()| files::sync_directory(&dir));
-        kept.map_err(|source| refused("keep a copy as", path.clone(), source))?;
+        kept.map_err(|source| append_error("keep a copy as", path.clone(), source))?;
         tracing::info!(path = %path.display(), "this node follows another log now; its own is kept here");
-        self.thin_archive(&dir);
+        self.prune_archive(&dir);
         Ok(())
     }
 
-    fn thin_archive(&self, dir: &Path) {
+    fn prune_archive(&self, dir: &Path) {
         let Ok(entries) = std::fs::read_dir(dir) else { return };
         let mut names: Vec<PathBuf> = entries.flatten().map(|entry| entry.path()).collect();
         names.sort();
@@ -419,7 +419,7 @@ impl Segment {
     }
 }
 
-fn refused(what: &'static str, path: PathBuf, source: io::Error) -> AppendError {
+fn append_error(what: &'static str, path: PathBuf, source: io::Error) -> AppendError {
     match source.kind() {
         io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => AppendError::Full { path },
         _ => AppendError::Io { what, path, source },
@@ -540,7 +540,7 @@ pub fn replay(bytes: &[u8]) -> Result<Replayed, Damage> {
             }
             Ok(None) => break None,
             // The first frame is synced before the file is renamed, so it cannot be torn.
-            Err(what) if at == 0 || is_called_synced(bytes, at) => {
+            Err(what) if at == 0 || was_synced(bytes, at) => {
                 return Err(damaged(at, what.to_owned()));
             }
             Err(_) => {
@@ -584,7 +584,7 @@ fn read_frame(bytes: &[u8], at: usize) -> Result<Option<Frame>, &'static str> {
 }
 
 /// Returns `true` if a later valid frame shows that the offset `bad` had been synced.
-fn is_called_synced(bytes: &[u8], bad: usize) -> bool {
+fn was_synced(bytes: &[u8], bad: usize) -> bool {
     let magic = MAGIC.to_le_bytes();
     let mut at = bad + 1;
     while let Some(found) = bytes

@@ -32,9 +32,9 @@ pub(super) struct MemoryLog {
     snapshot: Snapshot,
     /// The index of the entry that last added each node. An older snapshot may list the node in an
     /// outdated role.
-    taken_in: BTreeMap<u64, u64>,
+    admitted_at: BTreeMap<u64, u64>,
     /// `true` if raft has requested a snapshot that does not exist yet.
-    wanted: AtomicBool,
+    snapshot_requested: AtomicBool,
 }
 
 fn size(entry: &eraftpb::Entry) -> usize {
@@ -57,8 +57,8 @@ impl MemoryLog {
             entries: base.entries.iter().map(convert::entry_from_record).collect(),
             bytes: 0,
             snapshot,
-            taken_in: BTreeMap::new(),
-            wanted: AtomicBool::new(false),
+            admitted_at: BTreeMap::new(),
+            snapshot_requested: AtomicBool::new(false),
         };
         log.hard.commit = log.hard.commit.min(log.last());
         log.count_bytes();
@@ -135,8 +135,8 @@ impl MemoryLog {
     }
 
     /// Returns `true` if raft has requested a snapshot since the last call.
-    pub(super) fn take_wanted(&self) -> bool {
-        self.wanted.swap(false, Ordering::Relaxed)
+    pub(super) fn take_snapshot_request(&self) -> bool {
+        self.snapshot_requested.swap(false, Ordering::Relaxed)
     }
 
     pub(super) fn set_hard(&mut self, hard: eraftpb::HardState) {
@@ -149,8 +149,8 @@ impl MemoryLog {
     }
 
     /// Records that the entry at `index` adds `node` to the log.
-    pub(super) fn take_in(&mut self, node: u64, index: u64) {
-        self.taken_in.insert(node, index);
+    pub(super) fn record_admission(&mut self, node: u64, index: u64) {
+        self.admitted_at.insert(node, index);
     }
 
     /// Appends entries, replacing any existing entries at or after the first new index.
@@ -267,9 +267,9 @@ impl Storage for MemoryLog {
         // The receiver would reject a snapshot from before it was added.
         let voters = self.snapshot_voters();
         let knows = voters.voters.contains(&to) || voters.learners.contains(&to);
-        let least = self.taken_in.get(&to).copied().unwrap_or(1).max(request_index);
+        let least = self.admitted_at.get(&to).copied().unwrap_or(1).max(request_index);
         if self.snapshot.index < least || !knows {
-            self.wanted.store(true, Ordering::Relaxed);
+            self.snapshot_requested.store(true, Ordering::Relaxed);
             return Err(raft::Error::Store(StorageError::SnapshotTemporarilyUnavailable));
         }
         let own = self.snapshot.own.clone().unwrap_or_default();

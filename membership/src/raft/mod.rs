@@ -32,7 +32,7 @@ mod voters;
 #[cfg(test)]
 mod tests;
 
-pub use consensus::{Consensus, ENTRY_BYTES_MAX, Obstacle, Standing, TICK_MS};
+pub use consensus::{CommitBlocker, Consensus, ENTRY_BYTES_MAX, LogRole, TICK_MS};
 
 pub use event::{
     Config, Effect, Event, Leadership, Licence, Objection, Offer, Rejection, RequestId,

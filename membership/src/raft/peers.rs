@@ -19,15 +19,15 @@ use super::recovery::Inquiry;
 use super::screening;
 
 /// The interval between greetings to a member that has not responded, in milliseconds.
-const GREET_MS: u64 = 100;
+const GREETING_INTERVAL_MS: u64 = 100;
 /// The minimum interval between responses to messages from a stale session, in milliseconds.
-const ANSWER_MS: u64 = 20;
+const STALE_REPLY_INTERVAL_MS: u64 = 20;
 /// The maximum packet size, with room for the largest entry and a CIB.
 const PACKET_BYTES_MAX: usize = 3 * super::consensus::ENTRY_BYTES_MAX;
 
 /// The identity of one end of a session: an incarnation and a session number.
 #[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
-pub(super) struct Token {
+pub(super) struct SessionToken {
     #[prost(uint64, tag = "1")]
     pub(super) incarnation: u64,
     #[prost(uint64, tag = "2")]
@@ -37,11 +37,11 @@ pub(super) struct Token {
 #[derive(Clone, PartialEq, prost::Message)]
 pub(super) struct Packet {
     #[prost(message, optional, tag = "1")]
-    pub(super) from: Option<Token>,
+    pub(super) from: Option<SessionToken>,
     /// The receiver's token as known to the sender. In a greeting, it proves that the greeting is
     /// fresh.
     #[prost(message, optional, tag = "2")]
-    pub(super) to: Option<Token>,
+    pub(super) to: Option<SessionToken>,
     #[prost(oneof = "Body", tags = "3, 4, 6")]
     pub(super) body: Option<Body>,
     /// The digest of the lineage under which the session began.
@@ -93,11 +93,11 @@ pub(super) struct Replica {
     /// The local session number for this peer. It changes whenever the session is lost.
     session: u64,
     /// The peer's token, if a session is established.
-    pub(super) theirs: Option<Token>,
+    pub(super) theirs: Option<SessionToken>,
     /// The digest of the lineage under which the session began.
     pub(super) lineage: u64,
     /// The peer's latest fresh greeting and the token that it came with.
-    heard: Option<(Token, Greeting)>,
+    heard: Option<(SessionToken, Greeting)>,
     /// `true` if this incarnation has completed a handshake with the peer under the current
     /// lineage.
     pub(super) met: bool,
@@ -134,9 +134,9 @@ impl Consensus {
         self.peers.entry(node).or_insert_with(|| Replica { session, ..Replica::default() })
     }
 
-    pub(super) fn my_token(&mut self, peer: NodeId) -> Token {
+    pub(super) fn my_token(&mut self, peer: NodeId) -> SessionToken {
         let incarnation = self.config.incarnation.0;
-        Token { incarnation, session: self.peer(peer).session }
+        SessionToken { incarnation, session: self.peer(peer).session }
     }
 
     /// Applies a new membership view: ends the sessions with lost or restarted members and greets
@@ -145,11 +145,11 @@ impl Consensus {
         let me = self.config.node;
         let before = std::mem::replace(&mut self.view, view);
         if before.members != self.view.members {
-            self.void_recovery("a node came or went meanwhile; nothing was done, try again", out);
+            self.abort_recovery("a node came or went meanwhile; nothing was done, try again", out);
         }
         for node in before.members.keys().filter(|node| **node != me) {
             if !self.view.members.contains_key(node) {
-                self.lose_peer(*node);
+                self.end_session(*node);
             }
         }
         let members: Vec<(NodeId, u64)> =
@@ -158,7 +158,7 @@ impl Consensus {
             let peer = self.peer(node);
             let life = peer.theirs.map(|theirs| theirs.incarnation).or(peer.incarnation());
             if life.is_some_and(|life| life < incarnation) {
-                self.lose_peer(node);
+                self.end_session(node);
                 if self.known_leader() == Some(node) {
                     // A restarted leader comes back as a follower.
                     self.forget_leader();
@@ -172,7 +172,7 @@ impl Consensus {
     }
 
     /// Ends the session with a peer, which invalidates its messages in flight.
-    fn lose_peer(&mut self, node: NodeId) {
+    fn end_session(&mut self, node: NodeId) {
         self.peer(node).lose();
         self.heard.remove(&node);
         if let Some(raw) = &mut self.raw {
@@ -184,7 +184,7 @@ impl Consensus {
     }
 
     /// Ends all sessions because this node's log has been replaced.
-    pub(super) fn lose_all(&mut self) {
+    pub(super) fn end_all_sessions(&mut self) {
         for peer in self.peers.values_mut() {
             peer.lose();
             peer.met = false;
@@ -196,7 +196,7 @@ impl Consensus {
     pub(super) fn condemn(&mut self, node: NodeId, condemned: bool) {
         if condemned {
             self.condemned.insert(node);
-            self.lose_peer(node);
+            self.end_session(node);
         } else {
             self.condemned.remove(&node);
         }
@@ -217,7 +217,7 @@ impl Consensus {
         let members: Vec<NodeId> = self.view.members.keys().copied().collect();
         for node in members.into_iter().filter(|node| *node != me) {
             let peer = self.peer(node);
-            let due = peer.greeted.is_none_or(|at| now.since(at) >= GREET_MS);
+            let due = peer.greeted.is_none_or(|at| now.since(at) >= GREETING_INTERVAL_MS);
             if !peer.is_usable() && due {
                 let heard = peer.heard.as_ref().map(|(token, _)| *token);
                 self.greet(node, heard, out);
@@ -225,7 +225,7 @@ impl Consensus {
         }
     }
 
-    fn greet(&mut self, to: NodeId, echo: Option<Token>, out: &mut Vec<Effect>) {
+    fn greet(&mut self, to: NodeId, echo: Option<SessionToken>, out: &mut Vec<Effect>) {
         if self.condemned.contains(&to) || self.replacing.is_some() {
             // While the log is being replaced, neither the old nor the new lineage can be
             // announced.
@@ -255,7 +255,11 @@ impl Consensus {
 
     /// Wraps a raft message in a packet. Returns `None` if there is no usable session with the
     /// peer.
-    pub(super) fn seal_raft(&mut self, to: NodeId, message: &eraftpb::Message) -> Option<Vec<u8>> {
+    pub(super) fn wrap_raft_message(
+        &mut self,
+        to: NodeId,
+        message: &eraftpb::Message,
+    ) -> Option<Vec<u8>> {
         let from = self.my_token(to);
         let peer = self.peers.get(&to)?;
         let theirs = peer.theirs?;
@@ -284,12 +288,12 @@ impl Consensus {
     /// Returns `true` if a node is present and still has its copy of the log, which it needs to
     /// vote.
     pub(super) fn can_vote(&self, node: NodeId) -> bool {
-        self.is_here(node) && !self.is_foreign_store(node)
+        self.is_present(node) && !self.is_foreign_store(node)
     }
 
     /// Processes a packet from a peer.
     pub(super) fn receive(&mut self, from: NodeId, bytes: &[u8], out: &mut Vec<Effect>) {
-        let is_peer = from != self.config.node && self.is_here(from);
+        let is_peer = from != self.config.node && self.is_present(from);
         if !is_peer || self.condemned.contains(&from) || self.replacing.is_some() {
             // Ignore nodes outside the view, which count as lost until they rejoin.
             return;
@@ -306,14 +310,14 @@ impl Consensus {
         match body {
             Body::Greeting(greeting) => self.greeted(from, token, to, greeting, out),
             Body::Raft(message) => {
-                if self.is_of_session(from, token, to, lineage, out) {
+                if self.check_session(from, token, to, lineage, out) {
                     self.heard.insert(from, self.now);
                     self.step_raft(from, &message, out);
                 }
             }
             Body::Inquiry(inquiry) => {
-                if self.is_of_session(from, token, to, lineage, out) {
-                    self.take_inquiry(from, inquiry, out);
+                if self.check_session(from, token, to, lineage, out) {
+                    self.on_inquiry(from, inquiry, out);
                 }
             }
         }
@@ -321,11 +325,11 @@ impl Consensus {
 
     /// Returns `true` if a packet belongs to the current session. Otherwise, greets the sender to
     /// start a new session.
-    fn is_of_session(
+    fn check_session(
         &mut self,
         from: NodeId,
-        token: Token,
-        to: Option<Token>,
+        token: SessionToken,
+        to: Option<SessionToken>,
         lineage: u64,
         out: &mut Vec<Effect>,
     ) -> bool {
@@ -335,7 +339,7 @@ impl Consensus {
         if peer.theirs == Some(token) && to == Some(mine) && peer.lineage == lineage {
             return true;
         }
-        if peer.greeted.is_none_or(|at| now.since(at) >= ANSWER_MS) {
+        if peer.greeted.is_none_or(|at| now.since(at) >= STALE_REPLY_INTERVAL_MS) {
             self.greet(from, Some(token), out);
         }
         false
@@ -344,8 +348,8 @@ impl Consensus {
     fn greeted(
         &mut self,
         from: NodeId,
-        token: Token,
-        echo: Option<Token>,
+        token: SessionToken,
+        echo: Option<SessionToken>,
         greeting: Greeting,
         out: &mut Vec<Effect>,
     ) {
@@ -365,7 +369,7 @@ impl Consensus {
             }
             return;
         }
-        self.recall(&greeting.lineage, out);
+        self.commit_forgotten_generation(&greeting.lineage, out);
         match lineage::relate(&self.own.lineage, &greeting.lineage) {
             Relation::Equal => self.establish(from, token, !greeting.has_session, out),
             Relation::Behind if greeting.blank && !self.blank => {
@@ -381,7 +385,7 @@ impl Consensus {
                 self.peer(from).theirs = None;
                 if self.loses(from, &greeting, fork) {
                     let reason = if self.is_untouched() {
-                        ResetReason::Stillborn
+                        ResetReason::CreationIncomplete
                     } else {
                         ResetReason::Diverged
                     };
@@ -398,7 +402,7 @@ impl Consensus {
     ///
     /// The entry is still in the local log. Discarding the log in favor of the peer would leave the
     /// generation without its only voter.
-    fn recall(&mut self, theirs: &[Ancestor], out: &mut Vec<Effect>) {
+    fn commit_forgotten_generation(&mut self, theirs: &[Ancestor], out: &mut Vec<Effect>) {
         let known = self.own.lineage.len();
         let mine = theirs.starts_with(&self.own.lineage).then(|| theirs.get(known)).flatten();
         let Some(next) = mine.filter(|next| next.by == self.config.node.0 && !self.blank) else {
@@ -420,7 +424,7 @@ impl Consensus {
         }
     }
 
-    fn greet_if(&mut self, new: bool, to: NodeId, token: Token, out: &mut Vec<Effect>) {
+    fn greet_if(&mut self, new: bool, to: NodeId, token: SessionToken, out: &mut Vec<Effect>) {
         if new {
             self.greet(to, Some(token), out);
         }
@@ -454,7 +458,13 @@ impl Consensus {
     }
 
     /// Completes the handshake with a peer that has the same lineage.
-    fn establish(&mut self, from: NodeId, token: Token, must_answer: bool, out: &mut Vec<Effect>) {
+    fn establish(
+        &mut self,
+        from: NodeId,
+        token: SessionToken,
+        must_answer: bool,
+        out: &mut Vec<Effect>,
+    ) {
         let digest = lineage::digest(&self.own.lineage);
         let peer = self.peer(from);
         peer.met = true;
@@ -485,7 +495,7 @@ impl Consensus {
     fn meet_empty(
         &mut self,
         from: NodeId,
-        token: Token,
+        token: SessionToken,
         greeting: &Greeting,
         out: &mut Vec<Effect>,
     ) {
@@ -500,7 +510,7 @@ impl Consensus {
             // The peer created the log with this incarnation as a witness. This node has made no
             // promises yet, so it can create the same log.
             let witnesses = first.map(|a| a.witnesses.clone()).unwrap_or_default();
-            self.be_born(witnesses, out);
+            self.create_log(witnesses, out);
         } else if !greeting.untouched && !greeting.blank {
             tracing::info!(node = %from, life = token.incarnation, "this node's store is empty: it joins the log of its peers as a learner");
             self.adopt(greeting.lineage.clone(), Vec::new(), out);
@@ -528,7 +538,7 @@ impl Consensus {
         let last = self.last_index();
         let (own_index, blank) = (self.applied, self.blank);
         if kind == Kind::MsgTimeoutNow && !self.in_flight.is_empty() {
-            self.urged = Some(message);
+            self.deferred_timeout_now = Some(message);
             return;
         }
         let Some(raw) = &mut self.raw else { return };
@@ -562,7 +572,7 @@ impl Consensus {
 
     /// Returns the listed nodes that are not yet present with an empty store. Without the setup
     /// marker, creating the log waits for them.
-    pub(super) fn birth_waits_for(&self) -> BTreeSet<NodeId> {
+    pub(super) fn nodes_blocking_creation(&self) -> BTreeSet<NodeId> {
         let me = self.config.node;
         let ready = |node: &NodeId| {
             let greeting = self.peers.get(node).and_then(Replica::greeting);
@@ -573,8 +583,8 @@ impl Consensus {
     }
 
     /// Returns the incarnations of all listed nodes, if they are all present with empty stores.
-    pub(super) fn birth_witnesses(&self) -> Option<BTreeMap<u32, u64>> {
-        if !self.is_listed() || !self.birth_waits_for().is_empty() {
+    pub(super) fn creation_witnesses(&self) -> Option<BTreeMap<u32, u64>> {
+        if !self.is_listed() || !self.nodes_blocking_creation().is_empty() {
             return None;
         }
         let me = self.config.node;
@@ -591,7 +601,7 @@ impl Consensus {
     ///
     /// This is the case if all nodes are present, none has used the log, and an empty node is not
     /// in the incarnation recorded at creation.
-    pub(super) fn is_stillborn(&self) -> bool {
+    pub(super) fn is_creation_incomplete(&self) -> bool {
         let me = self.config.node;
         if !self.is_untouched() || self.config.nodelist.is_empty() {
             return false;
@@ -599,7 +609,7 @@ impl Consensus {
         let witnesses = self.own.lineage.first().map(|a| &a.witnesses);
         let mut lost = false;
         for node in self.config.nodelist.iter().filter(|node| **node != me) {
-            let Some(peer) = self.peers.get(node).filter(|_| self.is_here(*node)) else {
+            let Some(peer) = self.peers.get(node).filter(|_| self.is_present(*node)) else {
                 return false;
             };
             let Some(greeting) = peer.greeting() else { return false };

@@ -133,8 +133,8 @@ impl Consensus {
         self.own = body.own.unwrap_or_default();
         self.blank = false;
         self.applied = metadata.index;
-        self.told = metadata.index;
-        self.mark = None;
+        self.delivered_index = metadata.index;
+        self.snapshot_point = None;
         out.push(Effect::Restore { index: metadata.index, data: body.data.clone() });
         let conf = metadata.conf_state.unwrap_or_default();
         let snapshot = Snapshot {
@@ -169,7 +169,7 @@ impl Consensus {
                 self.own.marker = context.marker;
             } else if context.node != 0 {
                 self.own.writes += 1;
-                self.told = entry.index;
+                self.delivered_index = entry.index;
                 out.push(Effect::Commit {
                     index: entry.index,
                     term: Term(entry.term),
@@ -193,7 +193,7 @@ impl Consensus {
         for single in &change.changes {
             let kind = eraftpb::ConfChangeType::try_from(single.change_type).ok();
             if kind == Some(eraftpb::ConfChangeType::AddLearnerNode) {
-                raw.mut_store().take_in(single.node_id, index);
+                raw.mut_store().record_admission(single.node_id, index);
             }
         }
         if let Err(error) = raw.apply_conf_change(change) {
@@ -248,8 +248,8 @@ impl Consensus {
     }
 
     /// Handles the completed write of batch `seq` and all earlier batches.
-    pub(super) fn persisted(&mut self, seq: u64, took_ms: u64, out: &mut Vec<Effect>) {
-        self.judge_disk(took_ms, out);
+    pub(super) fn on_persisted(&mut self, seq: u64, took_ms: u64, out: &mut Vec<Effect>) {
+        self.check_write_duration(took_ms, out);
         while self.in_flight.front().is_some_and(|batch| batch.seq <= seq) {
             let Some(batch) = self.in_flight.pop_front() else { break };
             if let Some(raw) = &mut self.raw {
@@ -265,18 +265,18 @@ impl Consensus {
             next.since = self.now;
         }
         if self.in_flight.is_empty()
-            && let Some(urged) = self.urged.take()
-            && let Some(from) = node_id(urged.from).filter(|from| self.is_here(*from))
+            && let Some(urged) = self.deferred_timeout_now.take()
+            && let Some(from) = node_id(urged.from).filter(|from| self.is_present(*from))
         {
             self.step_raft(from, &prost::Message::encode_to_vec(&urged), out);
         }
         if self.replacing.as_ref().is_some_and(|replacing| replacing.seq <= seq) {
-            self.replaced(out);
+            self.on_log_replaced(out);
         }
     }
 
     /// Resumes operation after a replacement of the whole log has been written to disk.
-    fn replaced(&mut self, out: &mut Vec<Effect>) {
+    fn on_log_replaced(&mut self, out: &mut Vec<Effect>) {
         let Some(replacing) = self.replacing.take() else { return };
         match replacing.kind {
             Replacement::Emptied => {
@@ -310,7 +310,7 @@ impl Consensus {
         let Some(to) = node_id(message.to).filter(|to| *to != self.config.node) else { return };
         let kind = eraftpb::MessageType::try_from(message.msg_type).ok();
         let is_snapshot = kind == Some(eraftpb::MessageType::MsgSnapshot);
-        match self.seal_raft(to, &message) {
+        match self.wrap_raft_message(to, &message) {
             Some(bytes) => {
                 if is_snapshot {
                     self.snapshots_sent.insert(to, self.now);

@@ -151,7 +151,7 @@ pub struct Snapshot {
     pub voters: Option<Voters>,
     /// The log's internal state.
     #[prost(message, optional, tag = "4")]
-    pub own: Option<OwnState>,
+    pub own: Option<InternalState>,
     /// The caller's serialized state.
     #[prost(bytes = "vec", tag = "5")]
     pub data: Vec<u8>,
@@ -179,7 +179,7 @@ pub struct Voters {
 
 /// The log's internal replicated state, as opposed to the caller's.
 #[derive(Clone, PartialEq, Eq, Message)]
-pub struct OwnState {
+pub struct InternalState {
     /// The log's generations, oldest first. Empty if this store has never been part of a cluster.
     #[prost(message, repeated, tag = "1")]
     pub lineage: Vec<Ancestor>,
@@ -211,7 +211,7 @@ pub struct Ancestor {
     /// A value that distinguishes generations with the same number.
     #[prost(uint64, tag = "3")]
     pub salt: u64,
-    /// The value of `OwnState::writes` when the generation began.
+    /// The value of `InternalState::writes` when the generation began.
     #[prost(uint64, tag = "4")]
     pub writes: u64,
     /// `true` if the generation began without the other node being fenced.

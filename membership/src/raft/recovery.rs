@@ -16,9 +16,9 @@ use super::event::{Effect, Licence, Objection, Rejection, RequestId};
 use super::peers::{Body, Packet};
 
 /// The time within which all voters must respond, in milliseconds.
-const ANSWERS_MS: u64 = 3_000;
+const RESPONSE_TIMEOUT_MS: u64 = 3_000;
 /// The interval between repeated queries to voters that have not responded, in milliseconds.
-const AGAIN_MS: u64 = 200;
+const RETRY_INTERVAL_MS: u64 = 200;
 
 /// A recovery query or its response. Both carry the sender's last term and index.
 #[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
@@ -40,7 +40,7 @@ pub(super) struct Inquiry {
 
 /// A recovery attempt that is waiting for the other voters' responses.
 #[derive(Clone, Debug)]
-pub(super) struct Attempt {
+pub(super) struct RecoveryAttempt {
     id: RequestId,
     number: u64,
     waits_for: BTreeSet<NodeId>,
@@ -68,11 +68,11 @@ impl Consensus {
             return;
         }
         let others = self.other_voters().unwrap_or_default().into_iter();
-        let waits_for = others.filter(|node| self.is_here(*node)).collect();
+        let waits_for = others.filter(|node| self.is_present(*node)).collect();
         self.recoveries += 1;
         let number = self.config.salt.wrapping_add(self.recoveries);
-        let (until, asked) = (self.now + ANSWERS_MS, self.now);
-        self.recovery = Some(Attempt { id, number, waits_for, until, asked });
+        let (until, asked) = (self.now + RESPONSE_TIMEOUT_MS, self.now);
+        self.recovery = Some(RecoveryAttempt { id, number, waits_for, until, asked });
         self.ask_voters(out);
         self.recover_when_all_consent(out);
     }
@@ -108,7 +108,7 @@ impl Consensus {
     }
 
     /// Handles a recovery query or response from another voter.
-    pub(super) fn take_inquiry(&mut self, from: NodeId, theirs: Inquiry, out: &mut Vec<Effect>) {
+    pub(super) fn on_inquiry(&mut self, from: NodeId, theirs: Inquiry, out: &mut Vec<Effect>) {
         let entry = (theirs.last_term, theirs.last_index);
         if !theirs.answer {
             let mine = (self.last_entry(), Reverse(self.config.node));
@@ -137,7 +137,7 @@ impl Consensus {
         };
         match self.why_not_recovered() {
             Some(why) => Self::refuse(attempt.id, why, out),
-            None => self.force(Licence::Recovered, Some(attempt.id), out),
+            None => self.force_sole_voter(Licence::Recovered, Some(attempt.id), out),
         }
     }
 
@@ -150,7 +150,7 @@ impl Consensus {
     }
 
     /// Aborts the recovery attempt because its preconditions no longer hold.
-    pub(super) fn void_recovery(&mut self, why: &str, out: &mut Vec<Effect>) {
+    pub(super) fn abort_recovery(&mut self, why: &str, out: &mut Vec<Effect>) {
         if let Some(attempt) = self.recovery.take() {
             Self::refuse(attempt.id, why, out);
         }
@@ -164,7 +164,7 @@ impl Consensus {
             let silent = attempt.waits_for.first().copied().unwrap_or(self.config.node);
             return self.give_recovery_up(silent, Objection::Silent, out);
         }
-        if now.since(attempt.asked) >= AGAIN_MS {
+        if now.since(attempt.asked) >= RETRY_INTERVAL_MS {
             attempt.asked = now;
             self.ask_voters(out);
         }

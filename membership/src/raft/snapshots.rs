@@ -2,7 +2,7 @@
 
 use model::NodeId;
 
-use super::consensus::{Consensus, Mark};
+use super::consensus::{Consensus, SnapshotPoint};
 use super::event::Effect;
 use super::record::{Record, Snapshot};
 
@@ -15,8 +15,10 @@ const SNAPSHOT_REPORT_MS: u64 = 10_000;
 
 impl Consensus {
     pub(super) fn take_snapshot(&mut self, index: u64, data: Vec<u8>, out: &mut Vec<Effect>) {
-        let mark = self.mark.take().filter(|mark| mark.told == index);
-        let Some(mark) = mark.or_else(|| (self.told == index).then(|| self.mark_now())) else {
+        let mark = self.snapshot_point.take().filter(|mark| mark.delivered_index == index);
+        let Some(mark) =
+            mark.or_else(|| (self.delivered_index == index).then(|| self.current_snapshot_point()))
+        else {
             return;
         };
         self.note_large_write(data.len());
@@ -46,9 +48,9 @@ impl Consensus {
         }
     }
 
-    pub(super) fn mark_now(&self) -> Mark {
-        Mark {
-            told: self.told,
+    pub(super) fn current_snapshot_point(&self) -> SnapshotPoint {
+        SnapshotPoint {
+            delivered_index: self.delivered_index,
             applied: self.applied,
             own: self.own.clone(),
             voters: self.voters_now(),
@@ -56,16 +58,16 @@ impl Consensus {
     }
 
     pub(super) fn ask_for_snapshot(&mut self, out: &mut Vec<Effect>) {
-        if self.mark.is_some() {
+        if self.snapshot_point.is_some() {
             return;
         }
         let Some(raw) = &self.raw else { return };
         let (entries, bytes) = raw.store().since_snapshot();
-        let wanted = raw.store().take_wanted();
+        let wanted = raw.store().take_snapshot_request();
         let due = entries > SNAPSHOT_ENTRIES || bytes > SNAPSHOT_BYTES;
         if (due || wanted) && self.applied > raw.store().snapshot_index() {
-            self.mark = Some(self.mark_now());
-            out.push(Effect::NeedSnapshot { index: self.told });
+            self.snapshot_point = Some(self.current_snapshot_point());
+            out.push(Effect::NeedSnapshot { index: self.delivered_index });
         }
     }
 

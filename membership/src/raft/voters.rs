@@ -13,15 +13,15 @@ use super::event::{Effect, Licence, Rejection, RequestId, ResetReason, VoterChan
 use super::lineage;
 use super::memory::MemoryLog;
 use super::peers::Replica;
-use super::record::{Ancestor, Base, Context, Hard, OwnState, Record, Snapshot, Voters};
+use super::record::{Ancestor, Base, Context, Hard, InternalState, Record, Snapshot, Voters};
 
 /// The maximum number of entries by which a learner may lag when it is promoted to voter.
 const CAUGHT_UP_ENTRIES: u64 = 16;
 /// The time after which a node that left cleanly but is still present is added again, in
 /// milliseconds.
-const STAYS_MS: u64 = 10_000;
+const READMIT_AFTER_MS: u64 = 10_000;
 /// The index of a new log's initial snapshot. Raft reserves index 0 for "no entry".
-const BIRTH_INDEX: u64 = 1;
+const INITIAL_INDEX: u64 = 1;
 
 impl Consensus {
     /// Creates the log or changes its voters as needed. Returns `true` if anything changed.
@@ -30,23 +30,23 @@ impl Consensus {
             return false;
         }
         if self.own.lineage.is_empty() {
-            if let Some(witnesses) = self.birth_witnesses() {
-                self.be_born(witnesses, out);
+            if let Some(witnesses) = self.creation_witnesses() {
+                self.create_log(witnesses, out);
                 return true;
             }
             return false;
         }
-        if self.is_stillborn() {
-            self.be_emptied(out);
+        if self.is_creation_incomplete() {
+            self.discard_new_log(out);
             return true;
         }
         if self.others_were_wiped() {
             let text = "all others came back with an empty store: this node goes on alone and takes them in anew";
             out.push(Effect::Warn(text.to_owned()));
-            self.force(Licence::Wiped, None, out);
+            self.force_sole_voter(Licence::Wiped, None, out);
             return true;
         }
-        self.leadership.acting && (self.mark_licence() || self.grow() || self.shrink())
+        self.leadership.acting && (self.propose_licence_marker() || self.grow() || self.shrink())
     }
 
     /// Returns `true` if this node's log has not changed since it was created.
@@ -54,8 +54,8 @@ impl Consensus {
         let Some(raw) = &self.raw else { return false };
         !self.blank
             && self.own.lineage.len() == 1
-            && raw.raft.raft_log.last_index() == BIRTH_INDEX
-            && raw.raft.term == BIRTH_INDEX
+            && raw.raft.raft_log.last_index() == INITIAL_INDEX
+            && raw.raft.term == INITIAL_INDEX
             && raw.raft.vote == 0
     }
 
@@ -71,19 +71,19 @@ impl Consensus {
         kind: Replacement,
         out: &mut Vec<Effect>,
     ) {
-        self.void_recovery("another node has gone on meanwhile; nothing was done here", out);
+        self.abort_recovery("another node has gone on meanwhile; nothing was done here", out);
         self.raw = None;
         self.in_flight.clear();
-        self.urged = None;
-        self.mark = None;
+        self.deferred_timeout_now = None;
+        self.snapshot_point = None;
         self.own = base.snapshot.clone().and_then(|s| s.own).unwrap_or_default();
         self.store = base.store;
         self.blank = base.blank;
         self.applied = base.snapshot.as_ref().map_or(0, |s| s.index);
-        self.told = self.applied;
+        self.delivered_index = self.applied;
         // The replacement state will report its own version.
         self.version = (0, 0);
-        self.lose_all();
+        self.end_all_sessions();
         let mut records = before;
         records.push(Record::base(base.clone()));
         let seq = self.persist(records, true, out);
@@ -93,7 +93,7 @@ impl Consensus {
 
     /// Creates the log with the whole nodelist as voters. All nodes with the same nodelist and
     /// witnesses create an identical log.
-    pub(super) fn be_born(&mut self, witnesses: BTreeMap<u32, u64>, out: &mut Vec<Effect>) {
+    pub(super) fn create_log(&mut self, witnesses: BTreeMap<u32, u64>, out: &mut Vec<Effect>) {
         self.config.marked = false;
         let mut salt: Vec<Ancestor> = Vec::new();
         for node in &self.config.nodelist {
@@ -108,19 +108,19 @@ impl Consensus {
         };
         // The log is empty, so every voter already has all entries and the licence marker can be
         // set.
-        let own = OwnState { lineage: vec![ancestor], marker: 1, ..OwnState::default() };
+        let own = InternalState { lineage: vec![ancestor], marker: 1, ..InternalState::default() };
         let voters = self.config.nodelist.iter().map(|node| u64::from(node.0)).collect();
         let base = Base {
-            hard: Some(Hard { term: BIRTH_INDEX, vote: 0, commit: BIRTH_INDEX }),
+            hard: Some(Hard { term: INITIAL_INDEX, vote: 0, commit: INITIAL_INDEX }),
             snapshot: Some(Snapshot {
-                index: BIRTH_INDEX,
-                term: BIRTH_INDEX,
+                index: INITIAL_INDEX,
+                term: INITIAL_INDEX,
                 voters: Some(Voters { voters, ..Voters::default() }),
                 own: Some(own),
                 data: Vec::new(),
             }),
-            start_index: BIRTH_INDEX,
-            start_term: BIRTH_INDEX,
+            start_index: INITIAL_INDEX,
+            start_term: INITIAL_INDEX,
             entries: Vec::new(),
             store: self.make_store(),
             blank: false,
@@ -129,7 +129,7 @@ impl Consensus {
     }
 
     /// Discards a newly created log because its creation did not complete on all nodes.
-    fn be_emptied(&mut self, out: &mut Vec<Effect>) {
+    fn discard_new_log(&mut self, out: &mut Vec<Effect>) {
         tracing::info!(
             "this node's log was born without all of its peers: it waits for them again"
         );
@@ -149,7 +149,7 @@ impl Consensus {
             let word = match reason {
                 ResetReason::Stale => "stale",
                 ResetReason::Diverged => "diverged",
-                ResetReason::Stillborn => "stillborn",
+                ResetReason::CreationIncomplete => "stillborn",
             };
             before.push(Record::archive(format!("{word}-g{}", self.generation().0)));
             out.push(Effect::ArchiveAndReset { winner, reason });
@@ -164,7 +164,7 @@ impl Consensus {
         before: Vec<Record>,
         out: &mut Vec<Effect>,
     ) {
-        let own = OwnState { lineage, ..OwnState::default() };
+        let own = InternalState { lineage, ..InternalState::default() };
         let snapshot = Snapshot { own: Some(own), ..Snapshot::default() };
         let store = self.make_store();
         let base = Base { snapshot: Some(snapshot), store, blank: true, ..Base::default() };
@@ -253,9 +253,10 @@ impl Consensus {
             return false;
         }
         let me = self.config.node;
-        let wish: Vec<NodeId> = self.wish.iter().copied().filter(|node| *node != me).collect();
-        for node in wish {
-            let leaves = self.is_leaving(node);
+        let desired: Vec<NodeId> =
+            self.desired_nodes.iter().copied().filter(|node| *node != me).collect();
+        for node in desired {
+            let leaves = self.track_leaving(node);
             let Some(peer) = self.peers.get(&node) else { continue };
             let Some(greeting) = peer.greeting().filter(|_| peer.is_usable()) else { continue };
             let id = u64::from(node.0);
@@ -284,7 +285,7 @@ impl Consensus {
     /// toward the required majority.
     fn shrink(&mut self) -> bool {
         let busy = self.raw.as_ref().is_none_or(|raw| raw.raft.has_pending_conf());
-        let Some(node) = self.unwished().filter(|_| !busy) else { return false };
+        let Some(node) = self.removable_node().filter(|_| !busy) else { return false };
         tracing::info!(%node, "takes no part in the log any more: it is in no nodelist and gone");
         self.propose_change(
             None,
@@ -299,19 +300,19 @@ impl Consensus {
     ///
     /// One of exactly two voters is never returned. It must leave cleanly, or the other must
     /// continue alone.
-    fn unwished(&self) -> Option<NodeId> {
+    fn removable_node(&self) -> Option<NodeId> {
         let conf = self.voters_now();
         if !conf.outgoing.is_empty() {
             return None;
         }
         let voters = conf.voters.iter().filter(|_| conf.voters.len() > 2);
         let all = voters.chain(&conf.learners).filter_map(|id| super::consensus::node_id(*id));
-        all.filter(|node| !self.wish.contains(node) && !self.is_here(*node)).min()
+        all.filter(|node| !self.desired_nodes.contains(node) && !self.is_present(*node)).min()
     }
 
     /// Returns `true` if a node has left cleanly in its current incarnation and is still expected
     /// to shut down.
-    fn is_leaving(&mut self, node: NodeId) -> bool {
+    fn track_leaving(&mut self, node: NodeId) -> bool {
         let life =
             self.peers.get(&node).filter(|peer| peer.is_usable()).and_then(Replica::incarnation);
         let Some(life) = life.filter(|life| self.own.departed.get(&node.0) == Some(life)) else {
@@ -327,12 +328,12 @@ impl Consensus {
                 }
             })
             .or_insert((life, self.now));
-        self.now.since(since) < STAYS_MS
+        self.now.since(since) < READMIT_AFTER_MS
     }
 
     /// Proposes the licence marker if there are two voters. Once committed, it proves that both
     /// have all acknowledged entries.
-    fn mark_licence(&mut self) -> bool {
+    fn propose_licence_marker(&mut self) -> bool {
         let generation = lineage::generation(&self.own.lineage);
         let conf = self.voters_now();
         let is_pair = conf.voters.len() == 2 && conf.outgoing.is_empty();
@@ -367,14 +368,15 @@ impl Consensus {
             }
             return;
         }
-        if self.unwished().is_some() {
+        if self.removable_node().is_some() {
             // Wait until deleted nodes have been removed, so that they do not affect the required
             // majority.
             out.push(Effect::Rejected { id, reason: Rejection::Busy });
             return;
         }
         let voters = self.voters();
-        let stay = voters.iter().filter(|voter| **voter != node && self.is_here(**voter)).count();
+        let stay =
+            voters.iter().filter(|voter| **voter != node && self.is_present(**voter)).count();
         let is_pair = voters.len() == 2;
         let enough_stay = stay * 2 > voters.len();
         let enough_without_its_vote = stay * 2 > voters.len().saturating_sub(1);
@@ -415,7 +417,7 @@ impl Consensus {
         let others = self.other_voters().unwrap_or_default();
         let was_wiped = |node: &NodeId| {
             let peer = self.peers.get(node);
-            self.is_here(*node)
+            self.is_present(*node)
                 && peer.is_some_and(Replica::is_usable)
                 && self.is_foreign_store(*node)
         };
@@ -443,7 +445,7 @@ impl Consensus {
         let last = self.own.lineage.last();
         let generation = lineage::generation(&self.own.lineage);
         let made_it = last.is_some_and(|a| a.by == self.config.node.0);
-        if licence != Licence::Wiped && self.is_here(other) {
+        if licence != Licence::Wiped && self.is_present(other) {
             return Some(format!("node {other} is here"));
         }
         let by_an_operator = licence == Licence::Confirmed;
@@ -491,7 +493,7 @@ impl Consensus {
         } else if licence == Licence::Recovered {
             self.begin_recovery(id, out);
         } else {
-            self.force(licence, Some(id), out);
+            self.force_sole_voter(licence, Some(id), out);
         }
     }
 
@@ -499,7 +501,7 @@ impl Consensus {
     ///
     /// A single batch commits the rest of the local log, removes the other voters and starts a new
     /// term.
-    pub(super) fn force(
+    pub(super) fn force_sole_voter(
         &mut self,
         licence: Licence,
         request: Option<RequestId>,
@@ -558,9 +560,9 @@ impl Consensus {
         let entries = tail.iter().map(convert::entry_to_record).collect();
         let seq = self.persist(vec![Record::append(entries), Record::hard(hard)], true, out);
         self.in_flight.clear();
-        self.urged = None;
-        self.mark = None;
-        self.lose_all();
+        self.deferred_timeout_now = None;
+        self.snapshot_point = None;
+        self.end_all_sessions();
         self.leader_lost = true;
         self.replacing =
             Some(Replacing { seq, log, kind: Replacement::Forced { licence, request } });

@@ -3,7 +3,7 @@
 //! A value is a secret if the agent's metadata or the parameter's name marks it as one. Parts of
 //! other values are secrets if they match a known pattern, such as the password in a URL.
 
-mod shapes;
+mod patterns;
 
 use std::borrow::Cow;
 use std::cmp::Reverse;
@@ -14,7 +14,7 @@ use std::ops::Range;
 pub const MASK: &str = "******";
 
 /// Lowercase substrings that mark a name as the name of a secret.
-const WORDS: [&str; 12] = [
+const SECRET_WORDS: [&str; 12] = [
     "pass",
     "pwd",
     "secret",
@@ -34,7 +34,7 @@ const HARMLESS: [&str; 7] =
     ["passive", "bypass", "passthr", "passdb", "public_key", "transition_key", "operation_key"];
 
 /// Suffixes of names that describe the location or use of a secret rather than the secret itself.
-const PLACES: [&str; 9] =
+const NON_SECRET_SUFFIXES: [&str; 9] =
     ["script", "_method", "file", "_path", "_dir", "_prot", "_url", "_timeout", "_use_empty"];
 
 /// The minimum length of a secret that is masked even inside a word. Shorter secrets are masked
@@ -45,8 +45,8 @@ const SUBSTRING_MIN: usize = 6;
 pub fn is_secret_name(name: &str) -> bool {
     let name = name.to_ascii_lowercase().replace('-', "_");
     let name = HARMLESS.iter().fold(name, |name, word| name.replace(word, ""));
-    (WORDS.iter().any(|word| name.contains(word)) || name.ends_with("_key"))
-        && !PLACES.iter().any(|end| name.ends_with(end))
+    (SECRET_WORDS.iter().any(|word| name.contains(word)) || name.ends_with("_key"))
+        && !NON_SECRET_SUFFIXES.iter().any(|end| name.ends_with(end))
 }
 
 /// Returns `true` if `name` marks `value` as a secret. Token timeouts and paths of key files are
@@ -64,7 +64,7 @@ fn secret_parts(name: &str, value: &str, is_private: bool) -> Vec<Range<usize>> 
     } else if is_private || is_named_secret(name, value) || value.contains("PRIVATE KEY-----") {
         std::iter::once(0..value.len()).collect()
     } else {
-        shapes::find(name, value)
+        patterns::find(name, value)
     }
 }
 
@@ -76,7 +76,7 @@ pub fn mask<'a>(name: &str, value: &'a str, is_private: bool) -> Cow<'a, str> {
 
 /// Masks everything that matches a secret pattern in free text, such as a log.
 pub fn mask_text(text: &str) -> String {
-    text.split_inclusive('\n').map(|line| replace(line, &shapes::find("", line))).collect()
+    text.split_inclusive('\n').map(|line| replace(line, &patterns::find("", line))).collect()
 }
 
 /// Replaces sorted, disjoint ranges with the mask.

@@ -10,7 +10,7 @@ use model::{AgentAction, ExecStatus, Interval, NodeId, NodeName, OcfCode, OpReco
 
 /// An event that can trigger alerts.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Happened {
+pub enum AlertEvent {
     /// A node has joined or left.
     Node { id: NodeId, name: NodeName, is_member: bool },
     /// A fencing has ended.
@@ -37,7 +37,7 @@ pub struct AlertCall {
 }
 
 /// The path prefix of built-in alerts, such as `systole:mail`.
-pub const OWN_ALERTS: &str = "systole:";
+pub const BUILTIN_ALERT_PREFIX: &str = "systole:";
 
 /// The built-in alerts that only one member sends for a cluster-wide event. The file alert is
 /// written on every host.
@@ -49,13 +49,13 @@ const TIMEOUT_MS: u64 = 30_000;
 /// The default timestamp format.
 const TIME_FORMAT: &str = "%H:%M:%S.%06N";
 
-impl Happened {
+impl AlertEvent {
     /// Returns `true` if an operation result triggers alerts. A probe with the expected result does
     /// not.
     ///
     /// The executor reports a recurring monitor after its first run and whenever its result
     /// changes.
-    pub fn is_worth_telling(record: &OpRecord) -> bool {
+    pub fn triggers_alert(record: &OpRecord) -> bool {
         let went_well = record.status == ExecStatus::Done && record.rc == record.target_rc();
         let ended = !matches!(record.status, ExecStatus::Pending | ExecStatus::Cancelled);
         let is_probe = record.action == AgentAction::Monitor && record.interval_ms == 0;
@@ -72,7 +72,7 @@ impl Happened {
     }
 
     /// Returns `true` if every member observes this event independently.
-    fn is_told_by_all(&self) -> bool {
+    fn is_cluster_wide(&self) -> bool {
         matches!(self, Self::Node { .. } | Self::Fencing { .. })
     }
 
@@ -148,25 +148,25 @@ impl Happened {
 /// Only the first member sends the built-in mail and webhook alerts for such events.
 pub fn calls(
     config: &Element,
-    happened: &Happened,
+    event: &AlertEvent,
     is_first_member: bool,
     now: WallTime,
 ) -> Vec<AlertCall> {
     let alerts = config.at(&["configuration", "alerts"]);
     let is_due = |alert: &&Element| {
         is_first_member
-            || !happened.is_told_by_all()
+            || !event.is_cluster_wide()
             || !alert.get("path").is_some_and(|path| SENT_ONCE.contains(&path))
     };
     let alerts = alerts.into_iter().flat_map(|all| all.children_named("alert")).filter(is_due);
     let mut found = Vec::new();
-    for alert in alerts.filter(|alert| happened.is_selected(alert)) {
+    for alert in alerts.filter(|alert| event.is_selected(alert)) {
         let recipients: Vec<&Element> = alert.children_named("recipient").collect();
         if recipients.is_empty() {
-            found.extend(call(config, alert, None, happened, now));
+            found.extend(call(config, alert, None, event, now));
         }
         for recipient in recipients {
-            found.extend(call(config, alert, Some(recipient), happened, now));
+            found.extend(call(config, alert, Some(recipient), event, now));
         }
     }
     found
@@ -176,7 +176,7 @@ fn call(
     config: &Element,
     alert: &Element,
     recipient: Option<&Element>,
-    happened: &Happened,
+    event: &AlertEvent,
     now: WallTime,
 ) -> Option<AlertCall> {
     // The recipient's values override the alert's values.
@@ -190,10 +190,10 @@ fn call(
         return None;
     }
     let mut environment = values("instance_attributes");
-    environment.extend(happened.environment());
+    environment.extend(event.environment());
     // Built-in alerts send the value outside the cluster, so mask it. Scripts get the real value.
-    if let Happened::Attribute { name, value, .. } = happened
-        && alert.get("path").is_some_and(|path| path.starts_with(OWN_ALERTS))
+    if let AlertEvent::Attribute { name, value, .. } = event
+        && alert.get("path").is_some_and(|path| path.starts_with(BUILTIN_ALERT_PREFIX))
     {
         let masked = model::secret::mask(name, value, false).into_owned();
         environment.insert("CRM_alert_attribute_value".to_owned(), masked);
@@ -212,16 +212,16 @@ fn call(
 }
 
 /// Returns an event for each node that joined or left between two sets of members.
-pub(super) fn changes(
+pub(super) fn membership_events(
     before: &BTreeMap<NodeId, model::Member>,
     after: &BTreeMap<NodeId, model::Member>,
-) -> Vec<Happened> {
+) -> Vec<AlertEvent> {
     let all: BTreeSet<&NodeId> = before.keys().chain(after.keys()).collect();
     let changed = all.into_iter().filter(|id| before.contains_key(id) != after.contains_key(id));
     changed
         .filter_map(|id| {
             let name = after.get(id).or_else(|| before.get(id))?.name.clone();
-            Some(Happened::Node { id: *id, name, is_member: after.contains_key(id) })
+            Some(AlertEvent::Node { id: *id, name, is_member: after.contains_key(id) })
         })
         .collect()
 }
@@ -230,7 +230,7 @@ pub(super) fn changes(
 mod tests {
     use model::{NodeId, WallTime};
 
-    use super::{Happened, calls};
+    use super::{AlertEvent, calls};
 
     const CONFIG: &str = "<cib><configuration><alerts>\
         <alert id='all' path='/a'><meta_attributes id='m'><nvpair id='t' name='timeout' value='5s'/></meta_attributes>\
@@ -242,17 +242,17 @@ mod tests {
         <alert id='some' path='/b'><select><select_attributes><attribute id='s' name='load'/></select_attributes>\
           </select></alert></alerts></configuration></cib>";
 
-    fn told(happened: &Happened) -> Vec<String> {
+    fn told(event: &AlertEvent) -> Vec<String> {
         let config = cib::parse(CONFIG).unwrap();
-        let calls = calls(&config, happened, true, WallTime(0));
+        let calls = calls(&config, event, true, WallTime(0));
         calls.iter().map(|call| format!("{} {} {}", call.id, call.path, call.timeout_ms)).collect()
     }
 
     #[test]
     fn alerts_hear_what_they_select_and_recipients_can_be_left_out() {
-        let node = Happened::Node { id: NodeId(2), name: "ser2".into(), is_member: false };
+        let node = AlertEvent::Node { id: NodeId(2), name: "ser2".into(), is_member: false };
         assert_eq!(told(&node), ["all/one /a 5000"]);
-        let load = |name: &str| Happened::Attribute {
+        let load = |name: &str| AlertEvent::Attribute {
             node: "ser1".to_owned(),
             name: name.to_owned(),
             value: "3".to_owned(),
@@ -265,7 +265,7 @@ mod tests {
     #[test]
     fn of_what_all_know_one_member_sends_a_mail() {
         let config = cib::parse(&CONFIG.replace("path='/a'", "path='systole:mail'")).unwrap();
-        let lost = Happened::Node { id: NodeId(2), name: "ser2".into(), is_member: false };
+        let lost = AlertEvent::Node { id: NodeId(2), name: "ser2".into(), is_member: false };
         let count = |is_first| calls(&config, &lost, is_first, WallTime(0)).len();
         assert_eq!((count(true), count(false)), (1, 0));
     }
@@ -273,7 +273,7 @@ mod tests {
     #[test]
     fn an_agent_gets_the_documented_environment() {
         let config = cib::parse(CONFIG).unwrap();
-        let fencing = Happened::Fencing {
+        let fencing = AlertEvent::Fencing {
             target: "ser2".to_owned(),
             action: "reboot".to_owned(),
             by: "ser1".to_owned(),

@@ -13,7 +13,7 @@ use super::message::{Change, Outcome};
 ///
 /// # Errors
 /// Returns the outcome to send to the caller if the change is rejected.
-pub(super) fn make(head: &Element, change: &Change) -> Result<Element, Outcome> {
+pub(super) fn apply_change(head: &Element, change: &Change) -> Result<Element, Outcome> {
     let version = Version::of(head);
     let base = format!("{}.{}", version.admin_epoch, version.epoch);
     if !change.base.is_empty() && change.base != base {
@@ -30,7 +30,7 @@ pub(super) fn make(head: &Element, change: &Change) -> Result<Element, Outcome> 
     let mut document = Permissions::of(head, &change.caller.user, &change.caller.groups)
         .apply(head, &request)
         .map_err(|error| Outcome::refused(error.code, error.message))?;
-    guard_move(head, &mut document, change)?;
+    guard_migration(head, &mut document, change)?;
     Ok(document)
 }
 
@@ -39,14 +39,14 @@ pub(super) fn make(head: &Element, change: &Change) -> Result<Element, Outcome> 
 ///
 /// The tool runs that check when it receives [`ExitCode::Unsafe`]. The check needs read access to
 /// the whole stored configuration.
-fn guard_move(head: &Element, document: &mut Element, change: &Change) -> Result<(), Outcome> {
+fn guard_migration(head: &Element, document: &mut Element, change: &Change) -> Result<(), Outcome> {
     let code = match Effect::of(head, document) {
         Effect::None => return Ok(()),
         Effect::DropsMark => {
-            move_over::arrive(document);
+            move_over::mark_arrived(document);
             return Ok(());
         }
-        Effect::Ends | Effect::EndsAndChanges if change.ends_move => return Ok(()),
+        Effect::Ends | Effect::EndsAndChanges if change.ends_migration => return Ok(()),
         Effect::Ends if cib::acl::is_exempt(&change.caller.user) => ExitCode::Unsafe,
         Effect::Ends | Effect::EndsAndChanges => ExitCode::Error,
     };
@@ -107,8 +107,8 @@ mod tests {
     #[test]
     fn a_change_made_from_another_version_is_refused() {
         let head = empty_document();
-        assert!(make(&head, &create(DUMMY, "0.0")).is_ok());
-        let refused = make(&head, &create(DUMMY, "0.7")).unwrap_err();
+        assert!(apply_change(&head, &create(DUMMY, "0.0")).is_ok());
+        let refused = apply_change(&head, &create(DUMMY, "0.7")).unwrap_err();
         assert_eq!(refused.code, ExitCode::Old);
         assert!(refused.message.contains("0.7"), "{}", refused.message);
     }
@@ -129,7 +129,7 @@ mod tests {
             let caller =
                 super::super::message::Caller { user: user.into(), groups, ..Default::default() };
             let change = Change { caller, ..create(DUMMY, "") };
-            make(&head, &change).map(|_| ()).map_err(|refused| refused.code)
+            apply_change(&head, &change).map(|_| ()).map_err(|refused| refused.code)
         };
         assert_eq!(made("root", &[]), Ok(()));
         assert_eq!(made("ann", &[]), Ok(()));
@@ -150,14 +150,14 @@ mod tests {
                 action: "replace".into(),
                 section: "crm_config".into(),
                 xml: properties(pairs),
-                ends_move,
+                ends_migration: ends_move,
                 ..Change::default()
             };
             change.caller.user = user.to_owned();
-            make(head, &change).map_err(|refused| refused.code)
+            apply_change(head, &change).map_err(|refused| refused.code)
         };
         let mut head = replace(&empty_document(), maintenance, "root", false).unwrap();
-        move_over::arrive(&mut head);
+        move_over::mark_arrived(&mut head);
         let pushed = replace(&head, maintenance, "root", false).unwrap();
         assert_eq!(replace(&pushed, "", "root", false).unwrap_err(), ExitCode::Unsafe);
         assert_eq!(replace(&head, "", "ann", false).unwrap_err(), ExitCode::Error);
@@ -169,8 +169,8 @@ mod tests {
     #[test]
     fn what_is_no_xml_or_no_action_is_refused() {
         let head = empty_document();
-        assert_eq!(make(&head, &create("banana", "")).unwrap_err().code, ExitCode::DataErr);
+        assert_eq!(apply_change(&head, &create("banana", "")).unwrap_err().code, ExitCode::DataErr);
         let odd = Change { action: "frobnicate".into(), ..Change::default() };
-        assert_eq!(make(&head, &odd).unwrap_err().code, ExitCode::Usage);
+        assert_eq!(apply_change(&head, &odd).unwrap_err().code, ExitCode::Usage);
     }
 }

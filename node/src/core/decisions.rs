@@ -11,11 +11,11 @@ use cib::Element;
 use cib::versions::Version;
 use serde::{Deserialize, Serialize};
 
-use super::wishes;
+use super::controller_updates;
 
 /// The node attributes that can be set without quorum.
-pub(super) const OF_A_NODE: [&str; 2] = ["standby", "maintenance"];
-pub(super) const OF_THE_CLUSTER: &str = "maintenance-mode";
+pub(super) const NODE_ATTRIBUTES: [&str; 2] = ["standby", "maintenance"];
+pub(super) const CLUSTER_PROPERTY: &str = "maintenance-mode";
 
 /// The node attribute or cluster property that a decision sets.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -86,7 +86,7 @@ impl Decisions {
     }
 
     /// Merges `decisions`, keeping the latest for each subject. Returns `true` if anything changed.
-    pub(super) fn take(&mut self, decisions: Vec<Decision>) -> bool {
+    pub(super) fn merge(&mut self, decisions: Vec<Decision>) -> bool {
         let mut changed = false;
         for new in decisions {
             let known = self.0.get(&new.subject);
@@ -104,7 +104,7 @@ impl Decisions {
     }
 
     /// Applies the decisions that were made on `document`'s version to `document`.
-    pub(super) fn lay_over(&self, document: &mut Element) {
+    pub(super) fn overlay(&self, document: &mut Element) {
         let base = base_of(document);
         for decision in self.0.values().filter(|decision| decision.base == base) {
             write(document, &decision.subject, decision.value.as_deref());
@@ -119,7 +119,7 @@ impl Decisions {
             return;
         }
         let before = document.clone();
-        self.lay_over(document);
+        self.overlay(document);
         if *document == before {
             Version::of(document).next_epoch().write(document);
         }
@@ -127,7 +127,7 @@ impl Decisions {
 
     /// Removes the decisions made on a version other than `document`'s. Returns the removed
     /// decisions whose value `document` does not have.
-    pub(super) fn take_ended(&mut self, document: &Element) -> Vec<Decision> {
+    pub(super) fn remove_expired(&mut self, document: &Element) -> Vec<Decision> {
         let base = base_of(document);
         let mut ended = Vec::new();
         self.0.retain(|subject, decision| {
@@ -143,14 +143,14 @@ impl Decisions {
 
 /// Returns the parent element of the attribute sets for `subject`, the sets' element name, and the
 /// ID to use for a new set.
-fn place<'a>(
+fn locate_sets<'a>(
     document: &'a mut Element,
     subject: &Subject,
 ) -> Option<(&'a mut Element, &'static str, String)> {
     let configuration = document.child_or_insert("configuration");
     let Some(name) = &subject.node else {
         let sets = configuration.child_or_insert("crm_config");
-        return Some((sets, "cluster_property_set", wishes::BOOTSTRAP.to_owned()));
+        return Some((sets, "cluster_property_set", controller_updates::BOOTSTRAP.to_owned()));
     };
     let nodes = configuration.child_mut("nodes")?;
     let node = nodes.children_mut().find(|node| node.get("uname") == Some(name))?;
@@ -159,7 +159,7 @@ fn place<'a>(
 }
 
 fn write(document: &mut Element, subject: &Subject, value: Option<&str>) {
-    let Some((parent, kind, id)) = place(document, subject) else { return };
+    let Some((parent, kind, id)) = locate_sets(document, subject) else { return };
     let is_it = |pair: &Element| pair.get("name") == Some(&subject.name);
     let of_kind = |set: &&mut Element| set.name() == kind && set.child("rule").is_none();
     let Some(value) = value else {
@@ -209,9 +209,9 @@ mod tests {
             Decision { subject, value, base: (0, 7), at }
         };
         let mut decisions = Decisions::default();
-        assert!(decisions.take(vec![decision("true", 9_000)]));
+        assert!(decisions.merge(vec![decision("true", 9_000)]));
         let at = decisions.time_after(1_000);
-        assert!(decisions.take(vec![decision("false", at)]));
+        assert!(decisions.merge(vec![decision("false", at)]));
         assert_eq!(decisions.0[&subject].value.as_deref(), Some("false"));
     }
 }

@@ -4,21 +4,26 @@
 use std::sync::Arc;
 
 use crmd::core::attributes::{self, Changed, SetAttribute};
-use crmd::core::interface::{Duty, Wish};
+use crmd::core::interface::{Duty, RequiredEntry};
 use crmd::core::{self as controller, Now};
 use membership::raft::{self, Rejection, RequestId};
 use model::{ExitCode, NodeId};
 
-use super::alerts::Happened;
+use super::alerts::AlertEvent;
 use super::interface::Output;
-use super::message::{Asker, Outcome, PeerMessage, ReunionMessage};
+use super::message::{Outcome, PeerMessage, Requester, ReunionMessage};
 use super::node_core::NodeCore;
 use super::state::{Pending, Policy, Withdrawal};
 use super::store::{self, Applied, Store, StoreError};
-use super::work::{Task, Waiting};
+use super::work::{StoreOperation, Task};
 
 impl NodeCore {
-    pub(super) fn do_consensus(&mut self, now: Now, effect: raft::Effect, out: &mut Vec<Output>) {
+    pub(super) fn handle_consensus_effect(
+        &mut self,
+        now: Now,
+        effect: raft::Effect,
+        out: &mut Vec<Output>,
+    ) {
         match effect {
             raft::Effect::Persist { seq, records, sync } => {
                 out.push(Output::Persist { seq, records, sync });
@@ -30,7 +35,7 @@ impl NodeCore {
             | raft::Effect::Restore { .. }
             | raft::Effect::NeedSnapshot { .. }
             | raft::Effect::ArchiveAndReset { .. } => {
-                self.with_store(now, Waiting::Effect(effect), out);
+                self.with_store(now, StoreOperation::Effect(effect), out);
             }
             raft::Effect::Leadership(leadership) => {
                 if !leadership.is_leader || leadership.term != self.leadership.term {
@@ -38,17 +43,17 @@ impl NodeCore {
                 }
                 self.leadership = leadership;
                 if leadership.leader.is_some() {
-                    self.count_in(now, out);
+                    self.restore_full_view(now, out);
                     // Entries may have been applied before the leader was known.
                     if !self.unwritten.decisions.is_empty() {
-                        self.end_decisions(out);
-                        self.tell_controller_config(now);
+                        self.expire_decisions(out);
+                        self.update_controller_config(now);
                     }
                 }
             }
             raft::Effect::Done { id } => self.request_done(now, id, out),
             raft::Effect::Rejected { id, reason } => self.request_rejected(now, id, reason, out),
-            raft::Effect::Born => out.push(Output::Born),
+            raft::Effect::Born => out.push(Output::LogCreated),
             raft::Effect::WentAlone { generation: _, licence } => {
                 let how = match licence {
                     raft::Licence::Unlicensed => "nobody made sure that the other node is off",
@@ -59,12 +64,12 @@ impl NodeCore {
                     }
                     raft::Licence::Wiped => "all others have lost their part of the log",
                 };
-                self.forgive_partner(now);
+                self.clear_all_condemned(now);
                 if matches!(licence, raft::Licence::Unlicensed | raft::Licence::Confirmed) {
                     self.going_alone.begin(Arc::clone(self.store.committed()));
                     out.push(Output::KeepBeforeSplit(Arc::clone(self.store.committed())));
                 }
-                self.note_here(now, format!("goes on alone from now on: {how}"), out);
+                self.record_local_warning(now, format!("goes on alone from now on: {how}"), out);
             }
             raft::Effect::Stopped { reason } => self.stop_log(now, &reason, out),
             raft::Effect::Warn(text) => out.push(Output::Warn(text)),
@@ -72,18 +77,23 @@ impl NodeCore {
     }
 
     /// Executes a raft effect that modifies the store or reads all of it.
-    pub(super) fn do_to_store(&mut self, now: Now, effect: raft::Effect, out: &mut Vec<Output>) {
+    pub(super) fn handle_store_effect(
+        &mut self,
+        now: Now,
+        effect: raft::Effect,
+        out: &mut Vec<Output>,
+    ) {
         match effect {
             // The store lacks the previous entry, so this one cannot be applied.
             raft::Effect::Commit { .. } if self.log_stopped().is_some() => {}
             raft::Effect::Commit { index: _, term: _, generation: _, data, proposal } => {
-                self.begin(now, Task::Apply { data, proposal }, out);
+                self.start_task(now, Task::Apply { data, proposal }, out);
             }
             raft::Effect::Restore { index: _, data } => {
-                self.begin(now, Task::Restore { data }, out);
+                self.start_task(now, Task::Restore { data }, out);
             }
             raft::Effect::NeedSnapshot { index } => {
-                self.begin(now, Task::Snapshot { index }, out);
+                self.start_task(now, Task::Snapshot { index }, out);
             }
             raft::Effect::ArchiveAndReset { winner, reason } => {
                 self.reset(now, winner, reason, out);
@@ -96,7 +106,7 @@ impl NodeCore {
             | raft::Effect::Born
             | raft::Effect::WentAlone { .. }
             | raft::Effect::Stopped { .. }
-            | raft::Effect::Warn(_) => self.do_consensus(now, effect, out),
+            | raft::Effect::Warn(_) => self.handle_consensus_effect(now, effect, out),
         }
     }
 
@@ -112,7 +122,7 @@ impl NodeCore {
         let why = match reason {
             raft::ResetReason::Stale => "stale",
             raft::ResetReason::Diverged => "diverged",
-            raft::ResetReason::Stillborn => "stillborn",
+            raft::ResetReason::CreationIncomplete => "stillborn",
         };
         // Warn only about real loss. A stale or never-started log has no acknowledged changes to
         // lose, and neither has a diverged log with an unchanged configuration.
@@ -127,7 +137,7 @@ impl NodeCore {
         }
         let document = Arc::clone(self.store.committed());
         out.push(Output::Archive { document, why: why.to_owned() });
-        if reason != raft::ResetReason::Stillborn {
+        if reason != raft::ResetReason::CreationIncomplete {
             let is_unfenced_pair = !self.policy.fencing && self.settings.nodelist.len() == 2;
             let has_served = reason == raft::ResetReason::Diverged;
             out.push(Output::Executor(self.executor.give_way(
@@ -137,8 +147,8 @@ impl NodeCore {
             )));
         }
         self.store = Store::default();
-        self.tell_config(now, out);
-        self.tell_records(now);
+        self.publish_config(now, out);
+        self.publish_node_records(now);
     }
 
     /// Stops this node's participation in the replicated log and logs a warning. Resources and
@@ -148,7 +158,7 @@ impl NodeCore {
         if self.stopped_log.stop(reason) {
             // This node must not acknowledge entries that it cannot apply.
             let error = reason.to_owned();
-            self.tell_consensus(now, raft::Event::PersistFailed { seq: 0, error });
+            self.notify_consensus(now, raft::Event::PersistFailed { seq: 0, error });
         }
         for id in self.requests.ids() {
             self.request_rejected(now, id, Rejection::Unknown, out);
@@ -156,19 +166,19 @@ impl NodeCore {
     }
 
     /// Handles the result of applying a committed log entry.
-    pub(super) fn applied(
+    pub(super) fn handle_applied(
         &mut self,
         now: Now,
-        applied: Result<Applied, StoreError>,
+        handle_applied: Result<Applied, StoreError>,
         proposal: Option<RequestId>,
         out: &mut Vec<Output>,
     ) {
-        match applied {
+        match handle_applied {
             Ok(Applied::Config) => {
-                self.note_change(out);
-                self.tell_config(now, out);
+                self.record_config_change(out);
+                self.publish_config(now, out);
             }
-            Ok(Applied::Overtaken) => {
+            Ok(Applied::Skipped) => {
                 tracing::warn!(
                     "a configuration change is skipped: it was based on a change that was never committed"
                 );
@@ -179,7 +189,7 @@ impl NodeCore {
                 }
                 return;
             }
-            Ok(Applied::Node(_)) => self.tell_records(now),
+            Ok(Applied::Node(_)) => self.publish_node_records(now),
             Ok(Applied::Level) => {}
             Err(error) => {
                 self.stop_log(now, &error.to_string(), out);
@@ -192,14 +202,14 @@ impl NodeCore {
     }
 
     /// Saves the committed configuration to disk and distributes it to all components.
-    pub(super) fn tell_config(&mut self, now: Now, out: &mut Vec<Output>) {
+    pub(super) fn publish_config(&mut self, now: Now, out: &mut Vec<Output>) {
         if self.is_opening {
             return;
         }
         let config = Arc::clone(self.store.committed());
         out.push(Output::SaveDocument(Arc::clone(&config)));
         let version = cib::versions::Version::of(&config);
-        self.tell_consensus(
+        self.notify_consensus(
             now,
             raft::Event::Version { admin_epoch: version.admin_epoch, epoch: version.epoch },
         );
@@ -214,34 +224,34 @@ impl NodeCore {
         let names = self.nodelist.resolved(&config);
         if names != self.settings.nodelist {
             self.settings.nodelist.clone_from(&names);
-            self.tell_nodelist(now, names);
+            self.publish_nodelist(now, names);
             let view = std::mem::take(&mut self.view);
-            self.view = self.renamed(view);
+            self.view = self.with_effective_names(view);
             self.admit_members(now);
         }
-        self.tell_fencer(now, stonithd::core::Event::Config(config));
-        self.end_decisions(out);
-        self.tell_controller_config(now);
+        self.notify_fencer(now, stonithd::core::Event::Config(config));
+        self.expire_decisions(out);
+        self.update_controller_config(now);
     }
 
-    pub(super) fn tell_records(&mut self, now: Now) {
+    pub(super) fn publish_node_records(&mut self, now: Now) {
         let records = self.store.records().clone();
-        self.tell_controller(now, controller::Event::NodeRecords(records));
-        self.tell_promises(now);
-        self.tell_readmissions(now);
+        self.notify_controller(now, controller::Event::NodeRecords(records));
+        self.publish_recorded_watchdogs(now);
+        self.publish_readmissions(now);
     }
 
     fn request_done(&mut self, now: Now, id: RequestId, out: &mut Vec<Output>) {
         match self.requests.take(id) {
-            Some(Pending::Change { asker, outcome, also, digest: _ }) => {
-                self.answer(asker, outcome, out);
-                for (asker, outcome) in also {
-                    self.answer(asker, outcome, out);
+            Some(Pending::Change { requester, outcome, also, digest: _ }) => {
+                self.respond(requester, outcome, out);
+                for (requester, outcome) in also {
+                    self.respond(requester, outcome, out);
                 }
             }
-            Some(Pending::Leave(node)) => self.left(now, node, out),
+            Some(Pending::Leave(node)) => self.complete_departure(now, node, out),
             Some(Pending::HandOver) => self.leaving.hand_over_ended(false),
-            Some(Pending::GoOn(wanted)) => self.goes_on(now, wanted, out),
+            Some(Pending::OperatorContinue(wanted)) => self.complete_continue(now, wanted, out),
             Some(Pending::Record | Pending::GoAlone) | None => {}
         }
     }
@@ -254,11 +264,11 @@ impl NodeCore {
         out: &mut Vec<Output>,
     ) {
         match self.requests.take(id) {
-            Some(Pending::Change { asker, outcome: _, also, digest }) => {
+            Some(Pending::Change { requester, outcome: _, also, digest }) => {
                 self.store.withdraw(&digest);
-                self.answer(asker, refusal(&reason), out);
-                for (asker, _) in also {
-                    self.answer(asker, refusal(&reason), out);
+                self.respond(requester, refusal(&reason), out);
+                for (requester, _) in also {
+                    self.respond(requester, refusal(&reason), out);
                 }
             }
             Some(Pending::Leave(node)) => self.leave_refused(now, node, &reason),
@@ -266,14 +276,17 @@ impl NodeCore {
                 self.leaving.hand_over_ended(matches!(reason, Rejection::Refused(_)));
             }
             Some(Pending::GoAlone) => {
-                let why = format!("cannot go on without the other node yet: {}", in_words(&reason));
-                if self.going_alone.refused(&why) {
-                    self.note_here(now, why, out);
+                let why = format!(
+                    "cannot go on without the other node yet: {}",
+                    describe_rejection(&reason)
+                );
+                if self.going_alone.record_rejection(&why) {
+                    self.record_local_warning(now, why, out);
                 }
                 self.going_alone.retry(now.monotonic);
             }
-            Some(Pending::GoOn(wanted)) => {
-                let outcome = self.why_not_going_on(&reason);
+            Some(Pending::OperatorContinue(wanted)) => {
+                let outcome = self.continue_rejection(&reason);
                 out.push(Output::Reply { id: wanted.tool, outcome });
                 // This request may have displaced an automatic attempt to continue alone, so
                 // schedule another.
@@ -283,7 +296,7 @@ impl NodeCore {
         }
     }
 
-    pub(super) fn do_controller(
+    pub(super) fn handle_controller_effect(
         &mut self,
         now: Now,
         effect: controller::Effect,
@@ -300,7 +313,10 @@ impl NodeCore {
             controller::Effect::Record(record) => {
                 let entry = crmd::core::entry::Entry::Node(record);
                 let id = self.requests.open(Pending::Record);
-                self.tell_consensus(now, raft::Event::Propose { id, data: store::encode(&entry) });
+                self.notify_consensus(
+                    now,
+                    raft::Event::Propose { id, data: store::encode(&entry) },
+                );
             }
             controller::Effect::Status(update) => {
                 let update = Arc::new(update);
@@ -323,10 +339,10 @@ impl NodeCore {
                 out.push(Output::SaveInput { plan, severity, document, now });
             }
             controller::Effect::SetAttribute(set) => {
-                self.tell_attributes(now, attributes::Event::Set(set));
+                self.notify_attributes(now, attributes::Event::Set(set));
             }
-            controller::Effect::Configure(wishes) => {
-                self.with_store(now, Waiting::Wishes(wishes), out);
+            controller::Effect::Configure(updates) => {
+                self.with_store(now, StoreOperation::ControllerUpdates(updates), out);
             }
             controller::Effect::Announce(addresses) => {
                 for node in self.others() {
@@ -335,18 +351,18 @@ impl NodeCore {
                 }
                 out.push(Output::Announce(addresses));
             }
-            controller::Effect::MayLeave { node } => self.may_leave(now, node, out),
+            controller::Effect::MayLeave { node } => self.handle_node_drained(now, node, out),
             controller::Effect::Fence { node, boot, action, delay_ms } => {
                 self.fence_for_plan(now, (node, boot), &action, delay_ms);
             }
             controller::Effect::KeepFencings(nodes) => {
-                self.tell_fencer(now, stonithd::core::Event::Wanted(nodes));
+                self.notify_fencer(now, stonithd::core::Event::Wanted(nodes));
             }
-            controller::Effect::Journal(entry) => self.note(entry, out),
+            controller::Effect::Journal(entry) => self.record_event(entry, out),
         }
     }
 
-    pub(super) fn do_attributes(
+    pub(super) fn handle_attribute_effect(
         &mut self,
         now: Now,
         effect: attributes::Effect,
@@ -377,35 +393,40 @@ impl NodeCore {
                         dampening_ms: None,
                         private: false,
                     };
-                    self.tell_controller(now, controller::Event::Attribute(changed));
-                    self.tell_attributes(now, attributes::Event::Set(stay));
+                    self.notify_controller(now, controller::Event::Attribute(changed));
+                    self.notify_attributes(now, attributes::Event::Set(stay));
                     return;
                 }
                 if changed.node == self.settings.me && !changed.name.starts_with('#') {
-                    let happened = Happened::Attribute {
+                    let happened = AlertEvent::Attribute {
                         node: self.name_of(changed.node),
                         name: changed.name.clone(),
                         value: changed.value.clone().unwrap_or_default(),
                     };
                     self.alert(now, &happened, out);
                 }
-                self.tell_controller(now, controller::Event::Attribute(changed));
+                self.notify_controller(now, controller::Event::Attribute(changed));
             }
         }
     }
 
     /// Starts a job that writes the controller's requested updates to the configuration.
-    pub(super) fn configure(&mut self, now: Now, mut wishes: Vec<Wish>, out: &mut Vec<Output>) {
-        wishes.retain(|wish| !self.nodelist.is_premature(wish));
+    pub(super) fn configure(
+        &mut self,
+        now: Now,
+        mut updates: Vec<RequiredEntry>,
+        out: &mut Vec<Output>,
+    ) {
+        updates.retain(|update| !self.nodelist.is_premature(update));
         let client = format!("{}/controller", self.name_of(self.settings.me));
         let (seed, time) = (self.settings.seed.clone(), now.wall);
-        self.begin(now, Task::Configure { wishes, seed, client, time }, out);
+        self.start_task(now, Task::Configure { wishes: updates, seed, client, time }, out);
     }
 
     /// Determines this node's role (DC, coordinator or member) and notifies the controller if it
     /// has changed.
     pub(super) fn update_duty(&mut self, now: Now, out: &mut Vec<Output>) {
-        if self.is_in_doubt() {
+        if self.is_dc_unconfirmed() {
             return;
         }
         let log = (self.leadership.generation, self.leadership.term);
@@ -425,25 +446,25 @@ impl NodeCore {
                 (Duty::Member, None)
             };
         let changed = self.mandate.change(duty, mandate);
-        self.note_dc(now, out);
+        self.handle_dc_change(now, out);
         if !changed {
             return;
         }
         self.forget_leavers();
-        let (generation, term) = mandate.unwrap_or_else(|| log.max(self.executor.obeyed()));
+        let (generation, term) = mandate.unwrap_or_else(|| log.max(self.executor.highest_term()));
         let event = match duty {
             Duty::Member => controller::Event::StepDown,
             Duty::Coordinator | Duty::Dc => controller::Event::TakeOver { duty, generation, term },
         };
-        self.tell_controller(now, event);
+        self.notify_controller(now, event);
         if duty != Duty::Member {
-            self.note_who_went(out);
+            self.record_departures(out);
         }
         if duty == Duty::Dc {
             // Only a DC gets this shortcut. A coordinator must request the fencing, because the
             // result allows the survivor of a two-node cluster to continue alone.
-            self.tell_who_is_off(now);
-            self.tell_who_is_cut_off(now);
+            self.publish_fenced_nodes(now);
+            self.publish_storage_fencings(now);
         }
     }
 
@@ -457,11 +478,16 @@ impl NodeCore {
     }
 
     /// Sends `outcome` to the tool or peer that made the request.
-    pub(super) fn answer(&mut self, asker: Asker, outcome: Outcome, out: &mut Vec<Output>) {
-        match asker {
-            Asker::Tool(id) => out.push(Output::Reply { id, outcome }),
-            Asker::Peer { node, id } => self.answer_peer(node, id, outcome, out),
-            Asker::Controller => {}
+    pub(super) fn respond(
+        &mut self,
+        requester: Requester,
+        outcome: Outcome,
+        out: &mut Vec<Output>,
+    ) {
+        match requester {
+            Requester::Tool(id) => out.push(Output::Reply { id, outcome }),
+            Requester::Peer { node, id } => self.respond_to_peer(node, id, outcome, out),
+            Requester::Controller => {}
         }
     }
 
@@ -475,7 +501,7 @@ impl NodeCore {
     }
 }
 
-fn in_words(reason: &Rejection) -> String {
+fn describe_rejection(reason: &Rejection) -> String {
     match reason {
         Rejection::NotLeader { .. } => "this node does not lead the log".to_owned(),
         Rejection::Unknown => "leadership was lost meanwhile".to_owned(),

@@ -4,9 +4,9 @@ use cib::secrets::{self, Masking};
 use crmd::core::Now;
 use crmd::core::entry::RecordState;
 use crmd::core::interface::Duty;
-use crmd::core::journal::{JournalEntry, What};
+use crmd::core::journal::{JournalEntry, JournalEvent};
 use model::{NodeId, NodeName};
-use status::events::{Away, Event};
+use status::events::{Departure, Event};
 
 use super::interface::Output;
 use super::journal::{JournalMessage, describe_change};
@@ -18,17 +18,17 @@ const PATCH_BYTES_MAX: usize = 64 << 10;
 
 impl NodeCore {
     /// Restores the events that this node saved on disk.
-    pub fn recall_events(&mut self, events: Vec<Event>) {
-        self.journal.recall(events);
+    pub fn restore_events(&mut self, events: Vec<Event>) {
+        self.journal.restore(events);
     }
 
     /// Restores the fencing history that this node saved on disk.
-    pub fn recall_fencings(&mut self, archive: stonithd::core::Archive) {
-        self.fencer.recall(archive);
+    pub fn restore_fencings(&mut self, archive: stonithd::core::Archive) {
+        self.fencer.merge_archive(archive);
     }
 
     /// Records an event in the local journal and sends it to the other members.
-    pub(super) fn note(&mut self, entry: JournalEntry, out: &mut Vec<Output>) {
+    pub(super) fn record_event(&mut self, entry: JournalEntry, out: &mut Vec<Output>) {
         let event = self.journal.note(self.settings.me, &entry);
         for node in self.others() {
             if self.journal.is_up_to_date(node) {
@@ -41,13 +41,16 @@ impl NodeCore {
     }
 
     /// Records a warning about this node in the journal.
-    pub(super) fn note_here(&mut self, now: Now, text: String, out: &mut Vec<Output>) {
+    pub(super) fn record_local_warning(&mut self, now: Now, text: String, out: &mut Vec<Output>) {
         let node = NodeName::from(self.name_of(self.settings.me).as_str());
-        self.note(JournalEntry { time: now.wall, what: What::Warned { node, text } }, out);
+        self.record_event(
+            JournalEntry { time: now.wall, what: JournalEvent::Warned { node, text } },
+            out,
+        );
     }
 
     /// Records every warning in `out[from..]` in the journal.
-    pub(super) fn note_warnings(&mut self, now: Now, from: usize, out: &mut Vec<Output>) {
+    pub(super) fn record_warnings(&mut self, now: Now, from: usize, out: &mut Vec<Output>) {
         let new = out.get(from..).unwrap_or_default().iter();
         let texts: Vec<String> = new
             .filter_map(
@@ -57,32 +60,32 @@ impl NodeCore {
             )
             .collect();
         for text in texts {
-            self.note_here(now, text, out);
+            self.record_local_warning(now, text, out);
         }
     }
 
     /// Records the node departures that are missing from the journal when this node becomes DC or
     /// coordinator. Typically this is the loss of the previous DC.
-    pub(super) fn note_who_went(&mut self, out: &mut Vec<Output>) {
-        for (node, time) in self.journal.gone() {
+    pub(super) fn record_departures(&mut self, out: &mut Vec<Output>) {
+        for (node, time) in self.journal.departures() {
             let name = self.name_of(node);
             if self.journal.has_loss(&name, time) {
                 continue;
             }
             let record = self.store.records().get(&node);
             let orderly = record.is_some_and(|record| record.state == RecordState::Clean);
-            let what = What::Lost { node: name.as_str().into(), orderly };
-            self.note(JournalEntry { time, what }, out);
+            let what = JournalEvent::Lost { node: name.as_str().into(), orderly };
+            self.record_event(JournalEntry { time, what }, out);
         }
     }
 
     /// Returns the time at which a node was lost or left, or `None` if it has returned since.
-    pub fn away(&self, node: &NodeName) -> Option<Away> {
+    pub fn away(&self, node: &NodeName) -> Option<Departure> {
         self.journal.away(node.as_str())
     }
 
     /// Records the configuration change that was just applied, if this node is the DC.
-    pub(super) fn note_change(&mut self, out: &mut Vec<Output>) {
+    pub(super) fn record_config_change(&mut self, out: &mut Vec<Output>) {
         let Some((before, change)) = self.store.take_change() else { return };
         if self.duty() != Duty::Dc {
             return;
@@ -99,30 +102,30 @@ impl NodeCore {
             _ => vec!["a large part of it".to_owned()],
         };
         if let Some(what) = describe_change(&change.author, &change.client, changes) {
-            self.note(JournalEntry { time: change.time, what }, out);
+            self.record_event(JournalEntry { time: change.time, what }, out);
         }
     }
 
     /// Starts a two-way journal synchronization with a new or reconnected member.
     pub(super) fn exchange_events(&mut self, node: NodeId, out: &mut Vec<Output>) {
         self.journal.set_up_to_date(node, false);
-        self.tell_what_events_are_here(node, true, out);
+        self.send_journal_position(node, true, out);
     }
 
     /// Requests missing events from all members after a node has left, because its last events may
     /// have reached only some of them.
-    pub(super) fn complete_events(&self, out: &mut Vec<Output>) {
+    pub(super) fn request_missing_events(&self, out: &mut Vec<Output>) {
         for node in self.others() {
-            self.tell_what_events_are_here(node, false, out);
+            self.send_journal_position(node, false, out);
         }
     }
 
-    fn tell_what_events_are_here(&self, node: NodeId, asks: bool, out: &mut Vec<Output>) {
+    fn send_journal_position(&self, node: NodeId, asks: bool, out: &mut Vec<Output>) {
         let numbers = self.journal.numbers();
         self.send(node, PeerMessage::Journal(JournalMessage::Has { numbers, asks }), out);
     }
 
-    pub(super) fn take_journal(
+    pub(super) fn handle_journal_message(
         &mut self,
         from: NodeId,
         message: JournalMessage,
@@ -139,12 +142,12 @@ impl NodeCore {
                 }
                 self.journal.set_up_to_date(from, true);
                 if asks {
-                    self.tell_what_events_are_here(from, false, out);
+                    self.send_journal_position(from, false, out);
                 }
             }
             JournalMessage::Events(events) => {
                 for event in events.into_iter().map(Event::masked) {
-                    if self.journal.take(event.clone()) {
+                    if self.journal.insert(event.clone()) {
                         out.push(Output::Event(event));
                     }
                 }
@@ -157,7 +160,7 @@ impl NodeCore {
 impl NodeCore {
     /// Counts the journal events whose text contains `part`.
     pub(super) fn times_noted(&self, part: &str) -> usize {
-        let texts = self.journal.kept().filter_map(|event| Some(event.told()?.text));
+        let texts = self.journal.kept().filter_map(|event| Some(event.summary()?.text));
         texts.filter(|text| text.contains(part)).count()
     }
 }
@@ -181,7 +184,7 @@ mod tests {
             let away = cluster.core(node).away(&name.as_str().into());
             assert!(away.is_some_and(|away| !away.orderly), "{node}: {away:?}");
             let kept = cluster.core(node).journal.kept();
-            let texts = kept.filter_map(|event| Some(event.told()?.text));
+            let texts = kept.filter_map(|event| Some(event.summary()?.text));
             assert_eq!(texts.filter(|text| *text == format!("{name} is lost")).count(), 1);
         }
     }
@@ -195,7 +198,7 @@ mod tests {
             cluster.hosts.keys().copied().filter(|node| *node != away).collect();
         let told = |cluster: &Cluster, node: NodeId| -> Vec<String> {
             let kept = cluster.core(node).journal.kept();
-            let texts = kept.filter_map(|event| Some(event.told()?.text));
+            let texts = kept.filter_map(|event| Some(event.summary()?.text));
             texts.filter(|text| text.contains("changed the configuration")).collect()
         };
         cluster.view(&rest, true);

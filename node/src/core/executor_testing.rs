@@ -18,9 +18,9 @@ pub(super) struct Executor {
     pub(super) reports: u64,
     pub(super) calls: i64,
     /// `true` if the executor ignores all commands.
-    pub(super) deaf: bool,
+    pub(super) unresponsive: bool,
     /// The resources whose stop fails.
-    pub(super) stubborn: BTreeSet<ResourceId>,
+    pub(super) unstoppable: BTreeSet<ResourceId>,
     /// The executed operations, such as `start a`.
     pub(super) done: Vec<String>,
 }
@@ -35,8 +35,8 @@ impl Executor {
             quorate: false,
             reports: 0,
             calls: 0,
-            deaf: false,
-            stubborn: BTreeSet::new(),
+            unresponsive: false,
+            unstoppable: BTreeSet::new(),
             done: Vec::new(),
         }
     }
@@ -47,7 +47,7 @@ impl Executor {
         boot: BootId,
         command: ExecutorCommand,
     ) -> Vec<ExecutorReport> {
-        if self.deaf {
+        if self.unresponsive {
             return Vec::new();
         }
         match command {
@@ -114,7 +114,7 @@ impl Executor {
         if operation.action == AgentAction::Start {
             self.active.insert(resource.clone());
         } else if operation.action == AgentAction::Stop {
-            if self.stubborn.contains(&resource) {
+            if self.unstoppable.contains(&resource) {
                 rc = 1;
             } else {
                 self.active.remove(&resource);

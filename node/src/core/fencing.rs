@@ -12,29 +12,29 @@ use crmd::core::{self as controller, Now};
 use membership::raft;
 use model::{BootId, ExitCode, NodeId, NodeName, View};
 use stonithd::core::{
-    Action, ClientId, Effect, Event, Guard, Message, Record, Request, State, Target,
+    Action, ClientId, Effect, Event, Message, Record, Request, State, Target, WatchdogGuarantee,
 };
 
-use super::alerts::Happened;
+use super::alerts::AlertEvent;
 use super::interface::Output;
-use super::message::{FenceWish, Outcome, PeerMessage, ToolId};
-use super::node_core::{NodeCore, Work};
+use super::message::{FenceParams, Outcome, PeerMessage, ToolId};
+use super::node_core::{NodeCore, QueuedEffect};
 
 /// The maximum age of a finished fencing that still triggers an alert.
 const RECENT_MS: u64 = 60_000;
 
 impl NodeCore {
-    pub(super) fn tell_fencer(&mut self, now: Now, event: Event) {
+    pub(super) fn notify_fencer(&mut self, now: Now, event: Event) {
         let now = stonithd::core::Now { monotonic: now.monotonic, wall: now.wall };
         let mut effects = Vec::new();
         if self.listening.is_active(now.monotonic) {
             self.fencer.handle(now, Event::Listen { until: self.listening.until() }, &mut effects);
         }
         self.fencer.handle(now, event, &mut effects);
-        self.queue.extend(effects.into_iter().map(Work::Fencer));
+        self.queue.extend(effects.into_iter().map(QueuedEffect::Fencer));
     }
 
-    pub(super) fn do_fencer(&mut self, now: Now, effect: Effect, out: &mut Vec<Output>) {
+    pub(super) fn handle_fencer_effect(&mut self, now: Now, effect: Effect, out: &mut Vec<Output>) {
         match effect {
             Effect::Send { to, message } => self.send(to, PeerMessage::Fencer(message), out),
             Effect::Describe { agent } => out.push(Output::DescribeFenceAgent { agent }),
@@ -66,13 +66,13 @@ impl NodeCore {
             // Block the raft messages of a node that is hidden from the controller. Otherwise it
             // could sync with this log and continue alone, and this node would not fence it.
             for node in self.others().into_iter().filter(|node| !view.members.contains_key(node)) {
-                self.tell_consensus(now, raft::Event::Condemned { node, condemned: true });
+                self.notify_consensus(now, raft::Event::Condemned { node, condemned: true });
             }
         }
         if self.admitted.replace(&view) {
-            self.tell_controller(now, controller::Event::View(view));
+            self.notify_controller(now, controller::Event::View(view));
         }
-        self.tell_controller(now, controller::Event::BeingFenced(targets));
+        self.notify_controller(now, controller::Event::BeingFenced(targets));
     }
 
     /// Notifies the controller that a lost node has rebooted while a fence agent is still acting on
@@ -90,69 +90,75 @@ impl NodeCore {
         };
         if self.duty() == controller::interface::Duty::Dc {
             for event in self.fencer.targets().filter_map(rebooted).collect::<Vec<_>>() {
-                self.tell_controller(now, event);
+                self.notify_controller(now, event);
             }
         }
     }
 
     /// Registers that a watchdog resets this host if it loses the cluster. The other nodes can rely
     /// on that, so resources may run without a fence device.
-    pub(super) fn is_guarded(&mut self, now: Now, watchdog_ms: u64, ends_after_ms: u64) {
+    pub(super) fn register_watchdog(&mut self, now: Now, watchdog_ms: u64, ends_after_ms: u64) {
         let node = self.settings.me;
         let Some(own) = self.view.members.get(&node) else { return };
         let (boot, life) = (own.boot, own.incarnation);
-        let guard = Guard { node, boot, life, watchdog_ms, ends_after_ms };
-        self.tell_fencer(now, Event::Guarded(guard));
-        self.tell_guards(now);
+        let guard = WatchdogGuarantee { node, boot, life, watchdog_ms, ends_after_ms };
+        self.notify_fencer(now, Event::Guarded(guard));
+        self.publish_watchdogs(now);
     }
 
     /// Passes the members' watchdog guarantees to the controller, which records them in the
     /// replicated log. Call this after view changes too, because a guarantee can arrive before the
     /// view that contains its incarnation.
-    pub(super) fn tell_guards(&mut self, now: Now) {
+    pub(super) fn publish_watchdogs(&mut self, now: Now) {
         for guard in self.fencer.guards() {
-            let Guard { node, boot: _, life, watchdog_ms, ends_after_ms } = guard;
-            if ends_after_ms != Guard::NEVER {
+            let WatchdogGuarantee { node, boot: _, life, watchdog_ms, ends_after_ms } = guard;
+            if ends_after_ms != WatchdogGuarantee::NEVER {
                 let watchdog = Watchdog { life, watchdog_ms, ends_after_ms };
-                self.tell_controller(now, controller::Event::Guarded { node, watchdog });
+                self.notify_controller(now, controller::Event::WatchdogReported { node, watchdog });
             }
         }
     }
 
     /// Passes the watchdog guarantees recorded in the replicated log to the fencer.
-    pub(super) fn tell_promises(&mut self, now: Now) {
+    pub(super) fn publish_recorded_watchdogs(&mut self, now: Now) {
         let promise = |record: &NodeRecord| {
             let Watchdog { life, watchdog_ms, ends_after_ms } = record.watchdog?;
-            Some(Guard { node: record.node, boot: record.boot, life, watchdog_ms, ends_after_ms })
+            Some(WatchdogGuarantee {
+                node: record.node,
+                boot: record.boot,
+                life,
+                watchdog_ms,
+                ends_after_ms,
+            })
         };
         let promises = self.store.records().values().filter_map(promise).collect();
-        self.tell_fencer(now, Event::Promises(promises));
+        self.notify_fencer(now, Event::WatchdogGuarantees(promises));
     }
 
     /// Notifies the fencer of the nodes that were given resources again after being fenced.
-    pub(super) fn tell_readmissions(&mut self, now: Now) {
+    pub(super) fn publish_readmissions(&mut self, now: Now) {
         let readmitted = self.store.records().values().filter(|record| record.readmissions > 0);
         let counts =
             readmitted.map(|record| ((record.node, record.boot), record.readmissions)).collect();
-        self.tell_fencer(now, Event::Readmissions(counts));
+        self.notify_fencer(now, Event::Readmissions(counts));
     }
 
     /// Passes a message from another member's fencer to the local fencer.
-    pub(super) fn take_fencer_message(&mut self, now: Now, from: NodeId, message: Message) {
-        self.tell_active_devices(now);
+    pub(super) fn handle_fencer_message(&mut self, now: Now, from: NodeId, message: Message) {
+        self.publish_active_devices(now);
         let has_guards = matches!(message, Message::Guards(_));
-        self.tell_fencer(now, Event::Message { from, message });
+        self.notify_fencer(now, Event::Message { from, message });
         if has_guards {
-            self.tell_guards(now);
+            self.publish_watchdogs(now);
         }
     }
 
     /// Notifies the fencer of the fence devices that are active on this node.
-    fn tell_active_devices(&mut self, now: Now) {
+    fn publish_active_devices(&mut self, now: Now) {
         let (section, me) = (self.controller.status(), self.settings.me);
         let devices = self.fencer.devices().iter().map(|device| &device.id);
         let active = devices.filter(|id| controller::is_active(section, me, id)).cloned().collect();
-        self.tell_fencer(now, Event::Active(active));
+        self.notify_fencer(now, Event::Active(active));
     }
 
     /// Requests a fencing for the controller's transition.
@@ -165,7 +171,7 @@ impl NodeCore {
     ) {
         let action = Action::parse(action).unwrap_or(Action::Reboot);
         if action.ends_boot() && self.is_survivor() {
-            self.tell_consensus(now, raft::Event::Condemned { node, condemned: true });
+            self.notify_consensus(now, raft::Event::Condemned { node, condemned: true });
         }
         let target = Target { name: self.name_of(node), node: Some(node), boot: Some(boot) };
         let request = Request {
@@ -178,8 +184,8 @@ impl NodeCore {
             timeout_ms: self.fencer.timeout_ms(),
             tolerance_ms: 0,
         };
-        self.tell_active_devices(now);
-        self.tell_fencer(now, Event::Fence { client: None, request });
+        self.publish_active_devices(now);
+        self.notify_fencer(now, Event::Fence { client: None, request });
     }
 
     /// Resolves a name or node ID to a fencing target. An unknown name is treated as a host outside
@@ -203,31 +209,37 @@ impl NodeCore {
     }
 
     /// Handles an operator's fencing request.
-    pub(super) fn fence_for_tool(&mut self, now: Now, id: ToolId, client: String, wish: FenceWish) {
-        let target = self.target(&wish.target);
+    pub(super) fn fence_for_tool(
+        &mut self,
+        now: Now,
+        id: ToolId,
+        client: String,
+        params: FenceParams,
+    ) {
+        let target = self.target(&params.target);
         let is_cut_off = target.node.is_some_and(|node| self.controller.must_stay_cut_off(node));
-        if wish.action == Action::On && is_cut_off {
+        if params.action == Action::On && is_cut_off {
             let name = &target.name;
             let why = format!(
                 "{name} was cut off from its storage or network and may still run resources that are active \
                  elsewhere; reboot {name}, and the cluster unfences it"
             );
             let (client, result) = (ClientId(id.0), Err(why));
-            return self.queue.push_back(Work::Fencer(Effect::Answer { client, result }));
+            return self.queue.push_back(QueuedEffect::Fencer(Effect::Answer { client, result }));
         }
         let usual_ms = self.fencer.timeout_ms();
         let request = Request {
             target,
-            action: wish.action,
+            action: params.action,
             client,
             reason: "an operator wants it".to_owned(),
             by_cluster: false,
-            delay_ms: wish.delay_ms,
-            timeout_ms: Some(wish.timeout_ms).filter(|ms| *ms > 0).unwrap_or(usual_ms),
-            tolerance_ms: wish.tolerance_ms,
+            delay_ms: params.delay_ms,
+            timeout_ms: Some(params.timeout_ms).filter(|ms| *ms > 0).unwrap_or(usual_ms),
+            tolerance_ms: params.tolerance_ms,
         };
-        self.tell_active_devices(now);
-        self.tell_fencer(now, Event::Fence { client: Some(ClientId(id.0)), request });
+        self.publish_active_devices(now);
+        self.notify_fencer(now, Event::Fence { client: Some(ClientId(id.0)), request });
     }
 
     /// Handles an operator's confirmation that a node is off.
@@ -251,7 +263,7 @@ impl NodeCore {
             true => Event::ConfirmStopped { target, client },
             false => Event::Confirm { target, client },
         };
-        self.tell_fencer(now, event);
+        self.notify_fencer(now, event);
         Outcome::done()
     }
 
@@ -259,14 +271,14 @@ impl NodeCore {
         // Do not alert again for a repeated result, or for old history received from other members.
         let is_recent = record.ended.is_some_and(|at| at + RECENT_MS > now.wall);
         let is_done = record.state == State::Done;
-        let is_new = self.told_fencings.is_news(record.id, is_done) && is_recent;
+        let is_new = self.alerted_fencings.insert(record.id, is_done) && is_recent;
         let failure = match &record.state {
             State::Failed(why) => Some(why.clone()),
             State::Done => None,
             State::Pending | State::Held(_) => return,
         };
         if is_new {
-            let happened = Happened::Fencing {
+            let happened = AlertEvent::Fencing {
                 target: record.request.target.name.clone(),
                 action: record.request.action.to_string(),
                 by: record.delegate.clone().unwrap_or_else(|| "<anyone>".to_owned()),
@@ -291,10 +303,10 @@ impl NodeCore {
         };
         if let Some(reason) = failure {
             if ends_boot {
-                self.tell_consensus(now, raft::Event::Condemned { node, condemned: false });
+                self.notify_consensus(now, raft::Event::Condemned { node, condemned: false });
             }
             let event = controller::Event::FencingFailed { node, boot, ends_boot, reason };
-            return self.tell_controller(now, event);
+            return self.notify_controller(now, event);
         }
         let event = match &record.state {
             State::Done if ends_boot => {
@@ -307,11 +319,11 @@ impl NodeCore {
                 if is_partner && !has_lost && !self.view.members.contains_key(&node) {
                     // A node that an operator confirmed off may not have been marked as condemned
                     // yet.
-                    self.tell_consensus(now, raft::Event::Condemned { node, condemned: true });
-                    self.going_alone.other_was_fenced();
+                    self.notify_consensus(now, raft::Event::Condemned { node, condemned: true });
+                    self.going_alone.mark_other_fenced();
                     self.plan_going_alone(now);
                 } else {
-                    self.tell_consensus(now, raft::Event::Condemned { node, condemned: false });
+                    self.notify_consensus(now, raft::Event::Condemned { node, condemned: false });
                 }
                 let proof = record.proof.clone();
                 controller::Event::Fenced { node, boot: Some(boot), proof }
@@ -319,12 +331,12 @@ impl NodeCore {
             State::Done => controller::Event::Unfenced { node, boot },
             State::Failed(_) | State::Pending | State::Held(_) => return,
         };
-        self.tell_controller(now, event);
+        self.notify_controller(now, event);
     }
 
     /// Notifies a new DC's controller of the nodes that were confirmed off before it took over, so
     /// that it neither fences nor waits for them.
-    pub(super) fn tell_who_is_off(&mut self, now: Now) {
+    pub(super) fn publish_fenced_nodes(&mut self, now: Now) {
         let absent: Vec<(NodeId, NodeName)> = self
             .settings
             .nodelist
@@ -340,7 +352,7 @@ impl NodeCore {
                 known.state == RecordState::Fenced && Some(known.boot) == target.boot
             });
             if !is_known {
-                self.tell_controller(
+                self.notify_controller(
                     now,
                     controller::Event::Fenced { node, boot: target.boot, proof },
                 );
@@ -350,7 +362,7 @@ impl NodeCore {
 
     /// Notifies a new DC's controller of the members that were fenced from their storage while no
     /// DC could record it.
-    pub(super) fn tell_who_is_cut_off(&mut self, now: Now) {
+    pub(super) fn publish_storage_fencings(&mut self, now: Now) {
         for member in self.view.members.values().cloned().collect::<Vec<_>>() {
             let (node, boot) = (member.id, member.boot);
             let target =
@@ -363,7 +375,7 @@ impl NodeCore {
             if let Some(record) = self.fencer.storage_fencing(&target).filter(|_| !is_known) {
                 let (proof, stays) = (record.proof.clone(), record.was_member);
                 let fenced = NodeRecord::new(node, boot, RecordState::Fenced);
-                self.tell_controller(
+                self.notify_controller(
                     now,
                     controller::Event::CutOff(NodeRecord { proof, stays, ..fenced }),
                 );
@@ -373,16 +385,16 @@ impl NodeCore {
 
     /// Clears the condemned mark of all nodes after this node has continued alone, so that the
     /// other node can rejoin as a new member.
-    pub(super) fn forgive_partner(&mut self, now: Now) {
+    pub(super) fn clear_all_condemned(&mut self, now: Now) {
         let nodes: Vec<NodeId> = self.settings.nodelist.keys().copied().collect();
         for node in nodes {
-            self.tell_consensus(now, raft::Event::Condemned { node, condemned: false });
+            self.notify_consensus(now, raft::Event::Condemned { node, condemned: false });
         }
     }
 
     /// Clears the condemned mark of members without a fencing in progress. Such a member either
     /// returned before this node continued alone, or its fencing is on hold for an operator.
-    pub(super) fn forgive_members(&mut self, now: Now) {
+    pub(super) fn clear_condemned_members(&mut self, now: Now) {
         let is_pending = |node: &NodeId| {
             self.fencer.records().iter().any(|record| {
                 record.state == State::Pending
@@ -393,7 +405,7 @@ impl NodeCore {
         let free: Vec<NodeId> =
             self.others().into_iter().filter(|node| !is_pending(node)).collect();
         for node in free {
-            self.tell_consensus(now, raft::Event::Condemned { node, condemned: false });
+            self.notify_consensus(now, raft::Event::Condemned { node, condemned: false });
         }
     }
 

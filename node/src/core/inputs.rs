@@ -8,22 +8,22 @@ use crmd::core::{self as controller, Now};
 use membership::raft::{self, Licence};
 use model::{ExecutorCommand, ExecutorPolicy, ExecutorReport, NodeId, View};
 
-use super::alerts::Happened;
+use super::alerts::AlertEvent;
 use super::interface::Output;
 use super::message::{PING_ID, PeerMessage, ReunionMessage};
 use super::node_core::NodeCore;
 use super::state::Pending;
-use super::work::Waiting;
+use super::work::StoreOperation;
 
 impl NodeCore {
-    pub(super) fn take_view(&mut self, now: Now, view: View, out: &mut Vec<Output>) {
+    pub(super) fn handle_view(&mut self, now: Now, view: View, out: &mut Vec<Output>) {
         // The new view replaces any view from which this node had withdrawn in order to leave.
-        self.leaving.count_in();
-        self.leaving.is_not_helpless();
+        self.leaving.take_saved_view();
+        self.leaving.reset_no_dc_timer();
         let known = self.settings.nodelist.clone();
         let view = self.name_members(view);
         if self.settings.nodelist != known {
-            self.tell_nodelist(now, self.settings.nodelist.clone());
+            self.publish_nodelist(now, self.settings.nodelist.clone());
         }
         for (node, member) in &view.members {
             let before = self.view.members.get(node);
@@ -40,27 +40,30 @@ impl NodeCore {
             // This node was itself separated from the majority, or has quorum only with new
             // members. Wait, because the missing nodes may be only one heartbeat behind.
             self.listening.extend(now.monotonic, self.settings.token_ms);
-            self.tell_controller(now, controller::Event::Listen { until: self.listening.until() });
+            self.notify_controller(
+                now,
+                controller::Event::Listen { until: self.listening.until() },
+            );
         }
-        self.tell_consensus(now, raft::Event::View(view.clone()));
-        self.tell_attributes(now, attributes::Event::View(view.clone()));
-        self.see(now, view, out);
-        self.forgive_members(now);
+        self.notify_consensus(now, raft::Event::View(view.clone()));
+        self.notify_attributes(now, attributes::Event::View(view.clone()));
+        self.install_view(now, view, out);
+        self.clear_condemned_members(now);
         for node in self.others() {
-            self.tell_decisions(node, out);
+            self.send_decisions(node, out);
         }
         self.plan_going_alone(now);
     }
 
     /// Learns node names from `view` and returns the view with the effective names.
     pub(super) fn name_members(&mut self, view: View) -> View {
-        self.nodelist.hear(&view);
+        self.nodelist.learn_names(&view);
         self.settings.nodelist = self.nodelist.resolved(self.store.committed());
-        self.renamed(view)
+        self.with_effective_names(view)
     }
 
     /// Returns `view` with each member's effective name from the node list.
-    pub(super) fn renamed(&self, mut view: View) -> View {
+    pub(super) fn with_effective_names(&self, mut view: View) -> View {
         for (id, member) in &mut view.members {
             if let Some(name) = self.settings.nodelist.get(id) {
                 member.name.clone_from(name);
@@ -71,33 +74,33 @@ impl NodeCore {
 
     /// Installs a membership view in the components that manage resources. Consensus and attributes
     /// are not updated.
-    pub(super) fn see(&mut self, now: Now, view: View, out: &mut Vec<Output>) {
+    pub(super) fn install_view(&mut self, now: Now, view: View, out: &mut Vec<Output>) {
         let lost: Vec<NodeId> =
             self.others().into_iter().filter(|node| !view.members.contains_key(node)).collect();
         let known = std::mem::replace(&mut self.view, view.clone());
         self.pings.set_members(&view, self.settings.me);
-        for happened in super::alerts::changes(&known.members, &view.members) {
+        for happened in super::alerts::membership_events(&known.members, &view.members) {
             self.alert(now, &happened, out);
         }
-        self.journal.see_who_went(&self.view, &lost, now.wall);
+        self.journal.update_departures(&self.view, &lost, now.wall);
         if !lost.is_empty() {
-            self.complete_events(out);
+            self.request_missing_events(out);
         }
         for node in self.others().into_iter().filter(|node| !known.members.contains_key(node)) {
             self.exchange_events(node, out);
         }
         if self.view.members.len() > 1 {
-            self.going_alone.other_is_seen();
+            self.going_alone.mark_other_present();
         }
         out.push(Output::Executor(self.executor_quorum()));
         if !lost.is_empty() {
-            self.questions.forget_nodes(&lost);
+            self.pending_requests.forget_nodes(&lost);
             self.forget_leavers();
         }
-        self.tell_fencer(now, stonithd::core::Event::View(view));
+        self.notify_fencer(now, stonithd::core::Event::View(view));
         self.admit_members(now);
         self.confirm_rebooted(now, &known);
-        self.tell_guards(now);
+        self.publish_watchdogs(now);
     }
 
     /// Schedules the survivor of a two-node cluster to continue alone once the other node is
@@ -114,7 +117,7 @@ impl NodeCore {
 
     /// Returns `true` if this node is the only voter and the other node has left gracefully or is
     /// confirmed off.
-    pub fn is_rightly_alone(&self) -> bool {
+    pub fn is_safe_sole_voter(&self) -> bool {
         self.consensus.is_sole_voter() && !self.consensus.is_unlicensed()
     }
 
@@ -136,11 +139,11 @@ impl NodeCore {
             let id = self.requests.open(Pending::GoAlone);
             let is_fenced = self.going_alone.other_is_fenced();
             let licence = if is_fenced { Licence::Fenced } else { Licence::Unlicensed };
-            self.tell_consensus(now, raft::Event::GoAlone { id, licence });
+            self.notify_consensus(now, raft::Event::GoAlone { id, licence });
         }
     }
 
-    pub(super) fn take_message(
+    pub(super) fn handle_peer_message(
         &mut self,
         now: Now,
         from: NodeId,
@@ -149,59 +152,61 @@ impl NodeCore {
     ) {
         self.pings.message_arrived(from);
         match message {
-            PeerMessage::Raft(bytes) => self.tell_consensus(now, raft::Event::Step { from, bytes }),
-            PeerMessage::Command(command) => self.take_command(from, command, out),
+            PeerMessage::Raft(bytes) => {
+                self.notify_consensus(now, raft::Event::Step { from, bytes })
+            }
+            PeerMessage::Command(command) => self.handle_executor_command(from, command, out),
             PeerMessage::Report(report) => {
                 if matches!(report, ExecutorReport::History { .. }) {
                     // A response to a join proves that the connection works in both directions.
                     self.pings.peer_responded(from);
                 }
-                self.tell_controller(now, controller::Event::Executor { node: from, report });
+                self.notify_controller(now, controller::Event::Executor { node: from, report });
             }
             PeerMessage::ExecutorUp => {
-                self.tell_controller(now, controller::Event::Reconnected { node: from });
+                self.notify_controller(now, controller::Event::Reconnected { node: from });
             }
             PeerMessage::Status(update) => {
                 if self.dc() == Some(from) {
                     let update = Arc::unwrap_or_clone(update);
-                    self.tell_controller(now, controller::Event::Status(update));
+                    self.notify_controller(now, controller::Event::Status(update));
                 }
             }
             PeerMessage::StatusWanted => {
-                self.tell_controller(now, controller::Event::SnapshotWanted { node: from });
+                self.notify_controller(now, controller::Event::SnapshotWanted { node: from });
             }
             PeerMessage::Attributes(changes) => {
-                self.tell_attributes(now, attributes::Event::Received(changes));
+                self.notify_attributes(now, attributes::Event::Received(changes));
             }
             PeerMessage::Ask { id: PING_ID, .. } => self.respond_to_ping(from, out),
             PeerMessage::Answer { id: PING_ID, outcome, applied: _ } => {
-                self.take_ping_response(now, from, &outcome)
+                self.handle_ping_response(now, from, &outcome)
             }
             PeerMessage::Ask { id, what } => {
-                self.take_question(now, from, id, what, out);
+                self.handle_peer_request(now, from, id, what, out);
             }
             PeerMessage::Answer { id, outcome, applied } => {
-                if !self.leader_check_answered(now, id, &outcome) {
+                if !self.handle_leader_check_response(now, id, &outcome) {
                     if self.view.quorate && self.leadership.leader == Some(from) {
-                        self.questions.note_dc_applied(applied);
+                        self.pending_requests.note_dc_applied(applied);
                     }
                     // Apply pending log entries first, because the tool may read its change from
                     // this node next.
-                    self.with_store(now, Waiting::Answer { id, outcome }, out);
+                    self.with_store(now, StoreOperation::Answer { id, outcome }, out);
                 }
             }
-            PeerMessage::MayLeave => self.take_release(now, out),
+            PeerMessage::MayLeave => self.handle_release(now, out),
             PeerMessage::ExpectedVotes(votes) => out.push(Output::ExpectVotes(votes)),
             PeerMessage::Reload => out.push(Output::Reload),
-            PeerMessage::Decisions(decisions) => self.take_decisions(now, decisions, out),
+            PeerMessage::Decisions(decisions) => self.merge_decisions(now, decisions, out),
             PeerMessage::Reunion(ReunionMessage::ServedAlone) => {
-                self.tell_controller(now, controller::Event::ServedAlone { node: from });
+                self.notify_controller(now, controller::Event::ServedAlone { node: from });
             }
             PeerMessage::Reunion(ReunionMessage::Announce(addresses)) => {
                 out.push(Output::Announce(addresses));
             }
-            PeerMessage::Fencer(message) => self.take_fencer_message(now, from, message),
-            PeerMessage::Journal(message) => self.take_journal(from, message, out),
+            PeerMessage::Fencer(message) => self.handle_fencer_message(now, from, message),
+            PeerMessage::Journal(message) => self.handle_journal_message(from, message, out),
         }
     }
 
@@ -209,7 +214,12 @@ impl NodeCore {
     ///
     /// On a join, first sends all attributes and decisions to the DC. A DC whose daemon has just
     /// started has none and must not schedule without them.
-    fn take_command(&mut self, from: NodeId, command: ExecutorCommand, out: &mut Vec<Output>) {
+    fn handle_executor_command(
+        &mut self,
+        from: NodeId,
+        command: ExecutorCommand,
+        out: &mut Vec<Output>,
+    ) {
         if self.duty() == Duty::Dc && self.consensus.is_sole_voter() {
             // Both nodes have continued alone. If the sender's log wins, the sender will be asked
             // to join this executor again.
@@ -231,7 +241,7 @@ impl NodeCore {
             }
             self.executor.join(*authority, from);
             self.send_attributes(from, out);
-            self.tell_decisions(from, out);
+            self.send_decisions(from, out);
         }
         self.command_own_executor(command, out);
     }
@@ -252,14 +262,14 @@ impl NodeCore {
         out.push(Output::Executor(command));
     }
 
-    pub(super) fn peer_is_down(&mut self, now: Now, node: NodeId) {
+    pub(super) fn handle_peer_down(&mut self, now: Now, node: NodeId) {
         self.links.remove(&node);
-        self.tell_consensus(now, raft::Event::Unreachable { node });
+        self.notify_consensus(now, raft::Event::Unreachable { node });
     }
 
     /// Sends a pending request that the DC join this node's executor, if the DC is known and
     /// connected.
-    fn tell_executor_up(&mut self, out: &mut Vec<Output>) {
+    fn announce_executor(&mut self, out: &mut Vec<Output>) {
         let dc = self.dc().filter(|dc| self.links.contains(dc));
         if let Some(dc) = dc
             && self.executor.take_announcement()
@@ -268,15 +278,15 @@ impl NodeCore {
         }
     }
 
-    pub(super) fn peer_is_up(&mut self, now: Now, node: NodeId, out: &mut Vec<Output>) {
+    pub(super) fn handle_peer_up(&mut self, now: Now, node: NodeId, out: &mut Vec<Output>) {
         self.links.insert(node);
         self.send(node, PeerMessage::ping(), out);
-        self.tell_fencer(now, stonithd::core::Event::Connected { node });
-        self.repeat_answers(node, out);
+        self.notify_fencer(now, stonithd::core::Event::Connected { node });
+        self.resend_responses(node, out);
         match self.duty() {
             Duty::Dc | Duty::Coordinator => {
-                self.tell_controller(now, controller::Event::SnapshotWanted { node });
-                self.tell_controller(now, controller::Event::Reconnected { node });
+                self.notify_controller(now, controller::Event::SnapshotWanted { node });
+                self.notify_controller(now, controller::Event::Reconnected { node });
             }
             Duty::Member => {
                 let dc = self.dc();
@@ -286,38 +296,38 @@ impl NodeCore {
                     self.executor.announce();
                 }
                 if dc == Some(node) {
-                    self.repeat_questions(node, out);
-                    self.tell_executor_up(out);
-                    self.repeat_reports(node, out);
+                    self.resend_requests(node, out);
+                    self.announce_executor(out);
+                    self.resend_reports(node, out);
                 }
             }
         }
         self.send_attributes(node, out);
         self.exchange_events(node, out);
-        self.tell_decisions(node, out);
+        self.send_decisions(node, out);
     }
 
     /// Resends the executor reports that the DC has not acknowledged.
-    fn repeat_reports(&self, dc: NodeId, out: &mut Vec<Output>) {
+    fn resend_reports(&self, dc: NodeId, out: &mut Vec<Output>) {
         for report in self.executor.unacknowledged() {
             self.send(dc, PeerMessage::Report(report.clone()), out);
         }
     }
 
-    pub(super) fn executor_are_up(&mut self, now: Now, out: &mut Vec<Output>) {
+    pub(super) fn handle_executor_up(&mut self, now: Now, out: &mut Vec<Output>) {
         self.executor.restarted();
         self.pings.executor_responded();
         out.push(Output::Executor(self.executor_policy()));
         out.push(Output::Executor(self.executor_quorum()));
-        out.extend(self.executor.gives_way().map(Output::Executor));
+        out.extend(self.executor.pending_give_way().map(Output::Executor));
         match self.duty() {
             Duty::Dc | Duty::Coordinator => {
                 let node = self.settings.me;
-                self.tell_controller(now, controller::Event::Reconnected { node });
+                self.notify_controller(now, controller::Event::Reconnected { node });
             }
             Duty::Member => {
                 self.executor.announce();
-                self.tell_executor_up(out);
+                self.announce_executor(out);
             }
         }
     }
@@ -339,7 +349,12 @@ impl NodeCore {
         })
     }
 
-    pub(super) fn take_report(&mut self, now: Now, report: ExecutorReport, out: &mut Vec<Output>) {
+    pub(super) fn handle_executor_report(
+        &mut self,
+        now: Now,
+        report: ExecutorReport,
+        out: &mut Vec<Output>,
+    ) {
         self.pings.executor_responded();
         let log = (self.leadership.generation, self.leadership.term);
         if let ExecutorReport::Refused { authority, highest, .. } = &report
@@ -352,11 +367,11 @@ impl NodeCore {
             self.executor.joined(*authority);
         }
         if let ExecutorReport::Result { report: number, record } = &report
-            && self.executor.is_unheard(*number)
-            && Happened::is_worth_telling(record)
+            && self.executor.mark_alerted(*number)
+            && AlertEvent::triggers_alert(record)
         {
             let (node, record) = (self.name_of(self.settings.me), Box::new(record.clone()));
-            self.alert(now, &Happened::Operation { node, record }, out);
+            self.alert(now, &AlertEvent::Operation { node, record }, out);
         }
         if let ExecutorReport::Result { report: number, .. } = &report {
             self.executor.keep(*number, report.clone());
@@ -364,7 +379,7 @@ impl NodeCore {
         match (self.duty(), self.dc()) {
             (Duty::Dc | Duty::Coordinator, _) => {
                 let node = self.settings.me;
-                self.tell_controller(now, controller::Event::Executor { node, report });
+                self.notify_controller(now, controller::Event::Executor { node, report });
             }
             (Duty::Member, Some(dc)) if self.links.contains(&dc) => {
                 self.send(dc, PeerMessage::Report(report), out);
@@ -380,15 +395,15 @@ impl NodeCore {
 
     /// Detects a change of DC. Redirects pending requests and resends the reports that the old DC
     /// may not have recorded.
-    pub(super) fn note_dc(&mut self, now: Now, out: &mut Vec<Output>) {
+    pub(super) fn handle_dc_change(&mut self, now: Now, out: &mut Vec<Output>) {
         let dc = self.dc();
         if !self.mandate.note_dc(dc) {
             return;
         }
-        self.ask_the_new_dc(now, out);
+        self.redirect_pending_requests(now, out);
         if let Some(dc) = dc.filter(|dc| *dc != self.settings.me) {
-            self.tell_executor_up(out);
-            self.repeat_reports(dc, out);
+            self.announce_executor(out);
+            self.resend_reports(dc, out);
         }
     }
 }

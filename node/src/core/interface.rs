@@ -88,11 +88,11 @@ pub struct Settings {
     pub token_ms: u64,
     /// `true` if the marker file from `pcs cluster setup` exists, which allows creating a new
     /// replicated log.
-    pub marked: bool,
+    pub has_setup_marker: bool,
     /// The initial configuration from `pcs config restore`, or `None` to start with an empty one.
     pub seed: Option<Arc<Element>>,
     /// The version of the `cib.xml` that this host had before the replicated log was created.
-    pub found: Option<Version>,
+    pub existing_cib_version: Option<Version>,
     /// The decisions made without quorum, as saved by [`Output::KeepDecisions`].
     pub decisions: String,
     /// The last [`Output::KeepAttributes`] of an earlier incarnation, or an empty string.
@@ -121,7 +121,7 @@ pub enum Input {
     /// This node has reloaded corosync.conf, and all other members must reload it too.
     ReloadEverywhere,
     /// A warning for the operator about this host.
-    Happened(String),
+    HostWarning(String),
     /// A message from a peer.
     Peer { from: NodeId, message: PeerMessage },
     /// The connection to a peer is established or restored. Earlier messages to the peer may have
@@ -148,7 +148,7 @@ pub enum Input {
     /// A batch of raft records could not be written.
     PersistFailed { seq: u64, error: String },
     /// A background job has finished.
-    Worked(Box<JobDone>),
+    JobFinished(Box<JobDone>),
     /// The scheduler has produced a transition graph.
     Planned { plan: u64, graph: Arc<Element>, severity: Severity },
     /// The scheduler failed, or its transition graph must not be executed.
@@ -190,7 +190,7 @@ pub enum Output {
     KeepAttributes(String),
     /// Remove the marker file from `pcs cluster setup`, because the replicated log has been
     /// created.
-    Born,
+    LogCreated,
     /// Send a command to the local executor.
     Executor(ExecutorCommand),
     /// Ping the executor's event loop, and report `ExecutorResponded` if it responds.

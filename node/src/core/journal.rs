@@ -6,10 +6,10 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use cib::secrets::PrivateParameters;
-use crmd::core::journal::{JournalEntry, What};
+use crmd::core::journal::{JournalEntry, JournalEvent};
 use model::{NodeId, View, WallTime};
 use serde::{Deserialize, Serialize};
-use status::events::{Away, Event};
+use status::events::{Departure, Event};
 use stonithd::core::device::AgentTraits;
 
 /// The maximum number of events kept in memory for synchronizing other members.
@@ -23,10 +23,10 @@ const SAME_LOSS_MS: i64 = 10_000;
 const PARTS_MAX: usize = 10;
 
 /// Returns the event for a configuration change, or `None` if `changes` is empty.
-pub fn describe_change(user: &str, client: &str, mut changes: Vec<String>) -> Option<What> {
+pub fn describe_change(user: &str, client: &str, mut changes: Vec<String>) -> Option<JournalEvent> {
     let more = changes.len().saturating_sub(PARTS_MAX);
     changes.truncate(PARTS_MAX);
-    (!changes.is_empty()).then(|| What::Changed {
+    (!changes.is_empty()).then(|| JournalEvent::Changed {
         user: user.to_owned(),
         client: client.to_owned(),
         changes,
@@ -53,10 +53,10 @@ pub(super) struct Journal {
     seen: BTreeMap<NodeId, u64>,
     /// The time of each node's last join or departure, with the departure's details if the node is
     /// still away.
-    away: BTreeMap<String, (WallTime, Option<Away>)>,
+    away: BTreeMap<String, (WallTime, Option<Departure>)>,
     /// The nodes that left this node's view, with the time. A new DC uses this to record departures
     /// that the old DC could not.
-    gone: BTreeMap<NodeId, WallTime>,
+    departures: BTreeMap<NodeId, WallTime>,
     /// The members whose journal is synchronized. Only they receive new events immediately, because
     /// any other member would not notice the gap before a new event.
     up_to_date: BTreeSet<NodeId>,
@@ -82,18 +82,18 @@ impl Journal {
         let last = self.seen.get(&me).copied().unwrap_or(0);
         let number = u64::try_from(entry.time.0).unwrap_or(0).max(last + 1);
         let event = Event::new(me, number, entry.time, &entry.what, entry.what.to_string());
-        self.take(event.clone());
+        self.insert(event.clone());
         event
     }
 
     /// Adds an event. Returns `true` if the event is new.
-    pub(super) fn take(&mut self, event: Event) -> bool {
+    pub(super) fn insert(&mut self, event: Event) -> bool {
         let seen = self.seen.entry(event.by).or_default();
         if event.number <= *seen {
             return false;
         }
         *seen = event.number;
-        if let Some((node, time, away)) = event.comes_or_goes() {
+        if let Some((node, time, away)) = event.membership_change() {
             let last = self.away.entry(node).or_default();
             if last.0 <= time {
                 *last = (time, away);
@@ -113,31 +113,31 @@ impl Journal {
     pub(super) fn missing(
         &self,
         has: &[(NodeId, u64)],
-        tells: impl Fn(NodeId) -> bool,
+        include_origin: impl Fn(NodeId) -> bool,
     ) -> Vec<Event> {
         let has: BTreeMap<NodeId, u64> = has.iter().copied().collect();
         let lacks = |event: &&Event| event.number > has.get(&event.by).copied().unwrap_or(0);
-        self.kept.iter().filter(lacks).filter(|event| tells(event.by)).cloned().collect()
+        self.kept.iter().filter(lacks).filter(|event| include_origin(event.by)).cloned().collect()
     }
 
     /// Restores the events saved on disk and places them before the events recorded since startup.
-    pub(super) fn recall(&mut self, events: Vec<Event>) {
+    pub(super) fn restore(&mut self, events: Vec<Event>) {
         let noted = std::mem::take(self);
         self.fence_secrets = noted.fence_secrets;
         for event in events.into_iter().chain(noted.kept) {
-            self.take(event);
+            self.insert(event);
         }
     }
 
     /// Records the nodes that left the view and removes those that have returned.
-    pub(super) fn see_who_went(&mut self, view: &View, lost: &[NodeId], now: WallTime) {
-        self.gone.retain(|node, _| !view.members.contains_key(node));
-        self.gone.extend(lost.iter().map(|node| (*node, now)));
+    pub(super) fn update_departures(&mut self, view: &View, lost: &[NodeId], now: WallTime) {
+        self.departures.retain(|node, _| !view.members.contains_key(node));
+        self.departures.extend(lost.iter().map(|node| (*node, now)));
     }
 
     /// Returns the nodes that left the view, with the time of each departure.
-    pub(super) fn gone(&self) -> Vec<(NodeId, WallTime)> {
-        self.gone.iter().map(|(node, time)| (*node, *time)).collect()
+    pub(super) fn departures(&self) -> Vec<(NodeId, WallTime)> {
+        self.departures.iter().map(|(node, time)| (*node, *time)).collect()
     }
 
     /// Returns `true` if the journal has a departure of `node` at about `time` or later.
@@ -147,7 +147,7 @@ impl Journal {
     }
 
     /// Returns the time at which a node was lost or left, or `None` if it has returned since.
-    pub(super) fn away(&self, node: &str) -> Option<Away> {
+    pub(super) fn away(&self, node: &str) -> Option<Departure> {
         self.away.get(node)?.1
     }
 
@@ -188,14 +188,16 @@ mod tests {
     fn an_event_is_taken_once_and_the_oldest_ones_go() {
         let mut journal = Journal::default();
         assert!(
-            journal.take(event(1, 5)) && !journal.take(event(1, 5)) && !journal.take(event(1, 4))
+            journal.insert(event(1, 5))
+                && !journal.insert(event(1, 5))
+                && !journal.insert(event(1, 4))
         );
         for number in 6..20_000 {
-            journal.take(event(1, number));
+            journal.insert(event(1, number));
         }
         assert_eq!(journal.kept.len(), KEPT_MAX);
         assert_eq!(journal.bytes, KEPT_MAX * 100);
-        journal.take(Event { line: "x".repeat(BYTES_MAX), ..event(2, 1) });
+        journal.insert(Event { line: "x".repeat(BYTES_MAX), ..event(2, 1) });
         assert_eq!((journal.kept.len(), journal.bytes), (1, BYTES_MAX));
     }
 
@@ -203,7 +205,7 @@ mod tests {
     fn a_clock_that_goes_back_does_not_repeat_a_number() {
         let mut journal = Journal::default();
         let mut at = |time| {
-            let what = What::Aborted { plan: 1, reason: "x".to_owned() };
+            let what = JournalEvent::Aborted { plan: 1, reason: "x".to_owned() };
             journal.note(NodeId(1), &JournalEntry { time: WallTime(time), what }).number
         };
         assert_eq!([at(100), at(50), at(200)], [100, 101, 200]);

@@ -27,34 +27,39 @@ impl NodeCore {
                 self.dc()
             }
         };
-        if self.stopped_log.is_over(now.monotonic) && !self.is_leaving() {
+        if self.stopped_log.leaderless_timed_out(now.monotonic) && !self.is_leaving() {
             out.push(Output::Warn(format!(
                 "this node leaves the cluster: it cannot write its log ({reason}), so the other node has no majority"
             )));
-            self.leaving.wish(now.monotonic);
+            self.leaving.shutdown(now.monotonic);
             return;
         }
-        let may_ask = self.stopped_log.may_ask(now.monotonic);
+        let may_ask = self.stopped_log.is_check_due(now.monotonic);
         let Some(other) = other.filter(|_| may_ask) else { return };
-        let id = self.questions.number();
-        self.stopped_log.ask(now.monotonic, id);
+        let id = self.pending_requests.number();
+        self.stopped_log.record_check(now.monotonic, id);
         let what = Ask::Act(Action::WaitIdle { timeout_ms: 0 });
         self.send(other, PeerMessage::Ask { id, what }, out);
     }
 
     /// Handles the response to a leader check. Returns `false` if `id` belongs to another request.
-    pub(super) fn leader_check_answered(&mut self, now: Now, id: u64, outcome: &Outcome) -> bool {
-        if !self.stopped_log.has_asked(id) {
+    pub(super) fn handle_leader_check_response(
+        &mut self,
+        now: Now,
+        id: u64,
+        outcome: &Outcome,
+    ) -> bool {
+        if !self.stopped_log.is_check_id(id) {
             return false;
         }
-        let well = outcome.code == ExitCode::NoDc;
-        if well || outcome.code == ExitCode::IoErr {
+        let is_leaderless = outcome.code == ExitCode::NoDc;
+        if is_leaderless || outcome.code == ExitCode::IoErr {
             // The former DC has stepped down, so stop sending requests to it.
             self.executor.forget_dc();
         }
         // Any code other than `NoDc` means that there is a DC or that the peer's log has stopped
         // too.
-        self.stopped_log.note_leaderless(now.monotonic, well);
+        self.stopped_log.note_leaderless(now.monotonic, is_leaderless);
         true
     }
 }

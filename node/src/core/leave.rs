@@ -22,12 +22,12 @@ use membership::raft::{self, Rejection};
 use model::{NodeId, View};
 
 use super::interface::Output;
-use super::message::{Action, Ask, Asker, Outcome, PeerMessage};
+use super::message::{Action, Ask, Outcome, PeerMessage, Requester};
 use super::node_core::NodeCore;
 use super::state::{LEADERLESS_MS, Pending};
 
 /// The time that a leaving node waits for a DC when too many voters are missing.
-const HELPLESS_MS: u64 = 3_000;
+const NO_DC_TIMEOUT_MS: u64 = 3_000;
 
 /// The time that a leaving DC waits for a new member to become a voter.
 const NEWCOMER_MS: u64 = 10_000;
@@ -35,7 +35,7 @@ const NEWCOMER_MS: u64 = 10_000;
 impl NodeCore {
     /// Advances this node's shutdown by one step, if a step is due.
     pub(super) fn continue_leaving(&mut self, now: Now, out: &mut Vec<Output>) {
-        if self.is_in_doubt() {
+        if self.is_dc_unconfirmed() {
             return;
         }
         self.release_all_when_drained(now, out);
@@ -51,7 +51,7 @@ impl NodeCore {
                         .to_owned(),
                 ));
             }
-            return self.let_go(in_order, out);
+            return self.finish_leaving(in_order, out);
         }
         let all = self.leaving.step(now.monotonic, dc);
         match (self.duty(), dc) {
@@ -59,27 +59,30 @@ impl NodeCore {
                 if let Some(to) = self.successor().filter(|_| !all) {
                     self.leaving.hand_over(to);
                     let id = self.requests.open(Pending::HandOver);
-                    self.tell_consensus(now, raft::Event::TransferLeadership { id, to });
+                    self.notify_consensus(now, raft::Event::TransferLeadership { id, to });
                 } else if all || waited_ms >= NEWCOMER_MS || !self.has_newcomer() {
-                    self.leaving.tell(me);
-                    self.leave_asked(now, Asker::Controller, me, all, out);
+                    self.leaving.mark_sent(me);
+                    self.handle_leave_request(now, Requester::Controller, me, all, out);
                 }
             }
             (Duty::Coordinator, _) => {
-                self.leaving.tell(me);
-                self.leave_asked(now, Asker::Controller, me, all, out);
+                self.leaving.mark_sent(me);
+                self.handle_leave_request(now, Requester::Controller, me, all, out);
             }
             (Duty::Member, Some(dc)) => {
-                self.leaving.tell(dc);
+                self.leaving.mark_sent(dc);
                 let what = Ask::Act(Action::Leave { all });
-                let id = self.questions.number();
+                let id = self.pending_requests.number();
                 self.send(dc, PeerMessage::Ask { id, what }, out);
             }
             // A cluster that has never started has no DC and runs no resources.
             (Duty::Member, None)
-                if matches!(self.consensus.obstacle(), Some(raft::Obstacle::Unborn { .. })) =>
+                if matches!(
+                    self.consensus.obstacle(),
+                    Some(raft::CommitBlocker::NotCreated { .. })
+                ) =>
             {
-                self.let_go(true, out);
+                self.finish_leaving(true, out);
             }
             (Duty::Member, None) => self.leave_without_a_log(now, out),
         }
@@ -91,24 +94,26 @@ impl NodeCore {
         let missing = "too many voters of the log are missing";
         let unwell = "the log of this node has ended and nobody leads it elsewhere";
         let found = match self.consensus.obstacle() {
-            Some(raft::Obstacle::VotersMissing { .. } | raft::Obstacle::NotTakenIn) => {
-                Some((HELPLESS_MS, missing))
+            Some(raft::CommitBlocker::VotersMissing { .. } | raft::CommitBlocker::NotAdmitted) => {
+                Some((NO_DC_TIMEOUT_MS, missing))
             }
-            Some(raft::Obstacle::Stopped { .. }) if self.view.members.len() == 1 => {
-                Some((HELPLESS_MS, missing))
+            Some(raft::CommitBlocker::Stopped { .. }) if self.view.members.len() == 1 => {
+                Some((NO_DC_TIMEOUT_MS, missing))
             }
-            Some(raft::Obstacle::Stopped { .. }) if self.stopped_log.is_over(now.monotonic) => {
+            Some(raft::CommitBlocker::Stopped { .. })
+                if self.stopped_log.leaderless_timed_out(now.monotonic) =>
+            {
                 Some((0, unwell))
             }
-            Some(raft::Obstacle::Stopped { .. }) => Some((LEADERLESS_MS, unwell)),
-            Some(raft::Obstacle::NoLeader) => Some((LEADERLESS_MS, "no DC is elected")),
-            Some(raft::Obstacle::Unborn { .. }) | None => None,
+            Some(raft::CommitBlocker::Stopped { .. }) => Some((LEADERLESS_MS, unwell)),
+            Some(raft::CommitBlocker::NoLeader) => Some((LEADERLESS_MS, "no DC is elected")),
+            Some(raft::CommitBlocker::NotCreated { .. }) | None => None,
         };
-        let Some((patience_ms, reason)) = found else {
-            return self.leaving.is_not_helpless();
+        let Some((timeout_ms, reason)) = found else {
+            return self.leaving.reset_no_dc_timer();
         };
-        let is_over = self.leaving.helpless_ms(now.monotonic) >= patience_ms;
-        if !is_over || !self.leaving.count_out(&self.view) {
+        let is_over = self.leaving.ms_without_dc(now.monotonic) >= timeout_ms;
+        if !is_over || !self.leaving.withdraw_from(&self.view) {
             return;
         }
         out.push(Output::Warn(format!(
@@ -118,13 +123,13 @@ impl NodeCore {
         let me = self.settings.me;
         let mut alone = View { quorate: false, ..self.view.clone() };
         alone.members.retain(|node, _| *node == me);
-        self.see(now, alone, out);
+        self.install_view(now, alone, out);
     }
 
     /// Restores the full view if this node had withdrawn from it in order to leave without a DC.
-    pub(super) fn count_in(&mut self, now: Now, out: &mut Vec<Output>) {
-        if let Some(whole) = self.leaving.count_in() {
-            self.see(now, whole, out);
+    pub(super) fn restore_full_view(&mut self, now: Now, out: &mut Vec<Output>) {
+        if let Some(whole) = self.leaving.take_saved_view() {
+            self.install_view(now, whole, out);
         }
     }
 
@@ -144,38 +149,38 @@ impl NodeCore {
     }
 
     /// Handles a node's leave request on the DC.
-    pub(super) fn leave_asked(
+    pub(super) fn handle_leave_request(
         &mut self,
         now: Now,
-        asker: Asker,
+        requester: Requester,
         node: NodeId,
         all: bool,
         out: &mut Vec<Output>,
     ) {
         if self.leaving.is_released(node) {
             self.release(now, node, out);
-        } else if !self.leaving.ask(node, all) && self.leaving.was_put_off(node) {
-            self.may_leave(now, node, out);
+        } else if !self.leaving.add_request(node, all) && self.leaving.take_deferred(node) {
+            self.handle_node_drained(now, node, out);
         } else {
             // Repeat this for every request, because a partition that considered the node lost may
             // have deleted its `shutdown` attribute.
-            self.tell_controller(now, controller::Event::LeaveAsked { node });
+            self.notify_controller(now, controller::Event::LeaveAsked { node });
         }
-        self.answer(asker, Outcome::done(), out);
+        self.respond(requester, Outcome::done(), out);
     }
 
     /// Continues a node's departure on the DC after its resources have stopped and it is recorded
     /// as clean.
-    pub(super) fn may_leave(&mut self, now: Now, node: NodeId, out: &mut Vec<Output>) {
+    pub(super) fn handle_node_drained(&mut self, now: Now, node: NodeId, out: &mut Vec<Output>) {
         if self.leaving.drain(node) {
             return; // for the others
         }
         let only_me = node == self.settings.me;
         if only_me || self.duty() == Duty::Coordinator {
-            self.left(now, node, out);
+            self.complete_departure(now, node, out);
         } else {
             let id = self.requests.open(Pending::Leave(node));
-            self.tell_consensus(now, raft::Event::Leave { id, node });
+            self.notify_consensus(now, raft::Event::Leave { id, node });
         }
     }
 
@@ -186,26 +191,26 @@ impl NodeCore {
         }
         if !self.leaving.all_drained(&self.view) {
             for node in self.leaving.take_drained(now.monotonic, self.settings.me) {
-                self.may_leave(now, node, out);
+                self.handle_node_drained(now, node, out);
             }
             return;
         }
         for node in self.others() {
-            self.left(now, node, out);
+            self.complete_departure(now, node, out);
         }
-        self.left(now, self.settings.me, out);
+        self.complete_departure(now, self.settings.me, out);
     }
 
     /// Releases a node after the replicated log has accepted its departure, or if no log entry is
     /// needed. Runs on the DC.
-    pub(super) fn left(&mut self, now: Now, node: NodeId, out: &mut Vec<Output>) {
+    pub(super) fn complete_departure(&mut self, now: Now, node: NodeId, out: &mut Vec<Output>) {
         self.leaving.release(node);
         self.release(now, node, out);
     }
 
     fn release(&mut self, now: Now, node: NodeId, out: &mut Vec<Output>) {
         if node == self.settings.me {
-            self.take_release(now, out);
+            self.handle_release(now, out);
         } else {
             self.send(node, PeerMessage::MayLeave, out);
         }
@@ -216,7 +221,7 @@ impl NodeCore {
     /// A coordinator cannot record which resources stay active. The other nodes will treat this
     /// node as lost and rely on its watchdog, so the watchdog must stay armed if any resource is
     /// still running.
-    pub(super) fn take_release(&mut self, now: Now, out: &mut Vec<Output>) {
+    pub(super) fn handle_release(&mut self, now: Now, out: &mut Vec<Output>) {
         let is_unrecorded = (!self.view.quorate || self.duty() == Duty::Coordinator)
             && !self.is_recorded_clean()
             && self.controller.may_run_resources(now, self.settings.me);
@@ -227,18 +232,18 @@ impl NodeCore {
                     .to_owned(),
             ));
         }
-        self.let_go(!is_unrecorded, out);
+        self.finish_leaving(!is_unrecorded, out);
     }
 
     pub(super) fn leave_refused(&mut self, now: Now, node: NodeId, reason: &Rejection) {
         tracing::debug!(%node, ?reason, "the log does not let a node go yet");
         if *reason == Rejection::Busy {
             // The node stays drained until it repeats its request.
-            return self.leaving.put_off(node);
+            return self.leaving.deferred(node);
         }
         // The node repeats its request, and the DC at that time starts over.
         self.leaving.refuse(node);
-        self.tell_controller(now, controller::Event::LeaveWithdrawn { node });
+        self.notify_controller(now, controller::Event::LeaveWithdrawn { node });
     }
 
     /// Returns `true` if the replicated log records this boot of this node as cleanly stopped.
@@ -251,7 +256,7 @@ impl NodeCore {
     }
 
     /// Completes this node's shutdown. If `in_order` is `true`, the other nodes need not fence it.
-    fn let_go(&mut self, in_order: bool, out: &mut Vec<Output>) {
+    fn finish_leaving(&mut self, in_order: bool, out: &mut Vec<Output>) {
         let Some(tools) = self.leaving.finish() else { return };
         for id in tools {
             out.push(Output::Reply { id, outcome: Outcome::done() });

@@ -16,7 +16,7 @@
 use crmd::core::interface::{Duty, Fault};
 use crmd::core::{self as controller, Now};
 use model::{ExitCode, Monotonic, NodeId, Safeguard};
-use stonithd::core::Guard;
+use stonithd::core::WatchdogGuarantee;
 
 use super::interface::Output;
 use super::message::{Outcome, PING_ID, PeerMessage};
@@ -93,8 +93,8 @@ impl NodeCore {
     }
 
     fn report_fault(&mut self, now: Now, node: NodeId, fault: Fault) {
-        if self.duty() != Duty::Member && !self.is_in_doubt() {
-            self.tell_controller(now, controller::Event::Unresponsive { node, fault });
+        if self.duty() != Duty::Member && !self.is_dc_unconfirmed() {
+            self.notify_controller(now, controller::Event::Unresponsive { node, fault });
         }
     }
 
@@ -104,7 +104,7 @@ impl NodeCore {
             "the DC {} does not respond; check whether the change was made, then try again",
             self.name_of(dc)
         );
-        for id in self.questions.dc_changed(now.monotonic) {
+        for id in self.pending_requests.dc_changed(now.monotonic) {
             let outcome = Outcome::refused(ExitCode::Indeterminate, text.clone());
             out.push(Output::Reply { id, outcome });
         }
@@ -115,8 +115,9 @@ impl NodeCore {
     /// fencing.
     fn is_replaceable(&self) -> bool {
         let me = self.settings.me;
-        let has_only_watchdog =
-            |guard: &Guard| guard.node == me && guard.ends_after_ms != Guard::NEVER;
+        let has_only_watchdog = |guard: &WatchdogGuarantee| {
+            guard.node == me && guard.ends_after_ms != WatchdogGuarantee::NEVER
+        };
         let breaks_tie = self.is_pair()
             && self.settings.nodelist.keys().next() == Some(&me)
             && self.fencer.guards().iter().any(has_only_watchdog);
@@ -147,11 +148,11 @@ impl NodeCore {
             self.pings.has_executor_failed() && Safeguard::ExecutorDeadline.is_enabled();
         let code = if has_failed { ExitCode::Unavailable } else { ExitCode::Ok };
         let outcome = Outcome { code, ..Outcome::done() };
-        self.send_answer(from, PING_ID, outcome, out);
+        self.send_response(from, PING_ID, outcome, out);
     }
 
     /// Handles another member's response to a ping.
-    pub(super) fn take_ping_response(&mut self, now: Now, from: NodeId, outcome: &Outcome) {
+    pub(super) fn handle_ping_response(&mut self, now: Now, from: NodeId, outcome: &Outcome) {
         self.pings.peer_responded(from);
         if outcome.code == ExitCode::Unavailable {
             self.report_fault(now, from, Fault::Executor);

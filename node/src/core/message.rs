@@ -117,7 +117,7 @@ pub struct Change {
     pub base: String,
     /// `true` if the change may end the maintenance mode of a migration from Pacemaker, because the
     /// tool has checked the transition or was forced.
-    pub ends_move: bool,
+    pub ends_migration: bool,
 }
 
 /// An action that a tool can request, either from the DC or from its local node daemon.
@@ -143,7 +143,7 @@ pub enum Action {
     /// Set standby or maintenance without quorum. A value of `None` removes the setting.
     Decide(Vec<(Subject, Option<String>)>),
     /// Fence a node, or another host that a fence device controls.
-    Fence(FenceWish),
+    Fence(FenceParams),
     /// Record an operator's confirmation that a node is off.
     ConfirmOff { target: String },
     /// Clear the history of finished fencings for one target, or for all if `target` is `None`.
@@ -152,7 +152,7 @@ pub enum Action {
 
 /// The parameters of an operator's fencing request.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct FenceWish {
+pub struct FenceParams {
     /// The target's name or node ID.
     pub target: String,
     pub action: stonithd::core::Action,
@@ -220,7 +220,7 @@ pub struct ToolId(pub u64);
 
 /// The origin of a request, which receives the response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Asker {
+pub enum Requester {
     /// A tool on this host.
     Tool(ToolId),
     /// Another node daemon, with the request ID that it assigned.

@@ -6,23 +6,23 @@
 //! [`state`] has the supporting state types.
 //!
 //! The other modules each have one task:
-//! - [`tool_requests`]: requests from tools and peers.
+//! - [`tool_requests`] – requests from tools and peers.
 //! - [`store_use`] and [`work`]: jobs on the store.
-//! - [`leave`]: graceful shutdown.
-//! - [`events`]: the journal.
-//! - [`without_quorum`]: standby and maintenance without quorum.
-//! - [`dc_confirmation`]: a DC after a stall.
-//! - [`leader_check`]: a stopped replicated log.
-//! - [`liveness`]: pings.
+//! - [`leave`] – graceful shutdown.
+//! - [`events`] – the journal.
+//! - [`without_quorum`] – standby and maintenance without quorum.
+//! - [`dc_confirmation`] – a DC after a stall.
+//! - [`leader_check`] – a stopped replicated log.
+//! - [`liveness`] – pings.
 //! - [`fencing`] and [`votes`]: fencing and quorum requests.
 
 #![warn(clippy::wildcard_enum_match_arm)]
 
 pub mod alerts;
-mod asking;
 mod changes;
+mod controller_updates;
+mod dc_confirmation;
 pub mod decisions;
-mod doubt;
 mod effects;
 mod events;
 #[cfg(test)]
@@ -37,6 +37,7 @@ mod liveness;
 pub mod message;
 mod names;
 pub mod node_core;
+pub mod sbd_report;
 mod size;
 mod state;
 pub mod store;
@@ -46,16 +47,15 @@ pub mod take_over;
 pub(crate) mod testing;
 #[cfg(test)]
 mod tests;
+mod tool_requests;
 mod votes;
-pub mod vouching;
-mod wishes;
 mod without_quorum;
 pub mod work;
 
+pub(crate) use controller_updates::is_untouched;
 pub use interface::{DocumentParts, Input, LogProgress, Output, Settings};
 pub use names::Nodelist;
 pub use node_core::NodeCore;
-pub(crate) use wishes::is_untouched;
 
 /// The time within which a restarted node daemon in a two-node cluster keeps its previous quorum.
 /// After that, the other node may have continued alone and made changes.

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use cib::Element;
-use crmd::core::interface::Wish;
+use crmd::core::interface::RequiredEntry;
 use model::{NodeId, NodeName, View};
 
 /// The nodes of corosync.conf.
@@ -36,7 +36,7 @@ impl Nodelist {
     }
 
     /// Records the self-reported names of the members of `view`.
-    pub(super) fn hear(&mut self, view: &View) {
+    pub(super) fn learn_names(&mut self, view: &View) {
         for (id, own) in &mut self.unnamed {
             if let Some(member) = view.members.get(id) {
                 *own = Some(member.name.clone());
@@ -80,10 +80,10 @@ impl Nodelist {
 
     /// Returns `true` if the controller's update would write an address as a node's name because
     /// the real name is not known yet.
-    pub(super) fn is_premature(&self, wish: &Wish) -> bool {
-        match wish {
-            Wish::Node { id, name: _ } => self.unnamed.get(id) == Some(&None),
-            Wish::Property { .. } => false,
+    pub(super) fn is_premature(&self, update: &RequiredEntry) -> bool {
+        match update {
+            RequiredEntry::Node { id, name: _ } => self.unnamed.get(id) == Some(&None),
+            RequiredEntry::Property { .. } => false,
         }
     }
 }

@@ -19,14 +19,15 @@ use membership::raft::{self, Consensus, Leadership};
 use model::{NodeId, NodeName, View};
 use stonithd::core::{Fencer, State};
 
-use super::alerts::Happened;
+use super::alerts::AlertEvent;
 use super::interface::{DocumentParts, Input, Output, Settings};
 use super::journal::Journal;
 use super::message::PeerMessage;
 use super::names::Nodelist;
 use super::state::{
-    Admitted, GoingAlone, KeptAttributes, Leaving, Listening, Mandate, OwnExecutor, Pings, Policy,
-    Postponed, Questions, Requests, StoppedLog, ToldFencings, Unwritten, Withdrawal,
+    Admitted, AlertedFencings, GoingAlone, KeptAttributes, Leaving, Listening, LogRequests,
+    Mandate, OwnExecutor, PendingDecisions, PendingRequests, Pings, Policy, Postponed, StoppedLog,
+    Withdrawal,
 };
 use super::store::Store;
 use super::work::Jobs;
@@ -46,7 +47,7 @@ pub struct NodeCore {
     pub(super) attributes: Attributes,
     kept_attributes: KeptAttributes,
     pub(super) fencer: Fencer,
-    pub(super) told_fencings: ToldFencings,
+    pub(super) alerted_fencings: AlertedFencings,
     pub(super) journal: Journal,
     pub(super) executor: OwnExecutor,
     pub(super) pings: Pings,
@@ -57,8 +58,8 @@ pub struct NodeCore {
     pub(super) leadership: Leadership,
     pub(super) mandate: Mandate,
     pub(super) policy: Policy,
-    pub(super) requests: Requests,
-    pub(super) questions: Questions,
+    pub(super) requests: LogRequests,
+    pub(super) pending_requests: PendingRequests,
     /// The events and requests that wait until a quorum confirms this node's leadership.
     pub(super) postponed: Postponed,
     pub(super) leaving: Leaving,
@@ -66,7 +67,7 @@ pub struct NodeCore {
     pub(super) listening: Listening,
     pub(super) admitted: Admitted,
     /// The decisions made without quorum that are not in the CIB yet.
-    pub(super) unwritten: Unwritten,
+    pub(super) unwritten: PendingDecisions,
     /// Nodes whose old `cib.xml` was refused because it cannot be used.
     pub(super) offers_refused: BTreeSet<NodeId>,
     /// The time at which a change first waited for a node to offer its old `cib.xml`.
@@ -74,13 +75,13 @@ pub struct NodeCore {
     /// `true` while the log is replayed at startup. Only the final configuration is published.
     pub(super) is_opening: bool,
     /// The components' effects that have not been processed yet.
-    pub(super) queue: VecDeque<Work>,
+    pub(super) queue: VecDeque<QueuedEffect>,
 }
 
 /// A queued effect of one of the components.
 #[allow(clippy::large_enum_variant, reason = "a queue that is drained at once")]
 #[derive(Debug)]
-pub(super) enum Work {
+pub(super) enum QueuedEffect {
     Consensus(raft::Effect),
     Controller(crmd::core::Effect),
     Attributes(attributes::Effect),
@@ -103,8 +104,8 @@ impl NodeCore {
             salt: settings.salt,
             nodelist: settings.nodelist.keys().copied().collect(),
             token_ms: settings.token_ms,
-            marked: settings.marked,
-            offer: settings.found.map(super::take_over::offer),
+            marked: settings.has_setup_marker,
+            offer: settings.existing_cib_version.map(super::take_over::offer),
         };
         let consensus = Consensus::open(config, durable, now.monotonic, &mut effects);
         let identity = Identity {
@@ -130,7 +131,7 @@ impl NodeCore {
             kept_attributes: KeptAttributes::default(),
             fencer: Fencer::new(settings.me, settings.incarnation, settings.salt)
                 .with_token(settings.token_ms),
-            told_fencings: ToldFencings::default(),
+            alerted_fencings: AlertedFencings::default(),
             journal: Journal::default(),
             executor: OwnExecutor::default(),
             pings: Pings::default(),
@@ -140,37 +141,37 @@ impl NodeCore {
             leadership: Leadership::default(),
             mandate: Mandate::default(),
             policy: Policy::default(),
-            requests: Requests::default(),
-            questions: Questions::new(settings.salt),
+            requests: LogRequests::default(),
+            pending_requests: PendingRequests::new(settings.salt),
             postponed: Postponed::default(),
             leaving: Leaving::default(),
             admitted: Admitted::default(),
             going_alone: GoingAlone::default(),
             listening: Listening::new(),
-            unwritten: Unwritten::default(),
+            unwritten: PendingDecisions::default(),
             offers_refused: BTreeSet::new(),
             offer_awaited_since: None,
             is_opening: true,
             queue: VecDeque::new(),
             settings,
         };
-        core.remember_decisions();
-        core.queue.extend(effects.into_iter().map(Work::Consensus));
+        core.load_decisions();
+        core.queue.extend(effects.into_iter().map(QueuedEffect::Consensus));
         let nodelist = core.settings.nodelist.clone();
-        core.tell_fencer(now, stonithd::core::Event::Nodes(nodelist.clone()));
-        core.tell_controller(now, crmd::core::Event::Nodelist(nodelist));
+        core.notify_fencer(now, stonithd::core::Event::Nodes(nodelist.clone()));
+        core.notify_controller(now, crmd::core::Event::Nodelist(nodelist));
         let config = Arc::clone(core.store.committed());
-        core.tell_controller(now, crmd::core::Event::Config(Arc::clone(&config)));
+        core.notify_controller(now, crmd::core::Event::Config(Arc::clone(&config)));
         let kept = KeptAttributes::read(
             &std::mem::take(&mut core.settings.attributes),
             core.settings.boot,
         );
-        core.tell_attributes(now, attributes::Event::Received(kept));
-        core.work_off(now, out);
+        core.notify_attributes(now, attributes::Event::Received(kept));
+        core.drain_queue(now, out);
         core.is_opening = false;
         if !Arc::ptr_eq(&config, core.store.committed()) {
-            core.tell_config(now, out);
-            core.work_off(now, out);
+            core.publish_config(now, out);
+            core.drain_queue(now, out);
         }
         core
     }
@@ -181,77 +182,80 @@ impl NodeCore {
         self.listening.note_input(now.monotonic, self.settings.token_ms);
         if self.consensus.is_late(now.monotonic) && !matches!(input, Input::Tick) {
             // After a stall another node may be the leader, so check that first.
-            self.tell_consensus(now, raft::Event::Tick);
-            self.work_off(now, out);
+            self.notify_consensus(now, raft::Event::Tick);
+            self.drain_queue(now, out);
         }
         match input {
-            Input::View(view) => self.take_view(now, view, out),
+            Input::View(view) => self.handle_view(now, view, out),
             Input::Listen { ms } => self.listening.begin(now.monotonic, ms),
             Input::Token(token_ms) => {
                 self.settings.token_ms = token_ms;
-                self.tell_consensus(now, raft::Event::Token(token_ms));
-                self.tell_fencer(now, stonithd::core::Event::Token(token_ms));
+                self.notify_consensus(now, raft::Event::Token(token_ms));
+                self.notify_fencer(now, stonithd::core::Event::Token(token_ms));
                 out.push(Output::Executor(self.executor_policy()));
             }
             Input::Nodelist(nodelist) => {
-                self.tell_consensus(
+                self.notify_consensus(
                     now,
-                    raft::Event::Wish(nodelist.names.keys().copied().collect()),
+                    raft::Event::DesiredNodes(nodelist.names.keys().copied().collect()),
                 );
                 self.nodelist.replace(nodelist);
                 let names = self.nodelist.resolved(self.store.committed());
                 self.settings.nodelist.clone_from(&names);
-                self.tell_nodelist(now, names);
+                self.publish_nodelist(now, names);
             }
             Input::ReloadEverywhere => {
                 for node in self.others() {
                     self.send(node, PeerMessage::Reload, out);
                 }
             }
-            Input::Happened(text) => out.push(Output::Warn(text)),
-            Input::Peer { from, message } => self.take_message(now, from, message, out),
-            Input::PeerUp(node) => self.peer_is_up(now, node, out),
-            Input::PeerDown(node) => self.peer_is_down(now, node),
-            Input::ExecutorUp => self.executor_are_up(now, out),
-            Input::Executor(report) => self.take_report(now, report, out),
+            Input::HostWarning(text) => out.push(Output::Warn(text)),
+            Input::Peer { from, message } => self.handle_peer_message(now, from, message, out),
+            Input::PeerUp(node) => self.handle_peer_up(now, node, out),
+            Input::PeerDown(node) => self.handle_peer_down(now, node),
+            Input::ExecutorUp => self.handle_executor_up(now, out),
+            Input::Executor(report) => self.handle_executor_report(now, report, out),
             Input::ExecutorResponded => self.pings.executor_responded(),
             Input::OwnPortTested { is_open } => self.own_port_tested(now.monotonic, is_open, out),
-            Input::Tool { id, request } => self.take_tool(now, id, request, out),
-            Input::ToolGone(id) => self.questions.forget_tool(id),
+            Input::Tool { id, request } => self.handle_tool_request(now, id, request, out),
+            Input::ToolGone(id) => self.pending_requests.forget_tool(id),
             Input::SnapshotSent { to, delivered } => {
-                self.tell_consensus(now, raft::Event::SnapshotSent { to, delivered });
+                self.notify_consensus(now, raft::Event::SnapshotSent { to, delivered });
             }
             Input::Persisted { seq, took_ms } => {
-                self.tell_consensus(now, raft::Event::PersistDone { seq, took_ms });
+                self.notify_consensus(now, raft::Event::PersistDone { seq, took_ms });
             }
             Input::PersistFailed { seq, error } => {
-                self.tell_consensus(now, raft::Event::PersistFailed { seq, error });
+                self.notify_consensus(now, raft::Event::PersistFailed { seq, error });
             }
-            Input::Worked(job) => self.take_job(now, *job, out),
+            Input::JobFinished(job) => self.handle_finished_job(now, *job, out),
             Input::Planned { plan, graph, severity } => {
-                self.tell_controller(now, crmd::core::Event::Planned { plan, graph, severity });
+                self.notify_controller(now, crmd::core::Event::Planned { plan, graph, severity });
             }
             Input::PlanFailed { plan, reason } => {
-                self.tell_controller(now, crmd::core::Event::PlanFailed { plan, reason });
+                self.notify_controller(now, crmd::core::Event::PlanFailed { plan, reason });
             }
             Input::FenceAgentDescribed { agent, traits } => {
                 self.journal.learn_secrets(&agent, traits.as_ref().ok());
-                self.tell_fencer(now, stonithd::core::Event::Described { agent, traits });
+                self.notify_fencer(now, stonithd::core::Event::Described { agent, traits });
             }
             Input::FenceAgentInherited { run, origin, timeout_ms } => {
-                self.tell_fencer(now, stonithd::core::Event::Inherited { run, origin, timeout_ms });
+                self.notify_fencer(
+                    now,
+                    stonithd::core::Event::Inherited { run, origin, timeout_ms },
+                );
             }
             Input::FenceAgentEnded { run, result } => {
-                self.tell_fencer(now, stonithd::core::Event::AgentEnded { run, result });
+                self.notify_fencer(now, stonithd::core::Event::AgentEnded { run, result });
             }
             Input::Guarded { watchdog_ms, ends_after_ms } => {
-                self.is_guarded(now, watchdog_ms, ends_after_ms);
+                self.register_watchdog(now, watchdog_ms, ends_after_ms);
             }
             Input::Tick => {
-                self.tell_consensus(now, raft::Event::Tick);
-                self.tell_controller(now, crmd::core::Event::Tick);
-                self.tell_attributes(now, attributes::Event::Tick);
-                self.tell_fencer(now, stonithd::core::Event::Tick);
+                self.notify_consensus(now, raft::Event::Tick);
+                self.notify_controller(now, crmd::core::Event::Tick);
+                self.notify_attributes(now, attributes::Event::Tick);
+                self.notify_fencer(now, stonithd::core::Event::Tick);
                 self.go_alone_when_due(now);
                 self.check_leader(now, out);
                 self.check_liveness(now, out);
@@ -266,64 +270,70 @@ impl NodeCore {
                 }
             }
         }
-        self.work_off(now, out);
-        self.note_warnings(now, before, out);
+        self.drain_queue(now, out);
+        self.record_warnings(now, before, out);
     }
 
     /// Processes queued effects until none remain, then updates this node's role and responds to
     /// waiting requests.
-    pub(super) fn work_off(&mut self, now: Now, out: &mut Vec<Output>) {
+    pub(super) fn drain_queue(&mut self, now: Now, out: &mut Vec<Output>) {
         loop {
             while let Some(work) = self.queue.pop_front() {
                 match work {
-                    Work::Consensus(effect) => self.do_consensus(now, effect, out),
-                    Work::Controller(effect) => self.do_controller(now, effect, out),
-                    Work::Attributes(effect) => self.do_attributes(now, effect, out),
-                    Work::Fencer(effect) => self.do_fencer(now, effect, out),
+                    QueuedEffect::Consensus(effect) => {
+                        self.handle_consensus_effect(now, effect, out)
+                    }
+                    QueuedEffect::Controller(effect) => {
+                        self.handle_controller_effect(now, effect, out)
+                    }
+                    QueuedEffect::Attributes(effect) => {
+                        self.handle_attribute_effect(now, effect, out)
+                    }
+                    QueuedEffect::Fencer(effect) => self.handle_fencer_effect(now, effect, out),
                 }
             }
-            if self.take_up_next(now, out) {
+            if self.start_next_queued(now, out) {
                 continue;
             }
             self.update_duty(now, out);
-            self.end_doubt(now, out);
+            self.resume_postponed(now, out);
             self.continue_leaving(now, out);
             if self.queue.is_empty() {
                 break;
             }
         }
-        self.answer_waiters(now, out);
+        self.respond_to_idle_waiters(now, out);
         if self.going_alone.note_sole_voter(self.consensus.is_sole_voter()) {
             out.push(Output::SoleVoter);
         }
         self.update_tie_breaker(out);
     }
 
-    pub(super) fn tell_consensus(&mut self, now: Now, event: raft::Event) {
+    pub(super) fn notify_consensus(&mut self, now: Now, event: raft::Event) {
         let mut effects = Vec::new();
         self.consensus.handle(now.monotonic, event, &mut effects);
-        self.queue.extend(effects.into_iter().map(Work::Consensus));
+        self.queue.extend(effects.into_iter().map(QueuedEffect::Consensus));
     }
 
-    pub(super) fn tell_attributes(&mut self, now: Now, event: attributes::Event) {
+    pub(super) fn notify_attributes(&mut self, now: Now, event: attributes::Event) {
         let mut effects = Vec::new();
         self.attributes.handle(now.monotonic, event, &mut effects);
-        self.queue.extend(effects.into_iter().map(Work::Attributes));
+        self.queue.extend(effects.into_iter().map(QueuedEffect::Attributes));
     }
 
     /// Calls the alert agents that are configured for an event.
-    pub(super) fn alert(&self, now: Now, happened: &Happened, out: &mut Vec<Output>) {
+    pub(super) fn alert(&self, now: Now, event: &AlertEvent, out: &mut Vec<Output>) {
         let is_first = self.view.lowest() == Some(self.settings.me);
-        let calls = super::alerts::calls(self.store.committed(), happened, is_first, now.wall);
+        let calls = super::alerts::calls(self.store.committed(), event, is_first, now.wall);
         if !calls.is_empty() {
             out.push(Output::Alert(calls));
         }
     }
 
     /// Sends the node list to the fencer and the controller.
-    pub(super) fn tell_nodelist(&mut self, now: Now, nodes: BTreeMap<NodeId, NodeName>) {
-        self.tell_fencer(now, stonithd::core::Event::Nodes(nodes.clone()));
-        self.tell_controller(now, crmd::core::Event::Nodelist(nodes));
+    pub(super) fn publish_nodelist(&mut self, now: Now, nodes: BTreeMap<NodeId, NodeName>) {
+        self.notify_fencer(now, stonithd::core::Event::Nodes(nodes.clone()));
+        self.notify_controller(now, crmd::core::Event::Nodelist(nodes));
     }
 
     /// Returns the current DC or coordinator, if known.
@@ -444,6 +454,6 @@ impl NodeCore {
 
     /// Returns `true` if this node is shutting down gracefully.
     pub fn is_leaving(&self) -> bool {
-        self.leaving.is_wished()
+        self.leaving.is_requested()
     }
 }

@@ -18,13 +18,13 @@ pub(super) const CONFIGURATION_BYTES_MAX: usize = 16 << 20;
 /// `before_bound` is an upper bound for the size of `before`, and `change` is the length of the
 /// applied XML. Measuring is slow, so it is done only if their sum exceeds the limit.
 pub(super) fn admit(
-    most: usize,
+    before_bound: usize,
     before: &Element,
     after: &Element,
     change: usize,
 ) -> Result<usize, Outcome> {
-    if most + change <= CONFIGURATION_BYTES_MAX {
-        return Ok(most + change);
+    if before_bound + change <= CONFIGURATION_BYTES_MAX {
+        return Ok(before_bound + change);
     }
     let bytes = after.to_xml_compact().len();
     if bytes > CONFIGURATION_BYTES_MAX && bytes > before.to_xml_compact().len() {

@@ -35,7 +35,7 @@ pub enum StoreError {
     Unreadable(String),
     /// A patch does not apply to this node's CIB.
     #[error("a committed change does not fit this node's configuration: {0}")]
-    Misfit(String),
+    PatchFailed(String),
     /// The changed CIB cannot be serialized as XML.
     #[error("the configuration after this change cannot be written as XML: {0}")]
     Unwritable(String),
@@ -57,7 +57,7 @@ pub enum Applied {
     /// The configuration changed.
     Config,
     /// The entry was skipped, because it is based on a change that was never committed.
-    Overtaken,
+    Skipped,
     /// The record of the given node changed.
     Node(NodeId),
     /// The feature level changed.
@@ -180,7 +180,7 @@ impl Store {
     }
 
     /// Replaces the estimate that [`Store::bytes`] returns.
-    pub(super) fn weigh(&mut self, bytes: usize) {
+    pub(super) fn set_bytes(&mut self, bytes: usize) {
         *self.proposed.back_mut().map_or(&mut self.bytes, |last| &mut last.bytes) = bytes;
     }
 
@@ -225,13 +225,15 @@ impl Store {
         if document == *head {
             return Ok(None);
         }
-        if cib::versions::reach(&head, &document) == cib::versions::Reach::Configuration {
+        if cib::versions::change_scope(&head, &document)
+            == cib::versions::ChangeScope::Configuration
+        {
             document.set("cib-last-written", written_at(time));
             document.set("update-origin", client.split('/').next().unwrap_or_default());
             document.set("update-client", client.split('/').nth(1).unwrap_or_default());
             document.set("update-user", author);
         }
-        let (patch, document) = written(&head, document)?;
+        let (patch, document) = verified_patch(&head, document)?;
         let digest = self.digest_of(&document);
         let base = self.proposed.back().map_or(&self.digest, |last| &last.digest).clone();
         let bytes = self.bytes().saturating_add(patch.len());
@@ -278,7 +280,7 @@ impl Store {
             if self.proposed.iter().any(|own| own.digest == change.digest) {
                 self.proposed.clear();
             }
-            return Ok(Applied::Overtaken);
+            return Ok(Applied::Skipped);
         }
         // The leader already has the resulting CIB and need not apply the patch.
         let own = self.proposed.pop_front().filter(|first| first.digest == change.digest);
@@ -303,8 +305,8 @@ impl Store {
     fn patched(&mut self, change: &ConfigPatch) -> Result<Element, StoreError> {
         let patch = cib::parse(&change.patch).map_err(|e| StoreError::Unreadable(e.to_string()))?;
         let patched = cib::patch::apply(&self.committed, &patch)
-            .map_err(|e| StoreError::Misfit(e.to_string()))?;
-        differs(self.digest_like(&change.digest, &patched), &change.digest)?;
+            .map_err(|e| StoreError::PatchFailed(e.to_string()))?;
+        check_digest(self.digest_like(&change.digest, &patched), &change.digest)?;
         Ok(patched)
     }
 
@@ -336,7 +338,7 @@ impl Store {
         restored.bytes = snapshot.document.len();
         if !snapshot.digest.is_empty() {
             let document = Arc::clone(&restored.committed);
-            differs(restored.digest_like(&snapshot.digest, &document), &snapshot.digest)?;
+            check_digest(restored.digest_like(&snapshot.digest, &document), &snapshot.digest)?;
             restored.digest = snapshot.digest;
         }
         *self = restored;
@@ -344,7 +346,7 @@ impl Store {
     }
 }
 
-fn differs(found: String, wanted: &str) -> Result<(), StoreError> {
+fn check_digest(found: String, wanted: &str) -> Result<(), StoreError> {
     if found == wanted {
         return Ok(());
     }
@@ -356,7 +358,7 @@ fn differs(found: String, wanted: &str) -> Result<(), StoreError> {
 ///
 /// Verifies that the patch reproduces `document`, and falls back to a full replacement if it does
 /// not.
-fn written(head: &Element, document: Element) -> Result<(String, Element), StoreError> {
+fn verified_patch(head: &Element, document: Element) -> Result<(String, Element), StoreError> {
     let read = |text: &str| {
         let patch = cib::parse(text).map_err(|error| error.to_string())?;
         cib::patch::apply(head, &patch).map_err(|error| error.to_string())
@@ -365,19 +367,19 @@ fn written(head: &Element, document: Element) -> Result<(String, Element), Store
         |made: &Element| *made == document || cib::digest::v2(made) == cib::digest::v2(&document);
     let patch = cib::patch::diff(head, &document);
     let text = patch.to_xml_compact();
-    let trouble = match read(&text) {
+    let problem = match read(&text) {
         Ok(made) if same(&made) => return Ok((text, made)),
         Ok(_) => "the patch leads elsewhere".to_owned(),
         Err(error) => error,
     };
     tracing::error!(
-        trouble,
+        problem,
         "a patch does not give the new configuration: the log gets the whole configuration instead"
     );
     let text = whole_document(patch, &document).to_xml_compact();
     match read(&text) {
         Ok(made) if same(&made) => Ok((text, made)),
-        Ok(_) => Err(StoreError::Unwritable(trouble)),
+        Ok(_) => Err(StoreError::Unwritable(problem)),
         Err(error) => Err(StoreError::Unwritable(error)),
     }
 }
@@ -518,7 +520,7 @@ mod tests {
         let mut leader = Store::default();
         propose(&mut leader, "lost");
         let on_lost = propose(&mut leader, "on-lost");
-        assert_eq!(leader.apply(&bytes(&on_lost)).unwrap(), Applied::Overtaken);
+        assert_eq!(leader.apply(&bytes(&on_lost)).unwrap(), Applied::Skipped);
         let next = propose(&mut leader, "next");
         assert_eq!(leader.apply(&bytes(&next)).unwrap(), Applied::Config);
         assert!(has(&leader, "next") && !has(&leader, "lost"));
@@ -533,8 +535,8 @@ mod tests {
         let mut third = Store::default();
         for store in [&mut old, &mut new, &mut third] {
             assert_eq!(store.apply(&bytes(&other)).unwrap(), Applied::Config);
-            assert_eq!(store.apply(&bytes(&lost)).unwrap(), Applied::Overtaken);
-            assert_eq!(store.apply(&bytes(&on_lost)).unwrap(), Applied::Overtaken);
+            assert_eq!(store.apply(&bytes(&lost)).unwrap(), Applied::Skipped);
+            assert_eq!(store.apply(&bytes(&on_lost)).unwrap(), Applied::Skipped);
             assert!(has(store, "other") && !has(store, "lost") && !has(store, "on-lost"));
         }
         assert_eq!(old.head(), old.committed());

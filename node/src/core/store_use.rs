@@ -5,104 +5,108 @@ use membership::raft;
 use model::ExitCode;
 
 use super::interface::Output;
-use super::message::{Asker, Outcome};
+use super::message::{Outcome, Requester};
 use super::node_core::NodeCore;
 use super::state::Pending;
-use super::work::{Done, Job, JobDone, Proposal, Task, Waiting};
+use super::work::{Job, JobDone, Proposal, StoreOperation, Task, TaskResult};
 
 impl NodeCore {
     /// Runs an operation on the store, or queues it if the store is busy.
-    pub(super) fn with_store(&mut self, now: Now, what: Waiting, out: &mut Vec<Output>) {
+    pub(super) fn with_store(&mut self, now: Now, what: StoreOperation, out: &mut Vec<Output>) {
         if self.jobs.is_behind() {
             self.jobs.wait(what);
         } else {
-            self.take_up(now, what, out);
+            self.start_store_operation(now, what, out);
         }
     }
 
     /// Starts the oldest queued operation if the store is free. Returns `true` if it started one.
-    pub(super) fn take_up_next(&mut self, now: Now, out: &mut Vec<Output>) -> bool {
+    pub(super) fn start_next_queued(&mut self, now: Now, out: &mut Vec<Output>) -> bool {
         let next = self.jobs.take_next();
-        next.map(|what| self.take_up(now, what, out)).is_some()
+        next.map(|what| self.start_store_operation(now, what, out)).is_some()
     }
 
-    fn take_up(&mut self, now: Now, what: Waiting, out: &mut Vec<Output>) {
+    fn start_store_operation(&mut self, now: Now, what: StoreOperation, out: &mut Vec<Output>) {
         match what {
-            Waiting::Effect(effect) => self.do_to_store(now, effect, out),
-            Waiting::Change { asker, change, from } => self.change(now, asker, change, from, out),
-            Waiting::Wishes(wishes) => self.configure(now, wishes, out),
-            Waiting::Decisions => {
+            StoreOperation::Effect(effect) => self.handle_store_effect(now, effect, out),
+            StoreOperation::Change { requester, change, from } => {
+                self.change(now, requester, change, from, out)
+            }
+            StoreOperation::ControllerUpdates(wishes) => self.configure(now, wishes, out),
+            StoreOperation::Decisions => {
                 let decisions = self.unwritten.decisions.clone();
                 let client = format!("{}/without-quorum", self.name_of(self.settings.me));
-                self.begin(now, Task::Decide { decisions, client, time: now.wall }, out);
+                self.start_task(now, Task::Decide { decisions, client, time: now.wall }, out);
             }
-            Waiting::Answer { id, outcome } => self.take_answer(id, outcome, out),
+            StoreOperation::Answer { id, outcome } => self.handle_dc_response(id, outcome, out),
         }
     }
 
     /// Runs a small task immediately, and a large one as a background job.
-    pub(super) fn begin(&mut self, now: Now, task: Task, out: &mut Vec<Output>) {
+    pub(super) fn start_task(&mut self, now: Now, task: Task, out: &mut Vec<Output>) {
         // During startup, blocking is harmless, and the node must not be visible without its
         // configuration.
         if self.is_opening || task.bytes(&self.store) <= self.settings.at_once_bytes {
             let done = task.run(&mut self.store);
-            return self.is_done(now, done, out);
+            return self.handle_task_result(now, done, out);
         }
         if !matches!(task, Task::Snapshot { .. }) {
-            self.jobs.hand_out(self.leadership.term, task.asker());
+            self.jobs.mark_started(self.leadership.term, task.requester());
         }
         out.push(Output::Work(Box::new(Job { store: self.store.clone(), task })));
     }
 
     /// Handles a finished background job and adopts its store. Proposals from a term in which this
     /// node no longer leads are discarded.
-    pub(super) fn take_job(&mut self, now: Now, job: JobDone, out: &mut Vec<Output>) {
+    pub(super) fn handle_finished_job(&mut self, now: Now, job: JobDone, out: &mut Vec<Output>) {
         let JobDone { store, done } = job;
-        if matches!(done, Done::Snapshot { .. }) {
-            return self.is_done(now, done, out);
+        if matches!(done, TaskResult::Snapshot { .. }) {
+            return self.handle_task_result(now, done, out);
         }
-        let term = self.jobs.take_back();
+        let term = self.jobs.mark_finished();
         let leads = self.leadership.is_leader && term == Some(self.leadership.term);
-        if let (Done::Change { asker, .. }, false) = (&done, leads) {
+        if let (TaskResult::Change { requester, .. }, false) = (&done, leads) {
             let reason = raft::Rejection::NotLeader { leader: self.leadership.leader };
-            return self.answer(*asker, super::effects::refusal(&reason), out);
+            return self.respond(*requester, super::effects::refusal(&reason), out);
         }
         self.store = store;
         if !leads {
             self.store.drop_head();
         }
-        self.is_done(now, done, out);
+        self.handle_task_result(now, done, out);
     }
 
-    fn is_done(&mut self, now: Now, done: Done, out: &mut Vec<Output>) {
+    fn handle_task_result(&mut self, now: Now, done: TaskResult, out: &mut Vec<Output>) {
         match done {
-            Done::Change { asker, made: Ok(Some(proposal)), offered_by: _ } => {
+            TaskResult::Change { requester, made: Ok(Some(proposal)), offered_by: _ } => {
                 let Proposal { entry, digest } = proposal;
                 let (outcome, also) = (Outcome::done(), Vec::new());
-                let id = self.requests.open(Pending::Change { asker, outcome, also, digest });
-                self.tell_consensus(now, raft::Event::Propose { id, data: entry });
+                let id = self.requests.open(Pending::Change { requester, outcome, also, digest });
+                self.notify_consensus(now, raft::Event::Propose { id, data: entry });
             }
-            Done::Change { asker, made: Ok(None), offered_by: _ } => {
-                self.answer_unchanged(asker, Outcome::done(), out);
+            TaskResult::Change { requester, made: Ok(None), offered_by: _ } => {
+                self.respond_unchanged(requester, Outcome::done(), out);
             }
-            Done::Change { asker, made: Err(outcome), offered_by } => {
-                if asker == Asker::Controller {
+            TaskResult::Change { requester, made: Err(outcome), offered_by } => {
+                if requester == Requester::Controller {
                     let error = &outcome.message;
                     tracing::error!(%error, "a change that the cluster itself makes to the configuration was refused");
                 }
                 if outcome.code == ExitCode::DataErr {
                     self.offers_refused.extend(offered_by);
                 }
-                self.answer(asker, outcome, out);
+                self.respond(requester, outcome, out);
             }
-            Done::Applied { applied, proposal } => self.applied(now, applied, proposal, out),
-            Done::Restored(Ok(())) => {
-                self.tell_config(now, out);
-                self.tell_records(now);
+            TaskResult::Applied { applied, proposal } => {
+                self.handle_applied(now, applied, proposal, out)
             }
-            Done::Restored(Err(error)) => self.stop_log(now, &error.to_string(), out),
-            Done::Snapshot { index, data } => {
-                self.tell_consensus(now, raft::Event::Snapshot { index, data });
+            TaskResult::Restored(Ok(())) => {
+                self.publish_config(now, out);
+                self.publish_node_records(now);
+            }
+            TaskResult::Restored(Err(error)) => self.stop_log(now, &error.to_string(), out),
+            TaskResult::Snapshot { index, data } => {
+                self.notify_consensus(now, raft::Event::Snapshot { index, data });
             }
         }
     }
@@ -192,8 +196,8 @@ mod tests {
             let slow = cluster.follower();
             assert!(!is_behind(&cluster, slow));
             cluster.host(slow).pending_writes = Some(Vec::new());
-            let asker = if asks_itself { slow } else { cluster.dc() };
-            let change = cluster.change(asker, &property("new", 1));
+            let requester = if asks_itself { slow } else { cluster.dc() };
+            let change = cluster.change(requester, &property("new", 1));
             cluster.deliver();
             let has_it = |c: &Cluster| c.core(slow).store().committed().find_id("new").is_some();
             assert_eq!(cluster.code(change), Some(ExitCode::Ok));

@@ -7,8 +7,8 @@ use cib::versions::Version;
 use membership::raft::Offer;
 use model::ExitCode;
 
+use super::controller_updates;
 use super::message::Outcome;
-use super::wishes;
 
 /// The change action with which a node offers its `cib.xml` to the DC. An older DC rejects it.
 pub const ACTION: &str = "take-over";
@@ -18,7 +18,7 @@ pub const ACTION: &str = "take-over";
 pub const TIMEOUT_MS: u64 = 10_000;
 
 /// The cluster properties that the cluster sets itself.
-const CONTROLLERS: [&str; 6] = [
+const AUTOMATIC_PROPERTIES: [&str; 6] = [
     "have-watchdog",
     "dc-version",
     "cluster-infrastructure",
@@ -37,11 +37,11 @@ pub(super) fn offer(version: Version) -> Offer {
 ///
 /// # Errors
 /// Returns an error if `xml` is not a valid CIB.
-pub(super) fn make(head: &Element, xml: &str) -> Result<Element, Outcome> {
+pub(super) fn import_offer(head: &Element, xml: &str) -> Result<Element, Outcome> {
     let offered = read(xml).map_err(|text| Outcome::refused(ExitCode::DataErr, text))?;
     let mut document = head.clone();
-    wishes::adopt(&mut document, &offered);
-    move_over::arrive(&mut document);
+    controller_updates::adopt(&mut document, &offered);
+    move_over::mark_arrived(&mut document);
     Ok(document)
 }
 
@@ -64,21 +64,21 @@ pub fn is_unconfigured(document: &Element) -> bool {
         "crm_config" => section
             .children()
             .flat_map(Element::children)
-            .all(|pair| pair.get("name").is_some_and(|name| CONTROLLERS.contains(&name))),
+            .all(|pair| pair.get("name").is_some_and(|name| AUTOMATIC_PROPERTIES.contains(&name))),
         _ => section.children().next().is_none(),
     })
 }
 
 /// Returns `true` if two CIBs have the same configuration, ignoring node entries and automatically
 /// set properties.
-pub fn configure_the_same(one: &Element, other: &Element) -> bool {
+pub fn has_same_configuration(one: &Element, other: &Element) -> bool {
     let bare = |document: &Element| {
         let mut configuration = document.child("configuration").cloned().unwrap_or_default();
         configuration.retain_children(|section| section.name() != "nodes");
         if let Some(sets) = configuration.child_mut("crm_config") {
             for set in sets.children_mut() {
                 set.retain_children(|pair| {
-                    pair.get("name").is_none_or(|name| !CONTROLLERS.contains(&name))
+                    pair.get("name").is_none_or(|name| !AUTOMATIC_PROPERTIES.contains(&name))
                 });
             }
             sets.retain_children(|set| set.children().next().is_some());
@@ -121,7 +121,7 @@ mod tests {
         let new = configuration(57, "new");
         let mut cluster = Cluster::found(3, &[(1, &old), (3, &new)]);
         assert_eq!(ask(&mut cluster, 1, &old), ExitCode::TempFail, "a newer one is on its way");
-        assert!(cluster.home("old").is_empty());
+        assert!(cluster.active_nodes("old").is_empty());
         assert_eq!(ask(&mut cluster, 3, &new), ExitCode::Ok);
         cluster.run(1_000);
         for node in 1..=3 {
@@ -129,7 +129,9 @@ mod tests {
             assert!(document.find_id("new").is_some() && document.find_id("old").is_none());
             assert!(Version::of(&document) > Version::of(&new), "versions go on");
             assert!(document.find_id("cib-bootstrap-options-cluster-name").is_some());
-            assert!(configure_the_same(&document, &new) && !configure_the_same(&document, &old));
+            assert!(
+                has_same_configuration(&document, &new) && !has_same_configuration(&document, &old)
+            );
         }
         assert_eq!(ask(&mut cluster, 1, &old), ExitCode::Old);
     }

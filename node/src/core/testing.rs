@@ -50,7 +50,7 @@ pub(super) struct Host {
     pub(super) port_is_closed: bool,
     pub(super) heartbeats_suspended: bool,
     /// `true` if the daemon has emitted `Output::SoleVoter`.
-    pub(super) waits_for_nobody: bool,
+    pub(super) is_sole_voter: bool,
     pub(super) holds_tie_breaker: bool,
     /// `true` if the daemon has emitted `Output::Leave`.
     pub(super) left: bool,
@@ -152,7 +152,7 @@ impl Cluster {
             executor_kills: 0,
             port_is_closed: false,
             heartbeats_suspended: false,
-            waits_for_nobody: false,
+            is_sole_voter: false,
             holds_tie_breaker: false,
             left: false,
             left_in_order: false,
@@ -236,9 +236,9 @@ impl Cluster {
             version: "story".to_owned(),
             salt: u64::from(id.0) * 1_000_003 + host.incarnation * 7_919,
             token_ms: TOKEN_MS,
-            marked,
+            has_setup_marker: marked,
             seed: None,
-            found: host.found,
+            existing_cib_version: host.found,
             decisions: host.decisions.clone(),
             attributes: host.attributes.clone(),
             may_go_alone,
@@ -248,7 +248,7 @@ impl Cluster {
         let core = NodeCore::open(settings, host.disk.clone(), now, &mut out);
         host.core = Some(core);
         host.left = false;
-        host.waits_for_nobody = false;
+        host.is_sole_voter = false;
         host.holds_tie_breaker = false;
         host.executor.quorate = false;
         self.carry_out(id, out);
@@ -342,7 +342,7 @@ impl Cluster {
     }
 
     /// Returns the nodes on which a resource is active.
-    pub(super) fn home(&self, resource: &str) -> Vec<NodeId> {
+    pub(super) fn active_nodes(&self, resource: &str) -> Vec<NodeId> {
         let resource = ResourceId::from(resource);
         let here = |host: &Host| host.executor.active.contains(&resource);
         self.hosts.iter().filter(|(_, host)| here(host)).map(|(id, _)| *id).collect()
@@ -391,12 +391,12 @@ impl Cluster {
     }
 
     pub(crate) fn input(&mut self, id: NodeId, input: Input) {
-        let life = self.host(id).incarnation;
-        self.own.push_back((id, life, input));
+        let incarnation = self.host(id).incarnation;
+        self.own.push_back((id, incarnation, input));
         let now = self.clocks();
-        while let Some((id, life, input)) = self.own.pop_front() {
+        while let Some((id, incarnation, input)) = self.own.pop_front() {
             let host = self.host(id);
-            let Some(core) = host.core.as_mut().filter(|_| host.incarnation == life) else {
+            let Some(core) = host.core.as_mut().filter(|_| host.incarnation == incarnation) else {
                 continue;
             };
             let mut out = Vec::new();
@@ -410,13 +410,13 @@ impl Cluster {
         let end = self.now + ms;
         loop {
             self.deliver();
-            self.see_who_left();
+            self.remove_departed_nodes();
             if self.now >= end {
                 return;
             }
             self.now += TICK_MS;
-            for (_, id, life, job) in self.jobs.extract_if(.., |job| job.0 <= self.now) {
-                self.own.push_back((id, life, Input::Worked(Box::new(job.run()))));
+            for (_, id, incarnation, job) in self.jobs.extract_if(.., |job| job.0 <= self.now) {
+                self.own.push_back((id, incarnation, Input::JobFinished(Box::new(job.run()))));
             }
             for id in self.ids() {
                 if !self.host(id).stalled {
@@ -427,7 +427,7 @@ impl Cluster {
     }
 
     /// Stops the daemons that have left and installs a new view on the remaining nodes.
-    fn see_who_left(&mut self) {
+    fn remove_departed_nodes(&mut self) {
         let gone: Vec<NodeId> = self
             .hosts
             .iter()
@@ -447,7 +447,7 @@ impl Cluster {
     }
 
     /// Returns the undelivered messages from `from` to `to`.
-    pub(super) fn under_way(&self, from: NodeId, to: NodeId) -> Vec<&PeerMessage> {
+    pub(super) fn in_flight(&self, from: NodeId, to: NodeId) -> Vec<&PeerMessage> {
         let between = |(a, b, _): &&(NodeId, NodeId, PeerMessage)| (*a, *b) == (from, to);
         self.messages.iter().filter(between).map(|(_, _, message)| message).collect()
     }
@@ -490,7 +490,7 @@ impl Cluster {
 
     fn carry_out(&mut self, id: NodeId, outputs: Vec<Output>) {
         let now = self.clocks();
-        let life = self.host(id).incarnation;
+        let incarnation = self.host(id).incarnation;
         let mut own = Vec::new();
         for output in outputs {
             match output {
@@ -518,7 +518,9 @@ impl Cluster {
                         None => own.push(Input::Persisted { seq, took_ms: 1 }),
                     }
                 }
-                Output::Work(job) => self.jobs.push((now.monotonic.0 + self.job_ms, id, life, job)),
+                Output::Work(job) => {
+                    self.jobs.push((now.monotonic.0 + self.job_ms, id, incarnation, job))
+                }
                 Output::Executor(_) | Output::PingExecutor if self.hosts[&id].executor_hangs => {}
                 Output::Executor(_) if self.hosts[&id].executor_ignores_commands => {}
                 Output::PingExecutor => own.push(Input::ExecutorResponded),
@@ -566,7 +568,7 @@ impl Cluster {
                 | Output::Archive { .. }
                 | Output::KeepBeforeSplit(_)
                 | Output::Alert(_)
-                | Output::Born
+                | Output::LogCreated
                 | Output::SaveInput { .. }
                 | Output::ExpectVotes(_)
                 | Output::Announce(_)
@@ -575,9 +577,9 @@ impl Cluster {
                 | Output::Journal(_)
                 | Output::Event(_) => {}
                 Output::HoldsTieBreaker(holds) => self.host(id).holds_tie_breaker = holds,
-                Output::SoleVoter => self.host(id).waits_for_nobody = true,
+                Output::SoleVoter => self.host(id).is_sole_voter = true,
             }
         }
-        self.own.extend(own.into_iter().map(|input| (id, life, input)));
+        self.own.extend(own.into_iter().map(|input| (id, incarnation, input)));
     }
 }

@@ -11,7 +11,7 @@ use model::{ExitCode, NodeId, Safeguard};
 use super::interface::Output;
 use super::message::{Outcome, PeerMessage, ToolId};
 use super::node_core::NodeCore;
-use super::state::{Pending, Wanted};
+use super::state::{ContinueRequest, Pending};
 
 impl NodeCore {
     /// Passes the tie breaker of a two-node cluster to this node while the other node has left
@@ -26,7 +26,7 @@ impl NodeCore {
             |node: &NodeId| self.store.records().get(node).is_some_and(|record| !record.may_run());
         let holds = Safeguard::TieBreakerHandover.is_enabled()
             && self.settings.nodelist.len() == 2
-            && self.is_rightly_alone()
+            && self.is_safe_sole_voter()
             && others.all(runs_nothing);
         // The records may be outdated while the store catches up with the log.
         if holds && self.jobs.is_behind() {
@@ -39,7 +39,7 @@ impl NodeCore {
 
     /// Sets the expected votes on all members.
     pub(super) fn expect_votes(&self, votes: u32, out: &mut Vec<Output>) -> Outcome {
-        if let Some(why) = self.log_lacks_voters() {
+        if let Some(why) = self.missing_voters_error() {
             return Outcome::refused(ExitCode::Quorum, why);
         }
         out.push(Output::ExpectVotes(votes));
@@ -61,12 +61,17 @@ impl NodeCore {
         if let Some(pending) = self.requests.going_alone() {
             // The other node was just fenced and this node is already about to continue alone, so
             // reuse that request.
-            *pending = Pending::GoOn(Wanted { tool, client, lost: Vec::new(), for_ever: false });
+            *pending = Pending::OperatorContinue(ContinueRequest {
+                tool,
+                client,
+                lost: Vec::new(),
+                is_permanent: false,
+            });
             return None;
         }
         let alone_of_pair = self.view.members.len() == 1 && self.consensus.voters().len() == 2;
         if !alone_of_pair {
-            if let Some(why) = self.log_lacks_voters() {
+            if let Some(why) = self.missing_voters_error() {
                 return Some(Outcome::refused(ExitCode::Quorum, why));
             }
             out.push(Output::SoleVoter);
@@ -74,7 +79,11 @@ impl NodeCore {
         }
         let me = self.settings.me;
         let lost = self.consensus.voters().into_iter().filter(|voter| *voter != me).collect();
-        self.go_on(now, Wanted { tool, client, lost, for_ever: false }, Licence::Confirmed)
+        self.request_continue(
+            now,
+            ContinueRequest { tool, client, lost, is_permanent: false },
+            Licence::Confirmed,
+        )
     }
 
     /// Handles `pcs quorum recover`, which continues without a permanently lost majority and gives
@@ -115,23 +124,33 @@ impl NodeCore {
             );
             return Some(Outcome::refused(ExitCode::Usage, text));
         }
-        let wanted = Wanted { tool, client, lost: gone, for_ever: true };
-        self.go_on(now, wanted, Licence::Recovered)
+        let request = ContinueRequest { tool, client, lost: gone, is_permanent: true };
+        self.request_continue(now, request, Licence::Recovered)
     }
 
-    fn go_on(&mut self, now: Now, wanted: Wanted, licence: Licence) -> Option<Outcome> {
+    fn request_continue(
+        &mut self,
+        now: Now,
+        request: ContinueRequest,
+        licence: Licence,
+    ) -> Option<Outcome> {
         if let Some(why) = self.consensus.why_not_alone(licence) {
             return Some(Outcome::refused(ExitCode::Quorum, why));
         }
-        let id = self.requests.open(Pending::GoOn(wanted));
-        self.tell_consensus(now, raft::Event::GoAlone { id, licence });
+        let id = self.requests.open(Pending::OperatorContinue(request));
+        self.notify_consensus(now, raft::Event::GoAlone { id, licence });
         None
     }
 
     /// Completes an operator's request to continue, after this node has durably become the only
     /// voter.
-    pub(super) fn goes_on(&mut self, now: Now, wanted: Wanted, out: &mut Vec<Output>) {
-        let Wanted { tool, client, lost, for_ever } = wanted;
+    pub(super) fn complete_continue(
+        &mut self,
+        now: Now,
+        request: ContinueRequest,
+        out: &mut Vec<Output>,
+    ) {
+        let ContinueRequest { tool, client, lost, is_permanent: for_ever } = request;
         for node in lost {
             let name = self.name_of(node);
             if !self.fencer.is_off(&self.target(&name)) {
@@ -150,7 +169,7 @@ impl NodeCore {
     }
 
     /// Returns the error for an operator's rejected request to continue without the missing nodes.
-    pub(super) fn why_not_going_on(&self, reason: &Rejection) -> Outcome {
+    pub(super) fn continue_rejection(&self, reason: &Rejection) -> Outcome {
         if let Some(why) = self.log_stopped() {
             let text = format!("this node takes no part in the log any more: {why}");
             return Outcome::refused(ExitCode::IoErr, text);
@@ -176,7 +195,7 @@ impl NodeCore {
 
     /// Returns an error message that names the missing voters if this partition lacks a majority of
     /// the log's voters.
-    fn log_lacks_voters(&self) -> Option<String> {
+    fn missing_voters_error(&self) -> Option<String> {
         let voters = self.consensus.voters();
         let missing: Vec<String> = voters
             .iter()

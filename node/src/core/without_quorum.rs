@@ -8,16 +8,16 @@ use crmd::core::Now;
 use crmd::core::interface::Duty;
 use model::{ExitCode, NodeId};
 
-use super::decisions::{Decision, Decisions, OF_A_NODE, OF_THE_CLUSTER, Subject, base_of};
+use super::controller_updates;
+use super::decisions::{CLUSTER_PROPERTY, Decision, Decisions, NODE_ATTRIBUTES, Subject, base_of};
 use super::interface::Output;
-use super::message::{Asker, Outcome, PeerMessage};
+use super::message::{Outcome, PeerMessage, Requester};
 use super::node_core::NodeCore;
-use super::wishes;
-use super::work::Waiting;
+use super::work::StoreOperation;
 
 impl NodeCore {
     /// Loads the decisions that an earlier incarnation saved.
-    pub(super) fn remember_decisions(&mut self) {
+    pub(super) fn load_decisions(&mut self) {
         self.unwritten.decisions = Decisions::read(&std::mem::take(&mut self.settings.decisions));
     }
 
@@ -26,19 +26,19 @@ impl NodeCore {
     pub(super) fn decide_without_quorum(
         &mut self,
         now: Now,
-        asker: Asker,
+        requester: Requester,
         wanted: Vec<(Subject, Option<String>)>,
         out: &mut Vec<Output>,
     ) {
         if self.duty() != Duty::Coordinator {
             let text = "there is a quorum, so that this can be written: do it without --force";
-            return self.answer(asker, Outcome::refused(ExitCode::TempFail, text), out);
+            return self.respond(requester, Outcome::refused(ExitCode::TempFail, text), out);
         }
         let names: Vec<&str> = self.settings.nodelist.values().map(|name| name.as_str()).collect();
         let is_possible = |subject: &Subject| match &subject.node {
-            None => subject.name == OF_THE_CLUSTER,
+            None => subject.name == CLUSTER_PROPERTY,
             Some(node) => {
-                OF_A_NODE.contains(&subject.name.as_str()) && names.contains(&node.as_str())
+                NODE_ATTRIBUTES.contains(&subject.name.as_str()) && names.contains(&node.as_str())
             }
         };
         if let Some((subject, _)) = wanted.iter().find(|(subject, _)| !is_possible(subject)) {
@@ -47,15 +47,15 @@ impl NodeCore {
                 subject.name,
                 subject.node.as_deref().unwrap_or("the cluster")
             );
-            return self.answer(asker, Outcome::refused(ExitCode::Usage, text), out);
+            return self.respond(requester, Outcome::refused(ExitCode::Usage, text), out);
         }
         let (base, at) =
             (base_of(self.store.committed()), self.unwritten.decisions.time_after(now.wall.0));
         let decision = |(subject, value)| Decision { subject, value, base, at };
         let decisions: Vec<Decision> = wanted.into_iter().map(decision).collect();
-        self.take_decisions(now, decisions, out);
+        self.merge_decisions(now, decisions, out);
         for node in self.others() {
-            self.tell_decisions(node, out);
+            self.send_decisions(node, out);
         }
         let here: Vec<String> =
             self.view.members.keys().map(|member| self.name_of(*member)).collect();
@@ -64,11 +64,11 @@ impl NodeCore {
              unless the configuration was changed elsewhere",
             here.join(", ")
         );
-        self.answer(asker, Outcome { message, ..Outcome::done() }, out);
+        self.respond(requester, Outcome { message, ..Outcome::done() }, out);
     }
 
     /// Sends the pending decisions to another node.
-    pub(super) fn tell_decisions(&self, to: NodeId, out: &mut Vec<Output>) {
+    pub(super) fn send_decisions(&self, to: NodeId, out: &mut Vec<Output>) {
         let decisions = &self.unwritten.decisions;
         if !decisions.is_empty() {
             self.send(to, PeerMessage::Decisions(decisions.list()), out);
@@ -76,7 +76,7 @@ impl NodeCore {
     }
 
     /// Merges decisions made on this or another node, and saves and applies the new ones.
-    pub(super) fn take_decisions(
+    pub(super) fn merge_decisions(
         &mut self,
         now: Now,
         decisions: Vec<Decision>,
@@ -85,11 +85,11 @@ impl NodeCore {
         let base = base_of(self.store.committed());
         // A returning node may still have decisions that were written or superseded long ago.
         let counts = |one: &Decision| one.base == base || !self.can_write();
-        if !self.unwritten.decisions.take(decisions.into_iter().filter(counts).collect()) {
+        if !self.unwritten.decisions.merge(decisions.into_iter().filter(counts).collect()) {
             return;
         }
         out.push(Output::KeepDecisions(self.unwritten.decisions.text()));
-        self.tell_controller_config(now);
+        self.update_controller_config(now);
     }
 
     /// Returns `true` if the partition has quorum and a leader, so that the configuration is
@@ -100,16 +100,16 @@ impl NodeCore {
 
     /// Discards the decisions made on other configuration versions, and warns about those that were
     /// not written.
-    pub(super) fn end_decisions(&mut self, out: &mut Vec<Output>) {
+    pub(super) fn expire_decisions(&mut self, out: &mut Vec<Output>) {
         let committed = Arc::clone(self.store.committed());
         if self.unwritten.decisions.is_empty()
             || !self.can_write()
-            || wishes::is_untouched(&committed)
+            || controller_updates::is_untouched(&committed)
         {
             return;
         }
         let before = self.unwritten.decisions.clone();
-        for decision in self.unwritten.decisions.take_ended(&committed) {
+        for decision in self.unwritten.decisions.remove_expired(&committed) {
             out.push(Output::Warn(format!(
                 "{decision} was decided without quorum and does not hold any more: the configuration was \
                  changed elsewhere since; decide it again if it is still wanted"
@@ -122,16 +122,16 @@ impl NodeCore {
 
     /// Writes the pending decisions to the CIB if this node is the DC.
     pub(super) fn write_decisions(&mut self, now: Now, out: &mut Vec<Output>) {
-        if self.duty() == Duty::Dc && self.unwritten.must_write(now.monotonic) {
-            self.with_store(now, Waiting::Decisions, out);
+        if self.duty() == Duty::Dc && self.unwritten.take_write_due(now.monotonic) {
+            self.with_store(now, StoreOperation::Decisions, out);
         }
     }
 
     /// Sends the configuration to the controller, with the pending decisions applied.
-    pub(super) fn tell_controller_config(&mut self, now: Now) {
-        self.unwritten.lay_over(self.store.committed());
+    pub(super) fn update_controller_config(&mut self, now: Now) {
+        self.unwritten.overlay(self.store.committed());
         let config = self.configuration();
-        self.tell_controller(now, crmd::core::Event::Config(config));
+        self.notify_controller(now, crmd::core::Event::Config(config));
     }
 
     /// Returns the effective configuration, including the decisions made without quorum.
@@ -178,12 +178,12 @@ mod tests {
         let freeze = [FENCED, &[("no-quorum-policy", "freeze")]].concat();
         let mut cluster = Cluster::with(3, &freeze, &["a"]);
         cluster.devices_work = false;
-        let alone = cluster.home("a")[0];
+        let alone = cluster.active_nodes("a")[0];
         let others: Vec<NodeId> = NODES.into_iter().filter(|node| *node != alone).collect();
         cluster.view(&[alone], false);
         cluster.view(&others, true);
         cluster.run(3_000);
-        assert_eq!(cluster.home("a"), [alone]);
+        assert_eq!(cluster.active_nodes("a"), [alone]);
         (cluster, alone, [others[0], others[1]])
     }
 
@@ -199,7 +199,7 @@ mod tests {
         let decided = cluster.act(alone, standby(&name, Some("on")));
         cluster.run(1_000);
         assert_eq!(cluster.code(decided), Some(ExitCode::Ok));
-        assert!(cluster.home("a").is_empty(), "it was to be in standby");
+        assert!(cluster.active_nodes("a").is_empty(), "it was to be in standby");
         assert!(!is_standby(&cluster, others[0], alone));
         // The decision survives a restart of the node daemon.
         cluster.kill_daemon(alone);
@@ -214,7 +214,7 @@ mod tests {
             assert!(is_standby(&cluster, node, alone), "node {node}");
             assert!(cluster.core(node).unwritten_decisions().is_empty(), "node {node}");
         }
-        assert!(others.contains(&cluster.home("a")[0]));
+        assert!(others.contains(&cluster.active_nodes("a")[0]));
     }
 
     #[test]

@@ -9,14 +9,14 @@ use std::sync::Arc;
 
 use cib::Element;
 use crmd::core::entry::Entry;
-use crmd::core::interface::Wish;
+use crmd::core::interface::RequiredEntry;
 use membership::raft::{self, RequestId};
 use model::{ExitCode, NodeId, Term, WallTime};
 
 use super::decisions::Decisions;
-use super::message::{Asker, Change, Outcome};
+use super::message::{Change, Outcome, Requester};
 use super::store::{self, Applied, Store, StoreError};
-use super::{changes, size, take_over, wishes};
+use super::{changes, controller_updates, size, take_over};
 
 /// The size above which a task runs in the background. A debug build processes this much XML in
 /// some tens of milliseconds.
@@ -26,9 +26,14 @@ pub const AT_ONCE_BYTES: usize = 128 << 10;
 #[derive(Debug)]
 pub(super) enum Task {
     /// Applies a tool's change to the head.
-    Change { asker: Asker, change: Change, from: NodeId, client: String, time: WallTime },
+    Change { requester: Requester, change: Change, from: NodeId, client: String, time: WallTime },
     /// Applies the controller's automatic updates to the head.
-    Configure { wishes: Vec<Wish>, seed: Option<Arc<Element>>, client: String, time: WallTime },
+    Configure {
+        wishes: Vec<RequiredEntry>,
+        seed: Option<Arc<Element>>,
+        client: String,
+        time: WallTime,
+    },
     /// Applies the decisions made without quorum to the head.
     Decide { decisions: Decisions, client: String, time: WallTime },
     /// Applies a committed entry.
@@ -41,11 +46,21 @@ pub(super) enum Task {
 
 /// The result of a task.
 #[derive(Debug)]
-pub(super) enum Done {
-    Change { asker: Asker, made: Result<Option<Proposal>, Outcome>, offered_by: Option<NodeId> },
-    Applied { applied: Result<Applied, StoreError>, proposal: Option<RequestId> },
+pub(super) enum TaskResult {
+    Change {
+        requester: Requester,
+        made: Result<Option<Proposal>, Outcome>,
+        offered_by: Option<NodeId>,
+    },
+    Applied {
+        applied: Result<Applied, StoreError>,
+        proposal: Option<RequestId>,
+    },
     Restored(Result<(), StoreError>),
-    Snapshot { index: u64, data: Vec<u8> },
+    Snapshot {
+        index: u64,
+        data: Vec<u8>,
+    },
 }
 
 /// A configuration change, encoded as a log entry.
@@ -66,7 +81,7 @@ pub struct Job {
 #[derive(Debug)]
 pub struct JobDone {
     pub(super) store: Store,
-    pub(super) done: Done,
+    pub(super) done: TaskResult,
 }
 
 impl Job {
@@ -81,20 +96,20 @@ impl Job {
 #[derive(Debug, Default)]
 pub(super) struct Jobs {
     /// The term in which the running job started, and the requester of its result.
-    under_way: Option<(Term, Option<Asker>)>,
-    waiting: VecDeque<Waiting>,
+    running: Option<(Term, Option<Requester>)>,
+    waiting: VecDeque<StoreOperation>,
 }
 
 /// A queued operation that modifies the store or needs it to be up to date.
 #[derive(Debug)]
-pub(super) enum Waiting {
+pub(super) enum StoreOperation {
     Effect(raft::Effect),
     Change {
-        asker: Asker,
+        requester: Requester,
         change: Change,
         from: NodeId,
     },
-    Wishes(Vec<Wish>),
+    ControllerUpdates(Vec<RequiredEntry>),
     Decisions,
     /// The DC's response to a local tool's request.
     Answer {
@@ -106,34 +121,33 @@ pub(super) enum Waiting {
 impl Jobs {
     /// Returns `true` if a job is running or queued, so that the store may lag behind the log.
     pub(super) fn is_behind(&self) -> bool {
-        self.under_way.is_some() || !self.waiting.is_empty()
+        self.running.is_some() || !self.waiting.is_empty()
     }
 
     /// Queues an operation on the store.
-    pub(super) fn wait(&mut self, what: Waiting) {
+    pub(super) fn wait(&mut self, what: StoreOperation) {
         self.waiting.push_back(what);
     }
 
     /// Removes the oldest queued operation, unless a job is running.
-    pub(super) fn take_next(&mut self) -> Option<Waiting> {
-        if self.under_way.is_some() { None } else { self.waiting.pop_front() }
+    pub(super) fn take_next(&mut self) -> Option<StoreOperation> {
+        if self.running.is_some() { None } else { self.waiting.pop_front() }
     }
 
     /// Records the start of a background job.
-    pub(super) fn hand_out(&mut self, term: Term, asker: Option<Asker>) {
-        self.under_way = Some((term, asker));
+    pub(super) fn mark_started(&mut self, term: Term, requester: Option<Requester>) {
+        self.running = Some((term, requester));
     }
 
     /// Records the end of the background job and returns the term in which it started.
-    pub(super) fn take_back(&mut self) -> Option<Term> {
-        self.under_way.take().map(|(term, _)| term)
+    pub(super) fn mark_finished(&mut self) -> Option<Term> {
+        self.running.take().map(|(term, _)| term)
     }
 
     /// Returns `true` if a change from `requester` is running or queued.
-    pub(super) fn is_awaited_by(&self, asker: &Asker) -> bool {
-        let waits =
-            |what: &Waiting| matches!(what, Waiting::Change { asker: other, .. } if other == asker);
-        self.under_way.is_some_and(|(_, other)| other == Some(*asker))
+    pub(super) fn is_awaited_by(&self, requester: &Requester) -> bool {
+        let waits = |what: &StoreOperation| matches!(what, StoreOperation::Change { requester: other, .. } if other == requester);
+        self.running.is_some_and(|(_, other)| other == Some(*requester))
             || self.waiting.iter().any(waits)
     }
 }
@@ -145,7 +159,7 @@ impl Task {
             // The whole resulting CIB is validated.
             Self::Change { change, .. } => store.bytes().saturating_add(change.xml.len()),
             Self::Configure { seed, .. } => {
-                let restores = seed.is_some() && wishes::is_untouched(store.head());
+                let restores = seed.is_some() && controller_updates::is_untouched(store.head());
                 if restores { usize::MAX } else { 0 }
             }
             Self::Decide { .. } => 0,
@@ -155,51 +169,51 @@ impl Task {
     }
 
     /// Returns the requester if the task is a tool's change.
-    pub(super) fn asker(&self) -> Option<Asker> {
-        if let Self::Change { asker, .. } = self { Some(*asker) } else { None }
+    pub(super) fn requester(&self) -> Option<Requester> {
+        if let Self::Change { requester, .. } = self { Some(*requester) } else { None }
     }
 
-    pub(super) fn run(self, store: &mut Store) -> Done {
+    pub(super) fn run(self, store: &mut Store) -> TaskResult {
         match self {
-            Self::Change { asker, change, from, client, time } => {
+            Self::Change { requester, change, from, client, time } => {
                 let takes_over = change.action == take_over::ACTION;
                 let made = if takes_over {
-                    take_over::make(store.head(), &change.xml)
+                    take_over::import_offer(store.head(), &change.xml)
                 } else {
-                    changes::make(store.head(), &change)
+                    changes::apply_change(store.head(), &change)
                 };
                 let made = made.and_then(|document| {
                     let bytes =
                         size::admit(store.bytes(), store.head(), &document, change.xml.len())?;
                     let made = propose(store, document, &change.caller.user, &client, time)?;
-                    store.weigh(bytes);
+                    store.set_bytes(bytes);
                     Ok(made)
                 });
-                Done::Change { asker, made, offered_by: takes_over.then_some(from) }
+                TaskResult::Change { requester, made, offered_by: takes_over.then_some(from) }
             }
             Self::Configure { wishes, seed, client, time } => {
                 let mut document = (**store.head()).clone();
-                wishes::name_schema(&mut document);
+                controller_updates::set_initial_schema(&mut document);
                 if let Some(seed) = &seed {
-                    wishes::restore(&mut document, seed);
+                    controller_updates::restore(&mut document, seed);
                 }
-                for wish in &wishes {
-                    wishes::write_wish(&mut document, wish);
+                for update in &wishes {
+                    controller_updates::apply_update(&mut document, update);
                 }
                 let made = propose(store, document, "hacluster", &client, time);
-                Done::Change { asker: Asker::Controller, made, offered_by: None }
+                TaskResult::Change { requester: Requester::Controller, made, offered_by: None }
             }
             Self::Decide { decisions, client, time } => {
                 let mut document = (**store.head()).clone();
                 decisions.write_next(&mut document);
                 let made = propose(store, document, "hacluster", &client, time);
-                Done::Change { asker: Asker::Controller, made, offered_by: None }
+                TaskResult::Change { requester: Requester::Controller, made, offered_by: None }
             }
             Self::Apply { data, proposal } => {
-                Done::Applied { applied: store.apply(&data), proposal }
+                TaskResult::Applied { applied: store.apply(&data), proposal }
             }
-            Self::Restore { data } => Done::Restored(store.restore(&data)),
-            Self::Snapshot { index } => Done::Snapshot { index, data: store.snapshot() },
+            Self::Restore { data } => TaskResult::Restored(store.restore(&data)),
+            Self::Snapshot { index } => TaskResult::Snapshot { index, data: store.snapshot() },
         }
     }
 }

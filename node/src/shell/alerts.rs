@@ -8,7 +8,7 @@ use exec::{Limits, Program};
 use jiff::{Timestamp, Zoned};
 use tokio::sync::mpsc;
 
-use crate::core::alerts::{AlertCall, OWN_ALERTS};
+use crate::core::alerts::{AlertCall, BUILTIN_ALERT_PREFIX};
 
 /// The maximum number of queued calls per recipient. Further calls are dropped with a warning.
 const WAITING_MAX: usize = 256;
@@ -30,7 +30,7 @@ type Failures = Arc<Mutex<BTreeSet<String>>>;
 
 impl Alerts {
     /// Queues the agent calls for one event.
-    pub(super) fn tell(&mut self, calls: Vec<AlertCall>) {
+    pub(super) fn dispatch(&mut self, calls: Vec<AlertCall>) {
         if calls.is_empty() {
             return;
         }
@@ -43,8 +43,8 @@ impl Alerts {
             set("version", env!("CARGO_PKG_VERSION").to_owned());
             set("node_sequence", self.sequence.to_string());
             set("timestamp_epoch", now.timestamp().as_second().to_string());
-            set("timestamp_usec", written(&now, "%06N"));
-            let timestamp = written(&now, &call.time_format);
+            set("timestamp_usec", format_time(&now, "%06N"));
+            let timestamp = format_time(&now, &call.time_format);
             call.environment.insert("CRM_alert_timestamp".to_owned(), timestamp);
             let id = call.id.clone();
             let serve = || serve_recipient(id.clone(), Arc::clone(&self.failures));
@@ -62,7 +62,7 @@ impl Alerts {
 }
 
 /// Formats a time like `date`, including `%N` with a width such as `%06N`.
-fn written(now: &Zoned, format: &str) -> String {
+fn format_time(now: &Zoned, format: &str) -> String {
     let nanoseconds = format!("{:09}", now.timestamp().subsec_nanosecond());
     let mut rest = format;
     let mut plain = String::new();
@@ -112,7 +112,7 @@ async fn run(id: &str, call: AlertCall) -> Result<(), String> {
     call.environment.iter().for_each(|(name, value)| scrubber.learn(name, value, false));
     environment.extend(call.environment);
     let mut arguments = vec!["as-user".to_owned(), USERS.join(",")];
-    match call.path.strip_prefix(OWN_ALERTS) {
+    match call.path.strip_prefix(BUILTIN_ALERT_PREFIX) {
         Some(kind) => {
             // This path works even if the user has no access to the program's directory.
             arguments.push("/proc/self/exe".to_owned());
@@ -137,7 +137,7 @@ async fn run(id: &str, call: AlertCall) -> Result<(), String> {
 
 #[cfg(test)]
 mod tests {
-    use super::written;
+    use super::format_time;
 
     #[test]
     fn times_are_written_with_the_letters_of_date() {
@@ -149,9 +149,9 @@ mod tests {
             ("100%% %3N", "100% 123"),
             ("%H%", "03%"),
         ] {
-            assert_eq!(written(&at, format), text, "{format}");
+            assert_eq!(format_time(&at, format), text, "{format}");
         }
         let early: jiff::Timestamp = "2026-01-02T03:04:05.000042Z".parse().unwrap();
-        assert_eq!(written(&early.to_zoned(jiff::tz::TimeZone::UTC), "%06N"), "000042");
+        assert_eq!(format_time(&early.to_zoned(jiff::tz::TimeZone::UTC), "%06N"), "000042");
     }
 }

@@ -38,7 +38,7 @@ pub(super) fn read_conf(path: &Path) -> Result<Conf, Fatal> {
 }
 
 /// Logs the warnings from parsing corosync.conf.
-pub(super) fn tell_warnings(conf: &Conf) {
+pub(super) fn log_warnings(conf: &Conf) {
     for warning in &conf.warnings {
         tracing::warn!("{}", warning.in_file(&conf.file));
     }

@@ -56,7 +56,7 @@ pub(super) fn watch(
             failed_checks = if report.failed.is_empty() { 0 } else { failed_checks + 1 };
             for text in texts {
                 // Sending fails only when the process is exiting.
-                let _told = daemon.blocking_send(ToolInput::Remark(text));
+                let _sent = daemon.blocking_send(ToolInput::Warning(text));
             }
             std::thread::sleep(INTERVAL);
         }

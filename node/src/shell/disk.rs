@@ -13,7 +13,7 @@ use tokio::sync::{mpsc, watch};
 use cib::Element;
 use crmd::core::interface::Severity;
 use crmd::inputs::Inputs;
-use exec::files::{self, Keeping};
+use exec::files::{self, FileOptions};
 use membership::raft::log_store::{self, AppendError, LogStore};
 use membership::raft::record::Record;
 use model::WallTime;
@@ -33,7 +33,7 @@ pub(crate) enum LogDone {
 }
 
 /// The interval between checks of a full disk.
-const ROOM_PAUSE: Duration = Duration::from_secs(1);
+const SPACE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The free space required before the log resumes, in addition to twice the size of the failed
 /// batch. It prevents an immediate second failure.
@@ -60,11 +60,11 @@ pub(crate) fn log_thread(
         {
             let outcome = store.append(&records, sync);
             let is_full = matches!(outcome, Err(AppendError::Full { .. }));
-            let said = match outcome {
+            let event = match outcome {
                 Ok(written) => LogDone::Written { seq, took_ms: written.took_ms },
-                Err(error @ (AppendError::Full { .. } | AppendError::Doubtful { .. })) => {
-                    LogDone::Failed { seq, error: model::with_causes(&error) }
-                }
+                Err(
+                    error @ (AppendError::Full { .. } | AppendError::EarlierWriteFailed { .. }),
+                ) => LogDone::Failed { seq, error: model::with_causes(&error) },
                 Err(error) => {
                     let error = format!(
                         "{}; repair the disk and restart this node",
@@ -73,13 +73,13 @@ pub(crate) fn log_thread(
                     LogDone::Failed { seq, error }
                 }
             };
-            if done.send(said).is_err() {
+            if done.send(event).is_err() {
                 return;
             }
             if is_full {
                 wait_for_room(&store, ROOM_BYTES + 2 * log_store::size_of(&records), &done);
                 // The receiver may already be gone.
-                let _told = done.send(LogDone::RoomAgain);
+                let _sent = done.send(LogDone::RoomAgain);
                 return;
             }
         }
@@ -111,13 +111,13 @@ fn next_batch(
 #[allow(clippy::disallowed_methods, reason = "the log's thread, which no executor shares")]
 fn wait_for_room(store: &LogStore, bytes: u64, done: &mpsc::UnboundedSender<LogDone>) {
     while !store.has_room_for(bytes) && !done.is_closed() {
-        std::thread::sleep(ROOM_PAUSE);
+        std::thread::sleep(SPACE_CHECK_INTERVAL);
     }
 }
 
 /// A request to the file writer thread.
 #[derive(Debug)]
-pub(crate) enum Paper {
+pub(crate) enum FileWrite {
     /// The committed CIB, written to `cib.xml`. Previous versions are kept as `cib-N.raw`.
     Document(Arc<Element>),
     /// A superseded CIB to archive.
@@ -139,15 +139,15 @@ pub(crate) enum Paper {
 }
 
 /// The nice value of the file writer thread, which gives it about a tenth of a contended CPU.
-const PAPERS_NICENESS: i32 = 10;
+const WRITER_NICENESS: i32 = 10;
 
 /// The delay before files are written, which lets the response to a change and its transition go
 /// first.
-const PAPERS_DELAY: Duration = Duration::from_millis(10);
+const WRITE_DELAY: Duration = Duration::from_millis(10);
 
 /// The ratio of sleep to work while a scheduler input is compressed. A constantly busy thread slows
 /// the other CPUs too, whatever its nice value.
-const REST: u32 = 4;
+const THROTTLE_RATIO: u32 = 4;
 
 /// The maximum number of queued CIB versions, beyond which the oldest are dropped. With this many
 /// scheduler inputs queued, the thread stops throttling.
@@ -157,34 +157,34 @@ const BACKLOG_MAX: usize = 16;
 const DOCUMENTS_MAX: u64 = 100;
 
 /// The delay before a failed write of `cib.xml` is retried.
-const AGAIN: Duration = Duration::from_secs(5);
+const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The write options for auxiliary files such as `cib.xml.sig`, which need no sync of their own.
-const BESIDE: Keeping = Keeping { synced: false, ..Keeping::CONFIGURATION };
+const AUXILIARY: FileOptions = FileOptions { synced: false, ..FileOptions::CONFIGURATION };
 
 /// A receiver for the current error in writing `cib.xml`, if there is one.
-pub(crate) type PaperTrouble = watch::Receiver<Option<String>>;
+pub(crate) type WriteErrorReceiver = watch::Receiver<Option<String>>;
 
 /// The handle of the thread that writes the CIB, scheduler inputs and other files.
 #[derive(Debug)]
-pub(crate) struct Papers {
+pub(crate) struct FileWriter {
     /// The request queue. When it is dropped, the thread finishes all writes and exits.
-    pub(crate) sender: std_mpsc::Sender<Paper>,
+    pub(crate) sender: std_mpsc::Sender<FileWrite>,
     /// The current error in writing `cib.xml`, if there is one.
-    pub(crate) trouble: PaperTrouble,
+    pub(crate) write_error: WriteErrorReceiver,
     pub(crate) thread: JoinHandle<()>,
 }
 
 /// Starts the thread that writes the CIB, scheduler inputs and other files.
-pub(crate) fn paper_thread(
+pub(crate) fn spawn_file_writer(
     cib_dir: PathBuf,
     view_file: PathBuf,
     attributes_file: PathBuf,
     events: EventFiles,
     inputs: Inputs,
-) -> std::io::Result<Papers> {
-    let (told, trouble) = watch::channel(None);
-    let (sender, papers) = std_mpsc::channel::<Paper>();
+) -> std::io::Result<FileWriter> {
+    let (error_sender, write_error) = watch::channel(None);
+    let (sender, file_writes) = std_mpsc::channel::<FileWrite>();
     let mut writer = Writer {
         cib_dir,
         view_file,
@@ -192,8 +192,8 @@ pub(crate) fn paper_thread(
         events,
         events_fail: false,
         inputs,
-        told,
-        papers,
+        error_sender,
+        file_writes,
         documents: VecDeque::new(),
         unwritten: None,
         waiting: VecDeque::new(),
@@ -202,12 +202,12 @@ pub(crate) fn paper_thread(
     let thread = std::thread::Builder::new().name("papers".to_owned()).spawn(move || {
         // Lower this thread's priority (on Linux, the nice value is per thread). Compressing a
         // large input is slow, and no request waits for these files.
-        if let Err(error) = rustix::process::setpriority_process(None, PAPERS_NICENESS) {
+        if let Err(error) = rustix::process::setpriority_process(None, WRITER_NICENESS) {
             tracing::debug!(%error, "papers are written as if they were urgent");
         }
         writer.run();
     })?;
-    Ok(Papers { sender, trouble, thread })
+    Ok(FileWriter { sender, write_error, thread })
 }
 
 struct Writer {
@@ -218,8 +218,8 @@ struct Writer {
     /// `true` while writing events fails, so that the warning is logged only once.
     events_fail: bool,
     inputs: Inputs,
-    told: watch::Sender<Option<String>>,
-    papers: std_mpsc::Receiver<Paper>,
+    error_sender: watch::Sender<Option<String>>,
+    file_writes: std_mpsc::Receiver<FileWrite>,
     /// The CIB versions that are not written yet, oldest first.
     documents: VecDeque<Arc<Element>>,
     /// The newest CIB version, if writing it failed.
@@ -233,13 +233,15 @@ impl Writer {
     fn run(&mut self) {
         loop {
             let next = match &self.unwritten {
-                Some(_) => self.papers.recv_timeout(AGAIN),
-                None => self.papers.recv().map_err(|_| std_mpsc::RecvTimeoutError::Disconnected),
+                Some(_) => self.file_writes.recv_timeout(RETRY_INTERVAL),
+                None => {
+                    self.file_writes.recv().map_err(|_| std_mpsc::RecvTimeoutError::Disconnected)
+                }
             };
             match next {
                 Ok(first) => {
                     self.take(first);
-                    self.rest(PAPERS_DELAY);
+                    self.rest(WRITE_DELAY);
                 }
                 Err(std_mpsc::RecvTimeoutError::Timeout) => {
                     if let Some(document) =
@@ -256,51 +258,55 @@ impl Writer {
         }
     }
 
-    fn take(&mut self, paper: Paper) {
-        match paper {
-            Paper::Document(newer) => {
+    fn take(&mut self, request: FileWrite) {
+        match request {
+            FileWrite::Document(newer) => {
                 self.documents.push_back(newer);
                 if self.documents.len() > BACKLOG_MAX {
                     self.documents.pop_front();
                 }
             }
-            Paper::View(number) => {
+            FileWrite::View(number) => {
                 let text = number.to_string();
-                let view = files::replace(&self.view_file, text.as_bytes(), BESIDE);
+                let view = files::replace(&self.view_file, text.as_bytes(), AUXILIARY);
                 if let Err(error) = view {
                     tracing::warn!(%error, "the view's number was not kept");
                 }
             }
-            Paper::Attributes(text) => {
+            FileWrite::Attributes(text) => {
                 if let Err(error) =
-                    files::replace(&self.attributes_file, text.as_bytes(), Keeping::RUNTIME)
+                    files::replace(&self.attributes_file, text.as_bytes(), FileOptions::RUNTIME)
                 {
                     tracing::warn!(%error, "cannot keep this node's attributes for a restart of the node daemon");
                 }
             }
-            Paper::Decisions(text) => {
+            FileWrite::Decisions(text) => {
                 let path = self.cib_dir.join(DECISIONS);
-                if let Err(error) = files::replace(&path, text.as_bytes(), Keeping::CONFIGURATION) {
+                if let Err(error) =
+                    files::replace(&path, text.as_bytes(), FileOptions::CONFIGURATION)
+                {
                     tracing::error!(%error, path = %path.display(), "could not be written");
                 }
             }
-            Paper::Archive { document, why } => archive(&self.cib_dir, &document, &why),
-            Paper::BeforeSplit(document) => {
+            FileWrite::Archive { document, why } => archive(&self.cib_dir, &document, &why),
+            FileWrite::BeforeSplit(document) => {
                 let path = self.cib_dir.join(BEFORE_SPLIT);
                 let text = document.to_xml();
-                if let Err(error) = files::replace(&path, text.as_bytes(), Keeping::CONFIGURATION) {
+                if let Err(error) =
+                    files::replace(&path, text.as_bytes(), FileOptions::CONFIGURATION)
+                {
                     tracing::error!(%error, path = %path.display(), "could not be written");
                 }
             }
-            Paper::Fencings { path, archive } => super::fencing_file::write(&path, &archive),
-            Paper::Event(line) => {
+            FileWrite::Fencings { path, archive } => super::fencing_file::write(&path, &archive),
+            FileWrite::Event(line) => {
                 let added = self.events.add(&line);
                 if let (Err(error), false) = (&added, self.events_fail) {
                     tracing::warn!(%error, "events are not kept");
                 }
                 self.events_fail = added.is_err();
             }
-            Paper::Input { severity, document, now } => {
+            FileWrite::Input { severity, document, now } => {
                 self.waiting.push_back((severity, document, now));
             }
         }
@@ -315,8 +321,8 @@ impl Writer {
                 true => until.saturating_duration_since(Instant::now()),
                 false => Duration::ZERO,
             };
-            match self.papers.recv_timeout(left) {
-                Ok(paper) => self.take(paper),
+            match self.file_writes.recv_timeout(left) {
+                Ok(request) => self.take(request),
                 Err(std_mpsc::RecvTimeoutError::Timeout) => break,
                 Err(std_mpsc::RecvTimeoutError::Disconnected) => self.ending = true,
             }
@@ -328,7 +334,7 @@ impl Writer {
 
     fn keep(&mut self, severity: Severity, input: &Element, now: WallTime) {
         let mut inputs = self.inputs.clone();
-        let kept = inputs.save(severity, input, now, |worked| self.rest(worked * REST));
+        let kept = inputs.save(severity, input, now, |worked| self.rest(worked * THROTTLE_RATIO));
         self.inputs = inputs;
         if let Err(error) = kept {
             tracing::warn!(error = model::with_causes(&error), "an input was not kept");
@@ -339,14 +345,14 @@ impl Writer {
         match save(&self.cib_dir, &document) {
             Ok(()) => {
                 self.unwritten = None;
-                drop(self.told.send_replace(None));
+                drop(self.error_sender.send_replace(None));
             }
             Err(error) => {
                 let dir = self.cib_dir.display();
                 let text = format!(
                     "cib.xml cannot be written in {dir} ({error}); what is there is old until that is mended"
                 );
-                if self.told.send_replace(Some(text.clone())).as_ref() != Some(&text) {
+                if self.error_sender.send_replace(Some(text.clone())).as_ref() != Some(&text) {
                     tracing::warn!("{text}");
                 }
                 self.unwritten = Some(document);
@@ -381,7 +387,7 @@ fn archive(cib_dir: &Path, document: &Element, why: &str) {
         Some(document).filter(|_| why == "diverged").and_then(|d| own_changes(cib_dir, d))
     {
         let path = path.with_extension("patch");
-        match files::replace(&path, patch.to_xml().as_bytes(), Keeping::CONFIGURATION) {
+        match files::replace(&path, patch.to_xml().as_bytes(), FileOptions::CONFIGURATION) {
             Ok(()) => {
                 tracing::warn!(path = %path.display(), "what was changed here alone is kept here")
             }
@@ -390,7 +396,7 @@ fn archive(cib_dir: &Path, document: &Element, why: &str) {
             }
         }
     }
-    match files::replace(&path, document.to_xml().as_bytes(), Keeping::CONFIGURATION) {
+    match files::replace(&path, document.to_xml().as_bytes(), FileOptions::CONFIGURATION) {
         Ok(()) => tracing::info!(
             path = %path.display(),
             "the cluster continued without this node, whose former configuration is kept here"
@@ -414,16 +420,16 @@ fn save(cib_dir: &Path, document: &Element) -> std::io::Result<()> {
         let number: u64 =
             std::fs::read_to_string(&last).ok().and_then(|t| t.trim().parse().ok()).unwrap_or(0);
         let next = (number + 1) % DOCUMENTS_MAX;
-        second_name(&file, &cib_dir.join(format!("cib-{number}.raw")))?;
+        replace_hard_link(&file, &cib_dir.join(format!("cib-{number}.raw")))?;
         if signature.exists() {
-            second_name(&signature, &cib_dir.join(format!("cib-{number}.raw.sig")))?;
+            replace_hard_link(&signature, &cib_dir.join(format!("cib-{number}.raw.sig")))?;
         }
-        files::replace(&last, next.to_string().as_bytes(), BESIDE)?;
+        files::replace(&last, next.to_string().as_bytes(), AUXILIARY)?;
     }
-    files::replace(&signature, cib::digest::v1(document).as_bytes(), BESIDE)?;
+    files::replace(&signature, cib::digest::v1(document).as_bytes(), AUXILIARY)?;
     // Write this file last. Its sync also covers the earlier renames, which reach the disk in
     // order.
-    files::replace(&file, text.as_bytes(), Keeping::CONFIGURATION)
+    files::replace(&file, text.as_bytes(), FileOptions::CONFIGURATION)
 }
 
 /// Returns `true` if `document` fits on the disk. Check this before a retry, because each failed
@@ -444,7 +450,7 @@ fn has_room(cib_dir: &Path, document: &Element) -> bool {
 }
 
 /// Creates the hard link `name` to `file`, replacing any existing file of that name.
-fn second_name(file: &Path, name: &Path) -> std::io::Result<()> {
+fn replace_hard_link(file: &Path, name: &Path) -> std::io::Result<()> {
     match std::fs::remove_file(name) {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => return Err(error),
         _ => {}
@@ -462,19 +468,22 @@ mod tests {
         let path = |name: &str| directory.path().join(name);
         let inputs = Inputs::new(path("pengine"));
         let events = EventFiles::new(path("events"));
-        let papers =
-            paper_thread(path(""), path("view"), path("attributes"), events, inputs).unwrap();
+        let file_writes =
+            spawn_file_writer(path(""), path("view"), path("attributes"), events, inputs).unwrap();
         let text = |epoch: u32| format!("<cib epoch=\"{epoch}\"/>\n");
         let document = |epoch: u32| Arc::new(cib::parse(&text(epoch)).unwrap());
         for epoch in 0..5 {
-            papers.sender.send(Paper::Document(document(epoch))).unwrap();
+            file_writes.sender.send(FileWrite::Document(document(epoch))).unwrap();
             let (severity, now) = (Severity::Good, WallTime::from_secs(0));
-            papers.sender.send(Paper::Input { severity, document: document(epoch), now }).unwrap();
-            papers.sender.send(Paper::View(epoch.into())).unwrap();
-            papers.sender.send(Paper::Event(format!("event {epoch}"))).unwrap();
+            file_writes
+                .sender
+                .send(FileWrite::Input { severity, document: document(epoch), now })
+                .unwrap();
+            file_writes.sender.send(FileWrite::View(epoch.into())).unwrap();
+            file_writes.sender.send(FileWrite::Event(format!("event {epoch}"))).unwrap();
         }
-        drop(papers.sender);
-        papers.thread.join().unwrap();
+        drop(file_writes.sender);
+        file_writes.thread.join().unwrap();
         let read = |name: &str| std::fs::read_to_string(path(name)).unwrap();
         for epoch in 0..4 {
             assert_eq!(read(&format!("cib-{epoch}.raw")), text(epoch));
@@ -482,6 +491,6 @@ mod tests {
         assert_eq!((read("cib.xml"), read("view").as_str()), (text(4), "4"));
         assert!(path("pengine/pe-input-4.bz2").exists());
         assert!(read("events/events.jsonl").ends_with("event 3\nevent 4\n"));
-        assert_eq!(*papers.trouble.borrow(), None);
+        assert_eq!(*file_writes.write_error.borrow(), None);
     }
 }

@@ -16,7 +16,7 @@ const COMMANDS_MAX: usize = 16_384;
 
 /// The interval between connection attempts. It is short because the executor restarts within
 /// milliseconds.
-const PAUSE: Duration = Duration::from_millis(20);
+const RECONNECT_INTERVAL: Duration = Duration::from_millis(20);
 
 /// An event from the executor connection.
 #[allow(clippy::large_enum_variant, reason = "reports are most of them")]
@@ -27,7 +27,7 @@ pub(crate) enum ExecutorInput {
     /// The connection broke.
     Down,
     /// A report from the executor.
-    Said(ExecutorReport),
+    Report(ExecutorReport),
 }
 
 /// Deletes the executor's stored authority, because a new replicated log restarts its term numbers.
@@ -50,9 +50,9 @@ pub(crate) fn link(
     let (sender, mut commands) = mpsc::channel(COMMANDS_MAX);
     tokio::spawn(async move {
         // A dropped sender also means that connecting is allowed.
-        let _told = may_link.await;
-        while once(&socket, &inbox, &mut commands).await {
-            tokio::time::sleep(PAUSE).await;
+        let _signal = may_link.await;
+        while run_connection(&socket, &inbox, &mut commands).await {
+            tokio::time::sleep(RECONNECT_INTERVAL).await;
         }
     });
     sender
@@ -60,7 +60,7 @@ pub(crate) fn link(
 
 /// Connects once and forwards commands and reports until the connection breaks. Returns `false` if
 /// the event loop has ended.
-async fn once(
+async fn run_connection(
     socket: &std::path::Path,
     inbox: &mpsc::Sender<ExecutorInput>,
     commands: &mut mpsc::Receiver<ExecutorCommand>,
@@ -87,7 +87,7 @@ async fn once(
             report = reports.message() => match report {
                 Ok(Some(report)) => match lrmd::wire::to_report(report) {
                     Ok(report) => {
-                        if inbox.send(ExecutorInput::Said(report)).await.is_err() {
+                        if inbox.send(ExecutorInput::Report(report)).await.is_err() {
                             return false;
                         }
                     }

@@ -55,14 +55,14 @@ impl FenceAgents {
         tokio::spawn(async move {
             let traits = agent::describe(&agent).await;
             // The event loop may have ended.
-            let _told = ended.send(Input::FenceAgentDescribed { agent, traits });
+            let _sent = ended.send(Input::FenceAgentDescribed { agent, traits });
         });
     }
 
     pub(super) fn stop(&mut self, run: u64) {
         if let Some(stop) = self.running.remove(&run) {
             // The agent may already have exited.
-            let _told = stop.send(());
+            let _sent = stop.send(());
         }
     }
 
@@ -107,7 +107,7 @@ impl FenceAgents {
                 Ok(_) => tracing::info!(device, "'{action}' is done"),
                 Err(why) => tracing::warn!(device, "'{action}' failed: {why}"),
             }
-            let _told = ended.send(Input::FenceAgentEnded { run, result });
+            let _sent = ended.send(Input::FenceAgentEnded { run, result });
         });
     }
 }

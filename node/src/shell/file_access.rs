@@ -13,7 +13,7 @@ pub(super) fn start(
     paths: &Paths,
     mut documents: watch::Receiver<Arc<Element>>,
 ) -> impl Future<Output = ()> + use<> {
-    let (paths, settings) = (paths.clone(), Settings::of_this_process(paths));
+    let (paths, settings) = (paths.clone(), Settings::from_env(paths));
     let stored = std::fs::read_to_string(paths.cib_dir().join("cib.xml"))
         .ok()
         .and_then(|text| cib::parse(&text).ok());

@@ -14,7 +14,7 @@ use tokio::sync::mpsc;
 
 /// The time to wait for peers to acknowledge a graceful leave. They do so within half a second or
 /// not at all.
-const LEAVE_PATIENCE: Duration = Duration::from_secs(1);
+const LEAVE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The polling interval while waiting for the heartbeat thread's first status.
 const FIRST_STATUS_PAUSE: Duration = Duration::from_millis(2);
@@ -31,11 +31,11 @@ pub(super) enum GroupInput {
     /// This node must not act against missing peers for `ms` milliseconds.
     Listen { ms: u64 },
     /// A one-time warning for the operator.
-    Said { text: String },
+    OneTimeWarning { text: String },
     /// A warning that the membership status also shows for as long as it applies.
-    Warned { text: String },
+    OngoingWarning { text: String },
     /// An informational event for watchers, such as a link change.
-    Happened { kind: &'static str, text: String },
+    Info { kind: &'static str, text: String },
     /// The peers have been notified that this node is leaving.
     Left,
 }
@@ -61,16 +61,16 @@ impl Heartbeats {
         let (sender, inputs) = mpsc::unbounded_channel();
         let mut names: std::collections::BTreeMap<NodeId, String> =
             conf.nodes.values().map(|node| (node.id, node.name.to_string())).collect();
-        let tell = move |notice| {
+        let on_notice = move |notice| {
             if let Notice::View(view) = &notice {
                 let members = view.members.values();
                 names.extend(members.map(|member| (member.id, member.name.to_string())));
             }
             let name = |id: &NodeId| names.get(id).cloned().unwrap_or_else(|| format!("node {id}"));
             // Sending fails only after the event loop has ended.
-            let _heard = sender.send(input(notice, &name));
+            let _sent = sender.send(input(notice, &name));
         };
-        let handle = heartbeat::spawn(Config { identity, conf, key, host_name }, tell)?;
+        let handle = heartbeat::spawn(Config { identity, conf, key, host_name }, on_notice)?;
         // Wait for the token timeout, which depends on whether the thread obtains real-time
         // scheduling.
         for _ in 0..FIRST_STATUS_TRIES {
@@ -102,7 +102,7 @@ impl Heartbeats {
                 }
             }
         };
-        if tokio::time::timeout(LEAVE_PATIENCE, until_left).await.is_err() {
+        if tokio::time::timeout(LEAVE_TIMEOUT, until_left).await.is_err() {
             tracing::warn!("left without an answer: the others will notice by silence");
         }
     }
@@ -139,17 +139,17 @@ impl Heartbeats {
     }
 
     /// Sets whether a partition without quorum keeps its resources running.
-    pub(super) fn serves_without_quorum(&self, serves: bool) {
+    pub(super) fn set_serves_without_quorum(&self, serves: bool) {
         self.handle.serves_without_quorum(serves);
     }
 
     /// Sets whether this node holds the tie breaker of a two-node cluster.
-    pub(super) fn holds_tie_breaker(&self, holds: bool) {
+    pub(super) fn set_holds_tie_breaker(&self, holds: bool) {
         self.handle.holds_tie_breaker(holds);
     }
 
     /// Sets the number of expected votes.
-    pub(super) fn expected_votes(&self, votes: u32) {
+    pub(super) fn set_expected_votes(&self, votes: u32) {
         self.handle.expected_votes(votes);
     }
 }
@@ -168,21 +168,21 @@ fn input(notice: Notice, name: &impl Fn(&NodeId) -> String) -> GroupInput {
                 PeerChange::Rebooted => ("rebooted", format!("{name} was booted again")),
                 PeerChange::Left => ("left", format!("{name} has left")),
             };
-            GroupInput::Happened { kind, text }
+            GroupInput::Info { kind, text }
         }
         Notice::LinkChange { node, link, up } => {
             let state = if up { "is up" } else { "is down" };
-            GroupInput::Happened {
+            GroupInput::Info {
                 kind: "link",
                 text: format!("link {link} to {} {state}", name(&node)),
             }
         }
         Notice::Warning(pause @ Warning::OwnPause { .. }) => {
-            GroupInput::Said { text: pause.to_string() }
+            GroupInput::OneTimeWarning { text: pause.to_string() }
         }
-        Notice::Warning(warning) => GroupInput::Warned { text: warning.to_string() },
+        Notice::Warning(warning) => GroupInput::OngoingWarning { text: warning.to_string() },
         Notice::Listen { ms } => GroupInput::Listen { ms },
-        Notice::Trouble(text) => GroupInput::Said { text },
+        Notice::LocalProblem(text) => GroupInput::OneTimeWarning { text },
         Notice::Left => GroupInput::Left,
     }
 }

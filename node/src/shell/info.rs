@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use crmd::core::interface::Severity;
 use crmd::core::journal::JournalEntry;
-use membership::raft::Obstacle;
+use membership::raft::CommitBlocker;
 use model::group::GroupStatus;
 use model::{ExitCode, NodeId};
 use status::fencings::{Fencing, Outcome};
@@ -15,22 +15,22 @@ use crate::core::NodeCore;
 use crate::core::message;
 
 use super::run::Daemon;
-use super::troubles;
+use super::warnings;
 
 /// Collects the daemon's live status.
 pub(super) fn live(daemon: &mut Daemon) -> LiveInfo {
-    let mut told = troubles::of_this_side(daemon);
-    told.extend(troubles::all(daemon));
+    let mut active_warnings = warnings::of_partition(daemon);
+    active_warnings.extend(warnings::all(daemon));
     let core = &daemon.core;
     let settings = core.settings();
     let name = |id: NodeId| daemon.name(id);
     let now = daemon.now();
     let consensus = core.consensus();
     let leadership = core.leadership();
-    let warnings = told.iter().map(|trouble| trouble.text.clone()).collect();
+    let warnings = active_warnings.iter().map(|warning| warning.text.clone()).collect();
     let times = |is_event: bool| {
-        let told = told.iter().filter(|trouble| trouble.is_event == is_event);
-        told.map(|trouble| (trouble.text.clone(), trouble.at)).collect()
+        let active_warnings = active_warnings.iter().filter(|warning| warning.is_event == is_event);
+        active_warnings.map(|warning| (warning.text.clone(), warning.at)).collect()
     };
     let membership = daemon.heartbeats.snapshot();
     LiveInfo {
@@ -52,7 +52,7 @@ pub(super) fn live(daemon: &mut Daemon) -> LiveInfo {
                 name: name.to_string(),
                 member: core.view().members.contains_key(id),
                 away: core.away(name).filter(|_| !core.view().members.contains_key(id)),
-                pcsd: daemon.absent.answers(*id),
+                pcsd: daemon.pcsd_probes.reachable(*id),
                 addresses: daemon
                     .heartbeats
                     .addresses(*id)
@@ -69,10 +69,12 @@ pub(super) fn live(daemon: &mut Daemon) -> LiveInfo {
             obstacle: consensus.obstacle().map(|obstacle| match core.fencer().targets().next() {
                 // The survivor of a two-node cluster ignores the raft messages of its fencing
                 // target.
-                Some(target) if obstacle == Obstacle::NoLeader && consensus.voters().len() == 2 => {
+                Some(target)
+                    if obstacle == CommitBlocker::NoLeader && consensus.voters().len() == 2 =>
+                {
                     format!("there is no DC until the fencing of {} has ended", target.name)
                 }
-                _ => in_words(&obstacle, &name, &membership),
+                _ => describe_obstacle(&obstacle, &name, &membership),
             }),
         },
         busy: !core.controller().is_idle(),
@@ -112,23 +114,23 @@ fn fencing(record: &stonithd::core::Record) -> Fencing {
     }
 }
 
-fn in_words(
-    obstacle: &Obstacle,
+fn describe_obstacle(
+    obstacle: &CommitBlocker,
     name: &impl Fn(NodeId) -> String,
     membership: &GroupStatus,
 ) -> String {
     let names =
         |nodes: &BTreeSet<NodeId>| nodes.iter().map(|id| name(*id)).collect::<Vec<_>>().join(", ");
     match obstacle {
-        Obstacle::Unborn { waiting_for } => format!(
+        CommitBlocker::NotCreated { waiting_for } => format!(
             "this cluster has never run: waiting for {}, or start with `pcs cluster setup`",
             names(waiting_for)
         ),
-        Obstacle::NotTakenIn => "waiting for the DC to take this node in".to_owned(),
-        Obstacle::VotersMissing { .. } if membership.quorum.removed => {
+        CommitBlocker::NotAdmitted => "waiting for the DC to take this node in".to_owned(),
+        CommitBlocker::VotersMissing { .. } if membership.quorum.removed => {
             "this node was removed from the cluster".to_owned()
         }
-        Obstacle::VotersMissing { voters, missing } => {
+        CommitBlocker::VotersMissing { voters, missing } => {
             let is_here = |id: &NodeId| membership.node(id.0).is_some_and(|node| node.member);
             let (emptied, away): (BTreeSet<NodeId>, BTreeSet<NodeId>) =
                 missing.iter().copied().partition(is_here);
@@ -163,8 +165,8 @@ fn in_words(
             };
             format!("{count} of {voters} voters missing ({names}); {advice}{remedy}")
         }
-        Obstacle::NoLeader => "a DC is being elected".to_owned(),
-        Obstacle::Stopped { reason } => reason.clone(),
+        CommitBlocker::NoLeader => "a DC is being elected".to_owned(),
+        CommitBlocker::Stopped { reason } => reason.clone(),
     }
 }
 
@@ -211,7 +213,7 @@ pub(super) fn attributes(
 }
 
 /// Extracts the highest severity and the error and warning messages from a scheduler report.
-pub(super) fn remarks(report: &serde_json::Value) -> (Severity, BTreeSet<String>) {
+pub(super) fn scheduler_messages(report: &serde_json::Value) -> (Severity, BTreeSet<String>) {
     let messages =
         || report.get("messages").and_then(serde_json::Value::as_array).into_iter().flatten();
     let of_level = |level: &str| -> Vec<String> {

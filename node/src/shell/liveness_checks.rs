@@ -61,7 +61,7 @@ impl LivenessChecks {
             // If nothing is listening, the executor has already exited.
             timeout(CHECK_TIMEOUT, kill_listener(&socket)).await.ok()?.ok()?;
             let text = "this node's executor (lrmd) did not respond, and was killed to restart it";
-            Some(Input::Happened(text.to_owned()))
+            Some(Input::HostWarning(text.to_owned()))
         });
     }
 

@@ -7,7 +7,7 @@ use std::path::Path;
 use cib::Element;
 use cib::move_over::{self, Mark, Phase};
 use crmd::core::attributes::{AttributeChange, Stamp};
-use exec::files::{self, Keeping};
+use exec::files::{self, FileOptions};
 use model::{BootId, NodeId};
 
 use super::disk::DECISIONS;
@@ -42,7 +42,7 @@ pub(super) fn set_log_aside(cib_dir: &Path, mark: Mark, now_secs: i64) -> io::Re
             aside.display()
         );
     }
-    files::replace(&handled, mark.as_bytes(), Keeping::CONFIGURATION)
+    files::replace(&handled, mark.as_bytes(), FileOptions::CONFIGURATION)
 }
 
 /// Error returned if the host has booted since its attributes were saved.
@@ -86,7 +86,7 @@ pub(super) fn attributes(
 pub(super) fn booted_secs() -> Option<i64> {
     let stat = fs::read_to_string("/proc/stat").ok()?;
     let kernel: i64 = stat.lines().find_map(|line| line.strip_prefix("btime "))?.parse().ok()?;
-    let ticks = exec::keep::start_ticks(1)? / rustix::param::clock_ticks_per_second();
+    let ticks = exec::supervise::start_ticks(1)? / rustix::param::clock_ticks_per_second();
     Some(kernel + i64::try_from(ticks).ok()?)
 }
 

@@ -31,23 +31,23 @@ const OUTBOX_MAX: usize = 8192;
 
 /// The interval at which non-urgent messages are sent in batches. Each send wakes several threads
 /// on both hosts, which costs more than a message does.
-const PAUSE: Duration = Duration::from_millis(10);
+const BATCH_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The connection timeout, after which the next address is tried.
 const DIAL_TIMEOUT: Duration = Duration::from_millis(700);
 
 /// The TLS handshake timeout, which ends port scans and half-open connections.
-const HANDSHAKE_MAX: Duration = Duration::from_secs(10);
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The interval between connection attempts. A restarting peer listens again within 100 ms.
-const DIAL_PAUSE: Duration = Duration::from_millis(60);
+const RECONNECT_INTERVAL: Duration = Duration::from_millis(60);
 
 /// The interval of HTTP/2 pings, which detect a half-dead connection. Heartbeats detect a dead peer
 /// much sooner.
-const PING_EVERY: Duration = Duration::from_secs(2);
+const PING_INTERVAL: Duration = Duration::from_secs(2);
 
 /// The time that an exiting daemon waits for peers to read its last messages.
-const FAREWELL: Duration = Duration::from_millis(300);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// An event from the peer connections.
 #[allow(clippy::large_enum_variant, reason = "messages are most of them")]
@@ -58,7 +58,7 @@ pub(crate) enum PeerInput {
     /// The outgoing connection to a peer broke.
     Down(NodeId),
     /// A message from a peer.
-    Said { from: NodeId, incarnation: Incarnation, message: message::Kind },
+    Received { from: NodeId, incarnation: Incarnation, message: message::Kind },
 }
 
 /// The sequence number of an outgoing connection to one peer. The default value means no
@@ -97,7 +97,7 @@ struct Outbox {
     connection: Connection,
     /// The number of messages in `queue`.
     queued: Arc<AtomicUsize>,
-    held: Held,
+    buffer: SendBuffer,
     /// The peer's addresses, and a counter whose increment forces a reconnection.
     dial: watch::Sender<(Vec<SocketAddr>, u64)>,
     task: tokio::task::JoinHandle<()>,
@@ -122,17 +122,17 @@ impl Outbox {
 
 /// The messages for one peer that are buffered for the next batch.
 #[derive(Debug)]
-struct Held {
+struct SendBuffer {
     messages: Vec<Message>,
     /// `true` if an urgent message is buffered, so that the whole batch must be sent immediately.
     is_urgent: bool,
     /// The time at which the last batch was sent.
-    went: Instant,
+    last_sent: Instant,
 }
 
-impl Held {
+impl SendBuffer {
     fn new(now: Instant) -> Self {
-        Self { messages: Vec::new(), is_urgent: false, went: now }
+        Self { messages: Vec::new(), is_urgent: false, last_sent: now }
     }
 
     fn add(&mut self, kind: message::Kind) {
@@ -142,11 +142,12 @@ impl Held {
 
     /// Returns the buffered messages in order if the batch is due, and an empty list otherwise.
     fn take_due(&mut self, now: Instant) -> Vec<Message> {
-        let is_due = self.is_urgent || now.saturating_duration_since(self.went) >= PAUSE;
+        let is_due =
+            self.is_urgent || now.saturating_duration_since(self.last_sent) >= BATCH_INTERVAL;
         if !is_due || self.messages.is_empty() {
             return Vec::new();
         }
-        self.went = now;
+        self.last_sent = now;
         self.is_urgent = false;
         std::mem::take(&mut self.messages)
     }
@@ -185,10 +186,10 @@ impl Peers {
                 tonic::transport::server::TcpIncoming::from(listener).with_nodelay(Some(true));
             let service = PeerServer::new(incoming.clone()).max_decoding_message_size(MESSAGE_MAX);
             let server = Server::builder()
-                .tls_config(trust.server().timeout(HANDSHAKE_MAX))
+                .tls_config(trust.server().timeout(HANDSHAKE_TIMEOUT))
                 .map_err(std::io::Error::other)?
-                .http2_keepalive_interval(Some(PING_EVERY))
-                .http2_keepalive_timeout(Some(PING_EVERY))
+                .http2_keepalive_interval(Some(PING_INTERVAL))
+                .http2_keepalive_timeout(Some(PING_INTERVAL))
                 .serve_with_incoming(service, stream);
             tokio::spawn(async move {
                 if let Err(error) = server.await {
@@ -221,7 +222,7 @@ impl Peers {
 
     /// Updates a peer's addresses to those that its heartbeats come from. Name resolution may have
     /// given different ones or none.
-    pub(crate) fn found(&self, peer: NodeId, addresses: Vec<SocketAddr>) {
+    pub(crate) fn update_addresses(&self, peer: NodeId, addresses: Vec<SocketAddr>) {
         if let Some(outbox) = self.outboxes.get(&peer).filter(|_| !addresses.is_empty()) {
             outbox.dial.send_if_modified(|(known, _)| {
                 let differs = known.len() != addresses.len()
@@ -249,16 +250,16 @@ impl Peers {
             orders,
             connection: Connection::default(),
         };
-        let held = Held::new(Instant::now());
+        let buffer = SendBuffer::new(Instant::now());
         let connection = link.connection;
-        Outbox { queue, connection, queued, held, dial, task: tokio::spawn(link.run()), is_up }
+        Outbox { queue, connection, queued, buffer, dial, task: tokio::spawn(link.run()), is_up }
     }
 
     /// Switches to the connection that [`PeerInput::Up`] announced, and drops earlier messages.
     pub(crate) fn connected(&mut self, peer: NodeId, connection: Connection) {
         if let Some(outbox) = self.outboxes.get_mut(&peer) {
             outbox.connection = connection;
-            outbox.held.messages.clear();
+            outbox.buffer.messages.clear();
         }
     }
 
@@ -266,7 +267,7 @@ impl Peers {
     /// peer is dropped.
     pub(crate) fn send(&mut self, to: NodeId, kind: message::Kind) {
         if let Some(outbox) = self.outboxes.get_mut(&to) {
-            outbox.held.add(kind);
+            outbox.buffer.add(kind);
         }
     }
 
@@ -277,13 +278,13 @@ impl Peers {
             .outboxes
             .iter_mut()
             .filter_map(|(peer, outbox)| {
-                let due = outbox.held.take_due(now);
+                let due = outbox.buffer.take_due(now);
                 (!due.is_empty() && !outbox.put(due)).then_some(*peer)
             })
             .collect();
         for peer in stuck {
             tracing::warn!(%peer, "the peer takes no messages; its link is begun anew");
-            self.renew(peer);
+            self.reconnect(peer);
         }
     }
 
@@ -294,7 +295,7 @@ impl Peers {
 
     /// Resets the connection to a peer, for example after the peer was lost or its daemon
     /// restarted.
-    pub(crate) fn renew(&self, peer: NodeId) {
+    pub(crate) fn reconnect(&self, peer: NodeId) {
         if let Some(outbox) = self.outboxes.get(&peer) {
             outbox.dial.send_modify(|(_, count)| *count += 1);
         }
@@ -305,7 +306,7 @@ impl Peers {
     /// Closes all connections once the queued messages are delivered or a short timeout expires.
     pub(crate) async fn finish(&mut self) {
         for outbox in self.outboxes.values_mut() {
-            outbox.held.is_urgent = true;
+            outbox.buffer.is_urgent = true;
         }
         self.flush();
         for outbox in self.outboxes.values_mut() {
@@ -320,7 +321,7 @@ impl Peers {
                 }
             }
         };
-        if tokio::time::timeout(FAREWELL, all).await.is_err() {
+        if tokio::time::timeout(SHUTDOWN_TIMEOUT, all).await.is_err() {
             tracing::debug!("a peer did not take everything before the end");
         }
     }
@@ -347,29 +348,29 @@ impl Link {
             if !addresses.is_empty() {
                 let address = addresses[attempt % addresses.len()];
                 attempt += 1;
-                self.once(address).await;
+                self.run_connection(address).await;
                 self.is_up.store(false, Ordering::Relaxed);
                 if self.messages.is_closed() {
                     return;
                 }
             }
             tokio::select! {
-                () = tokio::time::sleep(DIAL_PAUSE) => {}
+                () = tokio::time::sleep(RECONNECT_INTERVAL) => {}
                 changed = self.orders.changed() => if changed.is_err() { return },
             }
         }
     }
 
     /// Connects once and sends messages until the connection breaks.
-    async fn once(&mut self, address: SocketAddr) {
+    async fn run_connection(&mut self, address: SocketAddr) {
         let endpoint = Endpoint::from_shared(format!("https://{address}"))
             .and_then(|endpoint| endpoint.tls_config(self.trust.client(self.peer)));
         let endpoint = match endpoint {
             Ok(endpoint) => endpoint
                 .connect_timeout(DIAL_TIMEOUT)
                 .tcp_nodelay(true)
-                .http2_keep_alive_interval(PING_EVERY)
-                .keep_alive_timeout(PING_EVERY)
+                .http2_keep_alive_interval(PING_INTERVAL)
+                .keep_alive_timeout(PING_INTERVAL)
                 .keep_alive_while_idle(true),
             Err(error) => {
                 tracing::error!(peer = %self.peer, %address, %error, "cannot dial this address");
@@ -392,7 +393,7 @@ impl Link {
         if forward.try_send(vec![hello]).is_err() {
             return;
         }
-        let mut call = tokio::spawn(async move { client.link(Together::new(outgoing)).await });
+        let mut call = tokio::spawn(async move { client.link(BatchStream::new(outgoing)).await });
         if self.inbox.send(PeerInput::Up(self.peer, self.connection)).await.is_err() {
             return;
         }
@@ -413,7 +414,7 @@ impl Link {
                     None => {
                     // Close the stream. The peer responds once it has read all messages.
                         drop(forward);
-                        if tokio::time::timeout(FAREWELL, &mut call).await.is_err() {
+                        if tokio::time::timeout(SHUTDOWN_TIMEOUT, &mut call).await.is_err() {
                             call.abort();
                         }
                         return;
@@ -437,18 +438,18 @@ impl Link {
 
 /// A stream that flattens batches of messages. All messages of a batch are ready at once, so they
 /// are transmitted together.
-struct Together {
+struct BatchStream {
     incoming: mpsc::Receiver<Vec<Message>>,
     ready: std::vec::IntoIter<Message>,
 }
 
-impl Together {
+impl BatchStream {
     fn new(incoming: mpsc::Receiver<Vec<Message>>) -> Self {
         Self { incoming, ready: Vec::new().into_iter() }
     }
 }
 
-impl Stream for Together {
+impl Stream for BatchStream {
     type Item = Message;
 
     fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Message>> {
@@ -500,8 +501,8 @@ impl Peer for Incoming {
             if newest != mine {
                 return Err(Status::aborted("a newer link has taken over"));
             }
-            let said = PeerInput::Said { from, incarnation, message };
-            if self.inbox.send(said).await.is_err() {
+            let input = PeerInput::Received { from, incarnation, message };
+            if self.inbox.send(input).await.is_err() {
                 return Err(Status::unavailable("the node daemon is ending"));
             }
         }
@@ -521,10 +522,10 @@ mod tests {
     fn what_nobody_waits_for_goes_with_what_is_urgent_or_after_a_pause() {
         let began = Instant::now();
         let at = |ms| began + Duration::from_millis(ms);
-        let mut held = Held::new(began);
+        let mut buffer = SendBuffer::new(began);
         let mut say = |ms, kind: message::Kind| {
-            held.add(kind);
-            let due = held.take_due(at(ms));
+            buffer.add(kind);
+            let due = buffer.take_due(at(ms));
             due.into_iter().filter_map(|message| message.kind).collect::<Vec<_>>()
         };
         assert_eq!(say(1_000, status("1")), [status("1")], "nothing was said for long");
@@ -534,7 +535,7 @@ mod tests {
         assert_eq!(say(1_003, answer.clone()), [status("2"), status("3"), answer]);
         assert_eq!(say(1_004, status("4")), []);
         assert_eq!(say(1_013, status("5")), [status("4"), status("5")]);
-        assert!(held.take_due(at(2_000)).is_empty());
+        assert!(buffer.take_due(at(2_000)).is_empty());
     }
 
     fn start(
@@ -564,7 +565,7 @@ mod tests {
         sender.send(peer, first.clone());
         sender.flush();
 
-        let Some(PeerInput::Said { message, .. }) = received.recv().await else {
+        let Some(PeerInput::Received { message, .. }) = received.recv().await else {
             panic!("no message")
         };
         assert_eq!(message, first);
@@ -574,7 +575,7 @@ mod tests {
     async fn messages_that_are_sent_together_are_ready_together() {
         let message = |text| Message { kind: Some(status(text)) };
         let (sender, incoming) = mpsc::channel(4);
-        let mut stream = Together::new(incoming);
+        let mut stream = BatchStream::new(incoming);
         sender.try_send(vec![message("1"), message("2")]).unwrap();
         sender.try_send(vec![message("3")]).unwrap();
         drop(sender);

@@ -33,7 +33,7 @@ impl QuorumMemory {
             Some(now) => exec::files::replace(
                 &self.0,
                 now.to_string().as_bytes(),
-                exec::files::Keeping::RUNTIME,
+                exec::files::FileOptions::RUNTIME,
             ),
             None => std::fs::remove_file(&self.0),
         };

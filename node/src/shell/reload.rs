@@ -15,7 +15,7 @@ use super::conf;
 
 /// A request to reload corosync.conf.
 #[derive(Debug)]
-pub(super) struct Asked {
+pub(super) struct ReloadOrigin {
     /// `true` if the other members must reload too.
     pub(super) all: bool,
     /// The response channel, if a tool made the request.
@@ -25,7 +25,7 @@ pub(super) struct Asked {
 /// The result of rereading corosync.conf.
 #[derive(Debug)]
 pub(super) struct Reread {
-    pub(super) asked: Asked,
+    pub(super) origin: ReloadOrigin,
     /// The parsed file with its resolved addresses, or an error message.
     pub(super) read: Result<(Conf, (Addresses, Vec<LinkError>)), String>,
     /// `true` if a later reload has already finished.
@@ -50,7 +50,7 @@ impl Rereads {
     }
 
     /// Starts a reload. [`Rereads::next`] returns the result.
-    pub(super) fn begin(&mut self, asked: Asked) {
+    pub(super) fn begin(&mut self, origin: ReloadOrigin) {
         self.begun += 1;
         let (number, file, sender) = (self.begun, self.file.clone(), self.sender.clone());
         tokio::task::spawn_blocking(move || {
@@ -61,7 +61,7 @@ impl Rereads {
                 })
                 .map_err(|error| error.to_string());
             // If the event loop has ended, the next start reads the file anyway.
-            let _told = sender.send(Reread { asked, read, is_outdated: false, number });
+            let _sent = sender.send(Reread { origin, read, is_outdated: false, number });
         });
     }
 
@@ -82,7 +82,7 @@ mod tests {
     async fn a_reading_that_was_overtaken_is_outdated() {
         let mut rereads = Rereads::new(PathBuf::from("/nonexistent/corosync.conf"));
         let reread = |number| Reread {
-            asked: Asked { all: false, reply: None },
+            origin: ReloadOrigin { all: false, reply: None },
             read: Err(String::new()),
             is_outdated: false,
             number,
@@ -97,9 +97,9 @@ mod tests {
     #[tokio::test]
     async fn a_file_that_cannot_be_read_is_told() {
         let mut rereads = Rereads::new(PathBuf::from("/nonexistent/corosync.conf"));
-        rereads.begin(Asked { all: true, reply: None });
+        rereads.begin(ReloadOrigin { all: true, reply: None });
         let reread = rereads.next().await.unwrap();
-        assert!(reread.asked.all);
+        assert!(reread.origin.all);
         assert!(reread.read.unwrap_err().contains("/nonexistent/corosync.conf"));
     }
 }

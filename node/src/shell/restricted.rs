@@ -6,7 +6,7 @@ use std::sync::Arc;
 use cib::Element;
 use cib::acl::Permissions;
 use cib::secrets::{self, Masking};
-use crmd::core::journal::What;
+use crmd::core::journal::JournalEvent;
 use model::{NodeId, WallTime};
 use serde_json::Value;
 use status::events::Event;
@@ -17,7 +17,7 @@ use tonic::Status;
 use wire::tools::{Caller, Json};
 
 use super::permit::{self, LocalUser};
-use super::showing::Shown;
+use super::publisher::Published;
 use crate::core::journal::describe_change;
 
 /// The element types whose IDs appear in events and warnings.
@@ -79,7 +79,7 @@ impl Visibility {
     ///
     /// Checking for hidden names is not enough, because an event can mention a new resource before
     /// this node's CIB has it.
-    fn knows_resource_in(&self, text: &str) -> bool {
+    fn mentions_visible_resource(&self, text: &str) -> bool {
         words(text).any(|word| self.visible.contains(word))
     }
 
@@ -103,12 +103,12 @@ impl Visibility {
     fn filter_event(&self, line: &str) -> Option<String> {
         let mut event: Value = serde_json::from_str(line).ok()?;
         match serde_json::from_str(line) {
-            Ok(What::Changed { .. }) => return None,
-            Ok(What::Plan { plan, mut reasons, mut actions }) => {
+            Ok(JournalEvent::Changed { .. }) => return None,
+            Ok(JournalEvent::Plan { plan, mut reasons, mut actions }) => {
                 let is_about_node = |action: &str| !action.contains(" on ");
                 let had_actions = !actions.is_empty();
                 actions.retain(|one| {
-                    self.allows(one) && (is_about_node(one) || self.knows_resource_in(one))
+                    self.allows(one) && (is_about_node(one) || self.mentions_visible_resource(one))
                 });
                 if had_actions && actions.is_empty() {
                     return None;
@@ -119,13 +119,13 @@ impl Visibility {
                 }
                 event["reasons"] = reasons.clone().into();
                 event["actions"] = actions.clone().into();
-                event["text"] = What::Plan { plan, reasons, actions }.to_string().into();
+                event["text"] = JournalEvent::Plan { plan, reasons, actions }.to_string().into();
             }
             Ok(_) | Err(_) => {}
         }
         let resource = event.get("resource").and_then(Value::as_str);
         let is_visible = self.allows(event.get("text")?.as_str()?)
-            && resource.is_none_or(|resource| self.knows_resource_in(resource));
+            && resource.is_none_or(|resource| self.mentions_visible_resource(resource));
         is_visible.then(|| event.to_string())
     }
 }
@@ -242,10 +242,10 @@ pub(super) fn watch(
     peer: LocalUser,
     caller: Caller,
     document: Arc<Element>,
-    shown: &Shown,
+    published: &Published,
 ) -> mpsc::Receiver<Result<Json, Status>> {
     let (sender, receiver) = mpsc::channel(EVENTS_MAX);
-    let (mut journal, mut documents) = (shown.journal.subscribe(), shown.document.clone());
+    let (mut journal, mut documents) = (published.journal.subscribe(), published.document.clone());
     let mut watcher = Watcher { peer, caller, document, visibility: None };
     let client = sender.clone();
     let follow = async move {
@@ -311,26 +311,29 @@ mod tests {
     fn events_lose_hidden_and_unknown_resources() {
         let [document, readable] = documents();
         let visibility = Visibility::of(&document, &readable);
-        let shown = |what: What| {
+        let published = |what: JournalEvent| {
             visibility
                 .filter_event(&Event::new(NodeId(1), 1, WallTime(1), &what, what.to_string()).line)
         };
-        let cleared = |id: &str| What::Cleared {
+        let cleared = |id: &str| JournalEvent::Cleared {
             resource: id.into(),
             node: "ser1".into(),
             by: "plan".to_owned(),
         };
         assert_eq!(
-            ["web:0", "db:0", "new"].map(|id| shown(cleared(id)).is_some()),
+            ["web:0", "db:0", "new"].map(|id| published(cleared(id)).is_some()),
             [true, false, false]
         );
         let reasons = ["attribute fail-count-db#start_0 of ser1 changed", "ser2 is lost"]
             .map(str::to_owned)
             .into();
         let actions = ["fence ser2", "stop db on ser1", "probe new on ser1", "start web on ser1"];
-        let line =
-            shown(What::Plan { plan: 1, reasons, actions: actions.map(str::to_owned).into() })
-                .unwrap();
+        let line = published(JournalEvent::Plan {
+            plan: 1,
+            reasons,
+            actions: actions.map(str::to_owned).into(),
+        })
+        .unwrap();
         assert!(line.contains("because ser2 is lost: fence ser2, start web on ser1\""), "{line}");
         assert!(!line.contains("db") && !line.contains("new"), "{line}");
     }

@@ -18,11 +18,11 @@ use crate::core::work::JobDone;
 use crate::core::{Input, NodeCore, Output};
 use crate::wire::{MessageWriter, message_from_wire};
 
-use super::absent::Absent;
+use super::absent::PcsdProbes;
 use super::alerts::Alerts;
-use super::birth::Birth;
+use super::bootstrap::Bootstrap;
 use super::conf;
-use super::disk::{Batch, LogDone, Paper, PaperTrouble};
+use super::disk::{Batch, FileWrite, LogDone, WriteErrorReceiver};
 use super::executor_link::ExecutorInput;
 use super::fence_agents::FenceAgents;
 use super::fencing_file::FencingFile;
@@ -30,23 +30,23 @@ use super::heartbeats::{GroupInput, Heartbeats};
 use super::info;
 use super::liveness_checks::LivenessChecks;
 use super::peers::{PeerInput, Peers};
+use super::publisher::Publisher;
 use super::quorum_memory::QuorumMemory;
-use super::reload::{Asked, Reread, Rereads};
-use super::scheduler::{Answer, Scheduler};
-use super::showing::Showing;
+use super::reload::{ReloadOrigin, Reread, Rereads};
+use super::sbd_report::SbdClient;
+use super::scheduler::{Scheduler, SchedulerResponse};
 use super::ticks::Ticks;
 use super::tools::ToolInput;
-use super::troubles::{self, Troubles};
-use super::vouching::Vouching;
+use super::warnings::{self, WarningTracker};
 
 /// The number of inputs taken from one source before the other sources are polled.
-const TURN: usize = 64;
+const INPUT_BATCH_MAX: usize = 64;
 
 /// The interval at which this host's warnings are refreshed and sent to the other members.
-const TROUBLES_PAUSE: Duration = Duration::from_secs(1);
+const WARNINGS_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The reserved tool ID for the daemon's own requests.
-const OWN_WISH: ToolId = ToolId(0);
+const INTERNAL_TOOL_ID: ToolId = ToolId(0);
 
 /// The reason why the event loop ended.
 #[derive(Debug)]
@@ -75,32 +75,32 @@ pub(super) struct Daemon {
     /// the heartbeats.
     pub(super) heartbeats_suspended: bool,
     pub(super) alerts: Alerts,
-    pub(super) vouching: Vouching,
+    pub(super) sbd: SbdClient,
     pub(super) log: std::sync::mpsc::Sender<Batch>,
     pub(super) log_done: mpsc::UnboundedReceiver<LogDone>,
     /// The background jobs on the CIB that would block the event loop.
     pub(super) jobs: JoinSet<JobDone>,
-    pub(super) papers: std::sync::mpsc::Sender<Paper>,
-    pub(super) paper_trouble: PaperTrouble,
+    pub(super) file_writes: std::sync::mpsc::Sender<FileWrite>,
+    pub(super) write_error: WriteErrorReceiver,
     pub(super) fencing_file: FencingFile,
     pub(super) tool_inputs: mpsc::Receiver<ToolInput>,
     pub(super) plans: watch::Sender<Option<PlanRequest>>,
     pub(super) planned: mpsc::Receiver<(u64, Result<Plan, String>)>,
-    pub(super) showing: Showing,
-    pub(super) troubles: Troubles,
+    pub(super) publisher: Publisher,
+    pub(super) host_warnings: WarningTracker,
     /// The warnings about this partition. They are not sent to the other members, which compute
     /// their own.
-    pub(super) troubles_of_this_side: Troubles,
+    pub(super) partition_warnings: WarningTracker,
     /// The pcsd reachability checks of offline nodes.
-    pub(super) absent: Absent,
+    pub(super) pcsd_probes: PcsdProbes,
     /// The scheduler's messages for its last input, kept so that each is logged only once.
     pub(super) remarks: BTreeSet<String>,
     /// The time of the last refresh of the warnings, relative to the daemon's start.
-    pub(super) troubles_seen: Duration,
+    pub(super) warnings_refreshed_at: Duration,
     /// The members without a connection, with the time since which it is missing, relative to the
     /// daemon's start.
     pub(super) unconnected: BTreeMap<NodeId, Duration>,
-    pub(super) birth: Birth,
+    pub(super) bootstrap: Bootstrap,
     pub(super) quorum_memory: QuorumMemory,
     pub(super) rereads: Rereads,
     /// Set once this node may leave. The value is `true` for a graceful leave.
@@ -123,13 +123,13 @@ pub(super) struct Plan {
 }
 
 /// Parses the scheduler's response. Returns an error if the transition failed the safety check.
-fn read(answer: &Answer) -> Result<Plan, String> {
+fn read(answer: &SchedulerResponse) -> Result<Plan, String> {
     if !answer.objections.is_empty() {
         let objections = answer.objections.join("; ");
         return Err(format!("the plan does not pass its check: {objections}"));
     }
     let graph = cib::parse(&answer.graph).map_err(|e| format!("its graph is no XML: {e}"))?;
-    let (severity, remarks) = info::remarks(&answer.report);
+    let (severity, remarks) = info::scheduler_messages(&answer.report);
     Ok(Plan { graph: Arc::new(graph), severity, remarks })
 }
 
@@ -184,22 +184,22 @@ impl Daemon {
                     self.ticks.ticked(self.began.elapsed());
                     self.step(Input::Tick);
                     self.follow_token();
-                    self.tell_troubles();
+                    self.refresh_warnings();
                     let now = self.began.elapsed();
-                    if self.vouching.is_due(now) {
-                        self.vouching.report(now, &self.core, self.heartbeats.silence());
-                        self.promise();
+                    if self.sbd.is_due(now) {
+                        self.sbd.report(now, &self.core, self.heartbeats.silence());
+                        self.announce_watchdog();
                     }
                 }
                 Some(input) = self.heartbeats.next() => {
-                    self.take_group(input);
-                    self.promise();
+                    self.handle_membership_input(input);
+                    self.announce_watchdog();
                 }
                 Some(input) = self.peer_inputs.recv() => {
-                    self.take_peer(input);
-                    for _ in 0..TURN {
+                    self.handle_peer_input(input);
+                    for _ in 0..INPUT_BATCH_MAX {
                         let Ok(input) = self.peer_inputs.try_recv() else { break };
-                        self.take_peer(input);
+                        self.handle_peer_input(input);
                     }
                 }
                 Some(done) = self.log_done.recv() => match done {
@@ -209,50 +209,50 @@ impl Daemon {
                     LogDone::Failed { seq, error } => {
                         self.step(Input::PersistFailed { seq, error });
                     }
-                    LogDone::Restored => self.step(Input::Happened(
+                    LogDone::Restored => self.step(Input::HostWarning(
                         "the log of the configuration was deleted while the cluster ran, and has been written again".to_owned(),
                     )),
                     LogDone::RoomAgain if self.core.is_leaving() => {}
                     LogDone::RoomAgain => return Ok(End::StartAgain),
                 },
                 Some(done) = self.jobs.join_next() => match done {
-                    Ok(done) => self.step(Input::Worked(Box::new(done))),
+                    Ok(done) => self.step(Input::JobFinished(Box::new(done))),
                     // The job's result for the store is lost, so the daemon must restart.
                     Err(error) => return Err(std::io::Error::other(error)),
                 },
                 Some(input) = self.executor_inputs.recv() => {
-                    self.take_executor(input);
-                    for _ in 0..TURN {
+                    self.handle_executor_input(input);
+                    for _ in 0..INPUT_BATCH_MAX {
                         let Ok(input) = self.executor_inputs.try_recv() else { break };
-                        self.take_executor(input);
+                        self.handle_executor_input(input);
                     }
                 }
-                Some((plan, answer)) = self.planned.recv() => self.take_plan(plan, answer),
+                Some((plan, answer)) = self.planned.recv() => self.handle_plan(plan, answer),
                 Some(input) = self.fence_agents.next() => self.step(input),
                 Some(input) = self.checks.next() => self.step(input),
-                Some(input) = self.tool_inputs.recv() => self.take_tool(input),
-                Some(reread) = self.rereads.next() => self.take_conf(reread),
-                _ = terminate.recv() => self.wish_to_leave(),
-                _ = interrupt.recv() => self.wish_to_leave(),
+                Some(input) = self.tool_inputs.recv() => self.handle_tool_input(input),
+                Some(reread) = self.rereads.next() => self.apply_conf(reread),
+                _ = terminate.recv() => self.request_shutdown(),
+                _ = interrupt.recv() => self.request_shutdown(),
             }
             self.peers.flush();
             if !self.heartbeats_suspended {
                 self.heartbeats.alive();
             }
-            if let Some(paper) = self.fencing_file.update(self.core.fencer()) {
-                self.write(paper);
+            if let Some(file_write) = self.fencing_file.update(self.core.fencer()) {
+                self.write(file_write);
             }
-            self.showing.note_log(self.core.log_progress());
-            if self.showing.is_due(self.began.elapsed()) {
-                self.showing.publish(self.core.document_parts());
+            self.publisher.note_log(self.core.log_progress());
+            if self.publisher.take_due(self.began.elapsed()) {
+                self.publisher.publish(self.core.document_parts());
             }
         };
-        self.write(Paper::Attributes(String::new()));
+        self.write(FileWrite::Attributes(String::new()));
         self.quorum_memory.note(false);
         // Deliver the other nodes' permissions to leave before this node exits.
         self.peers.finish().await;
         self.heartbeats.leave().await;
-        self.vouching.end(in_order).await;
+        self.sbd.end(in_order).await;
         Ok(End::Left { in_order })
     }
 
@@ -265,49 +265,49 @@ impl Daemon {
     }
 
     /// Announces this host's watchdog guarantee if it is new or has changed.
-    fn promise(&mut self) {
-        if let Some(guard) = self.vouching.promise(&self.core, self.heartbeats.token_ms()) {
+    fn announce_watchdog(&mut self) {
+        if let Some(guard) = self.sbd.new_guarantee(&self.core, self.heartbeats.token_ms()) {
             self.step(guard);
         }
     }
 
     /// Starts a graceful shutdown, which stops resources first, in response to a signal.
-    fn wish_to_leave(&mut self) {
+    fn request_shutdown(&mut self) {
         let action = Action::Leave { all: false };
         let request = ToolRequest::Act { caller: Caller::default(), action };
-        self.step(Input::Tool { id: OWN_WISH, request });
+        self.step(Input::Tool { id: INTERNAL_TOOL_ID, request });
     }
 
     fn step(&mut self, input: Input) {
         let mut out = Vec::new();
         let now = self.now();
         let since_start = Duration::from_millis(now.monotonic.0);
-        self.ticks.took(since_start, &input);
+        self.ticks.record_input(since_start, &input);
         self.core.handle(now, input, &mut out);
-        self.ticks.gave(since_start, &out);
+        self.ticks.record_outputs(since_start, &out);
         self.carry_out(out);
     }
 
     /// Periodically sends changes in this host's warnings to the other members, so that
     /// `pcs status` shows them on any node.
-    fn tell_troubles(&mut self) {
+    fn refresh_warnings(&mut self) {
         let now = self.began.elapsed();
-        if now.saturating_sub(self.troubles_seen) < TROUBLES_PAUSE {
+        if now.saturating_sub(self.warnings_refreshed_at) < WARNINGS_INTERVAL {
             return;
         }
-        self.troubles_seen = now;
+        self.warnings_refreshed_at = now;
         self.remember_quorum();
-        self.look_for_the_absent();
+        self.probe_offline_nodes();
         // Update these even without a query, so that their start times are recorded.
-        troubles::of_this_side(self);
+        warnings::of_partition(self);
         for node in self.unconnected.keys() {
             // The peer's heartbeats may now come from a different address.
-            self.peers.found(*node, self.heartbeats.addresses(*node));
+            self.peers.update_addresses(*node, self.heartbeats.addresses(*node));
         }
-        if let Some(change) = troubles::change(self) {
+        if let Some(change) = warnings::change(self) {
             let request =
                 ToolRequest::Attributes { caller: Caller::default(), changes: vec![change] };
-            self.step(Input::Tool { id: OWN_WISH, request });
+            self.step(Input::Tool { id: INTERNAL_TOOL_ID, request });
         }
     }
 
@@ -319,7 +319,7 @@ impl Daemon {
         }
     }
 
-    fn look_for_the_absent(&mut self) {
+    fn probe_offline_nodes(&mut self) {
         let members = &self.core.view().members;
         let nodes = &self.core.settings().nodelist;
         let away =
@@ -329,7 +329,7 @@ impl Daemon {
                 (*node, (name.to_string(), addresses))
             });
         let away = away.collect();
-        self.absent.look(self.began.elapsed(), &away);
+        self.pcsd_probes.poll(self.began.elapsed(), &away);
     }
 
     pub(super) fn name(&self, node: NodeId) -> String {
@@ -337,7 +337,7 @@ impl Daemon {
         name.map_or_else(|| format!("node {node}"), ToString::to_string)
     }
 
-    fn take_group(&mut self, input: GroupInput) {
+    fn handle_membership_input(&mut self, input: GroupInput) {
         match input {
             GroupInput::View(view) => {
                 tracing::info!(
@@ -358,52 +358,55 @@ impl Daemon {
                 for node in lost {
                     // Data stuck in a connection to a dead host must not delay its next
                     // incarnation.
-                    self.peers.renew(node);
+                    self.peers.reconnect(node);
                 }
                 let (me, now) = (self.core.settings().me, self.began.elapsed());
                 self.unconnected.retain(|node, _| view.members.contains_key(node));
                 for node in view.members.keys().filter(|node| **node != me) {
                     if !self.peers.is_up(*node) {
-                        self.peers.found(*node, self.heartbeats.addresses(*node));
+                        self.peers.update_addresses(*node, self.heartbeats.addresses(*node));
                         self.unconnected.entry(*node).or_insert(now);
                     }
                 }
-                self.say_view(&view);
-                self.write(Paper::View(view.number));
+                self.emit_view_event(&view);
+                self.write(FileWrite::View(view.number));
                 self.step(Input::View(view));
                 self.remember_quorum();
             }
             GroupInput::Restarted(node) => {
                 tracing::info!(target: exec::log::MEMBERSHIP, peer = %node, "the peer's node daemon has started again");
-                self.peers.renew(node);
+                self.peers.reconnect(node);
             }
             GroupInput::Listen { ms } => self.step(Input::Listen { ms }),
-            GroupInput::Said { text } => {
-                self.step(Input::Happened(text));
+            GroupInput::OneTimeWarning { text } => {
+                self.step(Input::HostWarning(text));
             }
-            GroupInput::Warned { text } => tracing::warn!("{text}"),
-            GroupInput::Happened { kind, text } => {
+            GroupInput::OngoingWarning { text } => tracing::warn!("{text}"),
+            GroupInput::Info { kind, text } => {
                 tracing::info!(target: exec::log::MEMBERSHIP, "{text}");
-                self.say(kind, &text);
+                self.emit_event(kind, &text);
             }
             GroupInput::Left => {}
         }
     }
 
-    fn say_view(&mut self, view: &model::View) {
+    fn emit_view_event(&mut self, view: &model::View) {
         let members: Vec<&str> = view.members.values().map(|m| m.name.as_str()).collect();
         let quorum = if view.quorate { "quorate" } else { "without quorum" };
-        self.say("view", &format!("view {}: {} ({quorum})", view.number, members.join(", ")));
+        self.emit_event(
+            "view",
+            &format!("view {}: {} ({quorum})", view.number, members.join(", ")),
+        );
     }
 
     /// Sends a membership event to watchers. Controller events use a different format.
-    fn say(&mut self, kind: &str, text: &str) {
+    fn emit_event(&mut self, kind: &str, text: &str) {
         let now = self.now().wall.0;
         let line = serde_json::json!({ "time": now, "kind": kind, "text": text });
-        self.showing.tell(line.to_string());
+        self.publisher.queue_event(line.to_string());
     }
 
-    fn take_peer(&mut self, input: PeerInput) {
+    fn handle_peer_input(&mut self, input: PeerInput) {
         match input {
             PeerInput::Up(node, connection) => {
                 self.peers.connected(node, connection);
@@ -416,7 +419,7 @@ impl Daemon {
                 }
                 self.step(Input::PeerDown(node));
             }
-            PeerInput::Said { from, incarnation, message } => {
+            PeerInput::Received { from, incarnation, message } => {
                 let known = self.core.view().members.get(&from).map(|m| m.incarnation);
                 if known.is_some_and(|known| known > incarnation) {
                     return;
@@ -429,7 +432,7 @@ impl Daemon {
         }
     }
 
-    fn take_executor(&mut self, input: ExecutorInput) {
+    fn handle_executor_input(&mut self, input: ExecutorInput) {
         match input {
             ExecutorInput::Up => {
                 self.executor_connected = true;
@@ -440,11 +443,11 @@ impl Daemon {
                 self.executor_connected = false;
                 tracing::warn!("the executor is away");
             }
-            ExecutorInput::Said(report) => self.step(Input::Executor(report)),
+            ExecutorInput::Report(report) => self.step(Input::Executor(report)),
         }
     }
 
-    fn take_plan(&mut self, plan: u64, answer: Result<Plan, String>) {
+    fn handle_plan(&mut self, plan: u64, answer: Result<Plan, String>) {
         let input = match answer {
             Err(reason) => Input::PlanFailed { plan, reason },
             Ok(Plan { graph, severity, remarks }) => {
@@ -458,47 +461,47 @@ impl Daemon {
         self.step(input);
     }
 
-    fn take_tool(&mut self, input: ToolInput) {
+    fn handle_tool_input(&mut self, input: ToolInput) {
         match input {
-            ToolInput::Asked { id, request, reply } => {
-                self.showing.expect(id, reply);
+            ToolInput::Submit { id, request, reply } => {
+                self.publisher.register(id, reply);
                 self.step(Input::Tool { id, request });
             }
             ToolInput::Gone(id) => {
-                self.showing.forget(id);
+                self.publisher.forget(id);
                 self.step(Input::ToolGone(id));
             }
-            ToolInput::Remark(text) => {
-                self.step(Input::Happened(text));
+            ToolInput::Warning(text) => {
+                self.step(Input::HostWarning(text));
             }
             ToolInput::Reload { all, reply } => {
-                self.rereads.begin(Asked { all, reply: Some(reply) });
+                self.rereads.begin(ReloadOrigin { all, reply: Some(reply) });
             }
             ToolInput::Info(reply) => {
                 let info = info::live(self);
                 let text = serde_json::to_string(&info).unwrap_or_default();
                 // The tool may have disconnected.
-                let _told = reply.send(text);
+                let _sent = reply.send(text);
             }
             ToolInput::Attributes { node, name, reply } => {
                 let found = info::attributes(&self.core, node.as_deref(), name.as_deref());
-                let _told = reply.send(found);
+                let _sent = reply.send(found);
             }
             ToolInput::Resolve { node, reply } => {
-                let _told = reply.send(info::resolve(&self.core, &node));
+                let _sent = reply.send(info::resolve(&self.core, &node));
             }
         }
     }
 
     /// Applies a reloaded corosync.conf. An invalid file changes nothing.
-    fn take_conf(&mut self, reread: Reread) {
+    fn apply_conf(&mut self, reread: Reread) {
         let outcome = match reread.read {
             Ok(_) if reread.is_outdated => Outcome::done(),
             Ok((file, found)) => {
                 tracing::info!(version = file.totem.config_version, "corosync.conf is read again");
-                conf::tell_warnings(&file);
+                conf::log_warnings(&file);
                 let me = self.core.settings().me;
-                self.vouching.configure(&file);
+                self.sbd.configure(&file);
                 let nodelist = conf::nodelist(&file);
                 let addresses = self.heartbeats.reload(file.clone(), found);
                 self.peers.configure(&conf::peer_addresses(&file, me, &addresses));
@@ -510,12 +513,12 @@ impl Daemon {
                 Outcome::refused(model::ExitCode::Config, error)
             }
         };
-        if reread.asked.all && outcome.code == model::ExitCode::Ok {
+        if reread.origin.all && outcome.code == model::ExitCode::Ok {
             self.step(Input::ReloadEverywhere);
         }
-        if let Some(reply) = reread.asked.reply {
+        if let Some(reply) = reread.origin.reply {
             // The tool may have disconnected.
-            let _told = reply.send(outcome);
+            let _sent = reply.send(outcome);
         }
     }
 
@@ -540,15 +543,17 @@ impl Daemon {
                 }
                 Output::Work(job) => drop(self.jobs.spawn_blocking(move || job.run())),
                 Output::SaveDocument(document) => {
-                    self.birth.is_configured(&document);
-                    self.write(Paper::Document(document));
+                    self.bootstrap.discard_if_configured(&document);
+                    self.write(FileWrite::Document(document));
                 }
-                Output::KeepBeforeSplit(document) => self.write(Paper::BeforeSplit(document)),
-                Output::KeepAttributes(text) => self.write(Paper::Attributes(text)),
-                Output::KeepDecisions(text) => self.write(Paper::Decisions(text)),
-                Output::Archive { document, why } => self.write(Paper::Archive { document, why }),
-                Output::Born => {
-                    self.birth.has_happened();
+                Output::KeepBeforeSplit(document) => self.write(FileWrite::BeforeSplit(document)),
+                Output::KeepAttributes(text) => self.write(FileWrite::Attributes(text)),
+                Output::KeepDecisions(text) => self.write(FileWrite::Decisions(text)),
+                Output::Archive { document, why } => {
+                    self.write(FileWrite::Archive { document, why })
+                }
+                Output::LogCreated => {
+                    self.bootstrap.consume_marker();
                     tracing::info!("the log of this cluster is born");
                 }
                 Output::Executor(command) => {
@@ -566,7 +571,7 @@ impl Daemon {
                     );
                     self.heartbeats_suspended = suspend;
                 }
-                Output::Reply { id, outcome } => self.showing.answer(id, outcome),
+                Output::Reply { id, outcome } => self.publisher.answer(id, outcome),
                 Output::Plan { plan, document, now } => {
                     self.plans.send_replace(Some(PlanRequest { plan, document, now }));
                 }
@@ -574,38 +579,38 @@ impl Daemon {
                 Output::RunFenceAgent { run, call } => self.fence_agents.run(run, call),
                 Output::StopFenceAgent { run } => self.fence_agents.stop(run),
                 Output::SaveInput { plan: _, severity, document, now } => {
-                    self.write(Paper::Input { severity, document, now });
+                    self.write(FileWrite::Input { severity, document, now });
                 }
                 Output::Journal(entry) => info::log(&entry),
                 Output::Event(event) => {
                     self.log_own_failure(&event);
-                    self.showing.tell(event.line.clone());
-                    self.write(Paper::Event(event.line));
+                    self.publisher.queue_event(event.line.clone());
+                    self.write(FileWrite::Event(event.line));
                 }
-                Output::Alert(calls) => self.alerts.tell(calls),
+                Output::Alert(calls) => self.alerts.dispatch(calls),
                 Output::Warn(text) => {
                     tracing::warn!("{text}");
                     let (at, now) = (self.now().wall.secs(), self.began.elapsed());
-                    self.troubles.happened(text, at, now);
+                    self.host_warnings.record_event(text, at, now);
                 }
                 Output::SoleVoter => self.heartbeats.wait_for_all_satisfied(),
-                Output::HoldsTieBreaker(holds) => self.heartbeats.holds_tie_breaker(holds),
+                Output::HoldsTieBreaker(holds) => self.heartbeats.set_holds_tie_breaker(holds),
                 Output::ExpectVotes(votes) => {
                     tracing::info!(votes, "an operator has set the votes expected");
-                    self.heartbeats.expected_votes(votes);
+                    self.heartbeats.set_expected_votes(votes);
                 }
                 Output::Announce(addresses) => {
                     drop(tokio::task::spawn_blocking(move || agents::announce_held(&addresses)));
                 }
                 Output::Reload => reload = true,
                 Output::ServesWithoutQuorum(serves) => {
-                    self.heartbeats.serves_without_quorum(serves);
+                    self.heartbeats.set_serves_without_quorum(serves);
                 }
                 Output::Leave { in_order } => self.leaving = Some(in_order),
             }
         }
         if reload {
-            self.rereads.begin(Asked { all: false, reply: None });
+            self.rereads.begin(ReloadOrigin { all: false, reply: None });
         }
         for to in snapshots {
             self.step(Input::SnapshotSent { to, delivered: true });
@@ -617,7 +622,7 @@ impl Daemon {
     fn log_own_failure(&self, event: &status::events::Event) {
         let me = self.core.settings().me;
         let has_failed = event.by != me && event.line.contains(r#""expected":false"#);
-        let failure = has_failed.then(|| event.operation().zip(event.told())).flatten();
+        let failure = has_failed.then(|| event.operation().zip(event.summary())).flatten();
         if let Some((_, told)) =
             failure.filter(|(operation, told)| operation.node == self.name(me) && !told.is_routine)
         {
@@ -625,8 +630,8 @@ impl Daemon {
         }
     }
 
-    fn write(&self, paper: Paper) {
-        if self.papers.send(paper).is_err() {
+    fn write(&self, file_write: FileWrite) {
+        if self.file_writes.send(file_write).is_err() {
             tracing::error!("the thread that writes configurations has ended");
         }
     }

@@ -26,20 +26,20 @@ const PLAN_TIME_PER_MIB: Duration = Duration::from_secs(4);
 
 /// Returns the scheduler timeout for an input of this size. It is kept short because a hung run
 /// blocks all scheduling.
-fn patience(document_bytes: usize) -> Duration {
+fn plan_timeout(document_bytes: usize) -> Duration {
     let mebibytes = u32::try_from(document_bytes >> 20).unwrap_or(u32::MAX);
     PLAN_TIME_MIN + PLAN_TIME_PER_MIB.saturating_mul(mebibytes)
 }
 
 /// The parameters sent to the scheduler together with the CIB.
 #[derive(Debug, Serialize, Deserialize)]
-struct Question {
+struct RequestHeader {
     now_ms: i64,
 }
 
 /// The result of a scheduler run.
 #[derive(Debug, Serialize, Deserialize)]
-pub struct Answer {
+pub struct SchedulerResponse {
     /// The transition graph as XML.
     pub graph: String,
     /// The report as JSON (`pengine::Report`).
@@ -64,10 +64,10 @@ pub(crate) enum SchedulerError {
     Died(#[source] std::io::Error),
     /// The child did not respond in time.
     #[error("the scheduler gave no plan within {} s", .0.as_secs())]
-    Late(Duration),
+    TimedOut(Duration),
     /// The child's response could not be parsed.
     #[error("the scheduler's answer makes no sense")]
-    Nonsense(#[from] serde_json::Error),
+    InvalidResponse(#[from] serde_json::Error),
 }
 
 /// The handle of the scheduler's child process.
@@ -75,14 +75,14 @@ pub(crate) enum SchedulerError {
 pub(crate) struct Scheduler {
     program: std::path::PathBuf,
     arguments: Vec<String>,
-    patience: fn(usize) -> Duration,
+    plan_timeout: fn(usize) -> Duration,
     running: Option<(Child, ChildStdin, ChildStdout)>,
 }
 
 impl Scheduler {
     /// Creates the handle. The child is started by the first request or by [`Scheduler::warm`].
     pub(crate) fn new(program: std::path::PathBuf) -> Self {
-        Self { program, arguments: vec!["pengine".to_owned()], patience, running: None }
+        Self { program, arguments: vec!["pengine".to_owned()], plan_timeout, running: None }
     }
 
     /// Starts the child if it is not running, so that the next request need not wait for it.
@@ -116,7 +116,7 @@ impl Scheduler {
         &mut self,
         document: &str,
         now_ms: i64,
-    ) -> Result<Answer, SchedulerError> {
+    ) -> Result<SchedulerResponse, SchedulerError> {
         match self.try_plan(document, now_ms).await {
             Err(SchedulerError::Died(_)) => self.try_plan(document, now_ms).await,
             outcome => outcome,
@@ -125,22 +125,26 @@ impl Scheduler {
 
     /// Makes one attempt. After any failure the child is killed, and the next call starts a new
     /// one.
-    async fn try_plan(&mut self, document: &str, now_ms: i64) -> Result<Answer, SchedulerError> {
+    async fn try_plan(
+        &mut self,
+        document: &str,
+        now_ms: i64,
+    ) -> Result<SchedulerResponse, SchedulerError> {
         self.warm()?;
-        let patience = (self.patience)(document.len());
+        let plan_timeout = (self.plan_timeout)(document.len());
         let answer = match &mut self.running {
             Some((_, stdin, stdout)) => {
-                tokio::time::timeout(patience, ask(stdin, stdout, document, now_ms)).await
+                tokio::time::timeout(plan_timeout, exchange(stdin, stdout, document, now_ms)).await
             }
             None => return Err(SchedulerError::Died(std::io::ErrorKind::BrokenPipe.into())),
         };
         let failure = match answer {
             Ok(Ok(bytes)) => match serde_json::from_slice(&bytes) {
                 Ok(answer) => return Ok(answer),
-                Err(error) => SchedulerError::Nonsense(error),
+                Err(error) => SchedulerError::InvalidResponse(error),
             },
             Ok(Err(error)) => SchedulerError::Died(error),
-            Err(_elapsed) => SchedulerError::Late(patience),
+            Err(_elapsed) => SchedulerError::TimedOut(plan_timeout),
         };
         // Dropping the child kills it, and the runtime reaps it.
         self.running = None;
@@ -148,14 +152,14 @@ impl Scheduler {
     }
 }
 
-async fn ask(
+async fn exchange(
     stdin: &mut ChildStdin,
     stdout: &mut ChildStdout,
     document: &str,
     now_ms: i64,
 ) -> std::io::Result<Vec<u8>> {
-    let question = serde_json::to_vec(&Question { now_ms }).map_err(std::io::Error::other)?;
-    for frame in [&question[..], document.as_bytes()] {
+    let header = serde_json::to_vec(&RequestHeader { now_ms }).map_err(std::io::Error::other)?;
+    for frame in [&header[..], document.as_bytes()] {
         let length = u32::try_from(frame.len()).map_err(std::io::Error::other)?;
         stdin.write_all(&length.to_be_bytes()).await?;
         stdin.write_all(frame).await?;
@@ -192,10 +196,10 @@ pub fn serve() -> std::io::Result<()> {
             Err(e) if e.kind() == std::io::ErrorKind::UnexpectedEof => return Ok(()),
             Err(e) => return Err(e),
         }
-        let question = read_frame(&mut input, length)?;
+        let header = read_frame(&mut input, length)?;
         input.read_exact(&mut length)?;
         let document = read_frame(&mut input, length)?;
-        let answer = answer(&question, &document).map_err(std::io::Error::other)?;
+        let answer = answer(&header, &document).map_err(std::io::Error::other)?;
         let answer = serde_json::to_vec(&answer).map_err(std::io::Error::other)?;
         let length = u32::try_from(answer.len()).map_err(std::io::Error::other)?;
         output.write_all(&length.to_be_bytes())?;
@@ -211,8 +215,8 @@ fn read_frame(input: &mut impl Read, length: [u8; 4]) -> std::io::Result<Vec<u8>
 }
 
 /// Runs the scheduler on one request.
-fn answer(question: &[u8], document: &[u8]) -> Result<Answer, String> {
-    let Question { now_ms } = serde_json::from_slice(question).map_err(|e| e.to_string())?;
+fn answer(header: &[u8], document: &[u8]) -> Result<SchedulerResponse, String> {
+    let RequestHeader { now_ms } = serde_json::from_slice(header).map_err(|e| e.to_string())?;
     let text = std::str::from_utf8(document).map_err(|e| e.to_string())?;
     let written = cib::parse(text).map_err(|e| e.to_string())?;
     // Interpret a configuration with an old schema as if it had been upgraded.
@@ -226,7 +230,7 @@ fn answer(question: &[u8], document: &[u8]) -> Result<Answer, String> {
     let status = pengine::status::read(&input, model::WallTime(now_ms), &options);
     let objections = pengine::check::objections(&status, &plan.graph);
     let report = serde_json::to_value(&plan.report).map_err(|e| e.to_string())?;
-    Ok(Answer { graph: plan.graph.to_xml_compact(), report, objections })
+    Ok(SchedulerResponse { graph: plan.graph.to_xml_compact(), report, objections })
 }
 
 #[cfg(test)]
@@ -242,9 +246,9 @@ mod tests {
     #[tokio::test]
     async fn an_scheduler_that_hangs_is_ended_and_another_one_asked_next_time() {
         let mut scheduler = scheduler("exec sleep 1000".to_owned());
-        scheduler.patience = |_| Duration::from_millis(20);
+        scheduler.plan_timeout = |_| Duration::from_millis(20);
         let failure = scheduler.plan("<cib/>", 0).await.unwrap_err();
-        assert!(matches!(failure, SchedulerError::Late(_)), "{failure:?}");
+        assert!(matches!(failure, SchedulerError::TimedOut(_)), "{failure:?}");
         assert!(scheduler.running.is_none(), "the one that hangs is not asked again");
     }
 
@@ -261,7 +265,7 @@ mod tests {
 
     #[test]
     fn a_large_document_may_take_longer() {
-        assert_eq!(patience(1000), PLAN_TIME_MIN);
-        assert_eq!(patience(10 << 20), PLAN_TIME_MIN + PLAN_TIME_PER_MIB * 10);
+        assert_eq!(plan_timeout(1000), PLAN_TIME_MIN);
+        assert_eq!(plan_timeout(10 << 20), PLAN_TIME_MIN + PLAN_TIME_PER_MIB * 10);
     }
 }

@@ -20,7 +20,7 @@ use tokio::task::JoinSet;
 
 use corosync_conf::{Conf, NodeEntry};
 use crmd::inputs::Inputs;
-use exec::files::{self, Keeping, Owner};
+use exec::files::{self, FileOptions, Owner};
 use exec::log::Setup;
 use exec::pacemaker::{Settings as HostSettings, StartState};
 use membership::heartbeat::{self, Addresses, LinkError};
@@ -30,36 +30,36 @@ use model::{Incarnation, Monotonic, NodeName, Paths, WallTime};
 
 use crate::core::{NodeCore, Settings};
 
-use super::absent::Absent;
+use super::absent::PcsdProbes;
 use super::alerts::Alerts;
-use super::beginning::{self, Beginning};
-use super::birth::Birth;
+use super::bootstrap::Bootstrap;
+use super::startup_tasks::{self, StartupTasks};
 use crate::core::journal::KEPT_MAX;
 use status::event_files::{self, EventFiles};
 
 use super::conf::{
-    Fatal, cluster_name, fatal, host_name, local_node, nodelist, peer_addresses, read_conf,
-    tell_warnings,
+    Fatal, cluster_name, fatal, host_name, local_node, log_warnings, nodelist, peer_addresses,
+    read_conf,
 };
-use super::disk::{DECISIONS, log_thread, paper_thread};
+use super::disk::{DECISIONS, log_thread, spawn_file_writer};
 use super::executor_link;
+use super::existing_cib;
 use super::fence_agents::FenceAgents;
 use super::fencing_file::FencingFile;
-use super::found;
 use super::heartbeats::Heartbeats;
 use super::liveness_checks::LivenessChecks;
 use super::move_over;
 use super::peers::Peers;
+use super::publisher::Publisher;
 use super::quorum_memory::QuorumMemory;
 use super::reload::Rereads;
 use super::run::{Daemon, End, scheduler_task};
+use super::sbd_report::SbdClient;
 use super::scheduler::Scheduler;
-use super::showing::Showing;
 use super::ticks::Ticks;
 use super::tools;
-use super::troubles::Troubles;
 use super::trust::Trust;
-use super::vouching::Vouching;
+use super::warnings::WarningTracker;
 
 /// The capacity of each input queue. The event loop handles thousands of inputs per second.
 const INBOX_MAX: usize = 4096;
@@ -82,13 +82,13 @@ pub fn main() -> ExitCode {
     // Monitoring tools look for a process named `corosync`.
     exec::daemon::begin(c"corosync");
     let paths = Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE));
-    let host = HostSettings::of_this_process(&paths);
+    let host = HostSettings::from_env(&paths);
     let _log = exec::log::start(&logging(&host, &paths));
-    for complaint in &host.complaints {
+    for complaint in &host.warnings {
         tracing::warn!("{complaint}");
     }
-    if !host.without_effect.is_empty() {
-        let names = host.without_effect.join(", ");
+    if !host.unsupported.is_empty() {
+        let names = host.unsupported.join(", ");
         tracing::warn!("these settings of /etc/default/pacemaker have no effect here: {names}");
     }
     if let Err(error) = sbd::unit::check_started(&paths) {
@@ -107,13 +107,13 @@ pub fn main() -> ExitCode {
     };
     let ended = runtime.block_on(async {
         let started = start(&paths, host.start_state, large.handle()).await?;
-        let Started { daemon, first, papers, lock } = started;
+        let Started { daemon, first, file_writer, lock } = started;
         exec::notify::ready("running");
         tracing::info!(version = model::version::get(), "the node daemon is up");
         let ended = daemon.run(first).await.map_err(|e| fatal(format!("failed to run: {e}")));
         // Wait for the file writer to finish. A daemon that must restart before it is declared lost
         // skips this, which is safe because files are replaced atomically.
-        if !matches!(ended, Ok(End::StartAgain)) && papers.join().is_err() {
+        if !matches!(ended, Ok(End::StartAgain)) && file_writer.join().is_err() {
             tracing::error!("the thread that writes configurations has failed");
         }
         drop(lock);
@@ -129,7 +129,7 @@ pub fn main() -> ExitCode {
         Ok(End::Left { in_order }) => {
             let how = if in_order { "left in order" } else { "left, and may still run resources" };
             tracing::info!("{how}");
-            beginning::forget(&paths);
+            startup_tasks::remove_marker(&paths);
             exec::notify::stopping(how);
             ExitCode::SUCCESS
         }
@@ -165,7 +165,7 @@ struct Started {
     daemon: Daemon,
     /// The outputs from opening the core, which must be executed first.
     first: Vec<crate::core::Output>,
-    papers: std::thread::JoinHandle<()>,
+    file_writer: std::thread::JoinHandle<()>,
     /// The lock that prevents a second daemon, held while this one runs.
     lock: Flock<fs::File>,
 }
@@ -174,7 +174,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     make_directories(paths)?;
     let lock = lock(&paths.run_dir().join("node.lock"))?;
     let conf = read_conf(&paths.corosync_conf())?;
-    tell_warnings(&conf);
+    log_warnings(&conf);
     let me = local_node(&conf, &paths.corosync_conf())?.clone();
     let authkey = heartbeat::cluster_key(&conf, &paths.corosync_authkey())
         .map_err(|e| fatal(model::with_causes(&e)))?;
@@ -189,7 +189,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         .map_err(|e| fatal(format!("cannot read this boot's id: {e}")))?;
     let incarnation = next_incarnation(&paths.cib_dir().join("incarnation"))?;
     let salt = random_u64()?;
-    close_to_others(paths);
+    restrict_permissions(paths);
     let marked_file = move_over::marked_file(&paths.cib_dir());
     let pacemakers_mark =
         marked_file.as_ref().and_then(|(document, _)| cib::move_over::Mark::of_pacemaker(document));
@@ -241,18 +241,19 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     peers.configure(&peer_addresses(&conf, me.id, &addresses));
 
     let has_log = recovered.state.is_some();
-    let birth = Birth::read(paths.birth_mark(), has_log).map_err(fatal)?;
+    let bootstrap = Bootstrap::read(paths.birth_mark(), has_log).map_err(fatal)?;
     // The log can exist but be unwritten if the node restarts before the cluster has had a DC.
     let is_written = recovered.state.as_ref().is_some_and(|log| !log.is_unwritten());
     if !is_written {
         executor_link::forget_authority(&paths.lrmd_socket());
     }
     // This must run before the committed configuration overwrites `cib.xml`.
-    let mut found = found::look(&paths.cib_dir(), is_written || birth.configuration.is_some());
+    let mut found =
+        existing_cib::examine(&paths.cib_dir(), is_written || bootstrap.configuration.is_some());
     // A new cluster starts without the attributes of a former one.
     let kept = fs::read_to_string(&attributes_file).ok();
     let attributes = kept
-        .filter(|text| !text.is_empty() && !birth.is_marked && pacemakers_mark.is_none())
+        .filter(|text| !text.is_empty() && !bootstrap.is_marked && pacemakers_mark.is_none())
         .or_else(|| {
             let saved =
                 move_over::attributes(&marked_file?, (me.id, boot), move_over::booted_secs());
@@ -277,9 +278,9 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         version: env!("CARGO_PKG_VERSION").to_owned(),
         salt,
         token_ms,
-        marked: birth.is_marked,
-        seed: birth.configuration.clone(),
-        found: found.offer.as_ref().map(found::Offer::version),
+        has_setup_marker: bootstrap.is_marked,
+        seed: bootstrap.configuration.clone(),
+        existing_cib_version: found.offer.as_ref().map(existing_cib::Offer::version),
         // This file normally does not exist.
         decisions: fs::read_to_string(paths.cib_dir().join(DECISIONS)).unwrap_or_default(),
         attributes: attributes.unwrap_or_default(),
@@ -290,7 +291,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     let mut first = Vec::new();
     let mut core = NodeCore::open(settings, recovered.state, now, &mut first);
     match event_files::read(&paths.events_dir(), KEPT_MAX) {
-        Ok(events) => core.recall_events(events),
+        Ok(events) => core.restore_events(events),
         Err(error) => tracing::warn!(%error, "the events that were kept cannot be read"),
     }
     let fencing_file = FencingFile::open(&paths.events_dir(), &mut core);
@@ -300,8 +301,9 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     let log = log_thread(store, log_done_sender).map_err(|e| cannot("the log's thread", &e))?;
     let inputs = Inputs::new(paths.pengine_dir());
     let events = EventFiles::new(paths.events_dir());
-    let papers = paper_thread(paths.cib_dir(), view_file, attributes_file, events, inputs)
-        .map_err(|e| cannot("the configurations' thread", &e))?;
+    let file_writer =
+        spawn_file_writer(paths.cib_dir(), view_file, attributes_file, events, inputs)
+            .map_err(|e| cannot("the configurations' thread", &e))?;
     let (executor_sender, executor_inputs) = mpsc::channel(INBOX_MAX);
     let (may_link, linked) = oneshot::channel();
     let executor = executor_link::link(paths.lrmd_socket(), executor_sender, linked);
@@ -311,27 +313,27 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     let (planned_sender, planned) = mpsc::channel(4);
     large.spawn(scheduler_task(Scheduler::new(program), plan_requests, planned_sender));
     let (tool_sender, tool_inputs) = mpsc::channel(INBOX_MAX);
-    let (showing, shown) = Showing::new(core.document_parts());
-    large.spawn(super::file_access::start(paths, shown.document.clone()));
-    let beginning = Beginning {
+    let (publisher, published) = Publisher::new(core.document_parts());
+    large.spawn(super::file_access::start(paths, published.document.clone()));
+    let beginning = StartupTasks {
         me: me.id,
         name: me.name.clone(),
         found,
         state,
-        mark: beginning::mark(paths),
+        mark: startup_tasks::mark(paths),
         tools: tool_sender.clone(),
-        shown: shown.clone(),
+        shown: published.clone(),
     };
     tokio::spawn(beginning.run(may_link));
     super::deleted_files::watch(paths, &conf, tool_sender.clone())
         .map_err(|e| cannot("the thread that restores deleted files", &e))?;
     let _of_tools = large.enter();
-    tools::serve(&paths.node_socket(), &paths.uidgid_dir(), tool_sender, shown)
+    tools::serve(&paths.node_socket(), &paths.uidgid_dir(), tool_sender, published)
         .map_err(|e| fatal(format!("cannot listen on {}: {e}", paths.node_socket().display())))?;
-    let mut troubles = Troubles::default();
+    let mut host_warnings = WarningTracker::default();
     let started = jiff::Timestamp::now().as_second();
     for warning in &conf.warnings {
-        troubles.happened(warning.in_file(&conf.file), started, Duration::ZERO);
+        host_warnings.record_event(warning.in_file(&conf.file), started, Duration::ZERO);
     }
     let daemon = Daemon {
         core,
@@ -346,30 +348,30 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         checks: LivenessChecks::new(paths.lrmd_socket(), own_addresses),
         heartbeats_suspended: false,
         alerts: Alerts::default(),
-        vouching: Vouching::new(paths, &conf),
+        sbd: SbdClient::new(paths, &conf),
         log,
         log_done,
         jobs: JoinSet::new(),
-        papers: papers.sender,
-        paper_trouble: papers.trouble,
+        file_writes: file_writer.sender,
+        write_error: file_writer.write_error,
         fencing_file,
         tool_inputs,
         plans,
         planned,
-        showing,
-        troubles,
-        troubles_of_this_side: Troubles::default(),
-        absent: Absent::new(paths),
+        publisher,
+        host_warnings,
+        partition_warnings: WarningTracker::default(),
+        pcsd_probes: PcsdProbes::new(paths),
         remarks: BTreeSet::new(),
-        troubles_seen: Duration::ZERO,
+        warnings_refreshed_at: Duration::ZERO,
         unconnected: BTreeMap::new(),
-        birth,
+        bootstrap,
         quorum_memory,
         rereads: Rereads::new(paths.corosync_conf()),
         leaving: None,
         ticks: Ticks::default(),
     };
-    Ok(Started { daemon, first, papers: papers.thread, lock })
+    Ok(Started { daemon, first, file_writer: file_writer.thread, lock })
 }
 
 /// Creates missing directories with the same owners and modes as Pacemaker's packages.
@@ -388,12 +390,12 @@ fn make_directories(paths: &Paths) -> Result<(), Fatal> {
 
 /// Restricts access to the CIB files and the replicated log, which contain passwords. This runs at
 /// each start because earlier versions left them world-readable.
-fn close_to_others(paths: &Paths) {
+fn restrict_permissions(paths: &Paths) {
     let log = paths.cib_dir().join("raft");
     for (directory, mode, keeping) in [
-        (paths.cib_dir(), 0o750, Keeping::CONFIGURATION),
-        (log.join("archive"), 0o700, Keeping::SECRET),
-        (log, 0o700, Keeping::SECRET),
+        (paths.cib_dir(), 0o750, FileOptions::CONFIGURATION),
+        (log.join("archive"), 0o700, FileOptions::SECRET),
+        (log, 0o700, FileOptions::SECRET),
     ] {
         if let Err(error) = files::restrict(&directory, mode, keeping) {
             let directory = directory.display();
@@ -431,7 +433,7 @@ fn next_incarnation(path: &Path) -> Result<Incarnation, Fatal> {
     let clock = u64::try_from(wall_time().0).unwrap_or(0);
     let next = (last + 1).max(clock);
     let text = next.to_string();
-    let written = files::replace(path, text.as_bytes(), Keeping::CONFIGURATION);
+    let written = files::replace(path, text.as_bytes(), FileOptions::CONFIGURATION);
     // On a full disk no new file can be created, so overwrite the existing one in place.
     let written = written.or_else(|error| match error.kind() {
         io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded if last > 0 => {

@@ -5,11 +5,11 @@ use std::time::Duration;
 use crate::core::{Input, Output};
 
 /// The tick interval while busy. The core's shortest timers are a few milliseconds.
-const BUSY_PAUSE: Duration = Duration::from_millis(10);
+const BUSY_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The maximum tick interval while idle. Raft sends heartbeats every 100 ms and treats a longer gap
 /// as a stall.
-const IDLE_PAUSE: Duration = Duration::from_millis(40);
+const IDLE_INTERVAL: Duration = Duration::from_millis(40);
 
 /// The minimum number of ticks per token timeout, because the core treats a gap of half the timeout
 /// as a stall.
@@ -30,8 +30,9 @@ impl Ticks {
     /// Returns the time at which the next tick is due.
     pub(super) fn due(&self, token_ms: u64) -> Duration {
         let is_busy = self.last < self.last_work + BUSY_FOR;
-        let idle = Duration::from_millis(token_ms / TICKS_PER_TOKEN).clamp(BUSY_PAUSE, IDLE_PAUSE);
-        self.last + if is_busy { BUSY_PAUSE } else { idle }
+        let idle =
+            Duration::from_millis(token_ms / TICKS_PER_TOKEN).clamp(BUSY_INTERVAL, IDLE_INTERVAL);
+        self.last + if is_busy { BUSY_INTERVAL } else { idle }
     }
 
     /// Records a tick.
@@ -40,7 +41,7 @@ impl Ticks {
     }
 
     /// Records an input to the core. Any non-routine input marks the node as busy.
-    pub(super) fn took(&mut self, now: Duration, input: &Input) {
+    pub(super) fn record_input(&mut self, now: Duration, input: &Input) {
         let is_routine = matches!(input, Input::Tick | Input::ExecutorResponded)
             || matches!(input, Input::Peer { message, .. } if message.is_routine());
         if !is_routine {
@@ -50,7 +51,7 @@ impl Ticks {
 
     /// Records the core's outputs. Anything other than pings and raft messages marks the node as
     /// busy.
-    pub(super) fn gave(&mut self, now: Duration, outputs: &[Output]) {
+    pub(super) fn record_outputs(&mut self, now: Duration, outputs: &[Output]) {
         let is_routine = |output: &Output| {
             matches!(output, Output::PingExecutor)
                 || matches!(output, Output::Send { message, .. } if message.is_routine())
@@ -76,22 +77,22 @@ mod tests {
         let mut ticks = Ticks::default();
         assert_eq!(ticks.due(1_000), at(10), "a daemon that starts is busy");
         ticks.ticked(at(5_000));
-        ticks.took(at(5_001), &Input::Tick);
-        ticks.took(at(5_002), &Input::Peer { from: NodeId(2), message: heartbeat() });
-        ticks.gave(
+        ticks.record_input(at(5_001), &Input::Tick);
+        ticks.record_input(at(5_002), &Input::Peer { from: NodeId(2), message: heartbeat() });
+        ticks.record_outputs(
             at(5_002),
             &[Output::Send { to: NodeId(2), message: heartbeat(), snapshot: false }],
         );
         assert_eq!(ticks.due(1_000), at(5_040));
         assert_eq!(ticks.due(160), at(5_020), "a short token needs more ticks");
 
-        ticks.took(at(5_003), &Input::PeerDown(NodeId(2)));
+        ticks.record_input(at(5_003), &Input::PeerDown(NodeId(2)));
         assert_eq!(ticks.due(1_000), at(5_010));
         ticks.ticked(at(6_000));
         assert_eq!(ticks.due(1_000), at(6_010));
         ticks.ticked(at(6_010));
         assert_eq!(ticks.due(1_000), at(6_050));
-        ticks.gave(at(6_011), &[Output::Reload]);
+        ticks.record_outputs(at(6_011), &[Output::Reload]);
         assert_eq!(ticks.due(1_000), at(6_020));
     }
 }

@@ -12,7 +12,7 @@ use tokio_stream::{Stream, StreamExt as _};
 use tonic::transport::Server;
 use tonic::{Request, Response, Status};
 
-use cib::{Element, Texts};
+use cib::{Element, XmlCache};
 use pengine::excerpt;
 use wire::client::MESSAGE_MAX;
 use wire::tools::cluster_server::{Cluster, ClusterServer};
@@ -22,12 +22,12 @@ use wire::tools::{
 };
 
 use super::permit::{self, LocalUser};
+use super::publisher::Published;
 use super::restricted::{self, Visibility};
-use super::showing::Shown;
 use crate::core::message::{self, ToolId, ToolRequest};
 use crate::wire::{action_from_wire, attribute_request, change_from_wire, outcome_to_wire};
 
-use super::guests;
+use super::socket_acl;
 
 /// The `(node, name, value)` results of an attribute query, or its error.
 pub(crate) type FoundAttributes = Result<Vec<(String, String, String)>, message::Outcome>;
@@ -36,11 +36,11 @@ pub(crate) type FoundAttributes = Result<Vec<(String, String, String)>, message:
 #[derive(Debug)]
 pub(crate) enum ToolInput {
     /// A request and the channel for its response.
-    Asked { id: ToolId, request: ToolRequest, reply: oneshot::Sender<message::Outcome> },
+    Submit { id: ToolId, request: ToolRequest, reply: oneshot::Sender<message::Outcome> },
     /// The tool disconnected before it received its response.
     Gone(ToolId),
     /// A warning for the operator from another task of this daemon.
-    Remark(String),
+    Warning(String),
     /// A request to reload corosync.conf.
     Reload { all: bool, reply: oneshot::Sender<message::Outcome> },
     /// A request for the live status as JSON.
@@ -60,21 +60,22 @@ pub(crate) fn serve(
     socket: &Path,
     uidgid_dir: &Path,
     inputs: mpsc::Sender<ToolInput>,
-    shown: Shown,
+    published: Published,
 ) -> std::io::Result<()> {
     match std::fs::remove_file(socket) {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => return Err(error),
         _ => {}
     }
     let listener = UnixListener::bind(socket)?;
-    admit(socket, uidgid_dir)?;
+    set_socket_permissions(socket, uidgid_dir)?;
     let (texts, excerpts) = (Mutex::default(), Mutex::default());
-    let tools = Tools { inputs, shown, texts, excerpts, next: Arc::new(AtomicU64::new(1)) };
+    let tools = Tools { inputs, published, texts, excerpts, next: Arc::new(AtomicU64::new(1)) };
     let service = ClusterServer::new(tools)
         .max_decoding_message_size(MESSAGE_MAX)
         .max_encoding_message_size(MESSAGE_MAX);
     tokio::spawn(async move {
-        let incoming = UnixListenerStream::new(listener).map(|tool| tool.inspect(widen));
+        let incoming =
+            UnixListenerStream::new(listener).map(|tool| tool.inspect(enlarge_send_buffer));
         let served = Server::builder().serve_with_incoming(service, incoming).await;
         if let Err(error) = served {
             tracing::error!(%error, "the tools' socket ended");
@@ -99,7 +100,7 @@ fn keep_histories(document: &mut Element, primitives: &[String]) {
 
 /// Enlarges the send buffer so that a large CIB is sent in one go. With the default 200 KiB, both
 /// sides wait to be scheduled for every chunk. Only queued data uses memory.
-fn widen(tool: &UnixStream) {
+fn enlarge_send_buffer(tool: &UnixStream) {
     use nix::sys::socket::{setsockopt, sockopt};
     const SEND_BUFFER: usize = 8 << 20;
     if setsockopt(tool, sockopt::SndBufForce, &SEND_BUFFER).is_err()
@@ -111,7 +112,7 @@ fn widen(tool: &UnixStream) {
 
 /// Restricts the socket to root, the `haclient` group if it exists, and the entries of
 /// `pcs cluster uidgid`. Anyone who can connect can change the cluster.
-fn admit(socket: &Path, uidgid_dir: &Path) -> std::io::Result<()> {
+fn set_socket_permissions(socket: &Path, uidgid_dir: &Path) -> std::io::Result<()> {
     use std::os::unix::fs::PermissionsExt as _;
     let group = nix::unistd::Group::from_name("haclient").ok().flatten();
     if let Some(group) = &group {
@@ -122,9 +123,9 @@ fn admit(socket: &Path, uidgid_dir: &Path) -> std::io::Result<()> {
     }
     let mode = if group.is_some() { 0o660 } else { 0o600 };
     std::fs::set_permissions(socket, std::fs::Permissions::from_mode(mode))?;
-    let guests = guests::read(uidgid_dir);
+    let guests = socket_acl::read(uidgid_dir);
     if !guests.is_empty()
-        && let Err(error) = guests::admit(socket, &guests, group.is_some())
+        && let Err(error) = socket_acl::set_acl(socket, &guests, group.is_some())
     {
         tracing::warn!(%error, "the users of 'pcs cluster uidgid' cannot be let in");
     }
@@ -134,31 +135,31 @@ fn admit(socket: &Path, uidgid_dir: &Path) -> std::io::Result<()> {
 /// The cache for building CIB excerpts.
 #[derive(Default)]
 struct Excerpts {
-    memory: excerpt::Memory,
+    memory: excerpt::ExcerptCache,
     /// The CIB of the last status query and the excerpt built from it.
     state: Option<(Weak<Element>, Option<Document>)>,
 }
 
 struct Tools {
     inputs: mpsc::Sender<ToolInput>,
-    shown: Shown,
-    texts: Mutex<Texts>,
+    published: Published,
+    texts: Mutex<XmlCache>,
     excerpts: Mutex<Excerpts>,
     next: Arc<AtomicU64>,
 }
 
 /// A guard that notifies the event loop if a tool disconnects before its response.
-struct Waiting {
+struct DisconnectGuard {
     id: ToolId,
     inputs: mpsc::Sender<ToolInput>,
     answered: bool,
 }
 
-impl Drop for Waiting {
+impl Drop for DisconnectGuard {
     fn drop(&mut self) {
         if !self.answered {
             // If the queue is full, the event loop's later response is simply discarded.
-            let _told = self.inputs.try_send(ToolInput::Gone(self.id));
+            let _sent = self.inputs.try_send(ToolInput::Gone(self.id));
         }
     }
 }
@@ -169,12 +170,12 @@ fn ending<E>(_gone: E) -> Status {
 
 impl Tools {
     /// Returns the effective caller and the current CIB, whose ACLs apply to the request.
-    async fn admitted(
+    async fn resolve_caller(
         &self,
         peer: LocalUser,
         claimed: Option<Caller>,
     ) -> Result<(Caller, Arc<Element>), Status> {
-        let document = Arc::clone(&self.shown.document.borrow());
+        let document = Arc::clone(&self.published.document.borrow());
         if !cib::acl::enabled(&document) {
             return Ok((peer.caller(claimed, &document), document));
         }
@@ -209,7 +210,7 @@ impl Tools {
         }
         if let Some(part) = part {
             // Do not cache a restricted user's excerpt, because other users see different parts.
-            let mut memory = excerpt::Memory::default();
+            let mut memory = excerpt::ExcerptCache::default();
             let excerpt = match id.as_str() {
                 "" => excerpt::for_state(part, &mut memory),
                 id => excerpt::about_resource(part, id, &mut memory),
@@ -235,8 +236,8 @@ impl Tools {
     async fn ask(&self, request: ToolRequest) -> Result<Response<Outcome>, Status> {
         let id = ToolId(self.next.fetch_add(1, Ordering::Relaxed));
         let (reply, answer) = oneshot::channel();
-        self.inputs.send(ToolInput::Asked { id, request, reply }).await.map_err(ending)?;
-        let mut waiting = Waiting { id, inputs: self.inputs.clone(), answered: false };
+        self.inputs.send(ToolInput::Submit { id, request, reply }).await.map_err(ending)?;
+        let mut waiting = DisconnectGuard { id, inputs: self.inputs.clone(), answered: false };
         let outcome = answer.await.map_err(ending)?;
         waiting.answered = true;
         Ok(Response::new(outcome_to_wire(outcome)))
@@ -249,9 +250,9 @@ impl Cluster for Tools {
         let peer = LocalUser::of(request.extensions())?;
         let mut request = request.into_inner();
         if !request.at_once {
-            self.shown.caught_up.wait().await;
+            self.published.caught_up.wait().await;
         }
-        let (caller, document) = self.admitted(peer, request.caller.take()).await?;
+        let (caller, document) = self.resolve_caller(peer, request.caller.take()).await?;
         let mut part = permit::readable(&caller, &document)?;
         if let Some(excerpt) = self.excerpt(&request, &document, part.as_ref()) {
             return Ok(Response::new(excerpt));
@@ -282,7 +283,7 @@ impl Cluster for Tools {
         let peer = LocalUser::of(request.extensions())?;
         let mut change = request.into_inner();
         // The DC checks permissions against the CIB that the change is applied to.
-        change.caller = Some(self.admitted(peer, change.caller).await?.0);
+        change.caller = Some(self.resolve_caller(peer, change.caller).await?.0);
         self.ask(ToolRequest::Change(change_from_wire(change))).await
     }
 
@@ -290,7 +291,7 @@ impl Cluster for Tools {
         use wire::tools::action::Kind;
         let peer = LocalUser::of(request.extensions())?;
         let mut request = request.into_inner();
-        let (caller, document) = self.admitted(peer, request.caller.take()).await?;
+        let (caller, document) = self.resolve_caller(peer, request.caller.take()).await?;
         match &request.kind {
             Some(
                 Kind::Leave(_)
@@ -327,7 +328,7 @@ impl Cluster for Tools {
     ) -> Result<Response<AttributeReply>, Status> {
         let peer = LocalUser::of(request.extensions())?;
         let mut request = request.into_inner();
-        let (caller, document) = self.admitted(peer, request.caller.take()).await?;
+        let (caller, document) = self.resolve_caller(peer, request.caller.take()).await?;
         let query = i32::from(wire::tools::attribute_request::Verb::Query as u8);
         if request.verb == query {
             permit::may_see_status(&caller, &document)?;
@@ -368,7 +369,7 @@ impl Cluster for Tools {
 
     async fn info(&self, request: Request<InfoRequest>) -> Result<Response<Json>, Status> {
         let peer = LocalUser::of(request.extensions())?;
-        let (caller, document) = self.admitted(peer, request.into_inner().caller).await?;
+        let (caller, document) = self.resolve_caller(peer, request.into_inner().caller).await?;
         permit::may_see_status(&caller, &document)?;
         let (reply, answer) = oneshot::channel();
         self.inputs.send(ToolInput::Info(reply)).await.map_err(ending)?;
@@ -389,13 +390,15 @@ impl Cluster for Tools {
         request: Request<WatchRequest>,
     ) -> Result<Response<Self::WatchStream>, Status> {
         let peer = LocalUser::of(request.extensions())?;
-        let (caller, document) = self.admitted(peer.clone(), request.into_inner().caller).await?;
+        let (caller, document) =
+            self.resolve_caller(peer.clone(), request.into_inner().caller).await?;
         permit::may_see_status(&caller, &document)?;
         if !cib::acl::is_exempt(&caller.user) {
-            let events = restricted::watch(peer, caller, document, &self.shown);
+            let events = restricted::watch(peer, caller, document, &self.published);
             return Ok(Response::new(Box::pin(ReceiverStream::new(events))));
         }
-        let lines = tokio_stream::wrappers::BroadcastStream::new(self.shown.journal.subscribe());
+        let lines =
+            tokio_stream::wrappers::BroadcastStream::new(self.published.journal.subscribe());
         let stream = lines.map(|line| match line {
             Ok(text) => Ok(Json { text }),
             Err(_lagged) => Err(restricted::lagged()),

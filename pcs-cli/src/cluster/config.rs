@@ -9,12 +9,12 @@ use pcs::cluster::protocol::{FileKind, JoinState, Request};
 use serde_json::{Map, Value as Json};
 
 use super::steps::{Steps, new_uuid, pairs, random, reachable};
-use crate::cluster::each;
+use crate::cluster::request_on_all;
 use crate::context::{Cli, Context, Failure, fail, print_error, reason};
 use crate::hosts::{self, progress};
 use crate::json;
 use crate::words::Sections;
-use client::peers::{Fields, RemoteHost, ask_all};
+use client::peers::{Fields, RemoteHost, send_to_all};
 use client::replace::rewrite;
 
 fn usage<T>(command: &'static str) -> Cli<T> {
@@ -22,7 +22,7 @@ fn usage<T>(command: &'static str) -> Cli<T> {
 }
 
 /// Options of `pcs cluster config show`.
-const SHOWING: [&str; 2] = ["--corosync_conf", "--output-format"];
+const SHOW_OPTIONS: [&str; 2] = ["--corosync_conf", "--output-format"];
 
 /// Runs `pcs cluster config …`.
 pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
@@ -34,7 +34,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
             update(context, &rest)
         }
         ["show", ..] => {
-            context.supports(&SHOWING)?;
+            context.supports(&SHOW_OPTIONS)?;
             usage("config")
         }
         ["uuid", "generate", ..] => {
@@ -145,14 +145,14 @@ pub(crate) fn send(context: &Context, peers: &[RemoteHost], document: &mut Docum
     let fields = vec![("corosync_conf", text)];
     let failure = "Unable to set corosync config on all nodes; only nodes that say 'Succeeded' \
                    have the new one, and the same command can be run again";
-    each(peers, Request::SetCorosyncConf, &fields, limit, "Succeeded", failure)?;
+    request_on_all(peers, Request::SetCorosyncConf, &fields, limit, "Succeeded", failure)?;
     let mut errors: Vec<String> = Vec::new();
     let nothing = |_: &RemoteHost| Fields::new();
-    hosts::run(ask_all(peers, Request::ReloadCorosyncConf, nothing, limit, |name, answer| {
+    hosts::run(send_to_all(peers, Request::ReloadCorosyncConf, nothing, limit, |name, answer| {
         match answer {
             Ok(answer) if answer.body.is_empty() => {}
             Ok(answer) => progress(&format!("{name}: {}", answer.body)),
-            Err(trouble) => errors.push(crate::cluster::named(name, &trouble)),
+            Err(trouble) => errors.push(crate::cluster::host_error(name, &trouble)),
         }
     }))?;
     for error in &errors {
@@ -169,7 +169,7 @@ fn raise_version(document: &mut Document) {
 }
 
 fn show(context: &mut Context) -> Cli {
-    context.supports(&SHOWING)?;
+    context.supports(&SHOW_OPTIONS)?;
     let format = context.output_format(&["cmd", "json", "text"])?;
     let view = config::view(&document(context)?);
     match format.as_str() {
@@ -322,7 +322,7 @@ pub(crate) fn show_file(context: &mut Context, words: &[String]) -> Cli {
             let limit = hosts::request_timeout(context);
             let mut found: Cli<String> = fail(format!("Unable to communicate with {name}"));
             let nothing = |_: &RemoteHost| Fields::new();
-            hosts::run(ask_all(
+            hosts::run(send_to_all(
                 &peers,
                 Request::GetCorosyncConf,
                 nothing,
@@ -356,7 +356,7 @@ pub(crate) fn sync(context: &mut Context, words: &[String]) -> Cli {
     let fields = vec![("corosync_conf", conf.document.to_string())];
     let limit = hosts::request_timeout(context);
     let failure = "Unable to set corosync config";
-    each(&peers, Request::SetCorosyncConf, &fields, limit, "Succeeded", failure)
+    request_on_all(&peers, Request::SetCorosyncConf, &fields, limit, "Succeeded", failure)
 }
 
 /// Runs `pcs cluster reload corosync`.
@@ -379,7 +379,7 @@ pub(crate) fn reload(context: &mut Context, words: &[String]) -> Cli {
 pub(crate) fn rename(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--force", "--plan", "--request-timeout", "--skip-offline"])?;
     let [name] = words else { return usage("rename") };
-    none_runs(context, "rename the cluster")?;
+    require_cluster_stopped(context, "rename the cluster")?;
     change(context, |document, context| {
         context.with_reports(|reports| config::rename(document, name, context.force(), reports))
     })
@@ -387,18 +387,24 @@ pub(crate) fn rename(context: &mut Context, words: &[String]) -> Cli {
 
 /// Fails if the cluster is running on any reachable node. The caller must check separately for
 /// unreachable nodes.
-pub(crate) fn none_runs(context: &Context, what: &str) -> Cli {
+pub(crate) fn require_cluster_stopped(context: &Context, what: &str) -> Cli {
     let conf = hosts::local_conf(context)?;
     let peers = hosts::peers(&hosts::known_hosts()?, &hosts::node_names(&conf))?;
     let mut running = Vec::new();
     let nothing = |_: &RemoteHost| Fields::new();
     let limit = hosts::request_timeout(context);
-    hosts::run(ask_all(&peers, Request::PacemakerNodeStatus, nothing, limit, |name, answer| {
-        let state = answer.ok().and_then(|answer| serde_json::from_str(&answer.body).ok());
-        if state.is_some_and(|state: JoinState| state.online || state.pending) {
-            running.push(name.to_owned());
-        }
-    }))?;
+    hosts::run(send_to_all(
+        &peers,
+        Request::PacemakerNodeStatus,
+        nothing,
+        limit,
+        |name, answer| {
+            let state = answer.ok().and_then(|answer| serde_json::from_str(&answer.body).ok());
+            if state.is_some_and(|state: JoinState| state.online || state.pending) {
+                running.push(name.to_owned());
+            }
+        },
+    ))?;
     if running.is_empty() {
         return Ok(());
     }
@@ -432,7 +438,7 @@ pub(crate) fn authkey(context: &mut Context, words: &[String]) -> Cli {
             content.len()
         ));
     }
-    none_runs(context, "change the key of the cluster")?;
+    require_cluster_stopped(context, "change the key of the cluster")?;
     let conf = hosts::local_conf(context)?;
     let peers = hosts::peers(&hosts::known_hosts()?, &hosts::node_names(&conf))?;
     let peers = reachable(context, peers)?;

@@ -6,7 +6,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use cib::Element;
 use pcs::cluster::protocol::{HostFacts, Request};
-use pengine::explain::{About, explain_into};
+use pengine::explain::{ExplainScope, explain_into};
 use status::durations::{Durations, durations};
 use status::events::Event;
 use status::{clock, event_files};
@@ -15,11 +15,11 @@ use super::fence_coverage::{self, Uncovered};
 use super::findings::ClusterFacts;
 use crate::context::{Cli, Context, Failure, fail};
 use crate::hosts;
-use client::peers::{Trouble, ask_all};
+use client::peers::{PcsdError, send_to_all};
 use client::terminal;
 
 /// The time after which an unresponsive host is reported as a finding.
-const PATIENCE: Duration = Duration::from_secs(10);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Runs `pcs cluster doctor`. The exit status is 1 if there are findings.
 pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
@@ -30,7 +30,7 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
     let document = context.cib()?;
     let info = context.live()?.info().or_else(|error| fail(error.to_string()))?;
     let (now, options) = clock::scheduler();
-    let explained = explain_into(&document, now, &options, About::Everything, ());
+    let explained = explain_into(&document, now, &options, ExplainScope::Everything, ());
     let conf = hosts::local_conf(context)?;
     let names = hosts::node_names(&conf);
     let known = hosts::known_hosts()?;
@@ -40,14 +40,20 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
     let mut facts: BTreeMap<String, Result<HostFacts, String>> = BTreeMap::new();
     let fields = |_: &_| vec![("agents", agents.clone())];
     let asked = now_ms();
-    hosts::run(ask_all(&peers, Request::HostFacts, fields, PATIENCE, |name, answer| {
-        let answer = answer.map_err(|trouble: Trouble| trouble.text(name));
-        let read = answer.and_then(|answer| {
-            serde_json::from_str(&answer.body)
-                .map_err(|_| "its pcsd is older and cannot tell".to_owned())
-        });
-        facts.insert(name.to_owned(), read);
-    }))?;
+    hosts::run(send_to_all(
+        &peers,
+        Request::HostFacts,
+        fields,
+        REQUEST_TIMEOUT,
+        |name, answer| {
+            let answer = answer.map_err(|trouble: PcsdError| trouble.text(name));
+            let read = answer.and_then(|answer| {
+                serde_json::from_str(&answer.body)
+                    .map_err(|_| "its pcsd is older and cannot tell".to_owned())
+            });
+            facts.insert(name.to_owned(), read);
+        },
+    ))?;
     let answered = now_ms();
     let facts = ClusterFacts {
         document: &document,
@@ -65,7 +71,7 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
             // Wrap only the text. The remedy stays on one line so that it can be pasted.
             let text = format!("* {}\n", finding.text);
             let text = terminal::size()
-                .map_or(text.clone(), |(columns, _)| terminal::folded(&text, columns));
+                .map_or(text.clone(), |(columns, _)| terminal::wrap_text(&text, columns));
             context.print(&format!("{text}  {}", finding.remedy));
         }
         context.print(&match findings.len() {
@@ -91,7 +97,7 @@ fn uncovered(document: &Element, local_node: &str, nodes: &[String]) -> Cli<Vec<
 /// Returns the durations of past stop operations by resource.
 fn stops() -> BTreeMap<String, Durations> {
     // Only root can read the event files. Other users fall back to the status section.
-    let events = event_files::read_with(&hosts::paths().events_dir(), &[r#""action":"stop""#]);
+    let events = event_files::read_matching(&hosts::paths().events_dir(), &[r#""action":"stop""#]);
     let mut of_resource: BTreeMap<String, Vec<Event>> = BTreeMap::new();
     for event in events.unwrap_or_default() {
         let Some(operation) = event.operation() else { continue };

@@ -7,17 +7,17 @@ use corosync_conf::ShortToken;
 use model::group::ContactState;
 use model::{Interval, Score};
 use pcs::cluster::protocol::HostFacts;
-use pengine::explain::{Cause, Explanation, NodeAccount};
+use pengine::explain::{Cause, Explanation, NodeScoreBreakdown};
 use serde::Serialize;
 use status::durations::Durations;
 use status::fencings::Outcome;
 use status::live::{LiveInfo, LiveNode};
-use status::order_circle::Circle;
+use status::order_cycle::OrderCycle;
 
 use super::fence_coverage::Uncovered;
 
 /// The maximum clock difference between nodes. With more, their logs are hard to compare.
-const CLOCKS_MS: i64 = 2_000;
+const CLOCK_SKEW_MAX_MS: i64 = 2_000;
 
 /// The percentage of free disk space below which a finding is reported.
 const FREE_PERCENT: u8 = 5;
@@ -147,8 +147,10 @@ impl ClusterFacts<'_> {
             let text = format!("the fence device {device} has not fenced any node lately");
             all.push(finding(text, "try it while nobody needs the node: pcs stonith fence NODE"));
         }
-        if !is_off && !options.get("priority-fencing-delay").is_some_and(|text| is_time(text)) {
-            all.extend(self.duel());
+        if !is_off
+            && !options.get("priority-fencing-delay").is_some_and(|text| has_nonzero_duration(text))
+        {
+            all.extend(self.fence_race());
         }
         if options.get("no-quorum-policy").is_some_and(|text| text == "ignore") {
             let text = "no-quorum-policy=ignore lets both parts of a cut cluster run everything";
@@ -158,7 +160,7 @@ impl ClusterFacts<'_> {
     }
 
     /// Checks for a fence race in a two-node cluster in which no device has a delay.
-    fn duel(&self) -> Option<Finding> {
+    fn fence_race(&self) -> Option<Finding> {
         let nodes = self.document.at(&["configuration", "nodes"])?;
         let [one, _] = *nodes.children().filter_map(|node| node.get("uname")).collect::<Vec<_>>()
         else {
@@ -172,7 +174,11 @@ impl ClusterFacts<'_> {
             let pairs: Vec<&Element> = sets.flat_map(Element::children).collect();
             let value =
                 |name| pairs.iter().find(|pair| pair.get("name") == Some(name))?.get("value");
-            if ["pcmk_delay_base", "pcmk_delay_max"].into_iter().filter_map(value).any(is_time) {
+            if ["pcmk_delay_base", "pcmk_delay_max"]
+                .into_iter()
+                .filter_map(value)
+                .any(has_nonzero_duration)
+            {
                 return None;
             }
             let hosts = value("pcmk_host_list").or_else(|| value("pcmk_host_map")).unwrap_or(one);
@@ -207,7 +213,7 @@ impl ClusterFacts<'_> {
             };
             let (asked, answered) = self.asked_ms;
             let apart = (asked - facts.time_ms).max(facts.time_ms - answered);
-            if apart > CLOCKS_MS {
+            if apart > CLOCK_SKEW_MAX_MS {
                 let text = format!("the clock of {name} is {} s off this one", apart / 1000);
                 all.push(finding(text, "run a time service, like chrony, on all nodes"));
             }
@@ -239,7 +245,7 @@ impl ClusterFacts<'_> {
                 && heard
                     .is_none_or(|heard| !heard.unreadable && heard.contact == ContactState::Silent)
         };
-        let told = self.info.nodes.iter().filter(is_unheard).map(|LiveNode { name, away, .. }| {
+        let results = self.info.nodes.iter().filter(is_unheard).map(|LiveNode { name, away, .. }| {
             let start = format!("pcs cluster start {name}");
             if away.is_some_and(|away| away.orderly) {
                 return finding(format!("{name} was stopped, and cannot take over"), start);
@@ -250,7 +256,7 @@ impl ClusterFacts<'_> {
             );
             finding(text, format!("{start}; if it runs already, {OPEN_PORTS}"))
         });
-        told.collect()
+        results.collect()
     }
 
     fn links(&self) -> Vec<Finding> {
@@ -272,8 +278,8 @@ impl ClusterFacts<'_> {
     }
 
     fn circles(&self) -> Vec<Finding> {
-        let found = status::order_circle::circles(self.document).into_iter();
-        let told = found.filter_map(|Circle { resources, constraints }| {
+        let found = status::order_cycle::find_cycles(self.document).into_iter();
+        let results = found.filter_map(|OrderCycle { resources, constraints }| {
             let remedy = format!("pcs constraint delete {}", constraints.last()?);
             let (resources, constraints) = (resources.join(", "), constraints.join(", "));
             let text = match resources.contains(',') {
@@ -282,7 +288,7 @@ impl ClusterFacts<'_> {
             };
             Some(finding(format!("{text}: the order constraints are {constraints}"), remedy))
         });
-        told.collect()
+        results.collect()
     }
 
     fn resource(&self, resource: &Element) -> Vec<Finding> {
@@ -312,7 +318,7 @@ impl ClusterFacts<'_> {
         // the next start.
         let usual =
             self.stops.get(id).map(|stops| stops.usual_ms).or_else(|| self.longest(id, "stop"));
-        let limit = status::past_text::limit_ms(self.document, id, "stop", 0);
+        let limit = status::history_text::limit_ms(self.document, id, "stop", 0);
         if let Some(usual) = usual.filter(|usual| usual * 2 > limit) {
             let text = format!("a stop of {id} took {usual} ms, and has {limit} ms at most");
             let remedy =
@@ -335,7 +341,7 @@ impl ClusterFacts<'_> {
 
 /// Returns `true` if a resource is intentionally not running, for example because it is disabled or
 /// its clone has enough instances.
-fn is_unwanted(account: &NodeAccount) -> bool {
+fn is_unwanted(account: &NodeScoreBreakdown) -> bool {
     const REASONS: [&str; 4] = [
         "must be stopped",
         "no longer configured",
@@ -350,7 +356,7 @@ fn is_unwanted(account: &NodeAccount) -> bool {
 
 /// Returns `true` if a resource could run on a node, ignoring the placement of the resources it is
 /// colocated with.
-fn could_run(account: &NodeAccount) -> bool {
+fn could_run(account: &NodeScoreBreakdown) -> bool {
     let of_others = |cause: &Cause| {
         matches!(cause, Cause::Colocation { .. } | Cause::Group { .. } | Cause::Container { .. })
     };
@@ -360,7 +366,7 @@ fn could_run(account: &NodeAccount) -> bool {
 
 /// Returns `true` if `text` is a nonzero duration such as `5s`, or a list that contains one, such
 /// as `ser1:5s;ser2:0s`.
-fn is_time(text: &str) -> bool {
+fn has_nonzero_duration(text: &str) -> bool {
     let times = text.split(';').map(|part| part.rsplit(':').next().unwrap_or(part).trim());
     times.filter_map(|time| time.parse().ok()).any(|Interval(ms)| ms > 0)
 }
@@ -514,7 +520,7 @@ mod tests {
             unheard.text.contains("firewall") && unheard.remedy.contains("5405"),
             "{unheard:?}"
         );
-        let stopped = found(false, Some(status::events::Away { since: 1, orderly: true }));
+        let stopped = found(false, Some(status::events::Departure { since: 1, orderly: true }));
         assert_eq!(stopped.unwrap().remedy, "pcs cluster start ser2");
     }
 

@@ -25,17 +25,19 @@ use pcs::text::quoted;
 use crate::context::{Cli, Context, Failure, fail, print_error};
 use crate::host;
 use crate::hosts::{self, progress};
-use client::peers::{Answer, Fields, RemoteHost, Trouble, ask, ask_all, ask_local};
+use client::peers::{
+    Fields, PcsdError, PcsdResponse, RemoteHost, send_local, send_request, send_to_all,
+};
 
 /// The timeout for stopping the cluster, which depends on how long the agents take. It matches the
 /// usual limit of the systemd unit.
 const STOP_TIMEOUT: Duration = Duration::from_secs(30 * 60);
 
 /// The polling interval while waiting for a host to join, which takes about a second.
-const JOIN_PAUSE: Duration = Duration::from_millis(100);
+const JOIN_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The interval between progress messages while a command is waiting.
-const SLOW: Duration = Duration::from_secs(10);
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 
 /// The time allowed for nodes that start together to reach quorum before a missing quorum is
 /// reported.
@@ -120,7 +122,7 @@ fn auth(context: &mut Context, words: &[String]) -> Cli {
     let mut good = Vec::new();
     let limit = hosts::request_timeout(context);
     let nothing = |_: &RemoteHost| Fields::new();
-    hosts::run(ask_all(&peers, Request::CheckAuth, nothing, limit, |name, answer| {
+    hosts::run(send_to_all(&peers, Request::CheckAuth, nothing, limit, |name, answer| {
         if answer.is_ok() {
             good.push(name.to_owned());
         }
@@ -129,7 +131,7 @@ fn auth(context: &mut Context, words: &[String]) -> Cli {
     if wanted.is_empty() {
         progress("Sending cluster config files to the nodes...");
         let known = peers.iter().map(|peer| (peer.name.clone(), peer.host.clone())).collect();
-        return host::tell_cluster(&hosts::known_hosts()?, &known);
+        return host::share_with_cluster(&hosts::known_hosts()?, &known);
     }
     progress(&format!("Nodes to authorize: {}", wanted.join(", ")));
     host::run_auth(context, &wanted)
@@ -157,7 +159,7 @@ fn target(context: &Context, words: &[String]) -> Cli<Target> {
 
 /// Sends a request to all `peers` and prints `good` for each success. If any host fails, prints
 /// `failure` and the errors.
-pub(crate) fn each(
+pub(crate) fn request_on_all(
     peers: &[RemoteHost],
     request: Request,
     fields: &Fields,
@@ -165,29 +167,29 @@ pub(crate) fn each(
     good: &str,
     failure: &str,
 ) -> Cli {
-    let mut troubles: Vec<(String, Trouble)> = Vec::new();
+    let mut errors: Vec<(String, PcsdError)> = Vec::new();
     let names = peers.iter().map(|peer| peer.name.clone());
     let open: RefCell<BTreeSet<String>> = RefCell::new(names.collect());
-    let arrived = |name: &str, answer: Result<Answer, Trouble>| {
+    let arrived = |name: &str, answer: Result<PcsdResponse, PcsdError>| {
         open.borrow_mut().remove(name);
         match answer {
             Ok(_) => progress(&format!("{name}: {good}")),
-            Err(trouble) => troubles.push((name.to_owned(), trouble)),
+            Err(error) => errors.push((name.to_owned(), error)),
         }
     };
     hosts::run(async {
         tokio::select! {
-            () = ask_all(peers, request, |_| fields.clone(), limit, arrived) => {}
+            () = send_to_all(peers, request, |_| fields.clone(), limit, arrived) => {}
             () = report_slow(peers, &open) => {}
         }
     })?;
-    if troubles.is_empty() {
+    if errors.is_empty() {
         return Ok(());
     }
-    troubles.sort_by(|one, two| one.0.cmp(&two.0));
+    errors.sort_by(|one, two| one.0.cmp(&two.0));
     print_error(&format!("Error: {failure}"));
-    for (name, trouble) in troubles {
-        print_error(&named(&name, &trouble));
+    for (name, error) in errors {
+        print_error(&host_error(&name, &error));
     }
     Err(Failure::Reported)
 }
@@ -196,13 +198,14 @@ pub(crate) fn each(
 async fn report_slow(peers: &[RemoteHost], open: &RefCell<BTreeSet<String>>) {
     let nothing = Fields::new();
     loop {
-        tokio::time::sleep(SLOW).await;
+        tokio::time::sleep(PROGRESS_INTERVAL).await;
         for peer in peers {
             if !open.borrow().contains(&peer.name) {
                 continue;
             }
-            let asked = ask(peer, Request::PacemakerNodeStatus, &nothing, SLOW).await;
-            let state = asked.ok().and_then(|answer| joined(&answer.body));
+            let asked =
+                send_request(peer, Request::PacemakerNodeStatus, &nothing, PROGRESS_INTERVAL).await;
+            let state = asked.ok().and_then(|answer| parse_join_state(&answer.body));
             let why = state.and_then(|state| state.waiting_for);
             let why = why.map(|why| format!(" ({why})")).unwrap_or_default();
             // The host may have responded during the status request.
@@ -214,8 +217,8 @@ async fn report_slow(peers: &[RemoteHost], open: &RefCell<BTreeSet<String>>) {
 }
 
 /// Formats an error with the host name as prefix, unless the message already starts with it.
-pub(crate) fn named(name: &str, trouble: &Trouble) -> String {
-    let text = trouble.text(name);
+pub(crate) fn host_error(name: &str, error: &PcsdError) -> String {
+    let text = error.text(name);
     if text.starts_with(&format!("{name}: ")) { text } else { format!("{name}: {text}") }
 }
 
@@ -272,14 +275,14 @@ pub(crate) fn start_on(
 ) -> Cli {
     let failure = if all { "unable to start all nodes" } else { "unable to start nodes" };
     let started = "Starting Cluster...";
-    each(peers, Request::ClusterStart, &Fields::new(), limit, started, failure)?;
+    request_on_all(peers, Request::ClusterStart, &Fields::new(), limit, started, failure)?;
     match wait {
         Some(wait) => wait_for(peers, wait),
         None => Ok(()),
     }
 }
 
-fn joined(body: &str) -> Option<JoinState> {
+fn parse_join_state(body: &str) -> Option<JoinState> {
     serde_json::from_str(body).ok()
 }
 
@@ -291,8 +294,8 @@ fn wait_here(limit: Duration) -> Cli {
     hosts::run(async {
         loop {
             let request = Request::PacemakerNodeStatus;
-            let asked = client::peers::ask_local(&socket, request, &nothing, hosts::LOCAL_TIMEOUT);
-            let state = asked.await.ok().as_deref().and_then(joined);
+            let asked = client::peers::send_local(&socket, request, &nothing, hosts::LOCAL_TIMEOUT);
+            let state = asked.await.ok().as_deref().and_then(parse_join_state);
             if let Some(started) = state.as_ref().and_then(|state| started(state, begin)) {
                 progress(&format!("Started{started}"));
                 return Ok(());
@@ -301,7 +304,7 @@ fn wait_here(limit: Duration) -> Cli {
                 let why = state.and_then(|state| state.waiting_for);
                 return fail(timed_out("this node", why.as_deref()));
             }
-            tokio::time::sleep(JOIN_PAUSE).await;
+            tokio::time::sleep(JOIN_POLL_INTERVAL).await;
         }
     })?
 }
@@ -336,8 +339,8 @@ pub(crate) fn wait_for(peers: &[RemoteHost], limit: Duration) -> Cli {
                 let nothing = Fields::new();
                 loop {
                     let request = Request::PacemakerNodeStatus;
-                    let asked = ask(&peer, request, &nothing, hosts::LOCAL_TIMEOUT).await;
-                    let state = asked.ok().and_then(|answer| joined(&answer.body));
+                    let asked = send_request(&peer, request, &nothing, hosts::LOCAL_TIMEOUT).await;
+                    let state = asked.ok().and_then(|answer| parse_join_state(&answer.body));
                     if let Some(started) = state.as_ref().and_then(|state| started(state, begin)) {
                         return (peer.name, Ok(started));
                     }
@@ -346,7 +349,7 @@ pub(crate) fn wait_for(peers: &[RemoteHost], limit: Duration) -> Cli {
                         let text = timed_out(&peer.name, why.as_deref());
                         return (peer.name, Err(text));
                     }
-                    tokio::time::sleep(JOIN_PAUSE).await;
+                    tokio::time::sleep(JOIN_POLL_INTERVAL).await;
                 }
             });
         }
@@ -415,19 +418,20 @@ fn stop_here(request: Request, limit: Duration) -> Cli {
     let (socket, nothing) = (hosts::paths().pcsd_socket(), Fields::new());
     let stopped = hosts::run(async {
         tokio::select! {
-            answer = ask_local(&socket, request, &nothing, limit) => answer,
+            answer = send_local(&socket, request, &nothing, limit) => answer,
             () = report_stopping(&socket) => Ok(String::new()),
         }
     })?;
-    stopped.map(drop).or_else(|trouble| fail(trouble.text("this host")))
+    stopped.map(drop).or_else(|error| fail(error.text("this host")))
 }
 
 async fn report_stopping(socket: &std::path::Path) {
     let nothing = Fields::new();
     loop {
-        tokio::time::sleep(SLOW).await;
-        let asked = ask_local(socket, Request::PacemakerNodeStatus, &nothing, SLOW).await;
-        let why = asked.ok().and_then(|answer| joined(&answer)?.waiting_for);
+        tokio::time::sleep(PROGRESS_INTERVAL).await;
+        let asked =
+            send_local(socket, Request::PacemakerNodeStatus, &nothing, PROGRESS_INTERVAL).await;
+        let why = asked.ok().and_then(|answer| parse_join_state(&answer)?.waiting_for);
         let why = why.unwrap_or_else(|| "resources are being stopped".to_owned());
         progress(&format!("Still stopping: {why}..."));
     }
@@ -460,9 +464,9 @@ pub(crate) fn stop_on(peers: &[RemoteHost], all: bool, limit: Duration) -> Cli {
     if all {
         let nothing = |_: &RemoteHost| Fields::new();
         let soon = Duration::from_secs(10);
-        hosts::run(ask_all(peers, Request::CheckAuth, nothing, soon, |name, answer| {
-            if let Err(trouble) = answer {
-                absent.push((name.to_owned(), trouble));
+        hosts::run(send_to_all(peers, Request::CheckAuth, nothing, soon, |name, answer| {
+            if let Err(error) = answer {
+                absent.push((name.to_owned(), error));
             }
         }))?;
         fields.extend(flag("all", absent.is_empty()));
@@ -470,13 +474,13 @@ pub(crate) fn stop_on(peers: &[RemoteHost], all: bool, limit: Duration) -> Cli {
     let gone = |name: &str| absent.iter().any(|(missing, _)| missing == name);
     let present: Vec<RemoteHost> = peers.iter().filter(|peer| !gone(&peer.name)).cloned().collect();
     let first = "Stopping Cluster (pacemaker)...";
-    let stopped = each(&present, Request::ClusterStop, &fields, limit, first, failure);
-    for (name, trouble) in &absent {
-        print_error(&format!("Error: {}", named(name, trouble)));
+    let stopped = request_on_all(&present, Request::ClusterStop, &fields, limit, first, failure);
+    for (name, error) in &absent {
+        print_error(&format!("Error: {}", host_error(name, error)));
     }
     stopped?;
     let second = "Stopping Cluster (corosync)...";
-    each(&present, Request::ClusterStop, &Fields::new(), limit, second, failure)?;
+    request_on_all(&present, Request::ClusterStop, &Fields::new(), limit, second, failure)?;
     if absent.is_empty() {
         return Ok(());
     }
@@ -498,7 +502,7 @@ fn switch(context: &mut Context, words: &[String], enable: bool) -> Cli {
             };
             let which = if all { "all nodes" } else { "nodes" };
             let failure = format!("unable to {verb} {which}");
-            each(&peers, request, &Fields::new(), limit, good, &failure)
+            request_on_all(&peers, request, &Fields::new(), limit, good, &failure)
         }
     }
 }
@@ -530,7 +534,7 @@ fn destroy(context: &mut Context, words: &[String]) -> Cli {
     }
     let failure = "unable to destroy cluster";
     let good = "Successfully destroyed cluster";
-    each(&peers, Request::ClusterDestroy, &Fields::new(), limit, good, failure)
+    request_on_all(&peers, Request::ClusterDestroy, &Fields::new(), limit, good, failure)
 }
 
 /// Prompts for confirmation if standard input is a terminal. Scripts are not prompted.
@@ -543,7 +547,8 @@ fn confirm_destroy(context: &Context) -> Cli {
         "WARNING: This would kill all cluster processes and then PERMANENTLY remove cluster state \
          and configuration",
     );
-    let answer = hosts::question("Type 'yes' or 'y' to proceed, anything else to cancel", false)?;
+    let answer =
+        hosts::prompt_line("Type 'yes' or 'y' to proceed, anything else to cancel", false)?;
     if matches!(answer.trim(), "yes" | "y") {
         return Ok(());
     }

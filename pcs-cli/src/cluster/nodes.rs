@@ -8,10 +8,10 @@ use pcs::cluster::protocol::{FileKind, Request};
 use pcs::cluster::setup::NewNode;
 use pcs::text::quoted;
 
-use super::config::{change, document, none_runs, planned_send, send};
+use super::config::{change, document, planned_send, require_cluster_stopped, send};
 use super::setup::{check_hosts, planned_members};
 use super::steps::{Steps, pairs, reachable};
-use crate::cluster::{each, start_on, wait_limit};
+use crate::cluster::{request_on_all, start_on, wait_limit};
 use crate::context::{Cli, Context, Failure, fail, print_error};
 use crate::hosts::{self, progress};
 use crate::stonith::sbd_service;
@@ -35,7 +35,7 @@ fn rename(context: &mut Context, words: &[String]) -> Cli {
     let [old, new] = words else {
         return Err(Failure::Usage { area: "cluster", command: "node rename-corosync" });
     };
-    none_runs(context, "rename a node of the cluster")?;
+    require_cluster_stopped(context, "rename a node of the cluster")?;
     // Contact the hosts under their old names, for which the tokens are stored.
     let names = hosts::node_names(&hosts::local_conf(context)?);
     let peers = reachable(context, hosts::peers(&hosts::known_hosts()?, &names)?)?;
@@ -92,7 +92,7 @@ fn add(context: &mut Context, words: &[String]) -> Cli {
     context.with_reports(|reports| members::add_node(&mut conf, &node, reports))?;
     let members = reachable(context, hosts::peers(&known, &members)?)?;
     check_hosts(context, &newcomer)?;
-    let sbd = sbd_service::of_newcomer(context, &newcomer, watchdog, disks)?;
+    let sbd = sbd_service::settings_for_new_node(context, &newcomer, watchdog, disks)?;
     if context.is_plan() {
         let mut lines = planned_members(context, std::slice::from_ref(name), false);
         let (then, own) = (lines.split_off(2), planned_send(&members, &before, &conf));
@@ -108,7 +108,7 @@ fn add(context: &mut Context, words: &[String]) -> Cli {
     let steps = Steps { peers: &newcomer, limit };
     let brought = (|| {
         steps.destroy()?;
-        steps.tell_hosts(&known)?;
+        steps.send_known_hosts(&known)?;
         steps.remove_settings()?;
         steps.put(&keys()?)
     })();
@@ -123,12 +123,19 @@ fn add(context: &mut Context, words: &[String]) -> Cli {
     send(context, &members, &mut conf)?;
     steps.put(&[(FileKind::CorosyncConf, conf.to_string().into_bytes())])?;
     if let Some(settings) = &sbd {
-        sbd_service::guard(context, &newcomer, settings)?;
+        sbd_service::enable_on_new_node(context, &newcomer, settings)?;
     }
     if context.has("--enable") {
         progress(&format!("Enabling cluster on hosts: {}...", quoted([name])));
         let failure = "unable to enable the new node";
-        each(&newcomer, Request::ClusterEnable, &Fields::new(), limit, "Cluster enabled", failure)?;
+        request_on_all(
+            &newcomer,
+            Request::ClusterEnable,
+            &Fields::new(),
+            limit,
+            "Cluster enabled",
+            failure,
+        )?;
     }
     if context.has("--start") {
         progress(&format!("Starting cluster on hosts: {}...", quoted([name])));
@@ -189,15 +196,20 @@ fn remove(context: &mut Context, words: &[String]) -> Cli {
     }
     // Any one reachable node can remove the nodes from the CIB.
     let fields = vec![("data_json", hosts::json(&words)?)];
-    let mut troubles = Vec::new();
+    let mut errors = Vec::new();
     for peer in &staying {
-        match hosts::run(client::peers::ask(peer, Request::RemoveNodesFromCib, &fields, limit))? {
+        match hosts::run(client::peers::send_request(
+            peer,
+            Request::RemoveNodesFromCib,
+            &fields,
+            limit,
+        ))? {
             Ok(_) => return Ok(()),
-            Err(trouble) => troubles.push(crate::cluster::named(&peer.name, &trouble)),
+            Err(error) => errors.push(crate::cluster::host_error(&peer.name, &error)),
         }
     }
-    for trouble in troubles {
-        print_error(&format!("Warning: {trouble}"));
+    for error in errors {
+        print_error(&format!("Warning: {error}"));
     }
     print_error(&format!(
         "Warning: the removed nodes are still in the cluster's configuration; when the cluster runs, \

@@ -81,7 +81,7 @@ pub(crate) fn fence(context: &mut Context, words: &[String]) -> Cli {
 
 /// Marks the nodes in `up` as online and those in `down` as offline in the CIB, and updates its
 /// quorum flag.
-pub(crate) fn pretend(cib: &mut Element, up: &[String], down: &[String]) -> Cli {
+pub(crate) fn simulate_node_states(cib: &mut Element, up: &[String], down: &[String]) -> Cli {
     if up.is_empty() && down.is_empty() {
         return Ok(());
     }
@@ -99,7 +99,7 @@ pub(crate) fn pretend(cib: &mut Element, up: &[String], down: &[String]) -> Cli 
         }
     }
     let votes = Votes::of_document(cib, |_, is_here| is_here);
-    cib.set("have-quorum", if votes.are_a_quorum() { "1" } else { "0" });
+    cib.set("have-quorum", if votes.is_quorate() { "1" } else { "0" });
     Ok(())
 }
 
@@ -122,7 +122,7 @@ struct Votes {
     expected: u32,
     needed: u32,
     /// `true` if the nodes have exactly half the votes and win the tie breaker.
-    is_half_that_stays: bool,
+    wins_tie_breaker: bool,
 }
 
 impl Votes {
@@ -141,7 +141,7 @@ impl Votes {
             total,
             expected: quorum.expected,
             needed: quorum.needed,
-            is_half_that_stays: quorum.auto_tie_breaker
+            wins_tie_breaker: quorum.auto_tie_breaker
                 && 2 * total == quorum.expected
                 && staying().any(|node| Some(node.id) == lowest),
         })
@@ -156,11 +156,11 @@ impl Votes {
         let total = count(members().filter(|node| stays(&node.name, node.online)).count());
         // In a two-node cluster, one node has quorum alone.
         let needed = if expected == 2 { 1 } else { expected / 2 + 1 };
-        Self { total, expected, needed, is_half_that_stays: false }
+        Self { total, expected, needed, wins_tie_breaker: false }
     }
 
-    fn are_a_quorum(self) -> bool {
-        self.total >= self.needed || self.is_half_that_stays
+    fn is_quorate(self) -> bool {
+        self.total >= self.needed || self.wins_tie_breaker
     }
 
     /// Predicts the effect of the status change `event` under these votes, and warns if quorum
@@ -171,11 +171,11 @@ impl Votes {
         context.call(|session| {
             session.simulate_event(|cib| {
                 event(cib);
-                cib.set("have-quorum", if self.are_a_quorum() { "1" } else { "0" });
+                cib.set("have-quorum", if self.is_quorate() { "1" } else { "0" });
             })
         })?;
         if had_quorum
-            && !self.are_a_quorum()
+            && !self.is_quorate()
             && total > 0
             && let Some(dry_run) = context.session.dry_run()
         {
@@ -223,8 +223,8 @@ mod tests {
 
     #[test]
     fn the_votes_of_those_who_stay_decide() {
-        let votes = |total, needed, is_half_that_stays| {
-            Votes { total, expected: 4, needed, is_half_that_stays }.are_a_quorum()
+        let votes = |total, needed, wins_tie_breaker| {
+            Votes { total, expected: 4, needed, wins_tie_breaker }.is_quorate()
         };
         assert!(votes(3, 3, false) && !votes(2, 3, false) && votes(2, 3, true));
     }
@@ -243,8 +243,7 @@ mod tests {
             cib::parse(&(text + "</status></cib>")).unwrap()
         };
         let without = |count: u32, gone: &[&str]| {
-            Votes::of_document(&cib(count), |name, here| here && !gone.contains(&name))
-                .are_a_quorum()
+            Votes::of_document(&cib(count), |name, here| here && !gone.contains(&name)).is_quorate()
         };
         assert!(without(3, &["n1"]) && !without(3, &["n1", "n2"]) && without(2, &["n2"]));
     }

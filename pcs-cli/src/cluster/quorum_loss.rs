@@ -1,6 +1,6 @@
 //! Checks that stopping or removing nodes does not cost the remaining nodes their quorum.
 
-use client::peers::{Answer, Fields, RemoteHost, ask};
+use client::peers::{Fields, PcsdResponse, RemoteHost, send_request};
 use pcs::cluster::protocol::{QuorumState, Request};
 
 use crate::context::{Cli, Context, fail};
@@ -36,8 +36,8 @@ fn refuse_for_names(context: &Context, leaving: &[String]) -> Cli {
     peers.sort_by_key(|peer| leaving.contains(&peer.name));
     let nothing = Fields::new();
     for peer in &peers {
-        let asked = ask(peer, Request::GetQuorumInfo, &nothing, hosts::LOCAL_TIMEOUT);
-        let Ok(Answer { body, .. }) = hosts::run(asked)? else { continue };
+        let asked = send_request(peer, Request::GetQuorumInfo, &nothing, hosts::LOCAL_TIMEOUT);
+        let Ok(PcsdResponse { body, .. }) = hosts::run(asked)? else { continue };
         let Ok(state) = serde_json::from_str::<QuorumState>(&body) else { continue };
         return refuse(&state, leaving);
     }

@@ -15,17 +15,17 @@ use model::secret::{MASK, Scrubber};
 use pcs::cluster::protocol::Request;
 use status::typed_time;
 
-use crate::cluster::named;
+use crate::cluster::host_error;
 use crate::config::{self, checkpoint};
 use crate::context::{Cli, Context, Failure, fail, print_error};
 use crate::hosts::{self, progress};
 use client::cib_source;
-use client::peers::{Fields, RemoteHost, ask_all};
+use client::peers::{Fields, RemoteHost, send_to_all};
 use client::replace::replace_with_mode;
-use client::tarball::{self, Packed};
+use client::tarball::{self, ArchiveEntry};
 
 /// The default request timeout. It is long because collecting large logs is slow.
-const LIMIT: std::time::Duration = std::time::Duration::from_secs(300);
+const REQUEST_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(300);
 
 /// The maximum number of scheduler inputs to include, newest first. Each contains the whole cluster
 /// state.
@@ -48,7 +48,7 @@ impl Span {
 }
 
 /// Parses the value of an option that takes a time.
-pub(crate) fn moment(text: &str) -> Cli<Timestamp> {
+pub(crate) fn parse_time(text: &str) -> Cli<Timestamp> {
     match typed_time::parse(text) {
         Some(time) => Ok(time),
         None => fail(format!("'{text}' is not a valid time, use {}", typed_time::EXAMPLES)),
@@ -72,9 +72,10 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     if context.has("--to") && !context.has("--from") {
         return fail("Option '--to' needs '--from': from when is to be reported?");
     }
-    let to = context.arguments.value("--to").map(moment).transpose()?.unwrap_or(Timestamp::now());
+    let to =
+        context.arguments.value("--to").map(parse_time).transpose()?.unwrap_or(Timestamp::now());
     let day_before = to.checked_sub(24.hours()).unwrap_or(to);
-    let from = context.arguments.value("--from").map(moment).transpose()?.unwrap_or(day_before);
+    let from = context.arguments.value("--from").map(parse_time).transpose()?.unwrap_or(day_before);
     if from > to {
         return fail("Option '--from' names a time after that of '--to'");
     }
@@ -93,15 +94,18 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     if !hosts::paths().corosync_conf().exists() {
         return fail("cluster is not configured on this node");
     }
-    let packed =
-        if context.has("--local") { pack(&gather(context, span))? } else { of_all(context, span)? };
+    let packed = if context.has("--local") {
+        pack(&gather(context, span))?
+    } else {
+        gather_from_all_nodes(context, span)?
+    };
     let written = replace_with_mode(Path::new(&file), &packed, 0o600);
     written.or_else(|error| fail(format!("unable to write '{file}': {error}")))?;
     progress(&format!("The report is in '{file}'"));
     Ok(())
 }
 
-fn pack(files: &[Packed]) -> Cli<Vec<u8>> {
+fn pack(files: &[ArchiveEntry]) -> Cli<Vec<u8>> {
     let seconds = SystemTime::UNIX_EPOCH.elapsed().map_or(0, |since| since.as_secs());
     tarball::pack(files, seconds)
         .or_else(|error| fail(format!("unable to pack the report: {error}")))
@@ -109,7 +113,7 @@ fn pack(files: &[Packed]) -> Cli<Vec<u8>> {
 
 /// Collects the reports of all nodes into one archive. Unreachable nodes are listed in
 /// `missing.txt`.
-fn of_all(context: &mut Context, span: Span) -> Cli<Vec<u8>> {
+fn gather_from_all_nodes(context: &mut Context, span: Span) -> Cli<Vec<u8>> {
     let known = hosts::known_hosts()?;
     let (mut peers, mut missing) = (Vec::new(), Vec::new());
     for name in hosts::node_names(&hosts::local_conf(context)?) {
@@ -120,14 +124,14 @@ fn of_all(context: &mut Context, span: Span) -> Cli<Vec<u8>> {
     }
     let limit = match context.arguments.value("--request-timeout") {
         Some(_) => hosts::request_timeout(context),
-        None => LIMIT,
+        None => REQUEST_TIMEOUT,
     };
     let mut files = Vec::new();
     let fields = |_: &RemoteHost| -> Fields {
         vec![("from", span.from.to_string()), ("to", span.to.to_string())]
     };
-    hosts::run(ask_all(&peers, Request::Report, fields, limit, |name, answer| {
-        let unpacked = answer.map_err(|trouble| named(name, &trouble)).and_then(|answer| {
+    hosts::run(send_to_all(&peers, Request::Report, fields, limit, |name, answer| {
+        let unpacked = answer.map_err(|trouble| host_error(name, &trouble)).and_then(|answer| {
             let packed =
                 STANDARD.decode(answer.body).map_err(|error| format!("{name}: {error}"))?;
             tarball::unpack(&packed).map_err(|error| format!("{name}: {error}"))
@@ -136,9 +140,9 @@ fn of_all(context: &mut Context, span: Span) -> Cli<Vec<u8>> {
             Ok(unpacked) => {
                 progress(&format!("{name}: Collected"));
                 let each = unpacked.into_iter();
-                files.extend(
-                    each.map(|(file, content)| Packed::public(&format!("{name}/{file}"), content)),
-                );
+                files.extend(each.map(|(file, content)| {
+                    ArchiveEntry::public(&format!("{name}/{file}"), content)
+                }));
             }
             Err(why) => missing.push(why),
         }
@@ -153,14 +157,14 @@ fn of_all(context: &mut Context, span: Span) -> Cli<Vec<u8>> {
         files = gather(context, span);
     }
     if !missing.is_empty() {
-        files.push(Packed::public("missing.txt", missing.join("\n")));
+        files.push(ArchiveEntry::public("missing.txt", missing.join("\n")));
     }
     files.sort_by(|a, b| a.name.cmp(&b.name));
     pack(&files)
 }
 
 /// Collects the report files of this host.
-fn gather(context: &mut Context, span: Span) -> Vec<Packed> {
+fn gather(context: &mut Context, span: Span) -> Vec<ArchiveEntry> {
     let paths = hosts::paths();
     let running = checkpoint::running_document(context);
     let masking = client::agent_files::masking(&running);
@@ -169,8 +173,8 @@ fn gather(context: &mut Context, span: Span) -> Vec<Packed> {
     let scrubber = known_secrets(&masking, &running, documents.chain([stored.clone()]));
     let masked =
         |path: &Path| cib_source::read(path).map(|document| masking.document(&document, &scrubber));
-    let mut files = vec![Packed::public("host.txt", about_host())];
-    let mut add = |name: &str, text: String| files.push(Packed::public(name, text));
+    let mut files = vec![ArchiveEntry::public("host.txt", about_host())];
+    let mut add = |name: &str, text: String| files.push(ArchiveEntry::public(name, text));
     match std::fs::read_to_string(paths.corosync_conf()) {
         Ok(text) => add("corosync.conf", without_key(&text)),
         Err(error) => {
@@ -189,7 +193,7 @@ fn gather(context: &mut Context, span: Span) -> Vec<Packed> {
     add("config.txt", config::document(&configuration).join("\n") + "\n");
     for (name, path) in [("pacemaker.log", paths.pacemaker_log()), ("pcsd.log", paths.pcsd_log())] {
         // Include the newest rotated file too, because the log may have just been rotated.
-        let newest: Vec<PathBuf> = exec::log::with_former(&path).take(2).collect();
+        let newest: Vec<PathBuf> = exec::log::with_rotated(&path).take(2).collect();
         let both = newest.iter().rev().flat_map(std::fs::read).collect::<Vec<_>>();
         if !both.is_empty() {
             add(name, scrubber.scrub(&within(&String::from_utf8_lossy(&both.concat()), span)));
@@ -204,7 +208,7 @@ fn gather(context: &mut Context, span: Span) -> Vec<Packed> {
         ("failures.txt", &["resource", "failcount", "--full"]),
     ];
     for (name, words) in commands {
-        add(name, scrubber.scrub(&said(words)));
+        add(name, scrubber.scrub(&pcs_output(words)));
     }
     for (name, path) in inputs {
         if let Ok(document) = masked(&path) {
@@ -248,9 +252,9 @@ fn known_secrets(
     documents: impl Iterator<Item = PathBuf>,
 ) -> Scrubber {
     let mut scrubber = Scrubber::default();
-    masking.teach(running, &mut scrubber);
+    masking.register_secrets(running, &mut scrubber);
     for document in documents.filter_map(|path| cib_source::read(&path).ok()) {
-        masking.teach(&document, &mut scrubber);
+        masking.register_secrets(&document, &mut scrubber);
     }
     let stored = Secrets::below(hosts::paths().secrets_dir());
     for (resource, parameter) in stored.all() {
@@ -285,7 +289,7 @@ fn about_host() -> String {
 }
 
 /// Runs a pcs command and returns its standard output and standard error.
-fn said(words: &[&str]) -> String {
+fn pcs_output(words: &[&str]) -> String {
     let printed = std::env::current_exe().and_then(|program| {
         std::process::Command::new(program).args(["pcs", "--hints=never"]).args(words).output()
     });

@@ -12,11 +12,11 @@ use pcs::text::quoted;
 
 use super::config::{changed_lines, write};
 use super::steps::{Steps, new_uuid, pairs};
-use crate::cluster::{each, named, start_on, wait_limit};
+use crate::cluster::{host_error, request_on_all, start_on, wait_limit};
 use crate::context::{Cli, Context, Failure, fail, print_error};
 use crate::hosts::{self, progress};
 use crate::words::Sections;
-use client::peers::{Answer, Fields, RemoteHost, Trouble, ask_all};
+use client::peers::{Fields, PcsdError, PcsdResponse, RemoteHost, send_to_all};
 
 /// The timeout of the read-only host check.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(15);
@@ -235,7 +235,14 @@ fn set_up(context: &mut Context, mut setup: Setup) -> Cli {
     if context.has("--enable") {
         progress(&format!("Enabling cluster on hosts: {}...", quoted(&names)));
         let failure = "unable to enable all nodes";
-        each(&peers, Request::ClusterEnable, &Fields::new(), limit, "Cluster enabled", failure)?;
+        request_on_all(
+            &peers,
+            Request::ClusterEnable,
+            &Fields::new(),
+            limit,
+            "Cluster enabled",
+            failure,
+        )?;
     }
     if start {
         progress(&format!("Starting cluster on hosts: {}...", quoted(&names)));
@@ -277,9 +284,9 @@ fn unresolvable(nodes: &[NewNode]) -> BTreeSet<String> {
 
 /// Checks that all hosts are reachable, have the same version and are not in a cluster yet.
 pub(crate) fn check_hosts(context: &Context, peers: &[RemoteHost]) -> Cli {
-    let mut answers: BTreeMap<String, Result<Answer, Trouble>> = BTreeMap::new();
+    let mut answers: BTreeMap<String, Result<PcsdResponse, PcsdError>> = BTreeMap::new();
     let nothing = |_: &RemoteHost| Fields::new();
-    hosts::run(ask_all(peers, Request::CheckHost, nothing, CHECK_TIMEOUT, |name, answer| {
+    hosts::run(send_to_all(peers, Request::CheckHost, nothing, CHECK_TIMEOUT, |name, answer| {
         answers.insert(name.to_owned(), answer);
     }))?;
     let mut errors: Vec<String> = Vec::new();
@@ -288,11 +295,11 @@ pub(crate) fn check_hosts(context: &Context, peers: &[RemoteHost]) -> Cli {
     for (name, answer) in answers {
         let state = answer.and_then(|answer| {
             serde_json::from_str::<HostState>(&answer.body).map_err(|_| {
-                Trouble::Refused(format!("{name}: the answer of its pcsd cannot be understood"))
+                PcsdError::Refused(format!("{name}: the answer of its pcsd cannot be understood"))
             })
         });
         match state {
-            Err(trouble) => errors.push(format!("Error: {}", named(&name, &trouble))),
+            Err(trouble) => errors.push(format!("Error: {}", host_error(&name, &trouble))),
             Ok(state) => {
                 let running: Vec<&String> = state
                     .services

@@ -8,38 +8,38 @@ use base64::engine::general_purpose::STANDARD;
 use corosync_conf::Document;
 use pcs::cluster::known_hosts::KnownHosts;
 use pcs::cluster::options::Pairs;
-use pcs::cluster::protocol::{FileKind, FileRequest, FilesAnswer, KnownHostsChange, Request};
+use pcs::cluster::protocol::{FileKind, FileRequest, FilesResponse, KnownHostsChange, Request};
 use pcs::text::quoted;
 
-use crate::cluster::{each, named};
+use crate::cluster::{host_error, request_on_all};
 use crate::context::{Cli, Context, Failure, fail, print_error};
 use crate::hosts::{self, progress};
-use client::peers::{Answer, Fields, RemoteHost, Trouble, ask_all};
+use client::peers::{Fields, PcsdError, PcsdResponse, RemoteHost, send_to_all};
 
 /// The key length, which is the same as corosync's and Pacemaker's tools use.
 const KEY_BYTES: usize = 256;
 
 /// Returns the reachable hosts. An unreachable host is an error unless `--skip-offline` is given.
 pub(crate) fn reachable(context: &Context, peers: Vec<RemoteHost>) -> Cli<Vec<RemoteHost>> {
-    present(context, peers, |_| true)
+    filter_reachable(context, peers, |_| true)
 }
 
 /// Returns `peers` without the hosts whose check fails with an error that `counts` accepts. Such a
 /// host is an error unless `--skip-offline` is given.
-pub(crate) fn present(
+pub(crate) fn filter_reachable(
     context: &Context,
     peers: Vec<RemoteHost>,
-    counts: impl Fn(&Trouble) -> bool,
+    counts: impl Fn(&PcsdError) -> bool,
 ) -> Cli<Vec<RemoteHost>> {
     let skip = context.has("--skip-offline");
     let mut absent: BTreeMap<String, String> = BTreeMap::new();
     let nothing = |_: &RemoteHost| Fields::new();
     let limit = hosts::request_timeout(context);
-    hosts::run(ask_all(&peers, Request::CheckAuth, nothing, limit, |name, answer| {
-        if let Err(trouble) = answer
-            && counts(&trouble)
+    hosts::run(send_to_all(&peers, Request::CheckAuth, nothing, limit, |name, answer| {
+        if let Err(error) = answer
+            && counts(&error)
         {
-            absent.insert(name.to_owned(), trouble.text(name));
+            absent.insert(name.to_owned(), error.text(name));
         }
     }))?;
     for text in absent.values() {
@@ -55,23 +55,23 @@ pub(crate) fn present(
 
 /// Sends a request to all hosts, with separate fields for each. Prints `good` for each success and
 /// an error for each failure.
-pub(crate) fn tell_each(
+pub(crate) fn send_to_each(
     context: &Context,
     peers: &[RemoteHost],
     request: Request,
     fields: impl Fn(&RemoteHost) -> Fields,
     good: &str,
 ) -> Cli {
-    let mut troubles = BTreeMap::new();
-    let arrived = |name: &str, answer: Result<Answer, Trouble>| match answer {
+    let mut errors = BTreeMap::new();
+    let arrived = |name: &str, answer: Result<PcsdResponse, PcsdError>| match answer {
         Ok(_) => progress(&format!("{name}: {good}")),
-        Err(trouble) => drop(troubles.insert(name.to_owned(), super::named(name, &trouble))),
+        Err(error) => drop(errors.insert(name.to_owned(), super::host_error(name, &error))),
     };
-    hosts::run(ask_all(peers, request, fields, hosts::request_timeout(context), arrived))?;
-    if troubles.is_empty() {
+    hosts::run(send_to_all(peers, request, fields, hosts::request_timeout(context), arrived))?;
+    if errors.is_empty() {
         return Ok(());
     }
-    troubles.values().for_each(|text| print_error(&format!("Error: {text}")));
+    errors.values().for_each(|text| print_error(&format!("Error: {text}")));
     print_error("Error: Errors have occurred, therefore pcs is unable to continue");
     Err(Failure::Reported)
 }
@@ -112,7 +112,7 @@ impl Steps<'_> {
     /// corosync.conf.
     pub(super) fn distribute(&self, known: &KnownHosts, document: &Document) -> Cli {
         self.destroy()?;
-        self.tell_hosts(known)?;
+        self.send_known_hosts(known)?;
         self.remove_settings()?;
         let (mut corosync, mut pacemaker) = ([0; KEY_BYTES], [0; KEY_BYTES]);
         random(&mut corosync)?;
@@ -139,26 +139,26 @@ impl Steps<'_> {
         let good = "Successfully destroyed cluster";
         let limit = self.limit.max(Duration::from_secs(180));
         let failure = "unable to destroy cluster on all hosts";
-        each(self.peers, Request::ClusterDestroy, fields, limit, good, failure)
+        request_on_all(self.peers, Request::ClusterDestroy, fields, limit, good, failure)
     }
 
     /// Sends the known hosts and their tokens to all hosts.
-    pub(crate) fn tell_hosts(&self, known: &KnownHosts) -> Cli {
+    pub(crate) fn send_known_hosts(&self, known: &KnownHosts) -> Cli {
         let change = KnownHostsChange {
             known_hosts_add: known.known_hosts.clone(),
             known_hosts_remove: Vec::new(),
         };
         let data = hosts::json(&change)?;
-        self.quietly(Request::KnownHostsChange, vec![("data_json", data)])
+        self.request_quietly(Request::KnownHostsChange, vec![("data_json", data)])
     }
 
     /// Removes the pcsd settings of an earlier cluster.
     pub(crate) fn remove_settings(&self) -> Cli {
-        self.take(FileKind::PcsdSettings)
+        self.remove_file(FileKind::PcsdSettings)
     }
 
     /// Removes a file from the hosts.
-    pub(crate) fn take(&self, kind: FileKind) -> Cli {
+    pub(crate) fn remove_file(&self, kind: FileKind) -> Cli {
         progress(&format!("Requesting remove '{}' from {}", kind.label(), self.names()));
         let request = FileRequest::of(kind);
         let requests: BTreeMap<&str, FileRequest> = [(kind.label(), request)].into();
@@ -173,18 +173,18 @@ impl Steps<'_> {
 
     /// Sends files to the hosts. If `initial_cib` is set, the hosts create a new cluster with that
     /// CIB, or with an empty CIB for an empty string.
-    pub(crate) fn put_all(&self, files: &[(FileKind, Vec<u8>)], birth: Option<&str>) -> Cli {
+    pub(crate) fn put_all(&self, files: &[(FileKind, Vec<u8>)], initial_cib: Option<&str>) -> Cli {
         let labels = quoted(files.iter().map(|(kind, _)| kind.label()));
         progress(&format!("Sending {labels} to {}", self.names()));
         let requests: BTreeMap<&str, FileRequest> = files
             .iter()
             .map(|(kind, content)| {
                 let data = STANDARD.encode(content);
-                let document = birth.unwrap_or_default().to_owned();
+                let document = initial_cib.unwrap_or_default().to_owned();
                 let request = FileRequest {
                     data,
                     rewrite_existing: true,
-                    birth: birth.is_some(),
+                    birth: initial_cib.is_some(),
                     document,
                     ..FileRequest::of(*kind)
                 };
@@ -198,29 +198,30 @@ impl Steps<'_> {
 
     fn files(&self, request: Request, fields: Fields, kinds: &[FileKind], good: &str) -> Cli {
         let mut errors: Vec<String> = Vec::new();
-        let asked = ask_all(
+        let asked = send_to_all(
             self.peers,
             request,
             |_| fields.clone(),
             self.limit,
             |name, answer| {
-                let files =
-                    match answer.map(|answer| serde_json::from_str::<FilesAnswer>(&answer.body)) {
-                        Ok(Ok(answer)) => answer.files,
-                        Ok(Err(error)) => {
-                            errors.push(format!(
-                                "{name}: the answer of its pcsd cannot be read: {error}"
-                            ));
-                            return;
-                        }
-                        Err(trouble) => {
-                            errors.push(named(name, &trouble));
-                            return;
-                        }
-                    };
+                let files = match answer
+                    .map(|answer| serde_json::from_str::<FilesResponse>(&answer.body))
+                {
+                    Ok(Ok(answer)) => answer.files,
+                    Ok(Err(error)) => {
+                        errors.push(format!(
+                            "{name}: the answer of its pcsd cannot be read: {error}"
+                        ));
+                        return;
+                    }
+                    Err(trouble) => {
+                        errors.push(host_error(name, &trouble));
+                        return;
+                    }
+                };
                 for label in kinds.iter().map(|kind| kind.label()) {
                     match files.get(label) {
-                        Some(outcome) if outcome.code.is_good() => {
+                        Some(outcome) if outcome.code.is_success() => {
                             progress(&format!("{name}: {good} of the file '{label}'"));
                         }
                         Some(outcome) => errors.push(format!(
@@ -239,16 +240,16 @@ impl Steps<'_> {
     }
 
     /// Sends a request to all hosts and prints only errors.
-    pub(crate) fn quietly(&self, request: Request, fields: Fields) -> Cli {
+    pub(crate) fn request_quietly(&self, request: Request, fields: Fields) -> Cli {
         let mut errors = Vec::new();
-        let asked = ask_all(
+        let asked = send_to_all(
             self.peers,
             request,
             |_| fields.clone(),
             self.limit,
             |name, answer| {
-                if let Err(trouble) = answer {
-                    errors.push(named(name, &trouble));
+                if let Err(error) = answer {
+                    errors.push(host_error(name, &error));
                 }
             },
         );

@@ -19,12 +19,12 @@ fn usage<T>() -> Cli<T> {
 
 /// A uidgid entry: a user, a group or both.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-struct Admitted {
+struct UidGid {
     uid: String,
     gid: String,
 }
 
-impl Admitted {
+impl UidGid {
     /// Parses `[uid=…] [gid=…]`.
     fn parse(words: &[String]) -> Cli<Self> {
         let mut admitted = Self::default();
@@ -54,7 +54,7 @@ impl Admitted {
 
     fn read(path: &Path) -> Option<Self> {
         let text = fs::read_to_string(path).ok()?;
-        let (uid, gid) = corosync_conf::admitted(&text);
+        let (uid, gid) = corosync_conf::parse_uidgid(&text);
         Some(Self { uid, gid }).filter(|admitted| *admitted != Self::default())
     }
 
@@ -67,10 +67,10 @@ fn directory() -> PathBuf {
     hosts::paths().uidgid_dir()
 }
 
-fn all() -> Vec<(PathBuf, Admitted)> {
+fn all() -> Vec<(PathBuf, UidGid)> {
     let entries = fs::read_dir(directory()).into_iter().flatten().flatten();
-    let mut all: Vec<(PathBuf, Admitted)> =
-        entries.filter_map(|entry| Some((entry.path(), Admitted::read(&entry.path())?))).collect();
+    let mut all: Vec<(PathBuf, UidGid)> =
+        entries.filter_map(|entry| Some((entry.path(), UidGid::read(&entry.path())?))).collect();
     all.sort_by(|a, b| a.0.cmp(&b.0));
     all
 }
@@ -91,7 +91,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
 fn list(context: &mut Context) -> Cli {
     context.supports(&["--output-format"])?;
     let format = context.output_format(&["json", "text"])?;
-    let all: Vec<Admitted> = all().into_iter().map(|(_, admitted)| admitted).collect();
+    let all: Vec<UidGid> = all().into_iter().map(|(_, admitted)| admitted).collect();
     if format == "json" {
         context.print(&json::pretty(&serde_json::json!({ "uidgids": all })));
         return Ok(());
@@ -99,7 +99,7 @@ fn list(context: &mut Context) -> Cli {
     if all.is_empty() {
         context.print("No uidgids configured");
     }
-    for Admitted { uid, gid } in all {
+    for UidGid { uid, gid } in all {
         context.print(&format!("UID/GID: uid={uid} gid={gid}"));
     }
     Ok(())
@@ -107,8 +107,8 @@ fn list(context: &mut Context) -> Cli {
 
 fn add(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&[])?;
-    let new = Admitted::parse(words)?;
-    let Admitted { uid, gid } = &new;
+    let new = UidGid::parse(words)?;
+    let UidGid { uid, gid } = &new;
     if all().iter().any(|(_, admitted)| *admitted == new) {
         return fail(format!("uidgid file with uid={uid} and gid={gid} already exists"));
     }
@@ -122,14 +122,14 @@ fn add(context: &mut Context, words: &[String]) -> Cli {
 
 fn remove(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&[])?;
-    let wanted = Admitted::parse(words)?;
+    let wanted = UidGid::parse(words)?;
     let found: Vec<PathBuf> = all()
         .into_iter()
         .filter(|(_, admitted)| *admitted == wanted)
         .map(|(path, _)| path)
         .collect();
     if found.is_empty() {
-        let Admitted { uid, gid } = wanted;
+        let UidGid { uid, gid } = wanted;
         return fail(format!("no uidgid files with uid={uid} and gid={gid} found"));
     }
     for path in found {

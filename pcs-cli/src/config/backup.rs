@@ -9,13 +9,13 @@ use std::time::SystemTime;
 use crate::context::{Cli, Context, Failure, fail};
 use crate::hosts;
 use client::replace::replace_with_mode;
-use client::tarball::{self, Packed};
+use client::tarball::{self, ArchiveEntry};
 
 /// The version of the archive format.
-pub(crate) const FORM: &str = "1";
+pub(crate) const FORMAT_VERSION: &str = "1";
 
 /// The files to back up, as pairs of the name in the archive and the path on the host.
-pub(crate) const PLACES: [(&str, &str); 4] = [
+pub(crate) const BACKUP_FILES: [(&str, &str); 4] = [
     ("corosync_authkey", "/etc/corosync/authkey"),
     ("pacemaker_authkey", "/etc/pacemaker/authkey"),
     ("corosync.conf", "/etc/corosync/corosync.conf"),
@@ -23,7 +23,7 @@ pub(crate) const PLACES: [(&str, &str); 4] = [
 ];
 
 /// The uidgid directory, as a pair of the name in the archive and the path on the host.
-pub(crate) const USERS: (&str, &str) = ("uidgid.d", "/etc/corosync/uidgid.d");
+pub(crate) const UIDGID_DIR: (&str, &str) = ("uidgid.d", "/etc/corosync/uidgid.d");
 
 /// Runs `pcs config backup [FILE]`.
 pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
@@ -55,9 +55,9 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
 }
 
 fn packed(context: &mut Context) -> Cli<Vec<u8>> {
-    let mut files = vec![Packed::public("version.txt", FORM)];
-    files.push(Packed::public("cib.xml", document(context)?));
-    for (name, place) in PLACES {
+    let mut files = vec![ArchiveEntry::public("version.txt", FORMAT_VERSION)];
+    files.push(ArchiveEntry::public("cib.xml", document(context)?));
+    for (name, place) in BACKUP_FILES {
         files.extend(file(name, &hosts::paths().at(place))?);
     }
     if !files.iter().any(|file| file.name == "corosync.conf") {
@@ -66,7 +66,7 @@ fn packed(context: &mut Context) -> Cli<Vec<u8>> {
              cluster",
         );
     }
-    let (name, place) = USERS;
+    let (name, place) = UIDGID_DIR;
     let mut users: Vec<_> =
         fs::read_dir(hosts::paths().at(place)).into_iter().flatten().flatten().collect();
     users.sort_by_key(fs::DirEntry::file_name);
@@ -93,12 +93,12 @@ fn document(context: &mut Context) -> Cli<String> {
     })
 }
 
-fn file(name: &str, path: &Path) -> Cli<Option<Packed>> {
+fn file(name: &str, path: &Path) -> Cli<Option<ArchiveEntry>> {
     let read = fs::read(path).and_then(|content| Ok((content, fs::metadata(path)?)));
     match read {
         Ok((content, metadata)) => {
             let mode = metadata.permissions().mode() & 0o777;
-            Ok(Some(Packed { name: name.to_owned(), mode, content }))
+            Ok(Some(ArchiveEntry { name: name.to_owned(), mode, content }))
         }
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
         Err(error) => {

@@ -18,7 +18,7 @@ use client::{agent_files, cib_source};
 
 /// The number of newest checkpoints listed with their author and changes. It is limited because
 /// each must be parsed.
-const TOLD_MAX: usize = 30;
+const DETAILED_MAX: usize = 30;
 
 /// The number of context lines in a diff on a terminal.
 const LINES_AROUND: usize = 3;
@@ -109,13 +109,13 @@ fn list(context: &mut Context) -> Cli {
     if let Ok(time) = std::fs::metadata(&live).and_then(|about| about.modified()) {
         all.push((time, "live configuration".to_owned(), live));
     }
-    let untold = all.len().saturating_sub(TOLD_MAX);
+    let without_details = all.len().saturating_sub(DETAILED_MAX);
     let running = running_document(context);
     let masking = agent_files::masking(&running);
     let mut before = None;
     for (at, (time, name, path)) in all.into_iter().enumerate() {
         context.print(&format!("{name}: date {}", date(time)));
-        if at < untold {
+        if at < without_details {
             continue;
         }
         let document = cib_source::read(&path).ok();
@@ -145,7 +145,7 @@ fn masked<const N: usize>(context: &mut Context, documents: [&Element; N]) -> [E
     }
     let running = running_document(context);
     let (masking, mut scrubber) = (agent_files::masking(&running), Scrubber::default());
-    documents.iter().for_each(|document| masking.teach(document, &mut scrubber));
+    documents.iter().for_each(|document| masking.register_secrets(document, &mut scrubber));
     documents.map(|document| masking.document(document, &scrubber))
 }
 

@@ -47,7 +47,7 @@ fn show(context: &mut Context, words: &[String]) -> Cli {
         return export::commands(context);
     }
     let cib = context.configuration()?;
-    let conf = hosts::conf_beside_document(context)?;
+    let conf = hosts::conf_for_cib(context)?;
     let has_conf = conf.is_some();
     let name = match conf {
         Some(conf) => conf.totem.cluster_name.unwrap_or_default(),

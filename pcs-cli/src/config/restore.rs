@@ -6,11 +6,11 @@ use std::io::Read as _;
 use pcs::cluster::protocol::{FileKind, JoinState, Request};
 use pcs::text::quoted;
 
-use super::backup::{FORM, USERS};
+use super::backup::{FORMAT_VERSION, UIDGID_DIR};
 use crate::cluster::steps::Steps;
 use crate::context::{Cli, Context, Failure, fail, print_error};
 use crate::hosts::{self, progress};
-use client::peers::{Fields, RemoteHost, ask_all};
+use client::peers::{Fields, RemoteHost, send_to_all};
 use client::tarball::{self, Files};
 
 /// Runs `pcs config restore [--local] [FILE]`.
@@ -36,7 +36,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
         context.warn(&format!(
             "the users in '{}' of the backup are not restored, add them with 'pcs cluster uidgid \
              add'",
-            USERS.0
+            UIDGID_DIR.0
         ));
     }
     let mut names = backup.nodes()?;
@@ -44,7 +44,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
         names = vec![this_host(&names)?];
     }
     let peers = hosts::peers(&hosts::known_hosts()?, &names)?;
-    stopped(context, &peers)?;
+    require_stopped(context, &peers)?;
     let limit = hosts::request_timeout(context);
     let steps = Steps { peers: &peers, limit };
     steps.destroy_to_restore()?;
@@ -77,9 +77,9 @@ impl Backup {
             }
         };
         let version = text(&mut files, "version.txt")?;
-        if version.trim() != FORM {
+        if version.trim() != FORMAT_VERSION {
             return broken(format!(
-                "the backup has form '{}', only {FORM} is known",
+                "the backup has form '{}', only {FORMAT_VERSION} is known",
                 version.trim()
             ));
         }
@@ -110,7 +110,7 @@ impl Backup {
         if !keys.iter().any(|(kind, _)| *kind == FileKind::CorosyncAuthkey) {
             return broken("there is no 'corosync_authkey' in the backup".to_owned());
         }
-        let directory = format!("{}/", USERS.0);
+        let directory = format!("{}/", UIDGID_DIR.0);
         let users = files.into_keys().filter(|name| name.starts_with(&directory)).collect();
         Ok(Self { keys, conf, document, users })
     }
@@ -145,21 +145,25 @@ fn this_host(names: &[String]) -> Cli<String> {
 }
 
 /// Fails unless all `peers` are reachable and the cluster is stopped on them.
-fn stopped(context: &Context, peers: &[RemoteHost]) -> Cli {
+fn require_stopped(context: &Context, peers: &[RemoteHost]) -> Cli {
     let (mut running, mut absent) = (Vec::new(), Vec::new());
     let nothing = |_: &RemoteHost| Fields::new();
     let limit = hosts::request_timeout(context);
-    hosts::run(ask_all(peers, Request::PacemakerNodeStatus, nothing, limit, |name, answer| {
-        match answer {
+    hosts::run(send_to_all(
+        peers,
+        Request::PacemakerNodeStatus,
+        nothing,
+        limit,
+        |name, answer| match answer {
             Ok(answer) => {
                 let state: Option<JoinState> = serde_json::from_str(&answer.body).ok();
                 if state.is_some_and(|state| state.online || state.pending) {
                     running.push(name.to_owned());
                 }
             }
-            Err(trouble) => absent.push(crate::cluster::named(name, &trouble)),
-        }
-    }))?;
+            Err(error) => absent.push(crate::cluster::host_error(name, &error)),
+        },
+    ))?;
     absent.sort();
     for text in &absent {
         print_error(&format!("Error: {text}"));

@@ -4,11 +4,11 @@ pub(crate) mod commands;
 pub(crate) mod text;
 
 use pcs::constraint::location::{self, RuleOptions, Subject};
-use pcs::constraint::set::SetWords;
+use pcs::constraint::set::SetArguments;
 use pcs::constraint::view::Constraints;
 use pcs::constraint::{self, colocation, order, ticket};
 
-use self::text::Part;
+use self::text::ConstraintKind;
 use crate::context::{Cli, Context, Failure, fail, print_error};
 use crate::words::{self, Pairs};
 
@@ -29,11 +29,13 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
             if rest.is_empty() {
                 return Err(USAGE);
             }
-            words::only_once(rest)?;
+            words::reject_duplicates(rest)?;
             context.change(|env| constraint::delete(env, rest))
         }
-        "config" => config(context, rest, Part::All),
-        "show" | "list" => shown_formerly(context, command, "constraint", rest, Part::All),
+        "config" => config(context, rest, ConstraintKind::All),
+        "show" | "list" => {
+            run_deprecated_show(context, command, "constraint", rest, ConstraintKind::All)
+        }
         "ref" => references(context, rest),
         "rule" => fail("This command has been removed. See 'man pcs' -> Changes in pcs-0.12."),
         _ => Err(USAGE),
@@ -41,12 +43,12 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
 }
 
 /// Runs `config` for the deprecated spellings `show` and `list`, with a warning.
-fn shown_formerly(
+fn run_deprecated_show(
     context: &mut Context,
     word: &str,
     area: &str,
     rest: &[String],
-    part: Part,
+    part: ConstraintKind,
 ) -> Cli {
     context.deprecated(&format!(
         "'pcs {area} {word}' is now 'pcs {area} config'; the old spelling still works"
@@ -54,9 +56,9 @@ fn shown_formerly(
     config(context, rest, part)
 }
 
-fn config(context: &mut Context, words: &[String], part: Part) -> Cli {
+fn config(context: &mut Context, words: &[String], part: ConstraintKind) -> Cli {
     // `--all` shows expired constraints, so only location constraints accept it.
-    let with_rules = matches!(part, Part::All | Part::Location);
+    let with_rules = matches!(part, ConstraintKind::All | ConstraintKind::Location);
     let supported = ["-f", "--full", "--output-format", "--all"];
     context.supports(&supported[..if with_rules { 4 } else { 3 }])?;
     if !words.is_empty() {
@@ -85,9 +87,9 @@ fn config(context: &mut Context, words: &[String], part: Part) -> Cli {
 /// Reads the constraints. Expired ones are omitted unless `--all` is given.
 fn constraints_in_effect(context: &mut Context) -> Cli<Constraints> {
     let mut all = Constraints::of(&context.configuration()?);
-    all.evaluate(::status::clock::here());
+    all.evaluate(::status::clock::local_now());
     if !context.has("--all") {
-        all.without_expired();
+        all.remove_expired();
     }
     Ok(all)
 }
@@ -131,7 +133,7 @@ fn subject(text: &str) -> Cli<Subject> {
 
 fn run_location(context: &mut Context, words: &[String]) -> Cli {
     match words {
-        [] => config(context, &[], Part::Location),
+        [] => config(context, &[], ConstraintKind::Location),
         [command, rest @ ..] if command == "config" => location_config(context, rest),
         [command, rest @ ..] if command == "show" || command == "list" => {
             context.deprecated(&format!(
@@ -226,7 +228,7 @@ fn location_rule(context: &mut Context, id: &str, words: &[String]) -> Cli {
 
 fn location_config(context: &mut Context, words: &[String]) -> Cli {
     let Some((group, filter)) = words.split_first() else {
-        return config(context, &[], Part::Location);
+        return config(context, &[], ConstraintKind::Location);
     };
     context.supports(&["-f", "--all", "--full", "--output-format"])?;
     if group != "nodes" && group != "resources" {
@@ -256,7 +258,7 @@ fn location_config(context: &mut Context, words: &[String]) -> Cli {
 }
 
 /// Parses `[ACTION|ROLE] RESOURCE`. Returns `None` unless there are one or two words.
-fn two_words(words: &[String]) -> Option<(Option<String>, &str)> {
+fn qualified_resource(words: &[String]) -> Option<(Option<String>, &str)> {
     match words {
         [id] => Some((None, id)),
         [first, id] => Some((Some(first.clone()), id)),
@@ -266,14 +268,14 @@ fn two_words(words: &[String]) -> Option<(Option<String>, &str)> {
 
 fn run_order(context: &mut Context, words: &[String]) -> Cli {
     match words {
-        [] => config(context, &[], Part::Order),
-        [command, rest @ ..] if command == "config" => config(context, rest, Part::Order),
+        [] => config(context, &[], ConstraintKind::Order),
+        [command, rest @ ..] if command == "config" => config(context, rest, ConstraintKind::Order),
         [command, rest @ ..] if command == "show" || command == "list" => {
-            shown_formerly(context, command, "constraint order", rest, Part::Order)
+            run_deprecated_show(context, command, "constraint order", rest, ConstraintKind::Order)
         }
         [command, rest @ ..] if command == "set" => {
             context.supports(&["--force", "-f"])?;
-            let (sets, options) = set_words(rest)?;
+            let (sets, options) = parse_sets(rest)?;
             let force = context.force();
             context.change(|env| order::add_sets(env, &sets, &options, force))
         }
@@ -307,7 +309,7 @@ fn order_add(context: &mut Context, words: &[String]) -> Cli {
     only_once(words, "then", "order")?;
     let then = words.iter().position(|word| word == "then").ok_or(USAGE)?;
     let behind = &words[then + 1..];
-    let (first_action, first) = two_words(&words[..then]).ok_or(USAGE)?;
+    let (first_action, first) = qualified_resource(&words[..then]).ok_or(USAGE)?;
     if first_action.as_ref().is_some_and(|action| !ACTIONS.contains(&action.as_str())) {
         return Err(USAGE);
     }
@@ -333,15 +335,21 @@ fn order_add(context: &mut Context, words: &[String]) -> Cli {
 
 fn run_colocation(context: &mut Context, words: &[String]) -> Cli {
     match words {
-        [] => config(context, &[], Part::Colocation),
-        [command, rest @ ..] if command == "config" => config(context, rest, Part::Colocation),
-        [command, rest @ ..] if command == "show" || command == "list" => {
-            shown_formerly(context, command, "constraint colocation", rest, Part::Colocation)
+        [] => config(context, &[], ConstraintKind::Colocation),
+        [command, rest @ ..] if command == "config" => {
+            config(context, rest, ConstraintKind::Colocation)
         }
+        [command, rest @ ..] if command == "show" || command == "list" => run_deprecated_show(
+            context,
+            command,
+            "constraint colocation",
+            rest,
+            ConstraintKind::Colocation,
+        ),
         [command, rest @ ..] if command == "add" => colocation_add(context, rest),
         [command, rest @ ..] if command == "set" => {
             context.supports(&["--force", "-f"])?;
-            let (sets, options) = set_words(rest)?;
+            let (sets, options) = parse_sets(rest)?;
             let force = context.force();
             context.change(|env| colocation::add_sets(env, &sets, &options, force))
         }
@@ -370,7 +378,7 @@ fn colocation_add(context: &mut Context, words: &[String]) -> Cli {
     let with = words.iter().position(|word| word == "with").ok_or(USAGE)?;
     let behind = &words[with + 1..];
     let is_score = |word: &String| word.contains('=') || pcs::options::is_score(word);
-    let (who_role, who) = two_words(&words[..with]).ok_or(USAGE)?;
+    let (who_role, who) = qualified_resource(&words[..with]).ok_or(USAGE)?;
     // Two leading words are a role and a resource, unless the second is a score or an option.
     let (with_role, other, mut rest) = match behind {
         [role, other, rest @ ..] if !is_score(other) => (Some(role.clone()), other, rest),
@@ -396,7 +404,7 @@ fn colocation_add(context: &mut Context, words: &[String]) -> Cli {
 }
 
 /// Reads `A B [options] set C … [setoptions …]`.
-fn set_words(words: &[String]) -> Cli<(Vec<SetWords>, Pairs)> {
+fn parse_sets(words: &[String]) -> Cli<(Vec<SetArguments>, Pairs)> {
     let end = words.iter().position(|word| word == "setoptions").unwrap_or(words.len());
     let options = words.get(end + 1..).unwrap_or_default();
     if options.iter().any(|word| word == "setoptions") {
@@ -409,7 +417,7 @@ fn set_words(words: &[String]) -> Cli<(Vec<SetWords>, Pairs)> {
         if names == 0 {
             return Err(USAGE);
         }
-        sets.push(SetWords {
+        sets.push(SetArguments {
             resources: part[..names].to_vec(),
             options: words::modern_pairs(&part[names..])?,
         });
@@ -426,16 +434,18 @@ fn warn_of_tickets(context: &mut Context) {
 
 fn run_ticket(context: &mut Context, words: &[String]) -> Cli {
     match words {
-        [] => config(context, &[], Part::Ticket),
-        [command, rest @ ..] if command == "config" => config(context, rest, Part::Ticket),
+        [] => config(context, &[], ConstraintKind::Ticket),
+        [command, rest @ ..] if command == "config" => {
+            config(context, rest, ConstraintKind::Ticket)
+        }
         [command, rest @ ..] if command == "show" || command == "list" => {
-            shown_formerly(context, command, "constraint ticket", rest, Part::Ticket)
+            run_deprecated_show(context, command, "constraint ticket", rest, ConstraintKind::Ticket)
         }
         [command, rest @ ..] if command == "add" => {
             context.supports(&["--force", "-f"])?;
             let [ticket, rest @ ..] = rest else { return fail("Ticket not specified") };
             let end = rest.iter().position(|word| word.contains('=')).unwrap_or(rest.len());
-            let Some((typed_role, resource)) = two_words(&rest[..end]) else {
+            let Some((typed_role, resource)) = qualified_resource(&rest[..end]) else {
                 let typed = rest[..end].join(" ");
                 return fail(format!("invalid resource specification: '{typed}'"));
             };
@@ -451,7 +461,7 @@ fn run_ticket(context: &mut Context, words: &[String]) -> Cli {
         }
         [command, rest @ ..] if command == "set" => {
             context.supports(&["--force", "-f"])?;
-            let (sets, options) = set_words(rest)?;
+            let (sets, options) = parse_sets(rest)?;
             let force = context.force();
             context.change(|env| ticket::add_sets(env, &sets, &options, force))?;
             warn_of_tickets(context);

@@ -7,7 +7,7 @@ use crate::resource::text::indent;
 
 /// The kind of constraints to show.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Part {
+pub(crate) enum ConstraintKind {
     All,
     Location,
     Colocation,
@@ -16,21 +16,21 @@ pub(crate) enum Part {
 }
 
 /// Keeps the constraints of one kind.
-pub(crate) fn only(mut all: Constraints, part: Part) -> Constraints {
-    let keep = |of: Part| part == Part::All || part == of;
-    if !keep(Part::Location) {
+pub(crate) fn only(mut all: Constraints, part: ConstraintKind) -> Constraints {
+    let keep = |of: ConstraintKind| part == ConstraintKind::All || part == of;
+    if !keep(ConstraintKind::Location) {
         all.location.clear();
         all.location_set.clear();
     }
-    if !keep(Part::Colocation) {
+    if !keep(ConstraintKind::Colocation) {
         all.colocation.clear();
         all.colocation_set.clear();
     }
-    if !keep(Part::Order) {
+    if !keep(ConstraintKind::Order) {
         all.order.clear();
         all.order_set.clear();
     }
-    if !keep(Part::Ticket) {
+    if !keep(ConstraintKind::Ticket) {
         all.ticket.clear();
         all.ticket_set.clear();
     }
@@ -98,7 +98,7 @@ fn with_id(text: String, id: &str, ids: bool) -> String {
 
 /// Shows location constraints grouped by resource.
 pub(crate) fn by_resource(all: &Constraints, filter: &[Subject], ids: bool) -> Vec<String> {
-    let is_meant = |c: &Location| {
+    let is_selected = |c: &Location| {
         filter.is_empty()
             || filter.iter().any(|subject| match subject {
                 Subject::Resource(id) => c.resource_id.as_ref() == Some(id),
@@ -111,7 +111,7 @@ pub(crate) fn by_resource(all: &Constraints, filter: &[Subject], ids: bool) -> V
     };
     let mut groups: Vec<(String, Vec<&Location>)> = Vec::new();
     let (resources, patterns): (Vec<&Location>, Vec<&Location>) =
-        all.location.iter().filter(|c| is_meant(c)).partition(|c| c.resource_id.is_some());
+        all.location.iter().filter(|c| is_selected(c)).partition(|c| c.resource_id.is_some());
     for c in resources.into_iter().chain(patterns) {
         let heading = heading(c);
         match groups.iter_mut().find(|(known, _)| *known == heading) {
@@ -125,10 +125,10 @@ pub(crate) fn by_resource(all: &Constraints, filter: &[Subject], ids: bool) -> V
         for (title, avoids) in [("Prefers:", false), ("Avoids:", true)] {
             let of_kind: Vec<String> = members
                 .iter()
-                .filter(|c| c.attributes.node.is_some() && c.verdict().0 == avoids)
+                .filter(|c| c.attributes.node.is_some() && c.sign_and_score().0 == avoids)
                 .map(|c| {
                     let node = c.attributes.node.as_deref().unwrap_or_default();
-                    let text = format!("node '{node}' with score {}", c.verdict().1);
+                    let text = format!("node '{node}' with score {}", c.sign_and_score().1);
                     format!("    {}", with_id(text, &c.attributes.constraint_id, ids))
                 })
                 .collect();
@@ -164,10 +164,12 @@ pub(crate) fn by_node(all: &Constraints, filter: &[String], ids: bool) -> Vec<St
             let of_kind: Vec<String> = all
                 .location
                 .iter()
-                .filter(|c| c.attributes.node.as_ref() == Some(node) && c.verdict().0 == avoids)
+                .filter(|c| {
+                    c.attributes.node.as_ref() == Some(node) && c.sign_and_score().0 == avoids
+                })
                 .map(|c| {
                     let subject = Location { role: None, ..c.clone() }.subject();
-                    let text = format!("{subject} with score {}", c.verdict().1);
+                    let text = format!("{subject} with score {}", c.sign_and_score().1);
                     format!("    {}", with_id(text, &c.attributes.constraint_id, ids))
                 })
                 .collect();

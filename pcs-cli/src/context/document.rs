@@ -37,7 +37,7 @@ impl Context {
             Failed::Reported => {
                 print_error("Error: Errors have occurred, therefore pcs is unable to continue");
             }
-            Failed::Said => {}
+            Failed::ReportedWithoutSummary => {}
             Failed::Because(report) => {
                 print_error(&report.text());
                 self.hint(&report.message);

@@ -12,7 +12,8 @@ use crate::words::Pairs;
 /// Returns an error if a virtual address is already in use. With `--force`, only warns.
 pub(super) fn check(context: &mut Context, id: &str, settings: &Settings) -> Cli {
     let cib = context.configuration()?;
-    let Some(why) = settings.virtuals.iter().find_map(|v| objection(&cib, id, settings, v)) else {
+    let Some(why) = settings.virtuals.iter().find_map(|v| find_conflict(&cib, id, settings, v))
+    else {
         return Ok(());
     };
     if context.force() {
@@ -22,7 +23,7 @@ pub(super) fn check(context: &mut Context, id: &str, settings: &Settings) -> Cli
     fail(format!("{why}; use --force to override"))
 }
 
-fn objection(
+fn find_conflict(
     cib: &Element,
     id: &str,
     settings: &Settings,
@@ -47,7 +48,7 @@ fn objection(
         Settings::parse(&other.parameters).is_ok_and(|other| {
             other.virtuals.contains(address)
                 && match address {
-                    VirtualAddress::Mark(_) => has_same_kind(&other, settings),
+                    VirtualAddress::Mark(_) => share_ip_version(&other, settings),
                     VirtualAddress::Socket(_) => other.protocol == settings.protocol,
                 }
         })
@@ -58,7 +59,7 @@ fn objection(
 
 /// Returns `true` if two directors have real servers of the same IP version. The kernel keeps
 /// separate firewall marks for IPv4 and IPv6.
-fn has_same_kind(one: &Settings, other: &Settings) -> bool {
+fn share_ip_version(one: &Settings, other: &Settings) -> bool {
     let has = |settings: &Settings, is_ipv4: bool| {
         settings.servers.iter().any(|server| server.ip.is_ipv4() == is_ipv4)
     };

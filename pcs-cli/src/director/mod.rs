@@ -7,7 +7,7 @@ mod status;
 use std::collections::BTreeMap;
 
 use director::core::{NAMES, Settings, VirtualAddress, escape, split};
-use director::service::{self, Refusal};
+use director::service::{self, DirectorError};
 use pcs::director::{self as library, Director, Request};
 
 use crate::context::{Cli, Context, Failure, fail};
@@ -22,7 +22,7 @@ const COMMANDS: [&str; 8] =
     ["status", "create", "server", "drain", "enable", "config", "delete", "remove"];
 
 /// The options that are passed to the IP address resource instead of the director.
-const OF_THE_ADDRESS: [&str; 2] = ["nic", "cidr_netmask"];
+const ADDRESS_OPTIONS: [&str; 2] = ["nic", "cidr_netmask"];
 
 /// Runs `pcs director …`.
 pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
@@ -44,7 +44,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
             context.stop_before_delete(&parts)?;
             context.change(|env| library::remove(env, &parts, force))
         }
-        _ => unknown("director", command, &COMMANDS),
+        _ => unknown_command("director", command, &COMMANDS),
     }
 }
 
@@ -53,7 +53,7 @@ fn usage(command: &'static str) -> Failure {
 }
 
 /// Returns an error for an unknown subcommand that lists the valid ones.
-fn unknown(area: &str, word: &str, commands: &[&str]) -> Cli {
+fn unknown_command(area: &str, word: &str, commands: &[&str]) -> Cli {
     let near = model::nearest(word, commands.iter().copied());
     let near = near.map(|near| format!("; did you mean '{near}'?")).unwrap_or_default();
     fail(format!("'pcs {area}' has no command '{word}', but: {}{near}", commands.join(", ")))
@@ -81,7 +81,7 @@ fn create(context: &mut Context, words: &[String]) -> Cli {
     let mut parameters: BTreeMap<String, String> = BTreeMap::new();
     for word in words {
         let (name, value) = word.split_once('=').unwrap_or(("virtual", word.as_str()));
-        if OF_THE_ADDRESS.contains(&name) {
+        if ADDRESS_OPTIONS.contains(&name) {
             request.address_parameters.push((name.to_owned(), value.to_owned()));
         } else if !NAMES.contains(&name) || (name == "virtual" && word.contains('=')) {
             let known = NAMES[1..].join(", ");
@@ -114,16 +114,16 @@ fn create(context: &mut Context, words: &[String]) -> Cli {
     context.wait_until_done(wait)
 }
 
-fn read(checked: Result<Settings, Refusal>) -> Cli<Settings> {
+fn read(checked: Result<Settings, DirectorError>) -> Cli<Settings> {
     checked.or_else(|refusal| match refusal {
-        Refusal::Parameters(why) | Refusal::Failure(why) => fail(why),
+        DirectorError::Parameters(why) | DirectorError::Failure(why) => fail(why),
     })
 }
 
 fn config(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["-f", "--output-format"])?;
     let format = context.output_format(&["cmd", "json", "text"])?;
-    let directors = chosen(context, words)?;
+    let directors = select_directors(context, words)?;
     if format == "json" {
         context.print(&json::pretty(&serde_json::json!({ "directors": directors })));
         return Ok(());
@@ -149,7 +149,7 @@ fn config(context: &mut Context, words: &[String]) -> Cli {
 }
 
 /// Returns the directors named in `words`, or all directors if `words` is empty.
-fn chosen(context: &mut Context, words: &[String]) -> Cli<Vec<Director>> {
+fn select_directors(context: &mut Context, words: &[String]) -> Cli<Vec<Director>> {
     let cib = context.configuration()?;
     match words {
         [] => Ok(library::directors(&cib)),

@@ -6,7 +6,7 @@ use director::core::{Server, Settings, escape, split};
 use director::service;
 use pcs::director::{self as library, Director};
 
-use super::{conflicts, find, read, unknown, usage};
+use super::{conflicts, find, read, unknown_command, usage};
 use crate::context::{Cli, Context, fail};
 
 /// Runs `pcs director server add|remove DIRECTOR SERVER…`.
@@ -15,7 +15,7 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
     match command.as_str() {
         "add" => add(context, rest),
         "delete" | "remove" => remove(context, rest),
-        _ => unknown("director server", command, &["add", "delete", "remove"]),
+        _ => unknown_command("director server", command, &["add", "delete", "remove"]),
     }
 }
 
@@ -48,7 +48,7 @@ fn remove(context: &mut Context, words: &[String]) -> Cli {
     }
     let mut director = find(&context.configuration()?, id)?;
     let settings = read(service::settings(&director.parameters))?;
-    let names = gone.iter().map(|server| named(&director, &settings, server));
+    let names = gone.iter().map(|server| resolve_server(&director, &settings, server));
     let names: Vec<String> = names.collect::<Cli<_>>()?;
     let texts = split(director.parameters.get("server").map_or("", String::as_str));
     let all = settings.servers.iter().zip(texts);
@@ -76,7 +76,7 @@ pub(super) fn drain(context: &mut Context, words: &[String], is_drained: bool) -
     };
     let mut director = find(&context.configuration()?, id)?;
     let settings = read(service::settings(&director.parameters))?;
-    let name = named(&director, &settings, server)?;
+    let name = resolve_server(&director, &settings, server)?;
     let names: Vec<String> = settings.servers.iter().map(Server::name).collect();
     let mut drained = drained(&director);
     drained.retain(|known| names.contains(known) && *known != name);
@@ -89,7 +89,7 @@ pub(super) fn drain(context: &mut Context, words: &[String], is_drained: bool) -
 }
 
 /// Resolves `server` to a server name. An IP address is accepted if only one server has it.
-fn named(director: &Director, settings: &Settings, server: &str) -> Cli<String> {
+fn resolve_server(director: &Director, settings: &Settings, server: &str) -> Cli<String> {
     let names: Vec<String> = settings.servers.iter().map(Server::name).collect();
     if names.iter().any(|name| name == server) {
         return Ok(server.to_owned());

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use cib::Element;
 use director::core::{Check, Rates, Settings};
-use director::service::{self, Asked, Server, State};
+use director::service::{self, RequestOutcome, Server, State};
 use pcs::director::Director;
 use serde::Serialize;
 
@@ -20,7 +20,7 @@ const FIRST_CHECK_SLACK_MS: i128 = 10_000;
 
 /// The current status of a director.
 #[derive(Debug, Serialize)]
-struct Now {
+struct DirectorStatus {
     id: String,
     #[serde(rename = "virtual")]
     virtuals: Vec<String>,
@@ -52,10 +52,10 @@ struct Row {
 pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["-f", "--output-format"])?;
     let format = context.output_format(&["json", "text"])?;
-    let directors = super::chosen(context, words)?;
+    let directors = super::select_directors(context, words)?;
     let mut all = Vec::new();
     for director in &directors {
-        all.push(now(context, director)?);
+        all.push(director_status(context, director)?);
     }
     if format == "json" {
         context.print(&json::pretty(&serde_json::json!({ "directors": all })));
@@ -70,7 +70,7 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
     if is_broken { Err(Failure::Exit(1)) } else { Ok(()) }
 }
 
-fn now(context: &mut Context, director: &Director) -> Cli<Now> {
+fn director_status(context: &mut Context, director: &Director) -> Cli<DirectorStatus> {
     let cib = context.cib()?;
     let id = &director.id;
     let node = status::facts::active_nodes(&cib, id).into_iter().next();
@@ -79,17 +79,24 @@ fn now(context: &mut Context, director: &Director) -> Cli<Now> {
         Err(why) => {
             let virtuals = director.parameters.get("virtual").cloned().into_iter().collect();
             let (id, servers, trouble) = (id.clone(), Vec::new(), Some(why));
-            return Ok(Now { id, virtuals, node, servers, trouble, warnings: Vec::new() });
+            return Ok(DirectorStatus {
+                id,
+                virtuals,
+                node,
+                servers,
+                trouble,
+                warnings: Vec::new(),
+            });
         }
     };
     let is_here = node.is_some() && context.is_live() && node == context.local_node().ok();
     // If the director cannot be queried directly, use the node attributes that it sets.
-    let asked = if is_here { service::status(id) } else { Asked::Absent };
+    let asked = if is_here { service::status(id) } else { RequestOutcome::Absent };
     let known = match (&node, asked) {
-        (None, _) => Known::Nothing,
-        (Some(_), Asked::Answered(servers)) => Known::Told(servers),
-        (Some(node), Asked::Absent | Asked::Silent(_)) => {
-            let start = started(&cib, node, id);
+        (None, _) => ServerStates::NotRunning,
+        (Some(_), RequestOutcome::Responded(servers)) => ServerStates::Reported(servers),
+        (Some(node), RequestOutcome::Absent | RequestOutcome::Failed(_)) => {
+            let start = start_time(&cib, node, id);
             // A server can lack both a check result and an attribute only just after the director
             // has started.
             let is_new = start.is_some_and(|start| {
@@ -102,7 +109,7 @@ fn now(context: &mut Context, director: &Director) -> Cli<Now> {
             };
             let servers = settings.servers.iter().zip(states);
             let unchecked = servers.filter(|(_, state)| *state == State::Unknown);
-            Known::News {
+            ServerStates::FromAttributes {
                 servers: attributes(&cib, node, id),
                 unchecked: unchecked.map(|(server, _)| server.name()).collect(),
                 since: start.map(|time| time.strftime("%Y-%m-%dT%H:%M:%SZ").to_string()),
@@ -115,7 +122,7 @@ fn now(context: &mut Context, director: &Director) -> Cli<Now> {
         ),
         None => failed_starts(&cib, id),
     };
-    Ok(Now {
+    Ok(DirectorStatus {
         id: id.clone(),
         virtuals: settings.virtuals.iter().map(ToString::to_string).collect(),
         servers: settings.servers.iter().map(|server| row(&settings, server, &known)).collect(),
@@ -126,36 +133,36 @@ fn now(context: &mut Context, director: &Director) -> Cli<Now> {
 }
 
 /// The available information about a director's servers.
-enum Known {
+enum ServerStates {
     /// The director is not running.
-    Nothing,
+    NotRunning,
     /// The states reported by the director itself.
-    Told(Vec<Server>),
+    Reported(Vec<Server>),
     /// The servers whose state has changed since the director started. All others are up or `unchecked`.
-    News { servers: Vec<Server>, unchecked: BTreeSet<String>, since: Option<String> },
+    FromAttributes { servers: Vec<Server>, unchecked: BTreeSet<String>, since: Option<String> },
 }
 
-fn row(settings: &Settings, server: &director::core::Server, known: &Known) -> Row {
+fn row(settings: &Settings, server: &director::core::Server, known: &ServerStates) -> Row {
     let name = server.name();
     let is_checked =
         settings.virtuals.iter().any(|v| settings.probe(v, server).check != Check::Unchecked);
-    let find = |servers: &[Server]| servers.iter().find(|told| told.name == name).cloned();
-    let (told, state, since, why) = match known {
-        Known::Nothing => (None, None, None, None),
-        Known::Told(_) | Known::News { .. } if !is_checked => {
+    let find = |servers: &[Server]| servers.iter().find(|reported| reported.name == name).cloned();
+    let (reported, state, since, why) = match known {
+        ServerStates::NotRunning => (None, None, None, None),
+        ServerStates::Reported(_) | ServerStates::FromAttributes { .. } if !is_checked => {
             (None, Some(State::Up), None, Some("it is not checked"))
         }
-        Known::Told(servers) => {
+        ServerStates::Reported(servers) => {
             (find(servers), Some(State::Unknown), None, Some("its first check is under way"))
         }
-        Known::News { servers, unchecked, .. } if unchecked.contains(&name) => {
+        ServerStates::FromAttributes { servers, unchecked, .. } if unchecked.contains(&name) => {
             (find(servers), Some(State::Unknown), None, Some("its first check is under way"))
         }
-        Known::News { servers, since, .. } => {
+        ServerStates::FromAttributes { servers, since, .. } => {
             (find(servers), Some(State::Up), since.clone(), Some("it answers"))
         }
     };
-    let state = told.as_ref().map(|told| told.state).or(state);
+    let state = reported.as_ref().map(|reported| reported.state).or(state);
     let is_used = state != Some(State::Down) && !server.is_drained;
     Row {
         server: name,
@@ -166,21 +173,21 @@ fn row(settings: &Settings, server: &director::core::Server, known: &Known) -> R
             Some(State::Unknown) | None => "unknown",
         },
         weight: if is_used { server.weight } else { 0 },
-        connections: told.as_ref().and_then(|told| told.connections),
-        rates: told.as_ref().and_then(|told| told.rates),
-        since: told.as_ref().map(|told| told.since.clone()).or(since),
-        why: told.map(|told| told.why).or(why.map(str::to_owned)),
+        connections: reported.as_ref().and_then(|reported| reported.connections),
+        rates: reported.as_ref().and_then(|reported| reported.rates),
+        since: reported.as_ref().map(|reported| reported.since.clone()).or(since),
+        why: reported.map(|reported| reported.why).or(why.map(str::to_owned)),
     }
 }
 
-fn of_node<'a>(cib: &'a Element, node: &str) -> impl Iterator<Item = &'a Element> {
+fn node_states<'a>(cib: &'a Element, node: &str) -> impl Iterator<Item = &'a Element> {
     let states =
         cib.child("status").into_iter().flat_map(|status| status.children_named("node_state"));
     states.filter(move |state| state.get("uname") == Some(node))
 }
 
 fn transient_pairs<'a>(cib: &'a Element, node: &str) -> impl Iterator<Item = &'a Element> {
-    let transient = of_node(cib, node).flat_map(|s| s.children_named("transient_attributes"));
+    let transient = node_states(cib, node).flat_map(|s| s.children_named("transient_attributes"));
     transient.flat_map(Element::descendants).filter(|e| e.name() == "nvpair")
 }
 
@@ -227,15 +234,15 @@ fn attributes(cib: &Element, node: &str, id: &str) -> Vec<Server> {
 }
 
 /// Returns the time at which a director was started on a node.
-fn started(cib: &Element, node: &str, id: &str) -> Option<jiff::Timestamp> {
-    let mut histories = of_node(cib, node).flat_map(Element::descendants);
+fn start_time(cib: &Element, node: &str, id: &str) -> Option<jiff::Timestamp> {
+    let mut histories = node_states(cib, node).flat_map(Element::descendants);
     let history = histories.find(|e| e.name() == "lrm_resource" && e.id() == Some(id))?;
     let start = history.children().find(|operation| operation.get("operation") == Some("start"))?;
     let seconds = start.get("last-rc-change")?.parse().ok()?;
     jiff::Timestamp::from_second(seconds).ok()
 }
 
-fn text(director: &Now) -> Vec<String> {
+fn text(director: &DirectorStatus) -> Vec<String> {
     let place = director.node.as_ref().map_or_else(|| "does not run".into(), |n| format!("on {n}"));
     let mut lines = vec![format!("{} ({}) {place}", director.id, director.virtuals.join(", "))];
     if let Some(why) = &director.trouble {

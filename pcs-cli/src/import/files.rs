@@ -57,8 +57,9 @@ impl Sources {
             let new = import::included_by(source)
                 .into_iter()
                 .filter(|path| patterns.insert(path.clone()));
-            for name in
-                new.flat_map(|pattern| matching(&pattern)).filter(|name| names.insert(name.clone()))
+            for name in new
+                .flat_map(|pattern| expand_glob(&pattern))
+                .filter(|name| names.insert(name.clone()))
             {
                 self.add(name, node.clone())?;
             }
@@ -156,7 +157,7 @@ fn files_of(name: &str) -> Vec<String> {
 }
 
 /// Returns the files that match a path whose last component may contain `*`.
-fn matching(pattern: &str) -> Vec<String> {
+fn expand_glob(pattern: &str) -> Vec<String> {
     let path = Path::new(pattern);
     let (Some(folder), Some(wanted)) = (path.parent(), path.file_name()) else { return Vec::new() };
     let wanted = wanted.to_string_lossy();
@@ -165,7 +166,7 @@ fn matching(pattern: &str) -> Vec<String> {
         let folder = if folder.as_os_str().is_empty() { Path::new(".") } else { folder };
         let names = std::fs::read_dir(folder).into_iter().flatten().flatten();
         let names = names.filter_map(|entry| entry.file_name().into_string().ok());
-        let names = names.filter(|name| import::is_meant(&wanted, name));
+        let names = names.filter(|name| import::matches_pattern(&wanted, name));
         paths = names.map(|name| path.with_file_name(name)).collect();
         paths.sort();
     }

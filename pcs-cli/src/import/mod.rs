@@ -19,7 +19,7 @@ use serde_json::json;
 
 use crate::context::{Cli, Context, Failure, fail, print_error};
 use admin::plan::DryRun;
-use trial::{Conditions, Trial};
+use trial::{Trial, TrialSettings};
 
 /// Runs `pcs import FILE… [--plan | --apply]`.
 pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
@@ -49,8 +49,8 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     }
     let applies = context.has("--apply") || context.is_plan();
     let current = configuration(context, facts.has_cluster, applies)?;
-    let conditions = Conditions {
-        asks_cluster: context.is_live() && current.is_some(),
+    let conditions = TrialSettings {
+        queries_cluster: context.is_live() && current.is_some(),
         needs_kernel: context.is_live() && applies,
         needs_agents: applies,
         forces_steps: applies && context.has("--force"),
@@ -64,10 +64,10 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     // resource.
     let is_taken =
         |command: &&Command| command.created_id().is_some_and(|id| pcs::ids::exists(&before, id));
-    let taken = refused.clone().find(is_taken).map(Command::shown);
-    let first_refused = refused.map(Command::shown).next();
+    let taken = refused.clone().find(is_taken).map(Command::to_shell);
+    let first_refused = refused.map(Command::to_shell).next();
     plan.force(&trial.forced);
-    plan.set_aside(&trial.refusals);
+    plan.remove_rejected(&trial.refusals);
     if !applies {
         if !context.as_json(|| as_json(&plan))? {
             context.stdout.push_str(&plan.to_text());
@@ -93,11 +93,11 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     if is_new {
         form_cluster(context, &plan)?;
         before = context.cib()?;
-        let conditions = Conditions { asks_cluster: true, ..conditions };
+        let conditions = TrialSettings { queries_cluster: true, ..conditions };
         (commands, notes) = commands_for(&before, &plan, conditions);
         trial = trial::run(context, &before, &commands, conditions);
         if let Some((number, reason)) = trial.refusals.first_key_value() {
-            let command = plan.commands[*number].shown();
+            let command = plan.commands[*number].to_shell();
             return fail(format!(
                 "{reason}\nThis command was refused; nothing was configured: {command}"
             ));
@@ -126,7 +126,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
 fn as_json(plan: &Plan) -> serde_json::Value {
     let command = |command: &Command| {
         json!({
-            "command": command.shown(),
+            "command": command.to_shell(),
             "forms_cluster": command.scope == Scope::Hosts,
             "is_for_whole_cluster": command.scope == Scope::Cluster,
         })
@@ -203,10 +203,10 @@ fn form_cluster(context: &mut Context, plan: &Plan) -> Cli {
         {
             continue;
         }
-        print_error(&command.shown());
+        print_error(&command.to_shell());
         // Never force these commands, so that a node is not taken out of another cluster.
-        if !trial::carry_out(context, &words, true, false) {
-            return fail(format!("This command was refused: {}", command.shown()));
+        if !trial::run_command(context, &words, true, false) {
+            return fail(format!("This command was refused: {}", command.to_shell()));
         }
         if !context.flush() {
             return Err(Failure::Exit(1));
@@ -293,7 +293,7 @@ fn check_agents(context: &mut Context, before: &Element, after: &Element) -> Cli
 fn commands_for(
     before: &Element,
     plan: &Plan,
-    conditions: Conditions,
+    conditions: TrialSettings,
 ) -> (Vec<(usize, Command)>, Vec<String>) {
     let has_resources = cib::resources::primitives(before).next().is_some();
     let can_fence = pcs::resource::config::can_fence(before);
@@ -304,11 +304,11 @@ fn commands_for(
         let argv = command.argv();
         if conditions.needs_kernel
             && argv.iter().any(|word| word == "ocf:systole:connections")
-            && let Err(why) = Synchronisation::is_possible()
+            && let Err(why) = Synchronisation::check_available()
         {
             notes.push(format!(
                 "Not run, because {why}; connections do not survive the loss of a director:\n  {}\n",
-                command.shown()
+                command.to_shell()
             ));
             continue;
         }
@@ -336,7 +336,7 @@ fn commands_for(
         run.extend(change.map(|change| (number, change)));
     }
     if !kept.is_empty() {
-        let lines: Vec<String> = kept.iter().map(Command::shown).collect();
+        let lines: Vec<String> = kept.iter().map(Command::to_shell).collect();
         notes.push(format!(
             "Not run, because the cluster has its own settings, or does not have the node:\n  {}\n",
             lines.join("\n  ")

@@ -7,15 +7,15 @@ use import::Command;
 
 use super::keys::Key;
 use super::store::{Selection, Store};
-use crate::arguments::{Arguments, NoArguments};
+use crate::arguments::{ArgumentError, Arguments};
 use crate::context::{Cli, Context, capture_errors, fail};
 use admin::plan::DryRun;
 
 /// The settings of a trial run.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Conditions {
+pub(super) struct TrialSettings {
     /// `true` if the copy comes from the running cluster, which commands may then query.
-    pub(super) asks_cluster: bool,
+    pub(super) queries_cluster: bool,
     /// `true` if this host must be able to run a director.
     pub(super) needs_kernel: bool,
     /// `true` if the agents must be installed.
@@ -43,7 +43,7 @@ pub(super) fn run(
     context: &mut Context,
     before: &Element,
     commands: &[(usize, Command)],
-    conditions: Conditions,
+    conditions: TrialSettings,
 ) -> Trial {
     let own = (context.session.replace_dry_run(None), std::mem::take(&mut context.stdout));
     let batch = context.agents().for_batch();
@@ -81,7 +81,7 @@ fn step(
     context: &mut Context,
     store: &mut Store,
     command: &Command,
-    conditions: Conditions,
+    conditions: TrialSettings,
 ) -> Result<Vec<String>, String> {
     let argv = command.argv();
     let mut keys = Key::of_command(&argv.iter().map(String::as_str).collect::<Vec<_>>());
@@ -112,12 +112,12 @@ fn attempt(
     context: &mut Context,
     document: &Element,
     command: &Command,
-    conditions: Conditions,
+    conditions: TrialSettings,
 ) -> Result<(Element, Vec<String>), String> {
     let argv = command.argv();
     let is_live = match argv.first().map(String::as_str) {
         Some("director") => conditions.needs_kernel,
-        _ => conditions.asks_cluster,
+        _ => conditions.queries_cluster,
     };
     let mut force = conditions.forces_steps;
     loop {
@@ -127,7 +127,7 @@ fn attempt(
             Some((section, xml)) => {
                 add_xml(context, section, xml).map_err(|failure| context.explain(&failure)).is_ok()
             }
-            None => carry_out(context, &argv, is_live, force),
+            None => run_command(context, &argv, is_live, force),
         });
         if is_done {
             let changed = context.session.replace_dry_run(None).and_then(|run| run.cib().cloned());
@@ -156,15 +156,15 @@ fn add_xml(context: &mut Context, section: &str, xml: &str) -> Cli {
 }
 
 /// Runs a command line and prints its errors. Returns `true` on success.
-pub(super) fn carry_out(
+pub(super) fn run_command(
     context: &mut Context,
     argv: &[String],
     is_live: bool,
     force: bool,
 ) -> bool {
     let arguments = Arguments::parse(argv).or_else(|error| match error {
-        NoArguments::Unknown(error) => fail(error),
-        NoArguments::Repeated(option) => fail(format!("{option} is given twice")),
+        ArgumentError::Unknown(error) => fail(error),
+        ArgumentError::Repeated(option) => fail(format!("{option} is given twice")),
     });
     let Ok(mut arguments) = arguments.map_err(|failure| context.explain(&failure)) else {
         return false;

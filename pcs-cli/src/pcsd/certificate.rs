@@ -10,19 +10,19 @@ use pcs::cluster::protocol::{KnownHostsChange, Request};
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 
-use crate::cluster::named;
+use crate::cluster::host_error;
 use crate::context::{Cli, Context, Failure, fail, print_error};
 use crate::hosts::{self, progress};
-use client::peers::{self, Fields, RemoteHost, ask_all};
+use client::peers::{self, Fields, RemoteHost, send_to_all};
 
 /// A certificate and its key, as PEM.
-struct Pair {
+struct CertificateAndKey {
     certificate: String,
     key: String,
     fingerprint: String,
 }
 
-impl Pair {
+impl CertificateAndKey {
     fn read(certificate: &std::path::Path, key: &std::path::Path) -> Cli<Self> {
         let read = |path: &std::path::Path| {
             std::fs::read_to_string(path)
@@ -55,7 +55,7 @@ pub(crate) fn load(context: &mut Context, words: &[String]) -> Cli {
     let [certificate, key] = words else {
         return Err(Failure::Usage { area: "pcsd", command: "certkey" });
     };
-    let pair = Pair::read(certificate.as_ref(), key.as_ref())?;
+    let pair = CertificateAndKey::read(certificate.as_ref(), key.as_ref())?;
     let paths = hosts::paths();
     let present = [paths.pcsd_certificate(), paths.pcsd_key()];
     if !context.force() && present.iter().any(|path| path.exists()) {
@@ -71,24 +71,24 @@ pub(crate) fn load(context: &mut Context, words: &[String]) -> Cli {
 }
 
 /// Runs `pcs pcsd sync-certificates`.
-pub(crate) fn spread(context: &mut Context, words: &[String]) -> Cli {
+pub(crate) fn sync(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--request-timeout", "--skip-offline"])?;
     if !words.is_empty() {
         return Err(Failure::Usage { area: "pcsd", command: "sync-certificates" });
     }
     let paths = hosts::paths();
-    let pair = Pair::read(&paths.pcsd_certificate(), &paths.pcsd_key())?;
+    let pair = CertificateAndKey::read(&paths.pcsd_certificate(), &paths.pcsd_key())?;
     let names = hosts::node_names(&hosts::local_conf(context)?);
     let all = hosts::peers(&hosts::known_hosts()?, &names)?;
-    let is_off = |trouble: &peers::Trouble| {
-        matches!(trouble, peers::Trouble::Unreachable(_) | peers::Trouble::TimedOut(_))
+    let is_off = |error: &peers::PcsdError| {
+        matches!(error, peers::PcsdError::Unreachable(_) | peers::PcsdError::TimedOut(_))
     };
-    let all = crate::cluster::steps::present(context, all, is_off)?;
+    let all = crate::cluster::steps::filter_reachable(context, all, is_off)?;
     let names: Vec<&str> = all.iter().map(|peer| peer.name.as_str()).collect();
     progress(&format!("Synchronizing pcsd certificates on nodes {}...", names.join(", ")));
     let limit = hosts::request_timeout(context);
     let mut done: BTreeMap<String, KnownHost> = BTreeMap::new();
-    let mut troubles = Vec::new();
+    let mut errors = Vec::new();
     let fields = |_: &RemoteHost| pair.fields();
     // A host may already present the new certificate. In that case, retry with the new fingerprint
     // pinned.
@@ -97,43 +97,49 @@ pub(crate) fn spread(context: &mut Context, words: &[String]) -> Cli {
         ..peer.clone()
     };
     let mut again = Vec::new();
-    hosts::run(ask_all(&all, Request::SetCerts, fields, limit, |name, answer| {
+    hosts::run(send_to_all(&all, Request::SetCerts, fields, limit, |name, answer| {
         let Some(peer) = all.iter().find(|peer| peer.name == name) else { return };
         match answer {
             Ok(_) => {
                 progress(&format!("{name}: Success"));
                 done.insert(name.to_owned(), pinned(peer).host);
             }
-            Err(peers::Trouble::OtherCertificate) => again.push(pinned(peer)),
-            Err(trouble) => troubles.push(named(name, &trouble)),
+            Err(peers::PcsdError::OtherCertificate) => again.push(pinned(peer)),
+            Err(error) => errors.push(host_error(name, &error)),
         }
     }))?;
-    hosts::run(ask_all(&again, Request::SetCerts, fields, limit, |name, answer| match answer {
-        Ok(_) => {
-            progress(&format!("{name}: Success"));
-            let peer = again.iter().find(|peer| peer.name == name);
-            done.extend(peer.map(|peer| (name.to_owned(), peer.host.clone())));
-        }
-        Err(trouble) => troubles.push(named(name, &trouble)),
-    }))?;
-    let told: Vec<RemoteHost> = done
+    hosts::run(send_to_all(
+        &again,
+        Request::SetCerts,
+        fields,
+        limit,
+        |name, answer| match answer {
+            Ok(_) => {
+                progress(&format!("{name}: Success"));
+                let peer = again.iter().find(|peer| peer.name == name);
+                done.extend(peer.map(|peer| (name.to_owned(), peer.host.clone())));
+            }
+            Err(error) => errors.push(host_error(name, &error)),
+        },
+    ))?;
+    let updated: Vec<RemoteHost> = done
         .iter()
         .map(|(name, host)| RemoteHost { name: name.clone(), host: host.clone() })
         .collect();
     let change = KnownHostsChange { known_hosts_add: done.clone(), known_hosts_remove: Vec::new() };
     let data = hosts::json(&change)?;
     let fields = |_: &RemoteHost| vec![("data_json", data.clone())];
-    hosts::run(ask_all(&told, Request::KnownHostsChange, fields, limit, |name, answer| {
-        if let Err(trouble) = answer {
-            troubles.push(named(name, &trouble));
+    hosts::run(send_to_all(&updated, Request::KnownHostsChange, fields, limit, |name, answer| {
+        if let Err(error) = answer {
+            errors.push(host_error(name, &error));
         }
     }))?;
     if !done.is_empty() {
-        hosts::remember(done, Vec::new())?;
+        hosts::update_known_hosts(done, Vec::new())?;
     }
-    troubles.sort();
-    for trouble in &troubles {
-        print_error(&format!("Error: {trouble}"));
+    errors.sort();
+    for error in &errors {
+        print_error(&format!("Error: {error}"));
     }
-    if troubles.is_empty() { Ok(()) } else { Err(Failure::Reported) }
+    if errors.is_empty() { Ok(()) } else { Err(Failure::Reported) }
 }

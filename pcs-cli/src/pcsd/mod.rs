@@ -9,7 +9,7 @@ use pcs::cluster::protocol::{Request, SUPERUSER};
 
 use crate::context::{Cli, Context, Failure, fail};
 use crate::hosts;
-use client::peers::{Fields, RemoteHost, Trouble, ask_all};
+use client::peers::{Fields, PcsdError, RemoteHost, send_to_all};
 
 /// The timeout for a status check. It is short because a running pcsd responds immediately.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(5);
@@ -22,7 +22,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
         Some(("deauth", rest)) => deauth(context, rest),
         Some(("accept_token" | "accept-token", rest)) => accept_token(context, rest),
         Some(("certkey", rest)) => certificate::load(context, rest),
-        Some(("sync-certificates", rest)) => certificate::spread(context, rest),
+        Some(("sync-certificates", rest)) => certificate::sync(context, rest),
         _ => Err(Failure::Usage { area: "pcsd", command: "" }),
     }
 }
@@ -94,16 +94,26 @@ pub(crate) fn status_lines(names: &[String]) -> Cli<Vec<(String, &'static str)>>
         }
     }
     let nothing = |_: &RemoteHost| Fields::new();
-    hosts::run(ask_all(&peers, Request::CheckAuth, nothing, STATUS_TIMEOUT, |name, answer| {
-        let state = match answer {
-            Ok(_) => "Online",
-            Err(Trouble::NotAuthorized | Trouble::Forbidden(_) | Trouble::OtherCertificate) => {
-                "Unable to authenticate"
-            }
-            Err(Trouble::Unreachable(_) | Trouble::TimedOut(_) | Trouble::Refused(_)) => "Offline",
-        };
-        states.insert(name.to_owned(), state);
-    }))?;
+    hosts::run(send_to_all(
+        &peers,
+        Request::CheckAuth,
+        nothing,
+        STATUS_TIMEOUT,
+        |name, answer| {
+            let state = match answer {
+                Ok(_) => "Online",
+                Err(
+                    PcsdError::NotAuthorized
+                    | PcsdError::Forbidden(_)
+                    | PcsdError::OtherCertificate,
+                ) => "Unable to authenticate",
+                Err(PcsdError::Unreachable(_) | PcsdError::TimedOut(_) | PcsdError::Refused(_)) => {
+                    "Offline"
+                }
+            };
+            states.insert(name.to_owned(), state);
+        },
+    ))?;
     let mut lines: Vec<(String, &'static str)> = Vec::new();
     for name in names {
         let state = states.get(name).copied().unwrap_or("Offline");
@@ -130,8 +140,10 @@ fn passwd(context: &mut Context, words: &[String]) -> Cli {
         Some(password) => password.to_owned(),
         None => {
             use std::io::IsTerminal as _;
-            let first = hosts::question("Password", true)?;
-            if std::io::stdin().is_terminal() && hosts::question("Password again", true)? != first {
+            let first = hosts::prompt_line("Password", true)?;
+            if std::io::stdin().is_terminal()
+                && hosts::prompt_line("Password again", true)? != first
+            {
                 return fail("The passwords differ, nothing was changed");
             }
             first

@@ -115,9 +115,9 @@ fn update(context: &mut Context, words: &[String]) -> Cli {
         container: words::modern_pairs(&sections.flat("container"))?,
         network: words::pairs(&sections.flat("network"))?,
         ports,
-        ports_gone,
+        removed_ports: ports_gone,
         storage,
-        storage_gone,
+        removed_storage: storage_gone,
         meta: words::pairs(&sections.flat("meta"))?,
         ..Request::default()
     };

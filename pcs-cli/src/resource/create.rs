@@ -2,7 +2,7 @@
 
 use client::agent_files;
 use pcs::resource::create::{self, Request, Target};
-use pcs::resource::group::Place;
+use pcs::resource::group::InsertPosition;
 
 use crate::context::{Cli, Context, Failure, fail};
 use crate::node_address;
@@ -25,12 +25,12 @@ pub(crate) fn resource(context: &mut Context, words: &[String]) -> Cli {
     let [id, agent, rest @ ..] = words else {
         return Err(Failure::Usage { area: "resource", command: "create" });
     };
-    let mut request = base(context, id, agent);
+    let mut request = base_request(context, id, agent);
     let future = context.has("--future");
     parse(context, rest, future, &mut request)?;
     let wait = wait(context, &request, false)?;
     context.change(|env| create::create(env, &request))?;
-    node_address::warn_of(context, id, &request.parameters)?;
+    node_address::warn_if_node_address(context, id, &request.parameters)?;
     let is_unit = agent.starts_with("systemd:");
     if is_unit && context.is_live() && !agent_files::standards().iter().any(|one| one == "systemd")
     {
@@ -57,7 +57,7 @@ fn wait(
     wait
 }
 
-fn base(context: &Context, id: &str, agent: &str) -> Request {
+fn base_request(context: &Context, id: &str, agent: &str) -> Request {
     Request {
         id: id.to_owned(),
         agent: agent.to_owned(),
@@ -76,7 +76,7 @@ pub(crate) fn stonith(context: &mut Context, words: &[String]) -> Cli {
         return Err(Failure::Usage { area: "stonith", command: "create" });
     };
     let sections = Sections::split(rest, &["op", "meta"]);
-    let mut request = base(context, id, agent);
+    let mut request = base_request(context, id, agent);
     request.parameters = words::pairs(&sections.first)?;
     request.meta = words::pairs(&sections.flat("meta"))?;
     request.operations = words::operations(&sections.each("op"))?;
@@ -120,7 +120,7 @@ fn parse(context: &mut Context, words: &[String], future: bool, request: &mut Re
         }
         for inner_keyword in if *keyword == "bundle" { ["meta", "op"] } else { ["op", "meta"] } {
             if inner.has(inner_keyword) {
-                context.deprecated(&inner_section_moves(keyword, inner_keyword));
+                context.deprecated(&inner_section_warning(keyword, inner_keyword));
             }
         }
         operations.extend(inner.each("op"));
@@ -144,7 +144,7 @@ fn parse(context: &mut Context, words: &[String], future: bool, request: &mut Re
 }
 
 /// Returns the deprecation warning for `op` or `meta` after `clone`, `promotable` or `bundle`.
-fn inner_section_moves(keyword: &str, inner: &str) -> String {
+fn inner_section_warning(keyword: &str, inner: &str) -> String {
     let (now, future) = match (inner, keyword) {
         ("op", _) => (
             "operations",
@@ -231,14 +231,14 @@ fn target(
                 "you cannot specify both {dashes}before and {dashes}after{group}"
             ));
         }
-        (Some(id), None) => Place::Before(id),
-        (None, Some(id)) => Place::After(id),
-        (None, None) => Place::End,
+        (Some(id), None) => InsertPosition::Before(id),
+        (None, Some(id)) => InsertPosition::After(id),
+        (None, None) => InsertPosition::End,
     };
     let side = match place {
-        Place::Before(_) => "before",
-        Place::After(_) => "after",
-        Place::End => "",
+        InsertPosition::Before(_) => "before",
+        InsertPosition::After(_) => "after",
+        InsertPosition::End => "",
     };
     if group.is_none() && !side.is_empty() {
         return fail(format!("you cannot use {dashes}{side} without {dashes}group"));

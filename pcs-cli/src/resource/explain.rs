@@ -3,29 +3,29 @@
 use cib::Element;
 use client::live::Excerpt;
 use pengine::excerpt;
-use pengine::explain::{About, Explained, Explanation, explain_into};
+use pengine::explain::{ExplainScope, Explained, Explanation, explain_into};
 use serde::Serialize;
 use status::clock;
 use status::clone_verdict;
-use status::durations::{self, Durations, Repetition};
-use status::verdict::{self, Sight, Verdict};
+use status::durations::{self, Durations, RecurringOperation};
+use status::verdict::{self, StateSource, Verdict};
 
 use crate::context::{Cli, Context, Failure, fail};
 use crate::json;
-use crate::resource::decision;
-use crate::resource::resource_record::{self, Record};
+use crate::resource::explain_input;
+use crate::resource::resource_record::{self, RuntimeInfo};
 
 /// The JSON output of the command.
 #[derive(Serialize)]
-struct Answer<'a> {
-    resources: Vec<Account>,
+struct JsonOutput<'a> {
+    resources: Vec<ResourceReport>,
     /// All planned fencing actions, including those unrelated to the resources.
     fencing: Vec<&'a pengine::PlannedAction>,
 }
 
 /// The explanation of one resource, with a summary and a suggested remedy.
 #[derive(Serialize)]
-struct Account {
+struct ResourceReport {
     verdict: String,
     remedy: Option<String>,
     #[serde(flatten)]
@@ -33,7 +33,7 @@ struct Account {
     /// The statistics of the resource's recurring operations. Empty if the running cluster was not
     /// queried.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    recurring: Vec<Repetition>,
+    recurring: Vec<RecurringOperation>,
     /// The durations of the resource's non-recurring operations.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     durations: Vec<Durations>,
@@ -41,7 +41,8 @@ struct Account {
 
 /// Runs `pcs resource explain [ID]`.
 pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
-    context.supports(&[&decision::OPTIONS[..], &["--node", "--output-format"][..]].concat())?;
+    context
+        .supports(&[&explain_input::OPTIONS[..], &["--node", "--output-format"][..]].concat())?;
     let format = context.output_format(&["json", "text"])?;
     context.shows_status = format == "text";
     let id = match words {
@@ -53,22 +54,28 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     let (document, origin, explained) = match brief {
         Some((document, explained)) => (document, None, explained),
         None => {
-            let (document, origin) = decision::read(context)?;
+            let (document, origin) = explain_input::read(context)?;
             let explained = explained(&document, id);
             (document, origin, explained)
         }
     };
-    let is_supposed = decision::OPTIONS.iter().any(|option| context.has(option));
-    let sight = if is_supposed { Sight::Supposed } else { Sight::Now };
+    let is_hypothetical = explain_input::OPTIONS.iter().any(|option| context.has(option));
+    let sight = if is_hypothetical { StateSource::Hypothetical } else { StateSource::Now };
     let node = context.arguments.value("--node").map(str::to_owned);
     let asked: Vec<&Explanation> =
         id.map_or_else(|| explained.resources.iter().collect(), |id| explained.of(id));
-    let mut resources: Vec<Account> = asked
+    let mut resources: Vec<ResourceReport> = asked
         .into_iter()
         .map(|asked| {
             let Verdict { text, remedy } = verdict::of_plan(asked, &explained, &document, sight);
             let (recurring, durations) = (Vec::new(), Vec::new());
-            Account { verdict: text, remedy, explanation: asked.clone(), recurring, durations }
+            ResourceReport {
+                verdict: text,
+                remedy,
+                explanation: asked.clone(),
+                recurring,
+                durations,
+            }
         })
         .collect();
     if let Some(id) = id.filter(|_| resources.is_empty()) {
@@ -76,14 +83,15 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
         return fail(format!("bundle / clone / group / resource '{id}' does not exist"));
     }
     if let Some(node) = &node {
-        let known = |one: &Account| one.explanation.nodes.iter().any(|a| a.node == *node);
+        let known = |one: &ResourceReport| one.explanation.nodes.iter().any(|a| a.node == *node);
         if !resources.iter().any(known) {
             return fail(format!("Node '{node}' does not appear to exist in configuration"));
         }
     }
     let is_now = context.is_live() && !context.has("--xml") && !context.has("--at");
     let inside: Vec<&Explanation> = resources.iter().map(|one| &one.explanation).collect();
-    let record = id.filter(|_| is_now).map(|id| Record::of(context, id, &inside)).transpose()?;
+    let record =
+        id.filter(|_| is_now).map(|id| RuntimeInfo::of(context, id, &inside)).transpose()?;
     if let Some(record) = &record {
         resources.iter_mut().for_each(|one| {
             one.recurring = record.recurring_of(&one.explanation);
@@ -98,7 +106,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
                 .nodes
                 .retain(|account| node.as_ref().is_none_or(|n| account.node == *n));
         }
-        context.print(&json::pretty(&Answer { resources, fencing }));
+        context.print(&json::pretty(&JsonOutput { resources, fencing }));
         return Ok(());
     }
     context.print_lines(&origin.into_iter().collect::<Vec<_>>());
@@ -112,7 +120,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
         context.print("");
     }
     for (at, account) in resources.iter().enumerate() {
-        let Account { verdict, remedy, explanation, recurring, durations } = account;
+        let ResourceReport { verdict, remedy, explanation, recurring, durations } = account;
         if at > 0 && id.is_some() {
             context.print("");
         }
@@ -130,9 +138,9 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
                 node.as_deref(),
                 is_now.then(|| clock::scheduler().0),
             ));
-            context.print_lines(&resource_record::told(explanation, &document));
-            let takes = durations::usually(durations).into_iter();
-            let recurring = recurring.iter().flat_map(Repetition::lines);
+            context.print_lines(&resource_record::summary(explanation, &document));
+            let takes = durations::typical_durations_line(durations).into_iter();
+            let recurring = recurring.iter().flat_map(RecurringOperation::lines);
             context.print_lines(&crate::resource::text::indent(takes.chain(recurring).collect()));
         }
     }
@@ -140,7 +148,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
         context.print(&format!("First: {}", action.line));
     }
     if let Some(record) = record {
-        context.print_lines(&record.how_it_came_here());
+        context.print_lines(&record.event_lines());
     }
     Ok(())
 }
@@ -149,14 +157,14 @@ fn explained(document: &Element, id: Option<&str>) -> Explained<()> {
     let (now, options) = clock::scheduler();
     // The process exits soon, so the scheduler need not free its data.
     let options = pengine::Options { is_last: true, ..options };
-    let about = id.map_or(About::Everything, About::ResourceAndStopped);
+    let about = id.map_or(ExplainScope::Everything, ExplainScope::ResourceAndStopped);
     explain_into(document, now, &options, about, ())
 }
 
 /// Explains a resource using only the part of the CIB that it depends on. Returns `None` if the
 /// whole CIB is needed.
 fn from_excerpt(context: &mut Context, id: &str) -> Cli<Option<(Element, Explained<()>)>> {
-    if decision::OPTIONS.iter().any(|option| context.has(option)) {
+    if explain_input::OPTIONS.iter().any(|option| context.has(option)) {
         return Ok(None);
     }
     let Excerpt { document, is_whole } = context.about_resource(id)?;

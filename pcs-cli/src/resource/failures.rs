@@ -11,18 +11,18 @@ use crate::words;
 
 /// The arguments that select failures.
 #[derive(Debug, Default)]
-struct Words {
+struct FailureFilter {
     resource: Option<String>,
     node: Option<String>,
     operation: Option<String>,
     interval: Option<String>,
 }
 
-fn parse(context: &Context, words: &[String]) -> Cli<Words> {
-    let mut parsed = Words {
+fn parse(context: &Context, words: &[String]) -> Cli<FailureFilter> {
+    let mut parsed = FailureFilter {
         // `--node` is the syntax of pcs 0.9.
         node: context.arguments.value("--node").map(str::to_owned),
-        ..Words::default()
+        ..FailureFilter::default()
     };
     let options = match words {
         [first, rest @ ..] if !first.contains('=') => {
@@ -55,7 +55,7 @@ fn parse(context: &Context, words: &[String]) -> Cli<Words> {
     Ok(parsed)
 }
 
-fn interval_ms(words: &Words) -> Cli<Option<u64>> {
+fn interval_ms(words: &FailureFilter) -> Cli<Option<u64>> {
     match &words.interval {
         None => Ok(None),
         Some(text) => match pcs::options::seconds(text) {
@@ -150,7 +150,7 @@ pub(crate) fn failcount(context: &mut Context, words: &[String]) -> Cli {
 }
 
 /// Runs `cleanup` or `refresh` of `pcs resource` and `pcs stonith`.
-pub(crate) fn forget(context: &mut Context, words: &[String], refresh: bool) -> Cli {
+pub(crate) fn cleanup(context: &mut Context, words: &[String], refresh: bool) -> Cli {
     context.supports(&["--strict", "--full", "--node", "--plan"])?;
     let words = parse(context, words)?;
     let interval = interval_ms(&words)?;

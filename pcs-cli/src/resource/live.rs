@@ -4,7 +4,7 @@ use admin::resource::{RestartRequest, RestartTimeout};
 use cib::Element;
 use pcs::resource;
 
-use client::by_hand;
+use client::manual_action;
 use status::effective;
 
 use crate::context::{Cli, Context, Failure, fail};
@@ -48,7 +48,7 @@ fn debug(context: &mut Context, command: &str, words: &[String]) -> Cli {
     };
     let cib = context.cib()?;
     let primitive = primitive(context, &cib, id, command)?;
-    let Some((word, action)) = by_hand::ACTIONS
+    let Some((word, action)) = manual_action::ACTIONS
         .iter()
         .find(|(word, agents)| *agents == action || word.strip_prefix("force-") == Some(action))
     else {
@@ -56,7 +56,7 @@ fn debug(context: &mut Context, command: &str, words: &[String]) -> Cli {
     };
     if !context.has("--force") {
         let here = if context.is_live() { Some(context.local_node()?) } else { None };
-        let active = by_hand::active_elsewhere(&cib, id, action, here.as_deref());
+        let active = manual_action::active_elsewhere(&cib, id, action, here.as_deref());
         if !active.is_empty() {
             return fail(format!(
                 "it is not safe to {action} '{id}' here, because it is active on {}; disable it first, or use --force to \
@@ -66,10 +66,12 @@ fn debug(context: &mut Context, command: &str, words: &[String]) -> Cli {
         }
     }
     let full = context.has("--full");
-    let primitive = resource::whole(&cib, primitive);
+    let primitive = resource::expanded(&cib, primitive);
     let timeout = effective::operation_timeout(&cib, &primitive, action);
-    let how = by_hand::How { trace: full, ..by_hand::How::within(timeout) };
-    let done = by_hand::run(&primitive, action, how).or_else(|error| fail(error.to_string()))?;
+    let how =
+        manual_action::RunOptions { trace: full, ..manual_action::RunOptions::within(timeout) };
+    let done =
+        manual_action::run(&primitive, action, how).or_else(|error| fail(error.to_string()))?;
     context.print(&done.line(word));
     if full || done.code != 0 {
         context.print(done.output().trim_end());

@@ -4,8 +4,8 @@ mod agent;
 pub(crate) mod bundle;
 pub(crate) mod clone;
 pub(crate) mod create;
-mod decision;
 pub(crate) mod explain;
+mod explain_input;
 pub(crate) mod failures;
 pub(crate) mod live;
 pub(crate) mod moves;
@@ -21,7 +21,7 @@ use std::collections::BTreeMap;
 use admin::resource::{DeleteRequest, Kind};
 use cib::Element;
 use pcs::resource::config::Resources;
-use pcs::resource::group::{self, Place};
+use pcs::resource::group::{self, InsertPosition};
 use pcs::resource::{self, enable, update};
 
 use crate::agent_text;
@@ -66,8 +66,8 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
         "defaults" => crate::defaults::resources(context, rest),
         "utilization" => utilization(context, rest),
         "failcount" => failures::failcount(context, rest),
-        "cleanup" => failures::forget(context, rest, false),
-        "refresh" => failures::forget(context, rest, true),
+        "cleanup" => failures::cleanup(context, rest, false),
+        "refresh" => failures::cleanup(context, rest, true),
         "explain" => explain::run(context, rest),
         "description" => description(context, rest, AREA),
         "relations" => relations::run(context, rest),
@@ -121,14 +121,14 @@ fn list(context: &mut Context, words: &[String]) -> Cli {
                 names.extend(kinds.into_iter().map(|kind| format!("{place}:{kind}")));
             }
         }
-        Ok(described(env, names, filter.as_deref(), with_description))
+        Ok(agent_summaries(env, names, filter.as_deref(), with_description))
     })?;
     print_agents(context, &found, filter.is_some(), "resource")
 }
 
 /// An available agent and its description.
 #[derive(Clone, Debug, serde::Serialize)]
-pub(crate) struct Described {
+pub(crate) struct AgentSummary {
     /// The agent name in the form that commands accept.
     pub(crate) name: String,
     /// The one-line description, or `None` if the agent has none or `--nodesc` is given.
@@ -139,7 +139,7 @@ pub(crate) struct Described {
 /// Prints a list of agents. Fails if the list is empty.
 pub(crate) fn print_agents(
     context: &mut Context,
-    found: &[Described],
+    found: &[AgentSummary],
     filtered: bool,
     kind: &str,
 ) -> Cli {
@@ -160,12 +160,12 @@ pub(crate) fn print_agents(
 }
 
 /// Returns the agents in `names` that match `filter`, optionally with their descriptions.
-pub(crate) fn described(
+pub(crate) fn agent_summaries(
     env: &pcs::Environment<'_>,
     names: Vec<String>,
     filter: Option<&str>,
     with_description: bool,
-) -> Vec<Described> {
+) -> Vec<AgentSummary> {
     let mut found = Vec::new();
     for full in names {
         let Some(name) = pcs::agent::AgentName::parse(&full) else { continue };
@@ -180,7 +180,7 @@ pub(crate) fn described(
         } else {
             None
         };
-        found.push(Described { name: shown, description });
+        found.push(AgentSummary { name: shown, description });
     }
     found
 }
@@ -201,7 +201,7 @@ pub(crate) fn describe(context: &mut Context, words: &[String], stonith: bool) -
         } else if name.contains(':') {
             env.find_agent(name)?
         } else {
-            env.find_agent(name).map_err(|_| pcs::Failed::Said)?
+            env.find_agent(name).map_err(|_| pcs::Failed::ReportedWithoutSummary)?
         };
         foreign = !stonith && agent.is_stonith();
         let found = env.load_agent_strictly(&agent);
@@ -210,7 +210,7 @@ pub(crate) fn describe(context: &mut Context, words: &[String], stonith: bool) -
         Ok(if json {
             vec![crate::json::pretty(&agent_text::agent_json(&agent, &metadata))]
         } else {
-            let (operations, changed) = pcs::operations::usual(&metadata, agent.is_stonith());
+            let (operations, changed) = pcs::operations::defaults(&metadata, agent.is_stonith());
             for (from, to) in changed {
                 env.warn(pcs::Message::MonitorIntervalChanged { from, to });
             }
@@ -347,7 +347,7 @@ fn ids_of_kind(cib: &Element, ids: &[String], stonith: bool) -> Vec<String> {
 }
 
 /// Replaces each tag in `ids` with the ids that it refers to.
-fn without_tags(cib: &Element, ids: &[String]) -> Vec<String> {
+fn expand_tags(cib: &Element, ids: &[String]) -> Vec<String> {
     let tags = cib.at(&["configuration", "tags"]);
     let tagged = |id: &String| tags?.children().find(|tag| tag.id() == Some(id));
     let mut all = Vec::new();
@@ -361,9 +361,14 @@ fn without_tags(cib: &Element, ids: &[String]) -> Vec<String> {
 }
 
 /// Rejects resources in a command for fence devices, and vice versa. Tags are expanded first.
-pub(crate) fn only(context: &mut Context, ids: &[String], stonith: bool, instead: &str) -> Cli {
+pub(crate) fn require_kind(
+    context: &mut Context,
+    ids: &[String],
+    stonith: bool,
+    instead: &str,
+) -> Cli {
     let cib = context.configuration()?;
-    let wrong = ids_of_kind(&cib, &without_tags(&cib, ids), !stonith);
+    let wrong = ids_of_kind(&cib, &expand_tags(&cib, ids), !stonith);
     if wrong.is_empty() {
         return Ok(());
     }
@@ -385,7 +390,7 @@ pub(crate) fn delete_resources(context: &mut Context, words: &[String], stonith:
         let typed = context.arguments.words.get(1).is_some_and(|word| word == "remove");
         return Err(Failure::Usage { area, command: if typed { "remove" } else { "delete" } });
     }
-    words::only_once(words)?;
+    words::reject_duplicates(words)?;
     context.configuration()?;
     let kind = if stonith { Kind::FenceDevice } else { Kind::Resource };
     let request = DeleteRequest { ids: words.to_vec(), kind, force: context.force() };
@@ -429,9 +434,9 @@ fn group_add(context: &mut Context, words: &[String]) -> Cli {
     }
     let place = match (context.arguments.value("--before"), context.arguments.value("--after")) {
         (Some(_), Some(_)) => return fail("you cannot specify both --before and --after"),
-        (Some(id), None) => Place::Before(id.to_owned()),
-        (None, Some(id)) => Place::After(id.to_owned()),
-        (None, None) => Place::End,
+        (Some(id), None) => InsertPosition::Before(id.to_owned()),
+        (None, Some(id)) => InsertPosition::After(id.to_owned()),
+        (None, None) => InsertPosition::End,
     };
     let wait = context.wait()?;
     context.change(|env| group::add(env, id, &place, resources))?;
@@ -455,7 +460,7 @@ pub(crate) fn enable_resources(context: &mut Context, words: &[String], stonith:
         let what = if stonith { "stonith resource(s)" } else { "resource(s)" };
         return fail(format!("You must specify {what} to enable"));
     }
-    only(context, words, stonith, "enable")?;
+    require_kind(context, words, stonith, "enable")?;
     let wait = context.wait()?;
     context.change(|env| enable::enable(env, words))?;
     context.wait_until_done(wait)?;
@@ -481,7 +486,7 @@ pub(crate) fn disable_resources(context: &mut Context, words: &[String], stonith
         let what = if stonith { "stonith resource(s)" } else { "resource(s)" };
         return fail(format!("You must specify {what} to disable"));
     }
-    only(context, words, stonith, "disable")?;
+    require_kind(context, words, stonith, "disable")?;
     let given = ["--simulate", "--wait", "-f"].map(|option| context.has(option).then_some(option));
     let given: Vec<&str> = given.into_iter().flatten().collect();
     if given.len() > 1 {
@@ -522,7 +527,7 @@ fn manage(context: &mut Context, words: &[String], on: bool) -> Cli {
         let verb = if on { "manage" } else { "unmanage" };
         return fail(format!("You must specify resource(s) to {verb}"));
     }
-    only(context, words, false, "")?;
+    require_kind(context, words, false, "")?;
     let monitors = context.has("--monitor");
     context.change(|env| {
         if on {
@@ -540,7 +545,7 @@ pub(crate) fn update_resource(context: &mut Context, words: &[String], stonith: 
         return Err(Failure::Usage { area, command: "update" });
     };
     context.supports(&["--agent-validation", "--wait", "--force", "-f"])?;
-    only(context, std::slice::from_ref(id), stonith, "update")?;
+    require_kind(context, std::slice::from_ref(id), stonith, "update")?;
     if rest.is_empty() {
         return Err(Failure::Usage { area, command: "update" });
     }
@@ -560,7 +565,7 @@ pub(crate) fn update_resource(context: &mut Context, words: &[String], stonith: 
     };
     crate::director::check_update(context, id, &request.parameters)?;
     context.change(|env| update::update(env, &request))?;
-    node_address::warn_of(context, id, &request.parameters)?;
+    node_address::warn_if_node_address(context, id, &request.parameters)?;
     context.wait_and_locate(wait, id)
 }
 
@@ -571,7 +576,7 @@ pub(crate) fn meta(context: &mut Context, words: &[String], stonith: bool) -> Cl
         return Err(Failure::Usage { area, command: "meta" });
     };
     context.supports(&["--force", "--wait", "-f"])?;
-    only(context, std::slice::from_ref(id), stonith, "meta")?;
+    require_kind(context, std::slice::from_ref(id), stonith, "meta")?;
     let wait = context.wait()?;
     let pairs = words::pairs(rest)?;
     let force = context.force();
@@ -589,7 +594,7 @@ pub(crate) fn run_operation(context: &mut Context, words: &[String], stonith: bo
             if rest.len() > 1 {
                 context.supports(&["--force", "-f"])?;
             }
-            only(context, &rest[..rest.len().min(1)], stonith, "op add")?;
+            require_kind(context, &rest[..rest.len().min(1)], stonith, "op add")?;
             let [id, name, options @ ..] = rest else {
                 return Err(Failure::Usage { area, command: "op add" });
             };
@@ -607,7 +612,7 @@ pub(crate) fn run_operation(context: &mut Context, words: &[String], stonith: bo
                 }),
                 [operation] => context.change(|env| update::delete_operation_by_id(env, operation)),
                 [id, name, options @ ..] => {
-                    only(context, std::slice::from_ref(id), stonith, "op delete")?;
+                    require_kind(context, std::slice::from_ref(id), stonith, "op delete")?;
                     let shown = rest[1..].join(" ");
                     if options.iter().any(|option| !option.contains('=')) {
                         return fail(format!("Unable to find operation matching: {shown}"));
@@ -626,7 +631,7 @@ pub(crate) fn run_operation(context: &mut Context, words: &[String], stonith: bo
 fn utilization(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["-f"])?;
     if let [id, ..] = words {
-        only(context, std::slice::from_ref(id), false, "")?;
+        require_kind(context, std::slice::from_ref(id), false, "")?;
     }
     crate::node::warn_of_utilization(context)?;
     let cib = context.configuration()?;

@@ -10,13 +10,13 @@ use crate::context::{Cli, Context, Failure, fail};
 
 /// The optional arguments after the resource id.
 #[derive(Debug, Default)]
-struct Words {
+struct MoveArguments {
     node: Option<String>,
     lifetime: Option<String>,
 }
 
-fn parse(words: &[String], command: &'static str) -> Cli<Words> {
-    let mut parsed = Words::default();
+fn parse(words: &[String], command: &'static str) -> Cli<MoveArguments> {
+    let mut parsed = MoveArguments::default();
     for word in words {
         if let Some(lifetime) = word.strip_prefix("lifetime=") {
             parsed.lifetime = Some(lifetime.to_owned());
@@ -46,8 +46,8 @@ fn constrain(
     let parsed = parse(rest, command)?;
     let wait = context.wait()?;
     let lifetime = parsed.lifetime.as_deref().filter(|lifetime| !lifetime.is_empty());
-    let until = lifetime.and_then(after);
-    let bad_lifetime = lifetime.filter(|_| until.is_none()).map(written);
+    let until = lifetime.and_then(expiry_time);
+    let bad_lifetime = lifetime.filter(|_| until.is_none()).map(with_period_prefix);
     let promoted = context.has("--promoted");
     let active = if parsed.node.is_none() {
         let cib = context.call(|session| session.cib_with_histories(&[id.to_owned()]))?;
@@ -129,7 +129,7 @@ pub(crate) fn clear(context: &mut Context, words: &[String]) -> Cli {
 
 /// Prepends the ISO 8601 `P` to a duration that starts with a digit. `1D` is a day, `5M` is five
 /// months and `1H` is an hour.
-fn written(lifetime: &str) -> String {
+fn with_period_prefix(lifetime: &str) -> String {
     let mark = if lifetime.starts_with(|c: char| c.is_ascii_digit()) { "P" } else { "" };
     format!("{mark}{lifetime}")
 }
@@ -141,8 +141,8 @@ fn duration(text: &str) -> Option<Duration> {
 
 /// Returns the current time plus a duration such as `PT1H`, `1D` or `1h`, in ISO 8601. Returns
 /// `None` if the duration is invalid.
-fn after(lifetime: &str) -> Option<String> {
-    if let Some(duration) = duration(&written(lifetime)) {
+fn expiry_time(lifetime: &str) -> Option<String> {
+    if let Some(duration) = duration(&with_period_prefix(lifetime)) {
         let now = Moment { seconds: Timestamp::now().as_second(), offset: 0 };
         return Timestamp::from_second(now.after(duration).seconds).ok().map(clock::write);
     }

@@ -18,7 +18,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
         }
         ("dry-run", resources) if context.has("-f") => {
             context.supports(&["-f"])?;
-            tell_moves(context, resources)
+            print_moves(context, resources)
         }
         ("dry-run", resources) => {
             context.supports(&["--output-format"])?;
@@ -93,7 +93,7 @@ fn line(preference: &Preference) -> String {
         nodes => nodes.join(", "),
     };
     match &preference.optimal {
-        Some(optimal) if preference.is_elsewhere() => {
+        Some(optimal) if preference.needs_move() => {
             format!("{what}: {current}, optimal node: {optimal}")
         }
         Some(_) => format!("{what}: {current}, which is optimal"),
@@ -102,9 +102,9 @@ fn line(preference: &Preference) -> String {
 }
 
 /// Prints the constraints that a relocation would create and remove, for `dry-run` with `-f`.
-fn tell_moves(context: &mut Context, resources: &[String]) -> Cli {
+fn print_moves(context: &mut Context, resources: &[String]) -> Cli {
     let wanted = preferences(context, resources)?;
-    let moving: Vec<Preference> = wanted.into_iter().filter(Preference::is_elsewhere).collect();
+    let moving: Vec<Preference> = wanted.into_iter().filter(Preference::needs_move).collect();
     if moving.is_empty() {
         return Ok(());
     }

@@ -5,15 +5,15 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use cib::Element;
-use client::peers::{RemoteHost, ask_all};
+use client::peers::{RemoteHost, send_to_all};
 use pcs::cluster::protocol::Request;
 use pengine::explain::Explanation;
 use status::clock;
-use status::durations::{self, Durations, Repetition};
+use status::durations::{self, Durations, RecurringOperation};
 use status::event_files;
-use status::events::{self, Event, Told};
+use status::events::{self, Event, EventSummary};
+use status::history_text;
 use status::live::LiveInfo;
-use status::past_text;
 
 use crate::context::{Cli, Context, fail};
 use crate::hosts;
@@ -26,18 +26,18 @@ const EVENTS: usize = 5;
 const SEARCHED_MAX: usize = 20;
 
 /// The timeout for querying a node, so that an unresponsive host does not delay the explanation.
-const PATIENCE: Duration = Duration::from_secs(1);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Information about a resource that the running cluster keeps outside the CIB.
-pub(super) struct Record {
+pub(super) struct RuntimeInfo {
     /// The ids of the resource and of its members.
     ids: Vec<String>,
     info: LiveInfo,
     events: Vec<Event>,
-    recurring: Vec<Repetition>,
+    recurring: Vec<RecurringOperation>,
 }
 
-impl Record {
+impl RuntimeInfo {
     /// Collects the runtime information about resource `id`. `inside` lists its primitives and
     /// clone instances.
     pub(super) fn of(context: &mut Context, id: &str, inside: &[&Explanation]) -> Cli<Self> {
@@ -52,7 +52,7 @@ impl Record {
         let directory = hosts::paths().events_dir();
         let (events, recurring) = std::thread::scope(|scope| {
             let events = scope.spawn(|| match ids.len() {
-                0..=SEARCHED_MAX => event_files::read_with(&directory, &ids),
+                0..=SEARCHED_MAX => event_files::read_matching(&directory, &ids),
                 _ => event_files::read(&directory, usize::MAX),
             });
             let recurring = recurring(id, &nodes, &info.local_node);
@@ -63,10 +63,10 @@ impl Record {
     }
 
     /// Returns the statistics of the recurring operations of a primitive or clone instance.
-    pub(super) fn recurring_of(&self, explained: &Explanation) -> Vec<Repetition> {
+    pub(super) fn recurring_of(&self, explained: &Explanation) -> Vec<RecurringOperation> {
         let id = &explained.resource;
         let base = id.split(':').next().unwrap_or_default();
-        let is_own = |one: &&Repetition| {
+        let is_own = |one: &&RecurringOperation| {
             (one.resource == *id || one.resource == base) && explained.active_on.contains(&one.node)
         };
         self.recurring.iter().filter(is_own).cloned().collect()
@@ -79,19 +79,23 @@ impl Record {
 
     /// Returns the conditions that the cluster is waiting for before it can act on the resource.
     pub(super) fn waited_for(&self, must_fence: bool) -> Vec<String> {
-        let is_meant = |text: &&String| {
+        let is_relevant = |text: &&String| {
             (must_fence && text.contains("must be confirmed off"))
                 || self.ids.iter().any(|id| events::is_about(text, id))
         };
-        self.info.waiting.iter().filter(is_meant).cloned().collect()
+        self.info.waiting.iter().filter(is_relevant).cloned().collect()
     }
 
     /// Formats the resource's recent events, plus the events that brought it to its current node.
-    pub(super) fn how_it_came_here(self) -> Vec<String> {
-        let events = self.events.into_iter().filter_map(|event| event.told());
+    pub(super) fn event_lines(self) -> Vec<String> {
+        let events = self.events.into_iter().filter_map(|event| event.summary());
         let mut lines = Vec::new();
-        for told in that_tell_how(events, &self.ids) {
-            lines.push(format!("  {}  {}", clock::local(told.time.0), told.text_about(&self.ids)));
+        for summary in select_events(events, &self.ids) {
+            lines.push(format!(
+                "  {}  {}",
+                clock::local(summary.time.0),
+                summary.text_about(&self.ids)
+            ));
         }
         if !lines.is_empty() {
             lines.insert(0, "How it came here ('pcs status history' tells more):".to_owned());
@@ -102,32 +106,40 @@ impl Record {
 
 /// Selects the latest events about `ids`, the last plan that started one of these resources, and
 /// the last failure before that plan.
-fn that_tell_how(events: impl Iterator<Item = Told>, ids: &[String]) -> Vec<Told> {
-    let is_own = |told: &Told| !told.is_routine && ids.iter().any(|id| told.is_about(id));
-    let mut all: Vec<Told> = events.filter(is_own).collect();
-    all.sort_by_key(|told| told.time);
+fn select_events(events: impl Iterator<Item = EventSummary>, ids: &[String]) -> Vec<EventSummary> {
+    let is_own =
+        |summary: &EventSummary| !summary.is_routine && ids.iter().any(|id| summary.is_about(id));
+    let mut all: Vec<EventSummary> = events.filter(is_own).collect();
+    all.sort_by_key(|summary| summary.time);
     let is_own_start = |action: &String| {
         action.starts_with("start ") && ids.iter().any(|id| events::is_about(action, id))
     };
-    let is_move = |told: &Told| told.kind == "plan" && told.actions.iter().any(is_own_start);
+    let is_move =
+        |summary: &EventSummary| summary.kind == "plan" && summary.actions.iter().any(is_own_start);
     let moved = all.iter().rposition(is_move);
-    let failed = moved.and_then(|at| all[..at].iter().rposition(|told| told.is_failure));
+    let failed = moved.and_then(|at| all[..at].iter().rposition(|summary| summary.is_failure));
     let newest = all.len().saturating_sub(EVENTS);
-    let is_told = |at: usize| at >= newest || Some(at) == moved || Some(at) == failed;
-    all.into_iter().enumerate().filter(|(at, _)| is_told(*at)).map(|(_, told)| told).collect()
+    let is_selected = |at: usize| at >= newest || Some(at) == moved || Some(at) == failed;
+    all.into_iter()
+        .enumerate()
+        .filter(|(at, _)| is_selected(*at))
+        .map(|(_, summary)| summary)
+        .collect()
 }
 
 /// Fetches the statistics of recurring operations from the executors of `nodes`, through pcsd.
 /// Nodes that do not respond are skipped.
-fn recurring(id: &str, nodes: &[&String], local: &str) -> Vec<Repetition> {
+fn recurring(id: &str, nodes: &[&String], local: &str) -> Vec<RecurringOperation> {
     let mut found = Vec::new();
     let mut add = |node: &str, answer: &str| {
-        let told = serde_json::from_str::<Vec<Repetition>>(answer).unwrap_or_default();
-        found.extend(told.into_iter().map(|one| Repetition { node: node.to_owned(), ..one }));
+        let summary = serde_json::from_str::<Vec<RecurringOperation>>(answer).unwrap_or_default();
+        found.extend(
+            summary.into_iter().map(|one| RecurringOperation { node: node.to_owned(), ..one }),
+        );
     };
     let fields = || vec![("resource", id.to_owned())];
     if nodes.iter().any(|name| *name == local)
-        && let Ok(answer) = hosts::local(Request::Repetitions, fields(), PATIENCE)
+        && let Ok(answer) = hosts::local(Request::Repetitions, fields(), REQUEST_TIMEOUT)
     {
         add(local, &answer);
     }
@@ -140,11 +152,11 @@ fn recurring(id: &str, nodes: &[&String], local: &str) -> Vec<Repetition> {
             Some(RemoteHost { host, name: (*name).clone() })
         });
         let peers: Vec<RemoteHost> = peers.collect();
-        let asked = ask_all(
+        let asked = send_to_all(
             &peers,
             Request::Repetitions,
             |_| fields(),
-            PATIENCE,
+            REQUEST_TIMEOUT,
             |node, answer| {
                 if let Ok(answer) = answer {
                     add(node, &answer.body);
@@ -159,15 +171,15 @@ fn recurring(id: &str, nodes: &[&String], local: &str) -> Vec<Repetition> {
 }
 
 /// Formats a resource's failures and operation history from the CIB.
-pub(super) fn told(explanation: &Explanation, document: &Element) -> Vec<String> {
+pub(super) fn summary(explanation: &Explanation, document: &Element) -> Vec<String> {
     let (id, nodes) = (&explanation.resource, &explanation.active_on);
     let mut lines = Vec::new();
-    if past_text::has_failed(id, document) {
+    if history_text::has_failed(id, document) {
         let status = status::facts::seen(document).status;
-        let failures = past_text::failures(id, &status, document);
+        let failures = history_text::failures(id, &status, document);
         lines.extend(failures.into_iter().map(|text| format!("  It {text}")));
     }
-    let operations = past_text::operations(id, nodes, document);
+    let operations = history_text::operations(id, nodes, document);
     lines.extend(operations.map(|text| format!("  Operations: {text}")));
     lines
 }
@@ -178,8 +190,8 @@ mod tests {
 
     use super::*;
 
-    fn told(time: i64, kind: &str, text: &str) -> Told {
-        Told {
+    fn summary(time: i64, kind: &str, text: &str) -> EventSummary {
+        EventSummary {
             time: WallTime(time),
             kind: kind.to_owned(),
             text: text.to_owned(),
@@ -197,15 +209,15 @@ mod tests {
     #[test]
     fn how_a_group_came_to_its_node_is_told_by_its_members() {
         let mut events = vec![
-            told(1, "operation", "monitor of db on ser1: failed"),
-            told(2, "operation", "monitor of vip on ser1: failed"),
-            told(3, "plan", "plan 7: stop db on ser1, start db on ser2"),
-            told(4, "plan", "plan 8: start db2 on ser2, stop db on ser1"),
+            summary(1, "operation", "monitor of db on ser1: failed"),
+            summary(2, "operation", "monitor of vip on ser1: failed"),
+            summary(3, "plan", "plan 7: stop db on ser1, start db on ser2"),
+            summary(4, "plan", "plan 8: start db2 on ser2, stop db on ser1"),
         ];
-        events.extend((5..15).map(|time| told(time, "change", "db: something changed")));
+        events.extend((5..15).map(|time| summary(time, "change", "db: something changed")));
         let ids = ["apart", "db", "vip"].map(str::to_owned);
         let times: Vec<i64> =
-            that_tell_how(events.into_iter(), &ids).iter().map(|told| told.time.0).collect();
+            select_events(events.into_iter(), &ids).iter().map(|summary| summary.time.0).collect();
         assert_eq!(times, [2, 3, 10, 11, 12, 13, 14]);
     }
 }

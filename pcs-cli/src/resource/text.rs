@@ -236,12 +236,12 @@ fn storage_options(view: &BundleView) -> Vec<(String, Options)> {
         .collect()
 }
 
-fn shown_all(options: &Options) -> String {
+fn display_options(options: &Options) -> String {
     let words: Vec<String> = options.iter().map(|(name, value)| shown(name, value)).collect();
     words.join(" ")
 }
 
-fn words_all(options: &Options) -> String {
+fn shell_options(options: &Options) -> String {
     let words: Vec<String> = options.iter().map(|(name, value)| pair(name, value)).collect();
     words.join(" ")
 }
@@ -250,11 +250,11 @@ fn bundle(view: &BundleView, all: &Resources) -> Vec<String> {
     let mut lines = vec![format!("Bundle: {}", view.id)];
     let mut inner = description(view.description.as_ref());
     if let Some(kind) = &view.container_type {
-        inner.push(format!("{}: {}", capitalised(kind), shown_all(&container_options(view))));
+        inner.push(format!("{}: {}", capitalised(kind), display_options(&container_options(view))));
     }
     let network = network_options(view);
     if !network.is_empty() {
-        inner.push(format!("Network: {}", shown_all(&network)));
+        inner.push(format!("Network: {}", display_options(&network)));
     }
     for (title, mappings) in
         [("Port Mapping:", port_options(view)), ("Storage Mapping:", storage_options(view))]
@@ -262,7 +262,7 @@ fn bundle(view: &BundleView, all: &Resources) -> Vec<String> {
         if !mappings.is_empty() {
             inner.push(title.to_owned());
             for (id, options) in mappings {
-                inner.push(format!("  {} ({id})", shown_all(&options)));
+                inner.push(format!("  {} ({id})", display_options(&options)));
             }
         }
     }
@@ -277,7 +277,7 @@ fn bundle(view: &BundleView, all: &Resources) -> Vec<String> {
 
 /// Formats resources in this order: primitives, groups, clones, bundles. A nested resource is also
 /// listed on its own if its id is in `requested_ids`.
-pub(crate) fn text(shown: &Resources, all: &Resources, asked_for: &[String]) -> Vec<String> {
+pub(crate) fn text(shown: &Resources, all: &Resources, requested_ids: &[String]) -> Vec<String> {
     let inside: Vec<&String> = shown
         .groups
         .iter()
@@ -285,7 +285,7 @@ pub(crate) fn text(shown: &Resources, all: &Resources, asked_for: &[String]) -> 
         .chain(shown.clones.iter().map(|c| &c.member_id))
         .chain(shown.bundles.iter().filter_map(|b| b.member_id.as_ref()))
         .collect();
-    let is_shown_alone = |id: &String| !inside.contains(&id) || asked_for.contains(id);
+    let is_shown_alone = |id: &String| !inside.contains(&id) || requested_ids.contains(id);
     let mut lines = Vec::new();
     for view in shown.primitives.iter().filter(|p| is_shown_alone(&p.id)) {
         lines.extend(primitive(view, all));
@@ -377,11 +377,11 @@ fn bundle_command(view: &BundleView) -> String {
     let mut lines = vec![format!("pcs resource bundle create {}", quote(&view.id))];
     if let Some(kind) = &view.container_type {
         lines.push(format!("  container {}", quote(kind)));
-        lines.push(format!("    {}", words_all(&container_options(view))));
+        lines.push(format!("    {}", shell_options(&container_options(view))));
     }
     let network = network_options(view);
     if !network.is_empty() {
-        lines.push(format!("  network {}", words_all(&network)));
+        lines.push(format!("  network {}", shell_options(&network)));
     }
     for (keyword, mappings) in
         [("port-map", port_options(view)), ("storage-map", storage_options(view))]
@@ -391,7 +391,7 @@ fn bundle_command(view: &BundleView) -> String {
             if !id.starts_with(&format!("{}-{keyword}", view.id)) {
                 options.push(("id", id));
             }
-            lines.push(format!("  {keyword} {}", words_all(&options)));
+            lines.push(format!("  {keyword} {}", shell_options(&options)));
         }
     }
     let meta = pairs(&view.meta_attributes);

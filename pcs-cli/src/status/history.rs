@@ -3,14 +3,14 @@
 use jiff::Timestamp;
 use status::clock;
 use status::event_files;
-use status::events::{Event, Told};
+use status::events::{Event, EventSummary};
 
-use crate::cluster::report::moment;
+use crate::cluster::report::parse_time;
 use crate::context::{Cli, Context, Failure, fail};
 use crate::hosts;
 
 /// The number of recent events shown unless `--from` or `--full` is given.
-const USUAL: usize = 50;
+const DEFAULT_EVENT_COUNT: usize = 50;
 
 /// Runs `pcs status history [ID…]`.
 pub(super) fn run(context: &mut Context, ids: &[String]) -> Cli {
@@ -20,7 +20,7 @@ pub(super) fn run(context: &mut Context, ids: &[String]) -> Cli {
     }
     let format = context.output_format(&["text", "json"])?;
     let limit = |context: &Context, option: &str| -> Cli<Option<i64>> {
-        let time = context.arguments.value(option).map(moment).transpose()?;
+        let time = context.arguments.value(option).map(parse_time).transpose()?;
         Ok(time.map(Timestamp::as_millisecond))
     };
     let (from, to) = (limit(context, "--from")?, limit(context, "--to")?);
@@ -37,38 +37,38 @@ pub(super) fn run(context: &mut Context, ids: &[String]) -> Cli {
             _ => fail(format!("cannot read {}: {error}", directory.display())),
         }
     })?;
-    let mut told: Vec<(Told, Event)> =
-        events.into_iter().filter_map(|event| Some((event.told()?, event))).collect();
+    let mut entry: Vec<(EventSummary, Event)> =
+        events.into_iter().filter_map(|event| Some((event.summary()?, event))).collect();
     let is_full = context.has("--full");
-    told.retain(|(told, _)| {
-        let time = told.time.0;
+    entry.retain(|(entry, _)| {
+        let time = entry.time.0;
         from.is_none_or(|from| time >= from)
             && to.is_none_or(|to| time <= to)
-            && (ids.is_empty() || ids.iter().any(|id| told.is_about(id)))
-            && (is_full || !told.is_routine)
+            && (ids.is_empty() || ids.iter().any(|id| entry.is_about(id)))
+            && (is_full || !entry.is_routine)
     });
     // Events that a node missed are appended later, so the files are not in time order.
-    told.sort_by_key(|(told, event)| (told.time, event.number));
+    entry.sort_by_key(|(entry, event)| (entry.time, event.number));
     if from.is_none() && !is_full {
-        told.drain(..told.len().saturating_sub(USUAL));
+        entry.drain(..entry.len().saturating_sub(DEFAULT_EVENT_COUNT));
     }
     if format == "json" {
-        let lines: Vec<&str> = told.iter().map(|(_, event)| event.line.as_str()).collect();
+        let lines: Vec<&str> = entry.iter().map(|(_, event)| event.line.as_str()).collect();
         context.print(&format!("[{}]", lines.join(",\n ")));
         return Ok(());
     }
-    if told.is_empty() {
-        context.print(&nothing(ids, from, to));
+    if entry.is_empty() {
+        context.print(&no_events_text(ids, from, to));
     }
-    for (told, _) in told {
-        context.print(&format!("{}  {}", clock::local(told.time.0), told.text_about(ids)));
+    for (entry, _) in entry {
+        context.print(&format!("{}  {}", clock::local(entry.time.0), entry.text_about(ids)));
     }
     Ok(())
 }
 
 /// Returns the message for an empty result. The message repeats the filters, in case one was
 /// mistyped.
-fn nothing(ids: &[String], from: Option<i64>, to: Option<i64>) -> String {
+fn no_events_text(ids: &[String], from: Option<i64>, to: Option<i64>) -> String {
     let mut text = "Nothing is known to have happened".to_owned();
     if !ids.is_empty() {
         text.push_str(&format!(" to {}", ids.join(" or ")));
@@ -87,9 +87,9 @@ mod tests {
 
     #[test]
     fn who_finds_nothing_hears_what_was_looked_for() {
-        assert_eq!(nothing(&[], None, None), "Nothing is known to have happened");
+        assert_eq!(no_events_text(&[], None, None), "Nothing is known to have happened");
         let ids = ["web".to_owned(), "db".to_owned()];
-        let text = nothing(&ids, Some(0), None);
+        let text = no_events_text(&ids, Some(0), None);
         let since = clock::local(0);
         assert_eq!(text, format!("Nothing is known to have happened to web or db since {since}"));
     }

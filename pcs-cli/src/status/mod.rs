@@ -15,11 +15,11 @@ use status::facts;
 use status::failures::{self, FailedAction};
 use status::last_known;
 use status::live::LiveInfo;
-use status::monitor_text::{self, Wanted};
+use status::monitor_text::{self, DisplayOptions};
 use status::node_text::node_lines;
 use status::result_xml;
 use status::scope::Scope;
-use status::seen::Seen;
+use status::seen::ClusterSnapshot;
 use status::summary_text;
 use status::{status_text as lists, summary};
 
@@ -61,11 +61,11 @@ fn xml(context: &mut Context, words: &[String]) -> Cli {
         return Err(Failure::Usage { area: AREA, command: "xml" });
     }
     let cib = context.cib()?;
-    let sight = look_at(context, cib)?;
-    let parts = ::status::status_xml::everything(&sight.cib, &sight.seen);
+    let snapshot = snapshot_of(context, cib)?;
+    let parts = ::status::status_xml::everything(&snapshot.cib, &snapshot.seen);
     let arguments = ["--one-shot", "--inactive", "--output-as", "xml"].map(str::to_owned);
     let tool = "/usr/sbin/crm_mon";
-    let text = result_xml::framed(tool, &arguments, parts, ExitCode::Ok, "").to_xml();
+    let text = result_xml::envelope(tool, &arguments, parts, ExitCode::Ok, "").to_xml();
     context.print(text.trim_end());
     Ok(())
 }
@@ -86,9 +86,9 @@ fn wait(context: &mut Context, words: &[String]) -> Cli {
     }
     // An idle cluster may still be blocked, because the resources of a lost node cannot move until
     // that node is fenced.
-    let sight = look(context)?;
-    let lost = facts::lost_nodes(&sight.seen.status);
-    if lost.is_empty() || !sight.seen.summary.fencing {
+    let snapshot = read_snapshot(context)?;
+    let lost = facts::lost_nodes(&snapshot.seen.status);
+    if lost.is_empty() || !snapshot.seen.summary.fencing {
         return Ok(());
     }
     let names: Vec<&str> = lost.into_iter().collect();
@@ -99,31 +99,33 @@ fn wait(context: &mut Context, words: &[String]) -> Cli {
 }
 
 /// A snapshot of the cluster's state.
-pub(crate) struct Sight {
+pub(crate) struct StatusSnapshot {
     pub(crate) cib: Element,
-    pub(crate) seen: Seen,
+    pub(crate) seen: ClusterSnapshot,
     pub(crate) info: Option<LiveInfo>,
 }
 
 /// Reads the state of the running cluster, or of the `-f` file.
-pub(crate) fn look(context: &mut Context) -> Cli<Sight> {
+pub(crate) fn read_snapshot(context: &mut Context) -> Cli<StatusSnapshot> {
     let Excerpt { document, is_whole } = context.state()?;
-    let mut sight = look_at(context, document)?;
-    if !is_whole && sight.info.as_ref().is_some_and(|info| is_stopped_by_nodes(&sight.seen, info)) {
+    let mut snapshot = snapshot_of(context, document)?;
+    if !is_whole
+        && snapshot.info.as_ref().is_some_and(|info| is_stopped_by_nodes(&snapshot.seen, info))
+    {
         // Finding the resources that wait for an offline node requires a scheduler run on the whole
         // CIB.
-        sight.cib = context.cib().and_then(|cib| context.upgraded(cib))?;
+        snapshot.cib = context.cib().and_then(|cib| context.upgraded(cib))?;
     }
-    Ok(sight)
+    Ok(snapshot)
 }
 
-fn look_at(context: &mut Context, cib: Element) -> Cli<Sight> {
+fn snapshot_of(context: &mut Context, cib: Element) -> Cli<StatusSnapshot> {
     let (now, options) = clock::scheduler();
     // Without `--watch` the process exits soon, so the scheduler need not free its data.
     let options = pengine::Options { is_last: !context.has("--watch"), ..options };
     // A saved CIB may use an old schema.
     let cib = context.upgraded(cib)?;
-    let mut seen = Seen::of(&cib, now, &options);
+    let mut seen = ClusterSnapshot::of(&cib, now, &options);
     let info = if context.is_live() {
         let info =
             context.live()?.info_with_obstacles().or_else(|error| fail(error.to_string()))?;
@@ -133,11 +135,11 @@ fn look_at(context: &mut Context, cib: Element) -> Cli<Sight> {
     } else {
         None
     };
-    Ok(Sight { cib, seen, info })
+    Ok(StatusSnapshot { cib, seen, info })
 }
 
 /// Returns warnings about risky or invalid fence device options.
-fn doubtful_devices(cib: &Element) -> Vec<String> {
+fn device_warnings(cib: &Element) -> Vec<String> {
     let with = |good: &dyn Fn(&Element) -> bool| -> Vec<&str> {
         let devices = pcs::resource::primitives(cib).filter(|p| pcs::resource::is_stonith(p));
         devices.filter(|device| good(device)).filter_map(Element::id).collect()
@@ -171,25 +173,26 @@ fn doubtful_devices(cib: &Element) -> Vec<String> {
 }
 
 /// Returns the warnings for `pcs status`.
-fn warnings(sight: &Sight) -> Vec<String> {
+fn warnings(snapshot: &StatusSnapshot) -> Vec<String> {
     let mut warnings = Vec::new();
-    let lacks_devices = sight.seen.summary.fencing && !pcs::resource::config::can_fence(&sight.cib);
-    if lacks_devices && sight.info.is_some() {
+    let lacks_devices =
+        snapshot.seen.summary.fencing && !pcs::resource::config::can_fence(&snapshot.cib);
+    if lacks_devices && snapshot.info.is_some() {
         warnings.push("No stonith devices and stonith-enabled is not false".to_owned());
     }
-    warnings.extend(doubtful_devices(&sight.cib));
-    match &sight.info {
+    warnings.extend(device_warnings(&snapshot.cib));
+    match &snapshot.info {
         Some(info) => {
-            warnings.extend(facts::warnings(info, &sight.seen.status));
-            warnings.extend(stopped_until_back(sight, info));
+            warnings.extend(facts::warnings(info, &snapshot.seen.status));
+            warnings.extend(stopped_until_back(snapshot, info));
         }
-        None => warnings.extend(doubts(sight, lacks_devices)),
+        None => warnings.extend(verify_messages(snapshot, lacks_devices)),
     }
     warnings
 }
 
 /// Returns `true` if a resource may be stopped because a node is offline.
-fn is_stopped_by_nodes(seen: &Seen, info: &LiveInfo) -> bool {
+fn is_stopped_by_nodes(seen: &ClusterSnapshot, info: &LiveInfo) -> bool {
     fn is_stopped(resource: &ResourceStatus) -> bool {
         match resource.children.as_slice() {
             [] => resource.nodes.is_empty() && resource.target_role.as_deref() != Some("Stopped"),
@@ -202,11 +205,11 @@ fn is_stopped_by_nodes(seen: &Seen, info: &LiveInfo) -> bool {
 
 /// Returns warnings about resources that are stopped because a node is offline. Runs the scheduler
 /// only if `is_stopped_by_nodes` is `true`.
-fn stopped_until_back(sight: &Sight, info: &LiveInfo) -> Vec<String> {
-    if !is_stopped_by_nodes(&sight.seen, info) {
+fn stopped_until_back(snapshot: &StatusSnapshot, info: &LiveInfo) -> Vec<String> {
+    if !is_stopped_by_nodes(&snapshot.seen, info) {
         return Vec::new();
     }
-    let found = ::status::verdict::stopped_until_back(&sight.cib).into_iter();
+    let found = ::status::verdict::waiting_for_absent_nodes(&snapshot.cib).into_iter();
     found
         .map(|(nodes, resources)| {
             let more = resources.len().saturating_sub(NAMED_MAX);
@@ -218,7 +221,7 @@ fn stopped_until_back(sight: &Sight, info: &LiveInfo) -> Vec<String> {
 }
 
 /// Returns the fencing problems of a CIB file, worded as in `crm_verify`.
-fn doubts(sight: &Sight, lacks_devices: bool) -> Vec<String> {
+fn verify_messages(snapshot: &StatusSnapshot, lacks_devices: bool) -> Vec<String> {
     let mut lines = Vec::new();
     if lacks_devices {
         lines.extend([
@@ -228,8 +231,8 @@ fn doubts(sight: &Sight, lacks_devices: bool) -> Vec<String> {
         ]);
     }
     let mut lines: Vec<String> = lines.into_iter().map(str::to_owned).collect();
-    if sight.seen.summary.fencing {
-        let unclean = sight.seen.status.nodes.iter().filter(|node| node.unclean);
+    if snapshot.seen.summary.fencing {
+        let unclean = snapshot.seen.status.nodes.iter().filter(|node| node.unclean);
         let warn = |name: &String| format!("warning: Node {name} is unclean but cannot be fenced");
         lines.extend(unclean.map(|node| warn(&node.name)));
     }
@@ -256,7 +259,7 @@ fn full(context: &mut Context, words: &[String]) -> Cli {
     if context.has("--full") && context.has("--hide-inactive") {
         return fail("Only one of '--full', '--hide-inactive' can be used");
     }
-    if let Some(pause) = watch::pause(context)? {
+    if let Some(pause) = watch::interval(context)? {
         return watch::run(context, pause, &mut |context| full_once(context));
     }
     full_once(context)
@@ -265,16 +268,16 @@ fn full(context: &mut Context, words: &[String]) -> Cli {
 fn full_once(context: &mut Context) -> Cli {
     // Query pcsd in parallel with reading the cluster state.
     let state = context.is_live().then(|| std::thread::spawn(state_of_this_host));
-    let sight = look(context)?;
-    let name = match &sight.info {
+    let snapshot = read_snapshot(context)?;
+    let name = match &snapshot.info {
         Some(info) => info.cluster_name.clone(),
         None if context.has("--corosync_conf") => {
             hosts::local_conf(context)?.totem.cluster_name.clone().unwrap_or_default()
         }
-        None => summary::property(&sight.cib, "cluster-name").unwrap_or_default().to_owned(),
+        None => summary::property(&snapshot.cib, "cluster-name").unwrap_or_default().to_owned(),
     };
-    let warnings = warnings(&sight);
-    if context.as_json(|| everything(&sight, &name, &warnings))? {
+    let warnings = warnings(&snapshot);
+    if context.as_json(|| status_json(&snapshot, &name, &warnings))? {
         return Ok(());
     }
     context.print(&format!("Cluster name: {name}"));
@@ -283,12 +286,12 @@ fn full_once(context: &mut Context) -> Cli {
         context.print_lines(&warnings);
         context.print("");
     }
-    let wanted = Wanted::of_pcs(context.has("--full"), context.has("--hide-inactive"));
-    let screen = monitor_text::screen(&sight.cib, &sight.seen, &wanted);
+    let wanted = DisplayOptions::for_pcs(context.has("--full"), context.has("--hide-inactive"));
+    let screen = monitor_text::screen(&snapshot.cib, &snapshot.seen, &wanted);
     context.print(screen.trim_end());
     if context.has("--full") {
         context.print("\nTickets:");
-        context.print_lines(&crate::resource::text::indent(tickets(&sight.cib)));
+        context.print_lines(&crate::resource::text::indent(tickets(&snapshot.cib)));
     }
     if let Some(state) = state {
         daemons(context, state.join().ok().flatten());
@@ -296,32 +299,32 @@ fn full_once(context: &mut Context) -> Cli {
     if !context.has("--watch") {
         // The process is about to exit. With 1,000 resources, freeing the snapshot would take 5% of
         // the run time.
-        std::mem::forget(sight);
+        std::mem::forget(snapshot);
     }
     Ok(())
 }
 
 /// Queries the local pcsd for the state of this host's daemons.
 fn state_of_this_host() -> Option<HostState> {
-    let answer = hosts::local(Request::Status, Vec::new(), PCSD_PATIENCE);
+    let answer = hosts::local(Request::Status, Vec::new(), PCSD_TIMEOUT);
     answer.ok().and_then(|text| serde_json::from_str(&text).ok())
 }
 
 /// Returns the full status as JSON.
-fn everything(sight: &Sight, name: &str, warnings: &[String]) -> serde_json::Value {
-    let failed = sight.seen.status.failed_operations.iter().map(FailedAction::of);
+fn status_json(snapshot: &StatusSnapshot, name: &str, warnings: &[String]) -> serde_json::Value {
+    let failed = snapshot.seen.status.failed_operations.iter().map(FailedAction::of);
     let failed: Vec<FailedAction> = failed.collect();
     serde_json::json!({
         "cluster_name": name,
         "warnings": warnings,
         "status": {
-            "summary": sight.seen.summary,
-            "nodes": sight.seen.status.nodes,
-            "resources": sight.seen.status.resources,
+            "summary": snapshot.seen.summary,
+            "nodes": snapshot.seen.status.nodes,
+            "resources": snapshot.seen.status.resources,
         },
         "failed_actions": failed,
-        "failcounts": failures::fail_counts(&sight.cib),
-        "live": sight.info,
+        "failcounts": failures::fail_counts(&snapshot.cib),
+        "live": snapshot.info,
     })
 }
 
@@ -358,7 +361,7 @@ fn daemons(context: &mut Context, state: Option<HostState>) {
 
 /// The timeout for querying the local pcsd. It is short because a healthy pcsd responds
 /// immediately.
-const PCSD_PATIENCE: std::time::Duration = std::time::Duration::from_secs(3);
+const PCSD_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(3);
 
 fn cluster(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["-f", "--output-format", "--request-timeout"])?;
@@ -370,31 +373,31 @@ fn cluster(context: &mut Context, words: &[String]) -> Cli {
 
 /// Prints the cluster status without resources.
 pub(crate) fn cluster_status(context: &mut Context) -> Cli {
-    let sight = look(context)?;
+    let snapshot = read_snapshot(context)?;
     let data = || {
         serde_json::json!({
-            "summary": sight.seen.summary,
-            "nodes": sight.seen.status.nodes,
-            "warnings": warnings(&sight),
-            "live": sight.info,
+            "summary": snapshot.seen.summary,
+            "nodes": snapshot.seen.status.nodes,
+            "warnings": warnings(&snapshot),
+            "live": snapshot.info,
         })
     };
     if context.as_json(data)? {
         return Ok(());
     }
     context.print("Cluster Status:");
-    for warning in warnings(&sight).iter().filter(|_| sight.info.is_some()) {
+    for warning in warnings(&snapshot).iter().filter(|_| snapshot.info.is_some()) {
         context.print(&format!(" WARNING: {warning}"));
     }
     context.print(" Cluster Summary:");
-    for line in summary_text::summary(&sight.seen.summary, false) {
+    for line in summary_text::summary(&snapshot.seen.summary, false) {
         context.print(&format!("   {line}"));
     }
     context.print(" Node List:");
-    for line in node_lines(&sight.seen.status, Scope::default()) {
+    for line in node_lines(&snapshot.seen.status, Scope::default()) {
         context.print(&format!("   * {line}"));
     }
-    if sight.info.is_some()
+    if snapshot.info.is_some()
         && let Ok(conf) = hosts::local_conf(context)
         && let Ok(states) = crate::pcsd::status_lines(&hosts::node_names(&conf))
     {
@@ -417,7 +420,7 @@ pub(crate) fn resources(context: &mut Context, words: &[String], stonith: bool) 
         };
         return Err(Failure::Usage { area, command });
     }
-    let mut asked = Asked::default();
+    let mut filter = ResourceFilter::default();
     let named = words.iter().filter_map(|word| Some(word.split_once('=')?.0));
     let unknown: Vec<&str> =
         named.filter(|option| !option.is_empty() && *option != "node").collect();
@@ -428,27 +431,27 @@ pub(crate) fn resources(context: &mut Context, words: &[String], stonith: bool) 
     for word in words {
         match word.strip_prefix("node=") {
             Some("") => return fail("missing value of 'node' option"),
-            Some(node) if asked.node.as_deref().is_some_and(|known| known != node) => {
-                let known = asked.node.unwrap_or_default();
+            Some(node) if filter.node.as_deref().is_some_and(|known| known != node) => {
+                let known = filter.node.unwrap_or_default();
                 return fail(format!(
                     "duplicate option 'node' with different values '{known}' and '{node}'"
                 ));
             }
-            Some(node) => asked.node = Some(node.to_owned()),
-            None if asked.id.is_none() => asked.id = Some(word.clone()),
+            Some(node) => filter.node = Some(node.to_owned()),
+            None if filter.id.is_none() => filter.id = Some(word.clone()),
             None => return fail(format!("missing value of '{word}' option")),
         }
     }
-    if let Some(pause) = watch::pause(context)? {
-        let mut once = |context: &mut Context| resources_once(context, &asked, stonith);
+    if let Some(pause) = watch::interval(context)? {
+        let mut once = |context: &mut Context| resources_once(context, &filter, stonith);
         return watch::run(context, pause, &mut once);
     }
-    resources_once(context, &asked, stonith)
+    resources_once(context, &filter, stonith)
 }
 
 /// The filter of `pcs resource status`.
 #[derive(Debug, Default)]
-struct Asked {
+struct ResourceFilter {
     /// A resource id or tag id.
     id: Option<String>,
     node: Option<String>,
@@ -458,27 +461,27 @@ fn is_stonith(resource: &ResourceStatus) -> bool {
     resource.kind == ResourceKind::Primitive && resource.agent.starts_with("stonith:")
 }
 
-fn resources_once(context: &mut Context, asked: &Asked, stonith: bool) -> Cli {
+fn resources_once(context: &mut Context, filter: &ResourceFilter, stonith: bool) -> Cli {
     let hide_inactive = context.has("--hide-inactive");
-    let sight = look(context)?;
-    let status = &sight.seen.status;
-    let tags = pcs::tag::tags(&sight.cib);
-    let tagged = tags.into_iter().find(|tag| Some(&tag.id) == asked.id.as_ref());
+    let snapshot = read_snapshot(context)?;
+    let status = &snapshot.seen.status;
+    let tags = pcs::tag::tags(&snapshot.cib);
+    let tagged = tags.into_iter().find(|tag| Some(&tag.id) == filter.id.as_ref());
     let is_known = tagged.is_some()
-        || asked.id.as_ref().is_none_or(|id| pcs::resource::find(&sight.cib, id).is_some());
+        || filter.id.as_ref().is_none_or(|id| pcs::resource::find(&snapshot.cib, id).is_some());
     let ids: Vec<String> = match tagged {
         Some(tag) => tag.idref_list,
-        None => asked.id.iter().cloned().collect(),
+        None => filter.id.iter().cloned().collect(),
     };
     let scope = Scope {
         active_only: hide_inactive,
-        node: asked.node.as_deref(),
+        node: filter.node.as_deref(),
         resources: &ids,
         ..Scope::default()
     };
     let any = || lists::listed(status).filter(|resource| is_stonith(resource) == stonith);
     let of_kind = lists::listed(status)
-        .filter(|resource| asked.id.is_some() || is_stonith(resource) == stonith);
+        .filter(|resource| filter.id.is_some() || is_stonith(resource) == stonith);
     let shown: Vec<(&ResourceStatus, Vec<String>)> = of_kind
         .map(|resource| (resource, lists::resource_lines(resource, status, scope)))
         .filter(|(_, lines)| !lines.is_empty())
@@ -487,8 +490,8 @@ fn resources_once(context: &mut Context, asked: &Asked, stonith: bool) -> Cli {
     if context.as_json(|| serde_json::json!({ "resources": data() }))? {
         return Ok(());
     }
-    let levels = if stonith && asked.id.is_none() && asked.node.is_none() {
-        crate::stonith::level::text(&pcs::stonith::level::Levels::of(&sight.cib))
+    let levels = if stonith && filter.id.is_none() && filter.node.is_none() {
+        crate::stonith::level::text(&pcs::stonith::level::Levels::of(&snapshot.cib))
     } else {
         Vec::new()
     };
@@ -498,11 +501,11 @@ fn resources_once(context: &mut Context, asked: &Asked, stonith: bool) -> Cli {
         print_levels(context, levels);
         return Ok(());
     }
-    if let Some(id) = &asked.id
+    if let Some(id) = &filter.id
         && !is_known
         && !hide_inactive
     {
-        context.hint_text(&pcs::resource::near(&sight.cib, id).into_iter().collect::<Vec<_>>());
+        context.hint_text(&pcs::resource::near(&snapshot.cib, id).into_iter().collect::<Vec<_>>());
         return fail(format!("resource or tag id '{id}' not found"));
     }
     let what = if stonith { "stonith devices" } else { "resources" };

@@ -31,7 +31,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
 fn as_json(context: &mut Context, which: &str) -> Cli {
     let mut all = serde_json::Map::new();
     if matches!(which, "pacemaker" | "both") {
-        let nodes = status::look(context)?.seen.status.nodes;
+        let nodes = status::read_snapshot(context)?.seen.status.nodes;
         all.insert("pacemaker".to_owned(), serde_json::json!(nodes));
     }
     match which {
@@ -57,11 +57,11 @@ fn line(title: &str, names: &[&str]) -> String {
 }
 
 fn pacemaker(context: &mut Context) -> Cli {
-    let sight = status::look(context)?;
+    let snapshot = status::read_snapshot(context)?;
     let busy = |node: &NodeStatus| !node.running.is_empty();
     for (title, remote) in [("Pacemaker Nodes:", false), ("Pacemaker Remote Nodes:", true)] {
         let pick = |is: &dyn Fn(&NodeStatus) -> bool| -> Vec<&str> {
-            let nodes = sight.seen.status.nodes.iter();
+            let nodes = snapshot.seen.status.nodes.iter();
             let nodes = nodes.filter(|n| (n.kind != NodeKind::Member) == remote && is(n));
             nodes.map(|n| n.name.as_str()).collect()
         };
@@ -82,8 +82,8 @@ fn pacemaker(context: &mut Context) -> Cli {
 
 /// Returns the node names in corosync.conf and those in the CIB.
 fn configured_names(context: &mut Context) -> Cli<(Vec<String>, Vec<String>)> {
-    let corosync = hosts::conf_beside_document(context)?
-        .map_or_else(Vec::new, |conf| hosts::node_names(&conf));
+    let corosync =
+        hosts::conf_for_cib(context)?.map_or_else(Vec::new, |conf| hosts::node_names(&conf));
     let mut pacemaker: Vec<String> =
         pcs::node::nodes(&context.configuration()?).into_iter().map(|node| node.uname).collect();
     pacemaker.sort();

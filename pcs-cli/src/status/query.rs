@@ -9,7 +9,7 @@ use pengine::status::{ResourceKind, ResourceStatus, Status};
 use crate::context::{Cli, Context, Failure, fail};
 
 /// The supported queries, each written as its key in the usage table.
-const QUESTIONS: [&str; 11] = [
+const QUERIES: [&str; 11] = [
     "query resource <resource-id> exists",
     "query resource <resource-id> get-index-in-group",
     "query resource <resource-id> get-members",
@@ -25,7 +25,7 @@ const QUESTIONS: [&str; 11] = [
 
 /// Returns the usage error for a query. If the query is unknown, the usage covers all queries.
 fn usage(question: &str) -> Failure {
-    let asked = QUESTIONS.iter().find(|command| command.split(' ').next_back() == Some(question));
+    let asked = QUERIES.iter().find(|command| command.split(' ').next_back() == Some(question));
     let command = asked.copied().unwrap_or("query resource <resource-id> ");
     Failure::Usage { area: "status", command }
 }
@@ -56,9 +56,9 @@ const STATES: [&str; 22] = [
 ];
 
 /// The result of a query.
-enum Answer {
+enum QueryResult {
     /// True or false, with optional lines of detail.
-    Truth(bool, Vec<String>),
+    Boolean(bool, Vec<String>),
     /// Lines of text.
     Lines(Vec<String>),
 }
@@ -76,7 +76,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
         [] => return Err(Failure::Usage { area: "status", command: "query" }),
     };
     let is_question = |command: &&str| command.split(' ').next_back() == Some(query);
-    if !QUESTIONS.iter().any(is_question) {
+    if !QUERIES.iter().any(is_question) {
         return Err(usage(""));
     }
     let quiet = context.has("--quiet");
@@ -86,11 +86,11 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     let cib = context.cib()?;
     let answer = answer(context, &cib, id, query, rest)?;
     match answer {
-        Answer::Lines(lines) => {
+        QueryResult::Lines(lines) => {
             context.print_lines(&lines);
             Ok(())
         }
-        Answer::Truth(yes, lines) => {
+        QueryResult::Boolean(yes, lines) => {
             if !quiet {
                 context.print(if yes { "True" } else { "False" });
                 context.print_lines(&lines);
@@ -106,13 +106,13 @@ fn answer(
     id: &str,
     query: &str,
     rest: &[String],
-) -> Cli<Answer> {
+) -> Cli<QueryResult> {
     let found = resource::find(cib, id);
     if query == "exists" {
         if !rest.is_empty() {
             return Err(usage(query));
         }
-        return Ok(Answer::Truth(found.is_some(), Vec::new()));
+        return Ok(QueryResult::Boolean(found.is_some(), Vec::new()));
     }
     // Types and states are case-insensitive.
     let mut rest = rest.to_vec();
@@ -132,7 +132,7 @@ fn answer(
     let Some(element) = found else {
         return fail(format!("Resource '{id}' does not exist"));
     };
-    let yes = |truth: bool| Ok(Answer::Truth(truth, Vec::new()));
+    let yes = |truth: bool| Ok(QueryResult::Boolean(truth, Vec::new()));
     match (query, rest) {
         ("is-stonith", []) => yes(resource::is_stonith(element)),
         ("is-type", [kind, flags @ ..]) => {
@@ -147,16 +147,16 @@ fn answer(
                     words.push(flag.to_owned());
                 }
             }
-            Ok(Answer::Lines(vec![words.join(" ")]))
+            Ok(QueryResult::Lines(vec![words.join(" ")]))
         }
         ("get-members", []) => {
             expect(element, &["bundle", "clone", "group"])?;
             let ids = resource::members(element).filter_map(|m| m.id().map(str::to_owned));
-            Ok(Answer::Lines(ids.collect()))
+            Ok(QueryResult::Lines(ids.collect()))
         }
         // A stopped resource prints an empty line.
         ("get-nodes", []) => {
-            Ok(Answer::Lines(vec![::status::facts::active_nodes(cib, id).join("\n")]))
+            Ok(QueryResult::Lines(vec![::status::facts::active_nodes(cib, id).join("\n")]))
         }
         ("is-in-group", names) => {
             expect(element, &["primitive"])?;
@@ -176,7 +176,7 @@ fn answer(
             match group {
                 Some(group) => {
                     let at = resource::members(group).position(|m| m.id() == Some(id));
-                    Ok(Answer::Lines(at.map(|at| at.to_string()).into_iter().collect()))
+                    Ok(QueryResult::Lines(at.map(|at| at.to_string()).into_iter().collect()))
                 }
                 None => fail(format!("Resource '{id}' is not in a group")),
             }
@@ -245,17 +245,17 @@ fn inside(
     element: &Element,
     names: &[String],
     is: impl Fn(&Element) -> bool,
-) -> Cli<Answer> {
+) -> Cli<QueryResult> {
     let mut holder = element.id().and_then(|id| resource::parent(cib, id));
     while let Some(parent) = holder {
         if is(parent) {
             let id = parent.id().unwrap_or_default().to_owned();
             let yes = names.is_empty() || names.contains(&id);
-            return Ok(Answer::Truth(yes, vec![id]));
+            return Ok(QueryResult::Boolean(yes, vec![id]));
         }
         holder = parent.id().and_then(|id| resource::parent(cib, id));
     }
-    Ok(Answer::Truth(false, Vec::new()))
+    Ok(QueryResult::Boolean(false, Vec::new()))
 }
 
 /// The keywords that may follow the state in `is-state`.
@@ -263,13 +263,13 @@ const QUALIFIERS: [&str; 3] = ["on-node", "members", "instances"];
 
 /// The quantifier for the members or instances that must be in a state.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Quantity {
+enum Quantifier {
     All,
     Any,
     None,
 }
 
-impl Quantity {
+impl Quantifier {
     fn parse(name: &str, word: &str) -> Cli<Self> {
         match &*word.to_lowercase() {
             "all" => Ok(Self::All),
@@ -288,7 +288,7 @@ impl Quantity {
     }
 }
 
-fn is_state(context: &mut Context, cib: &Element, id: &str, words: &[String]) -> Cli<Answer> {
+fn is_state(context: &mut Context, cib: &Element, id: &str, words: &[String]) -> Cli<QueryResult> {
     let [state, rest @ ..] = words else { return Err(usage("is-state")) };
     if !STATES.contains(&state.as_str()) {
         return fail(format!("'{state}' is not a valid state value, use {}", quoted(STATES)));
@@ -306,8 +306,8 @@ fn is_state(context: &mut Context, cib: &Element, id: &str, words: &[String]) ->
     for pair in &mut pairs {
         match pair[0].as_str() {
             "on-node" => node = Some(pair[1].as_str()),
-            "members" => members = Some(Quantity::parse("members", &pair[1])?),
-            "instances" => instances = Some(Quantity::parse("instances", &pair[1])?),
+            "members" => members = Some(Quantifier::parse("members", &pair[1])?),
+            "instances" => instances = Some(Quantifier::parse("instances", &pair[1])?),
             _ => return Err(usage("is-state")),
         }
     }
@@ -331,14 +331,14 @@ fn is_state(context: &mut Context, cib: &Element, id: &str, words: &[String]) ->
             );
         }
     }
-    let status = crate::status::look(context)?.seen.status;
+    let status = crate::status::read_snapshot(context)?.seen.status;
     let groups = instances_of(&status, id);
     let each = |instance: &Vec<&ResourceStatus>| {
-        members.unwrap_or(Quantity::All).holds(instance.iter().map(|p| holds(p, state, node)))
+        members.unwrap_or(Quantifier::All).holds(instance.iter().map(|p| holds(p, state, node)))
     };
     // By default, one matching instance is enough.
-    let quantity = instances.unwrap_or(Quantity::Any);
-    Ok(Answer::Truth(quantity.holds(groups.iter().map(each)), Vec::new()))
+    let quantity = instances.unwrap_or(Quantifier::Any);
+    Ok(QueryResult::Boolean(quantity.holds(groups.iter().map(each)), Vec::new()))
 }
 
 /// Returns `true` if the resource is a clone or bundle, or is inside one.
@@ -385,14 +385,14 @@ fn is_or_holds(resource: &ResourceStatus, id: &str) -> bool {
 fn collect<'a>(
     resource: &'a ResourceStatus,
     id: &str,
-    meant: bool,
+    is_inside: bool,
     found: &mut Vec<&'a ResourceStatus>,
 ) {
-    let meant = meant || resource.configured_id() == id;
-    if meant && resource.kind == ResourceKind::Primitive {
+    let is_inside = is_inside || resource.configured_id() == id;
+    if is_inside && resource.kind == ResourceKind::Primitive {
         found.push(resource);
     }
-    resource.children.iter().for_each(|child| collect(child, id, meant, found));
+    resource.children.iter().for_each(|child| collect(child, id, is_inside, found));
 }
 
 fn holds(p: &ResourceStatus, state: &str, node: Option<&str>) -> bool {

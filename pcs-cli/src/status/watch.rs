@@ -5,16 +5,16 @@ use std::time::Duration;
 
 use client::terminal;
 use status::event_files;
-use status::events::Told;
+use status::events::EventSummary;
 
 use crate::context::{Cli, Context, Failure, fail};
 use crate::hosts;
 
 /// The default polling interval. A cluster event triggers an earlier refresh.
-const PAUSE: Duration = Duration::from_secs(2);
+const DEFAULT_INTERVAL: Duration = Duration::from_secs(2);
 
 /// The minimum time between refreshes, so that a busy cluster does not flood the terminal.
-const AT_LEAST: Duration = Duration::from_millis(200);
+const MIN_INTERVAL: Duration = Duration::from_millis(200);
 
 /// The maximum number of events shown below the status.
 const EVENTS: usize = 5;
@@ -25,12 +25,12 @@ const END_OF_LINE: &str = "\u{1b}[K";
 const END_OF_SCREEN: &str = "\u{1b}[J";
 
 /// Returns the polling interval, or `None` without `--watch`.
-pub(crate) fn pause(context: &Context) -> Cli<Option<Duration>> {
+pub(crate) fn interval(context: &Context) -> Cli<Option<Duration>> {
     if !context.has("--watch") {
         return Ok(None);
     }
     match context.arguments.value("--watch") {
-        None => Ok(Some(PAUSE)),
+        None => Ok(Some(DEFAULT_INTERVAL)),
         Some(text) => match pcs::options::seconds(text).filter(|seconds| *seconds > 0) {
             Some(seconds) => Ok(Some(Duration::from_secs(seconds))),
             None => fail(format!("'{text}' is not a valid number of seconds to wait")),
@@ -41,7 +41,7 @@ pub(crate) fn pause(context: &Context) -> Cli<Option<Duration>> {
 /// Calls `show` repeatedly and prints its output when it changes. Returns when stdout is closed.
 pub(crate) fn run(
     context: &mut Context,
-    pause: Duration,
+    interval: Duration,
     show: &mut dyn FnMut(&mut Context) -> Cli,
 ) -> Cli {
     let mut former = None;
@@ -77,7 +77,7 @@ pub(crate) fn run(
         } else if terminal.is_none() && std::io::stdout().lock().flush().is_err() {
             return Err(Failure::Exit(0));
         }
-        wait(context, pause);
+        wait(context, interval);
     }
 }
 
@@ -88,7 +88,7 @@ fn last_events(context: &Context, state: &str) -> Vec<String> {
     }
     // Only root can read the events, and the status is still useful without them.
     let told = event_files::last(&hosts::paths().events_dir(), EVENTS).unwrap_or_default();
-    told.iter().map(Told::line).collect()
+    told.iter().map(EventSummary::line).collect()
 }
 
 /// Fits the status and the newest events on one screen. The events take at most a third of the
@@ -96,7 +96,7 @@ fn last_events(context: &Context, state: &str) -> Vec<String> {
 fn screen(state: &str, events: &[String], (columns, rows): (usize, usize)) -> String {
     let mut below = (0..events.len()).map(|older| {
         let lines: String = events[older..].iter().map(|line| format!("  {line}\n")).collect();
-        terminal::folded(&format!("Last Events:\n{lines}"), columns)
+        terminal::wrap_text(&format!("Last Events:\n{lines}"), columns)
     });
     let height = |text: &str| text.lines().count() + 1;
     match below.find(|text| height(text) <= rows / 3) {
@@ -108,10 +108,10 @@ fn screen(state: &str, events: &[String], (columns, rows): (usize, usize)) -> St
     }
 }
 
-fn wait(context: &mut Context, pause: Duration) {
-    let least = AT_LEAST.min(pause);
+fn wait(context: &mut Context, interval: Duration) {
+    let least = MIN_INTERVAL.min(interval);
     sleep(least);
-    let rest = pause.saturating_sub(least);
+    let rest = interval.saturating_sub(least);
     let told =
         context.is_live() && context.live().is_ok_and(|live| live.wait_for_event(rest).is_ok());
     if !told {

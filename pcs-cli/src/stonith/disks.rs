@@ -9,25 +9,25 @@ use cib::Element;
 use client::peers::RemoteHost;
 use pcs::cluster::protocol::{DisksToOpen, Request};
 use pcs::resource::update;
-use pcs::stonith::disks::{AGENTS, Change, PARAMETER};
+use pcs::stonith::disks::{AGENTS, DiskChange, PARAMETER};
 use status::clock;
 use wire::tools::AttributeRequest;
 use wire::tools::attribute_request::Verb;
 
 use super::AREA;
-use crate::cluster::steps::{reachable, tell_each};
+use crate::cluster::steps::{reachable, send_to_each};
 use crate::context::{Cli, Context, Failure, fail};
 use crate::hosts;
 
 /// The node attributes that record the device parameters used for unfencing: a digest of all
 /// parameters, and a digest of the non-secret ones.
-const UNFENCED_WITH: [&str; 2] = ["#digests-all", "#digests-secure"];
+const DIGEST_ATTRIBUTES: [&str; 2] = ["#digests-all", "#digests-secure"];
 
 pub(super) fn update(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--request-timeout", "--skip-offline"])?;
     let usage = || Failure::Usage { area: AREA, command: "update-scsi-devices" };
     let (id, rest) = words.split_first().ok_or_else(usage)?;
-    let wanted = Change::read(rest).ok_or_else(usage)?;
+    let wanted = DiskChange::read(rest).ok_or_else(usage)?;
     let cib = context.configuration()?;
     let device = device(&cib, id)?;
     let before = device.parameters.get(PARAMETER).map(String::as_str).unwrap_or_default();
@@ -45,12 +45,12 @@ pub(super) fn update(context: &mut Context, words: &[String]) -> Cli {
         Ok(env.cib.clone())
     })?;
     let nodes: Vec<String> =
-        unfenced(context, UNFENCED_WITH[0])?.into_iter().map(|(node, _)| node).collect();
+        unfenced(context, DIGEST_ATTRIBUTES[0])?.into_iter().map(|(node, _)| node).collect();
     let opened = match changed.new.as_slice() {
         [] => nodes,
         new => open(context, &device, &new.join(","), &nodes)?,
     };
-    note_digests(context, &after, id, &opened)?;
+    record_digests(context, &after, id, &opened)?;
     context.push(&cib, &after)
 }
 
@@ -87,8 +87,8 @@ fn unfenced(context: &mut Context, attribute: &str) -> Cli<Vec<(String, String)>
         node: "*".to_owned(),
         ..AttributeRequest::default()
     };
-    let told = context.live()?.attributes(query).or_else(|error| fail(error.to_string()))?;
-    let values = told.values.into_iter().filter(|one| !one.value.is_empty());
+    let response = context.live()?.attributes(query).or_else(|error| fail(error.to_string()))?;
+    let values = response.values.into_iter().filter(|one| !one.value.is_empty());
     Ok(values.map(|one| (one.node, one.value)).collect())
 }
 
@@ -112,20 +112,20 @@ fn open(
         let wanted = serde_json::to_string(&wanted).unwrap_or_default();
         vec![("data_json", wanted)]
     };
-    tell_each(context, &peers, Request::OpenDisks, fields, &format!("has access to {disks}"))?;
+    send_to_each(context, &peers, Request::OpenDisks, fields, &format!("has access to {disks}"))?;
     Ok(peers.into_iter().map(|peer| peer.name).collect())
 }
 
 /// Adds the digests of the changed device to the attributes of `nodes`. The old digests are kept,
 /// because the configuration changes only afterwards.
-fn note_digests(context: &mut Context, changed: &Element, id: &str, nodes: &[String]) -> Cli {
+fn record_digests(context: &mut Context, changed: &Element, id: &str, nodes: &[String]) -> Cli {
     let (now, _) = clock::scheduler();
     let digests = pengine::unfencing_digests(changed, now, id);
-    for attribute in UNFENCED_WITH {
+    for attribute in DIGEST_ATTRIBUTES {
         for (node, value) in unfenced(context, attribute)? {
             let digests = digests.get(&node).filter(|_| nodes.contains(&node));
             let Some((all, open)) = digests else { continue };
-            let new = if attribute == UNFENCED_WITH[0] { all } else { open };
+            let new = if attribute == DIGEST_ATTRIBUTES[0] { all } else { open };
             if value.contains(new.as_str()) {
                 continue;
             }

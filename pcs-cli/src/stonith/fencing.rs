@@ -16,14 +16,14 @@ pub(super) fn fence(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--off"])?;
     let [node] = words else { return Err(Failure::Usage { area: AREA, command: "fence" }) };
     let action = if context.has("--off") { "off" } else { "reboot" };
-    let wish = Fence {
+    let request = Fence {
         target: node.clone(),
         action: action.to_owned(),
         timeout_ms: 0,
         delay_ms: Some(0),
         tolerance_ms: 0,
     };
-    act(context, Kind::Fence(wish), &format!("unable to fence '{node}'"))?;
+    act(context, Kind::Fence(request), &format!("unable to fence '{node}'"))?;
     hosts::progress(&format!("Node: {node} fenced"));
     Ok(())
 }
@@ -42,7 +42,7 @@ pub(super) fn confirm(context: &mut Context, words: &[String]) -> Cli {
         }
         context.warn(&risk);
         let question = "Type 'yes' or 'y' to proceed, anything else to cancel";
-        if !matches!(hosts::question(question, false)?.trim(), "yes" | "y") {
+        if !matches!(hosts::prompt_line(question, false)?.trim(), "yes" | "y") {
             hosts::progress("Canceled");
             return Ok(());
         }
@@ -82,7 +82,7 @@ pub(super) fn history(context: &mut Context, words: &[String]) -> Cli {
         context.print(&format!("No fencing{whose} is remembered"));
         return Ok(());
     }
-    let pending = fencings::shown(&all, Outcome::Pending);
+    let pending = fencings::with_outcome(&all, Outcome::Pending);
     let mut ended: Vec<&Fencing> = all.iter().filter(|one| one.ended.is_some()).collect();
     ended.reverse();
     for fencing in pending.into_iter().chain(ended) {

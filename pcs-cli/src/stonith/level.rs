@@ -59,10 +59,10 @@ fn add(context: &mut Context, words: &[String]) -> Cli {
     let (options, devices): (Vec<String>, Vec<String>) =
         rest.iter().cloned().partition(|word| word.contains('='));
     let options = words::pairs(&options)?;
-    words::only_known(&options, &["id"])?;
+    words::reject_unknown(&options, &["id"])?;
     let id = options.first().map(|(_, id)| id.as_str());
     let target = target(on)?;
-    resource::only(context, &devices, true, "")?;
+    resource::require_kind(context, &devices, true, "")?;
     let force = context.force();
     context.change(|env| level::add(env, index, &target, &devices, id, force))
 }

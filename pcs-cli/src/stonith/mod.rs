@@ -56,8 +56,8 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
         "sbd" => sbd::run(context, rest),
         "update-scsi-devices" => disks::update(context, rest),
         "failcount" => crate::resource::failures::failcount(context, rest),
-        "cleanup" => crate::resource::failures::forget(context, rest, false),
-        "refresh" => crate::resource::failures::forget(context, rest, true),
+        "cleanup" => crate::resource::failures::cleanup(context, rest, false),
+        "refresh" => crate::resource::failures::cleanup(context, rest, true),
         "defaults" => crate::defaults::resources(context, rest),
         _ => Err(Failure::Usage { area: AREA, command: "" }),
     }
@@ -78,9 +78,9 @@ fn list(context: &mut Context, words: &[String]) -> Cli {
             .into_iter()
             .map(|kind| format!("stonith:{kind}"))
             .collect();
-        Ok(resource::described(env, names, None, with_description))
+        Ok(resource::agent_summaries(env, names, None, with_description))
     })?;
-    let found: Vec<resource::Described> = found
+    let found: Vec<resource::AgentSummary> = found
         .into_iter()
         .filter(|agent| {
             let name = agent.name.to_lowercase();

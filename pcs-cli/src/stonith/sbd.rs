@@ -3,7 +3,7 @@
 use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 
-use pcs::options::Wanted;
+use pcs::options::ValidValues;
 use sbd::layout::{Message, TimeoutOptions, Timeouts};
 
 use super::{AREA, sbd_service};
@@ -61,7 +61,7 @@ fn set_up(context: &mut Context, words: &[String]) -> Cli {
         "All current content on device(s) {} will be overwritten",
         pcs::text::quoted(&named)
     );
-    if !confirmed(context, &risk)? {
+    if !confirm(context, &risk)? {
         return Ok(());
     }
     let mut timeouts = TimeoutOptions::default();
@@ -78,7 +78,12 @@ fn set_up(context: &mut Context, words: &[String]) -> Cli {
                 _ => continue,
             };
             *place = seconds;
-            env.check_value(name, value, seconds.is_some(), Wanted::Words("a positive integer"));
+            env.check_value(
+                name,
+                value,
+                seconds.is_some(),
+                ValidValues::Words("a positive integer"),
+            );
         }
         env.checked()
     })?;
@@ -98,7 +103,7 @@ fn send(context: &mut Context, disk: &str, node: &str, message: &str) -> Cli {
     let Some(found) = found else {
         return context.without_cib(|env| {
             let all = ["clear", "crashdump", "exit", "off", "reset", "test"];
-            env.check_value("message", message, false, Wanted::Choice(&all));
+            env.check_value("message", message, false, ValidValues::Choice(&all));
             env.checked()
         });
     };
@@ -130,7 +135,7 @@ fn test_watchdog(context: &mut Context, path: Option<&str>) -> Cli {
     context.supports(&["--force", "--yes"])?;
     let risk = "This operation is expected to force-reboot this system without following any shutdown \
                 procedures";
-    if !confirmed(context, risk)? {
+    if !confirm(context, risk)? {
         return Ok(());
     }
     let found = sbd::watchdog::all();
@@ -151,7 +156,7 @@ fn test_watchdog(context: &mut Context, path: Option<&str>) -> Cli {
 
 /// Warns about `risk` and prompts for confirmation. Without a terminal, `--yes` or `--force` is
 /// required.
-fn confirmed(context: &mut Context, risk: &str) -> Cli<bool> {
+fn confirm(context: &mut Context, risk: &str) -> Cli<bool> {
     let is_forced = context.has("--yes") || context.force();
     if !is_forced && !std::io::stdin().is_terminal() {
         return fail(format!("{risk}, use --yes to override"));
@@ -161,7 +166,7 @@ fn confirmed(context: &mut Context, risk: &str) -> Cli<bool> {
         return Ok(true);
     }
     let question = "Type 'yes' or 'y' to proceed, anything else to cancel";
-    let goes_on = matches!(hosts::question(question, false)?.trim(), "yes" | "y");
+    let goes_on = matches!(hosts::prompt_line(question, false)?.trim(), "yes" | "y");
     if !goes_on {
         hosts::progress("Canceled");
     }

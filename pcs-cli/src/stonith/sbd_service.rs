@@ -3,18 +3,18 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use client::peers::{Answer, Fields, RemoteHost, Trouble, ask_all};
+use client::peers::{Fields, PcsdError, PcsdResponse, RemoteHost, send_to_all};
 use pcs::cluster::config;
 use pcs::cluster::protocol::Request;
 use pcs::cluster::sbd_settings::{
-    HostSettings, PAIR_LIMIT, PAIR_REMEDY, SbdState, SbdWish, WATCHDOG, check_state, is_common,
+    HostSettings, PAIR_LIMIT, PAIR_REMEDY, SbdRequest, SbdState, WATCHDOG, check_state, is_common,
     lines, nowayout_warning, settings,
 };
 use pcs::report::{Failed, Severity};
 
 use super::AREA;
 use crate::cluster::config::{document, send};
-use crate::cluster::steps::{reachable, tell_each};
+use crate::cluster::steps::{reachable, send_to_each};
 use crate::context::{Cli, Context, Failure, fail, print_error};
 use crate::hosts::{self, progress};
 use crate::words;
@@ -25,8 +25,8 @@ const UNKNOWN: &str = "<unknown>";
 const RESTART_NEEDED: &str = "Cluster restart is required in order to apply these changes.";
 
 /// Parses `watchdog=PATH[@NODE]`, `device=PATH[@NODE]` and SBD options.
-fn wish(all: &[String]) -> Cli<SbdWish> {
-    let mut wish = SbdWish::default();
+fn sbd_request(all: &[String]) -> Cli<SbdRequest> {
+    let mut sbd_request = SbdRequest::default();
     let mut options = Vec::new();
     for word in all {
         let (name, value) = word.split_once('=').unwrap_or((word, ""));
@@ -37,14 +37,14 @@ fn wish(all: &[String]) -> Cli<SbdWish> {
         let (path, node) =
             value.split_once('@').map_or((value, None), |(path, node)| (path, Some(node)));
         if name == "device" {
-            wish.disks.place(node).push(path.to_owned());
-        } else if wish.watchdogs.place(node).replace(path.to_owned()).is_some() {
+            sbd_request.disks.entry(node).push(path.to_owned());
+        } else if sbd_request.watchdogs.entry(node).replace(path.to_owned()).is_some() {
             let of_whom = node.map_or_else(|| ".".to_owned(), |node| format!(" for node '{node}'"));
             return fail(format!("Multiple watchdog definitions{of_whom}"));
         }
     }
-    wish.options = words::pairs(&options)?;
-    Ok(wish)
+    sbd_request.options = words::pairs(&options)?;
+    Ok(sbd_request)
 }
 
 /// Returns the hosts of all nodes.
@@ -61,21 +61,22 @@ pub(super) fn enable(context: &mut Context, all: &[String]) -> Cli {
         "--request-timeout",
         "--skip-offline",
     ])?;
-    let wish = wish(all)?;
+    let sbd_request = sbd_request(all)?;
     let peers = peers(context)?;
     let names: Vec<String> = peers.iter().map(|peer| peer.name.clone()).collect();
     let force = context.force();
-    let made = context.with_reports(|reports| settings(&wish, &names, force, reports))?;
-    let made: BTreeMap<String, HostSettings> =
-        made.into_iter().map(|host| (host.node.clone(), host)).collect();
+    let host_settings =
+        context.with_reports(|reports| settings(&sbd_request, &names, force, reports))?;
+    let host_settings: BTreeMap<String, HostSettings> =
+        host_settings.into_iter().map(|host| (host.node.clone(), host)).collect();
     let peers = reachable(context, peers)?;
     let has_watchdog_checked = !context.has("--no-watchdog-validation");
     if !has_watchdog_checked {
         context.warn("Not validating the watchdog");
     }
-    check(context, &peers, &made, has_watchdog_checked)?;
-    if made.values().all(|host| host.disks.is_empty()) {
-        break_ties(context, &peers)?;
+    check(context, &peers, &host_settings, has_watchdog_checked)?;
+    if host_settings.values().all(|host| host.disks.is_empty()) {
+        enable_tie_breaker(context, &peers)?;
         if names.len() == 2 {
             context.warn(&format!(
                 "{PAIR_LIMIT}. To survive the failure of either node, {PAIR_REMEDY}"
@@ -84,13 +85,13 @@ pub(super) fn enable(context: &mut Context, all: &[String]) -> Cli {
     }
     progress("Distributing SBD config...");
     let config = |peer: &RemoteHost| {
-        let text = made.get(&peer.name).map(|host| host.text.clone()).unwrap_or_default();
+        let text = host_settings.get(&peer.name).map(|host| host.text.clone()).unwrap_or_default();
         vec![("config", text)]
     };
-    tell_each(context, &peers, Request::SetSbdConfig, config, "SBD config saved")?;
-    ask_quietly(context, &peers, Request::RemoveWatchdogTimeout)?;
+    send_to_each(context, &peers, Request::SetSbdConfig, config, "SBD config saved")?;
+    send_quietly(context, &peers, Request::RemoveWatchdogTimeout)?;
     progress("Enabling sbd...");
-    tell_each(context, &peers, Request::SbdEnable, |_| Fields::new(), "sbd enabled")?;
+    send_to_each(context, &peers, Request::SbdEnable, |_| Fields::new(), "sbd enabled")?;
     context.warn(RESTART_NEEDED);
     Ok(())
 }
@@ -99,12 +100,12 @@ pub(super) fn enable(context: &mut Context, all: &[String]) -> Cli {
 fn check(
     context: &Context,
     peers: &[RemoteHost],
-    made: &BTreeMap<String, HostSettings>,
+    host_settings: &BTreeMap<String, HostSettings>,
     with_watchdog: bool,
 ) -> Cli {
     progress("Running SBD pre-enabling checks...");
     let fields = |peer: &RemoteHost| {
-        let Some(host) = made.get(&peer.name) else { return Fields::new() };
+        let Some(host) = host_settings.get(&peer.name) else { return Fields::new() };
         let disks = serde_json::to_string(&host.disks).unwrap_or_default();
         let mut fields = vec![("device_list", disks)];
         if with_watchdog {
@@ -113,20 +114,20 @@ fn check(
         fields
     };
     let mut answers = BTreeMap::new();
-    let arrived = |name: &str, answer: Result<Answer, Trouble>| {
+    let arrived = |name: &str, answer: Result<PcsdResponse, PcsdError>| {
         answers.insert(name.to_owned(), answer.map(|answer| answer.body));
     };
     let limit = hosts::request_timeout(context);
-    hosts::run(ask_all(peers, Request::CheckSbd, fields, limit, arrived))?;
+    hosts::run(send_to_all(peers, Request::CheckSbd, fields, limit, arrived))?;
     let mut is_good = true;
     context.with_reports(|reports| {
         for (name, answer) in &answers {
             let state = answer.as_ref().ok().and_then(|text| read(text));
             let Some(state) = state else {
-                let trouble =
-                    answer.as_ref().err().map(|trouble| crate::cluster::named(name, trouble));
-                let trouble = trouble.unwrap_or_else(|| format!("{name}: Invalid response format"));
-                print_error(&format!("Error: {trouble}"));
+                let error =
+                    answer.as_ref().err().map(|error| crate::cluster::host_error(name, error));
+                let error = error.unwrap_or_else(|| format!("{name}: Invalid response format"));
+                print_error(&format!("Error: {error}"));
                 is_good = false;
                 continue;
             };
@@ -152,7 +153,7 @@ fn read(text: &str) -> Option<SbdState> {
 ///
 /// Diskless SBD resets every node that loses quorum, so an even split would otherwise reset all
 /// nodes.
-fn break_ties(context: &mut Context, peers: &[RemoteHost]) -> Cli {
+fn enable_tie_breaker(context: &mut Context, peers: &[RemoteHost]) -> Cli {
     let mut document = document(context)?;
     let view = config::view(&document);
     let breaks_already =
@@ -170,14 +171,14 @@ fn break_ties(context: &mut Context, peers: &[RemoteHost]) -> Cli {
 }
 
 /// Sends a request to all hosts, and prints only failures, as warnings.
-fn ask_quietly(context: &Context, peers: &[RemoteHost], request: Request) -> Cli {
-    let arrived = |name: &str, answer: Result<Answer, Trouble>| {
-        if let Err(trouble) = answer {
-            print_error(&format!("Warning: {}", crate::cluster::named(name, &trouble)));
+fn send_quietly(context: &Context, peers: &[RemoteHost], request: Request) -> Cli {
+    let arrived = |name: &str, answer: Result<PcsdResponse, PcsdError>| {
+        if let Err(error) = answer {
+            print_error(&format!("Warning: {}", crate::cluster::host_error(name, &error)));
         }
     };
     let limit = hosts::request_timeout(context);
-    hosts::run(ask_all(peers, request, |_| Fields::new(), limit, arrived))
+    hosts::run(send_to_all(peers, request, |_| Fields::new(), limit, arrived))
 }
 
 /// Disables SBD on all nodes. The change takes effect when the cluster next starts.
@@ -187,16 +188,16 @@ pub(super) fn disable(context: &mut Context, all: &[String]) -> Cli {
         return Err(Failure::Usage { area: AREA, command: "sbd disable" });
     }
     let peers = reachable(context, peers(context)?)?;
-    ask_quietly(context, &peers, Request::ZeroWatchdogTimeout)?;
+    send_quietly(context, &peers, Request::ZeroWatchdogTimeout)?;
     progress("Disabling sbd...");
-    tell_each(context, &peers, Request::SbdDisable, |_| Fields::new(), "sbd disabled")?;
+    send_to_each(context, &peers, Request::SbdDisable, |_| Fields::new(), "sbd disabled")?;
     context.warn(RESTART_NEEDED);
     Ok(())
 }
 
 /// Returns the SBD settings for a new node: this host's settings, with the given watchdog and
 /// disks. Returns `None` if the cluster does not use SBD.
-pub(crate) fn of_newcomer(
+pub(crate) fn settings_for_new_node(
     context: &mut Context,
     newcomer: &[RemoteHost],
     watchdog: Option<String>,
@@ -236,22 +237,27 @@ pub(crate) fn of_newcomer(
             "No watchdog has been specified for node '{name}'. Using default watchdog '{WATCHDOG}'"
         ));
     }
-    let mut wish = SbdWish::default();
-    *wish.watchdogs.place(None) = watchdog;
-    *wish.disks.place(None) = disks;
-    wish.options = own.into_iter().filter(|(name, _)| is_common(name)).collect();
+    let mut sbd_request = SbdRequest::default();
+    *sbd_request.watchdogs.entry(None) = watchdog;
+    *sbd_request.disks.entry(None) = disks;
+    sbd_request.options = own.into_iter().filter(|(name, _)| is_common(name)).collect();
     // Force the options, because the existing nodes already use them.
-    let made = context.with_reports(|reports| settings(&wish, &names, true, reports))?;
-    let by_name = made.iter().map(|host| (host.node.clone(), host.clone())).collect();
+    let host_settings =
+        context.with_reports(|reports| settings(&sbd_request, &names, true, reports))?;
+    let by_name = host_settings.iter().map(|host| (host.node.clone(), host.clone())).collect();
     check(context, newcomer, &by_name, !context.has("--no-watchdog-validation"))?;
-    Ok(made.into_iter().next())
+    Ok(host_settings.into_iter().next())
 }
 
 /// Saves the SBD settings on a new node and enables SBD there.
-pub(crate) fn guard(context: &Context, newcomer: &[RemoteHost], settings: &HostSettings) -> Cli {
+pub(crate) fn enable_on_new_node(
+    context: &Context,
+    newcomer: &[RemoteHost],
+    settings: &HostSettings,
+) -> Cli {
     let config = |_: &RemoteHost| vec![("config", settings.text.clone())];
-    tell_each(context, newcomer, Request::SetSbdConfig, config, "SBD config saved")?;
-    tell_each(context, newcomer, Request::SbdEnable, |_| Fields::new(), "sbd enabled")
+    send_to_each(context, newcomer, Request::SetSbdConfig, config, "SBD config saved")?;
+    send_to_each(context, newcomer, Request::SbdEnable, |_| Fields::new(), "sbd enabled")
 }
 
 /// Returns `true` if SBD is enabled on this host, or if its state cannot be determined.
@@ -269,15 +275,15 @@ fn gather(
     what: &str,
 ) -> Cli<BTreeMap<String, Option<String>>> {
     let mut found = BTreeMap::new();
-    let arrived = |name: &str, answer: Result<Answer, Trouble>| {
-        if let Err(trouble) = &answer {
-            print_error(&format!("Warning: {}", trouble.text(name)));
+    let arrived = |name: &str, answer: Result<PcsdResponse, PcsdError>| {
+        if let Err(error) = &answer {
+            print_error(&format!("Warning: {}", error.text(name)));
             print_error(&format!("Warning: Unable to get {what} from node '{name}'"));
         }
         found.insert(name.to_owned(), answer.ok().map(|answer| answer.body));
     };
     let limit = hosts::request_timeout(context);
-    hosts::run(ask_all(peers, request, |_| Fields::new(), limit, arrived))?;
+    hosts::run(send_to_all(peers, request, |_| Fields::new(), limit, arrived))?;
     Ok(found)
 }
 

@@ -62,7 +62,7 @@ pub(crate) const GLOBAL: [(&str, &str); 10] = [
 
 /// The top-level commands that use one `Usage:` heading for all their subcommands, with the
 /// arguments in that heading.
-const WHOLE: [(&str, &str); 11] = [
+const SHARED_HEADINGS: [(&str, &str); 11] = [
     ("alert", "<command>"),
     ("booth", "<command>"),
     ("cib", "<command>"),
@@ -91,14 +91,14 @@ fn rows(area: &str, command: &str) -> String {
         row.0 == area && (command.is_empty() || row.1 == command || is_below(row, command))
     };
     // Omit a group's summary row, because its subcommands are listed individually.
-    let is_said_below = |row: &Row| {
+    let is_group_summary = |row: &Row| {
         row.2.starts_with(|c: char| c.is_ascii_lowercase())
             && commands().any(|other| other.0 == area && is_below(other, row.1))
     };
     let mut described: Vec<(usize, String)> = Vec::new();
     let mut last = "";
     let mut nth = 0;
-    for row in commands().filter(is_it).filter(|row| !is_said_below(row)) {
+    for row in commands().filter(is_it).filter(|row| !is_group_summary(row)) {
         nth = if row.1 == last && !described.is_empty() { nth + 1 } else { 0 };
         last = row.1;
         let (place, synopsis) = synopsis(row, nth);
@@ -158,7 +158,7 @@ pub(crate) fn of(area: &str, command: &str) -> String {
     if area.is_empty() || !AREAS.iter().any(|(name, _)| *name == area) {
         return main();
     }
-    let whole = WHOLE.iter().find(|(name, _)| *name == area);
+    let whole = SHARED_HEADINGS.iter().find(|(name, _)| *name == area);
     let head = match whole {
         Some((_, words)) => format!("Usage: pcs {area} {words}"),
         None if command.is_empty() => format!("Usage: pcs {area} ..."),
@@ -172,7 +172,7 @@ pub(crate) fn of(area: &str, command: &str) -> String {
 }
 
 /// Command groups whose usage is formatted like that of a single command.
-const LIKE_ONE: [(&str, &str); 3] =
+const SINGLE_COMMAND_GROUPS: [(&str, &str); 3] =
     [("cluster", "config"), ("cluster", "uidgid"), ("stonith", "level")];
 
 /// Returns the usage for an invalid command line. `words` are the arguments after the top-level
@@ -180,7 +180,7 @@ const LIKE_ONE: [(&str, &str); 3] =
 ///
 /// If `words` is empty, lists all subcommands. If a subcommand is unknown, lists its group.
 pub(crate) fn of_words(area: &str, command: &str, words: &[String]) -> String {
-    let is_whole = WHOLE.iter().any(|(name, _)| *name == area);
+    let is_whole = SHARED_HEADINGS.iter().any(|(name, _)| *name == area);
     if is_whole {
         // Show the usage of the longest prefix of `words` that is a known command.
         let known = (1..=words.len())
@@ -192,7 +192,7 @@ pub(crate) fn of_words(area: &str, command: &str, words: &[String]) -> String {
         let known = known.strip_suffix("config").map_or(&*known, str::trim_end);
         return of(area, if known.len() >= command.len() { known } else { command });
     }
-    if area.is_empty() || LIKE_ONE.contains(&(area, command)) {
+    if area.is_empty() || SINGLE_COMMAND_GROUPS.contains(&(area, command)) {
         return of(area, command);
     }
     let head = if command.is_empty() && words.is_empty() {
@@ -218,7 +218,7 @@ pub(crate) fn is_area(word: &str) -> bool {
 }
 
 /// Suggests a correction for a mistyped command.
-pub(crate) fn meant(words: &[String]) -> Option<String> {
+pub(crate) fn suggest(words: &[String]) -> Option<String> {
     let (area, rest) = words.split_first()?;
     if !is_area(area) {
         let near = nearest(area, AREAS.iter().map(|(name, _)| *name))?;
@@ -274,7 +274,7 @@ pub(crate) fn full() -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::{AREAS, commands, main, meant, of};
+    use super::{AREAS, commands, main, of, suggest};
 
     #[test]
     fn a_mistyped_command_is_recognised() {
@@ -288,7 +288,7 @@ mod tests {
             ("", None),
         ] {
             let words: Vec<String> = typed.split_whitespace().map(str::to_owned).collect();
-            assert_eq!(meant(&words).as_deref(), wanted, "{typed}");
+            assert_eq!(suggest(&words).as_deref(), wanted, "{typed}");
         }
     }
 

@@ -5,8 +5,8 @@ use serde::Serialize;
 use serde_json::{Map, Value as Json};
 
 use super::ClusterMessage;
-use super::device::NOT_BESIDE_A_DEVICE;
-use super::options::{COMPRESSION, CRYPTO, Group, Pairs, QUORUM, TOTEM, any_error, error};
+use super::device::INCOMPATIBLE_WITH_DEVICE;
+use super::options::{COMPRESSION, CRYPTO, OptionGroup, Pairs, QUORUM, TOTEM, any_error, error};
 use super::setup::{last, link_group, set_all, set_two_node, transport_group};
 use super::setup_check;
 use crate::report::{Failed, Outcome, Report};
@@ -143,7 +143,7 @@ pub fn view(document: &Document) -> ConfigView {
     }
 }
 
-fn options_of(section: &Section, group: Group) -> Map<String, Json> {
+fn options_of(section: &Section, group: OptionGroup) -> Map<String, Json> {
     let mut options: Map<String, Json> = section
         .settings()
         .filter_map(|setting| {
@@ -220,7 +220,7 @@ pub fn update_quorum(
         let names: Vec<String> = options
             .iter()
             .map(|(name, _)| name.clone())
-            .filter(|name| NOT_BESIDE_A_DEVICE.contains(&name.as_str()))
+            .filter(|name| INCOMPATIBLE_WITH_DEVICE.contains(&name.as_str()))
             .collect();
         if !names.is_empty() {
             reports.push(error(ClusterMessage::NotBesideQuorumDevice { names }));
@@ -228,7 +228,7 @@ pub fn update_quorum(
     } else {
         let now = document.section("quorum").and_then(|quorum| quorum.get("last_man_standing"));
         let then = last(options, "last_man_standing").or(now);
-        setup_check::window(options, then, reports);
+        setup_check::last_man_standing_window(options, then, reports);
     }
     if any_error(reports) {
         return Err(Failed::Reported);

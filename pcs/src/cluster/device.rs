@@ -26,7 +26,7 @@ pub struct DeviceRequest {
 
 /// The allowed values of an option.
 #[derive(Clone, Copy, Debug)]
-enum Value {
+enum AllowedValues {
     Positive,
     Range(u64, u64, &'static str),
     Choice(&'static [&'static str]),
@@ -35,43 +35,43 @@ enum Value {
     Node,
 }
 
-const GENERIC: &[(&str, Value)] =
-    &[("sync_timeout", Value::Positive), ("timeout", Value::Positive)];
+const GENERIC: &[(&str, AllowedValues)] =
+    &[("sync_timeout", AllowedValues::Positive), ("timeout", AllowedValues::Positive)];
 
 const ALGORITHMS: &[&str] = &["ffsplit", "lms"];
 
-const NET: &[(&str, Value)] = &[
-    ("algorithm", Value::Choice(ALGORITHMS)),
-    ("connect_timeout", Value::Range(1_000, 120_000, "1000..120000")),
-    ("force_ip_version", Value::Choice(&["0", "4", "6"])),
-    ("host", Value::Host),
-    ("port", Value::Range(1, 65_535, "a port number (1..65535)")),
-    ("tie_breaker", Value::Node),
-    ("tls", Value::Choice(&["off", "on", "required"])),
-    ("keep_active_partition_tie_breaker", Value::Choice(&["off", "on"])),
+const NET: &[(&str, AllowedValues)] = &[
+    ("algorithm", AllowedValues::Choice(ALGORITHMS)),
+    ("connect_timeout", AllowedValues::Range(1_000, 120_000, "1000..120000")),
+    ("force_ip_version", AllowedValues::Choice(&["0", "4", "6"])),
+    ("host", AllowedValues::Host),
+    ("port", AllowedValues::Range(1, 65_535, "a port number (1..65535)")),
+    ("tie_breaker", AllowedValues::Node),
+    ("tls", AllowedValues::Choice(&["off", "on", "required"])),
+    ("keep_active_partition_tie_breaker", AllowedValues::Choice(&["off", "on"])),
 ];
 
 /// The quorum options that cannot be combined with a quorum device.
-pub(super) const NOT_BESIDE_A_DEVICE: [&str; 3] =
+pub(super) const INCOMPATIBLE_WITH_DEVICE: [&str; 3] =
     ["auto_tie_breaker", "last_man_standing", "last_man_standing_window"];
 
 /// The required options of the `net` model.
 const REQUIRED: [&str; 2] = ["algorithm", "host"];
 
-const HEURISTICS: &[(&str, Value)] = &[
-    ("mode", Value::Choice(&["off", "on", "sync"])),
-    ("interval", Value::Positive),
-    ("sync_timeout", Value::Positive),
-    ("timeout", Value::Positive),
+const HEURISTICS: &[(&str, AllowedValues)] = &[
+    ("mode", AllowedValues::Choice(&["off", "on", "sync"])),
+    ("interval", AllowedValues::Positive),
+    ("sync_timeout", AllowedValues::Positive),
+    ("timeout", AllowedValues::Positive),
 ];
 
 /// The term for model-specific options in messages.
 const MODEL: &str = "quorum device model";
 
 /// The name prefix of heuristics options whose value is a command to run.
-const COMMAND: &str = "exec_";
+const EXEC_PREFIX: &str = "exec_";
 
-struct Check<'a> {
+struct Validator<'a> {
     /// The node ids that are valid for `tie_breaker`.
     nodes: Vec<String>,
     /// `true` for an update, in which an empty value removes the option.
@@ -80,9 +80,9 @@ struct Check<'a> {
     reports: &'a mut Vec<Report>,
 }
 
-impl Check<'_> {
+impl Validator<'_> {
     /// Reports unknown option names, and names with characters that corosync.conf does not allow.
-    fn names(&mut self, pairs: &Pairs, known: &[(&str, Value)], kind: &str) {
+    fn names(&mut self, pairs: &Pairs, known: &[(&str, AllowedValues)], kind: &str) {
         let names = unknown(pairs, known);
         if names.is_empty() {
             return;
@@ -105,7 +105,7 @@ impl Check<'_> {
         }
     }
 
-    fn values(&mut self, pairs: &Pairs, known: &[(&str, Value)]) {
+    fn values(&mut self, pairs: &Pairs, known: &[(&str, AllowedValues)]) {
         let (needed, others): (Vec<&_>, Vec<&_>) =
             known.iter().partition(|(name, _)| REQUIRED.contains(name));
         for (name, wanted) in needed.into_iter().chain(others) {
@@ -116,14 +116,14 @@ impl Check<'_> {
             }
             if value.is_empty() && needed {
                 let wanted = match wanted {
-                    Value::Choice(words) => crate::text::quoted(words.iter()),
+                    AllowedValues::Choice(words) => crate::text::quoted(words.iter()),
                     _ => "a qdevice host address".to_owned(),
                 };
                 self.reports
                     .push(error(ClusterMessage::OptionEmpty { name: (*name).into(), wanted }));
                 continue;
             }
-            if !self.takes(*wanted, value) {
+            if !self.accepts(*wanted, value) {
                 let (choices, words) = self.description(*wanted);
                 let (name, value) = ((*name).to_owned(), value.clone());
                 let message = Message::InvalidOptionValue { name, value, choices, words };
@@ -132,28 +132,28 @@ impl Check<'_> {
         }
     }
 
-    fn takes(&self, wanted: Value, value: &str) -> bool {
+    fn accepts(&self, wanted: AllowedValues, value: &str) -> bool {
         match wanted {
-            Value::Positive => value.parse::<u64>().is_ok_and(|number| number > 0),
-            Value::Range(low, high, _) => {
+            AllowedValues::Positive => value.parse::<u64>().is_ok_and(|number| number > 0),
+            AllowedValues::Range(low, high, _) => {
                 value.parse().is_ok_and(|number: u64| (low..=high).contains(&number))
             }
-            Value::Choice(words) => words.contains(&value),
-            Value::Host => true,
-            Value::Node => {
+            AllowedValues::Choice(words) => words.contains(&value),
+            AllowedValues::Host => true,
+            AllowedValues::Node => {
                 ["highest", "lowest"].contains(&value) || self.nodes.iter().any(|id| id == value)
             }
         }
     }
 
-    fn description(&self, wanted: Value) -> (Vec<String>, Option<String>) {
+    fn description(&self, wanted: AllowedValues) -> (Vec<String>, Option<String>) {
         let owned = |words: &[&str]| words.iter().map(|&word| word.to_owned()).collect();
         match wanted {
-            Value::Positive => (Vec::new(), Some("a positive integer".to_owned())),
-            Value::Range(_, _, words) => (Vec::new(), Some(words.to_owned())),
-            Value::Choice(words) => (owned(words), None),
-            Value::Host => (Vec::new(), None),
-            Value::Node => {
+            AllowedValues::Positive => (Vec::new(), Some("a positive integer".to_owned())),
+            AllowedValues::Range(_, _, words) => (Vec::new(), Some(words.to_owned())),
+            AllowedValues::Choice(words) => (owned(words), None),
+            AllowedValues::Host => (Vec::new(), None),
+            AllowedValues::Node => {
                 let mut words = self.nodes.clone();
                 words.extend(owned(&["highest", "lowest"]));
                 (words, None)
@@ -189,14 +189,14 @@ impl Check<'_> {
             }));
         }
         let mut names = unknown(pairs, HEURISTICS);
-        names.retain(|name| !name.starts_with(COMMAND));
+        names.retain(|name| !name.starts_with(EXEC_PREFIX));
         if !names.is_empty() {
             let message = ClusterMessage::HeuristicsUnknown { names };
             self.reports.push(Report::forceable(message.into(), self.force));
         }
         self.values(pairs, HEURISTICS);
         for (name, value) in pairs {
-            if name.starts_with(COMMAND) && value.is_empty() && !self.may_unset {
+            if name.starts_with(EXEC_PREFIX) && value.is_empty() && !self.may_unset {
                 let wanted = "a command to be run".to_owned();
                 self.reports
                     .push(error(ClusterMessage::OptionEmpty { name: name.clone(), wanted }));
@@ -205,7 +205,7 @@ impl Check<'_> {
     }
 }
 
-fn unknown(pairs: &Pairs, known: &[(&str, Value)]) -> Vec<String> {
+fn unknown(pairs: &Pairs, known: &[(&str, AllowedValues)]) -> Vec<String> {
     let names = pairs.iter().map(|(name, _)| name);
     names.filter(|name| !known.iter().any(|(known, _)| known == name)).cloned().collect()
 }
@@ -236,7 +236,7 @@ fn set_votes(device: &mut Section, model: &str) {
 /// Warns if heuristics are enabled but have no command.
 fn warn_without_commands(heuristics: &Section, reports: &mut Vec<Report>) {
     let on = matches!(heuristics.get("mode"), Some("on" | "sync"));
-    if on && !heuristics.settings().any(|setting| setting.key.starts_with(COMMAND)) {
+    if on && !heuristics.settings().any(|setting| setting.key.starts_with(EXEC_PREFIX)) {
         reports.push(Report::warning(ClusterMessage::HeuristicsWithoutCommands.into()));
     }
 }
@@ -250,7 +250,7 @@ pub fn add(document: &mut Document, request: &DeviceRequest, reports: &mut Vec<R
         return Err(Failed::because(ClusterMessage::QuorumDeviceExists.into()));
     }
     let nodes = node_ids(document);
-    let mut check = Check { nodes, may_unset: false, force: request.force, reports };
+    let mut check = Validator { nodes, may_unset: false, force: request.force, reports };
     if request.model == "net" {
         check.net(&request.options);
     } else {
@@ -292,7 +292,7 @@ pub fn add(document: &mut Document, request: &DeviceRequest, reports: &mut Vec<R
         device.push_section(section);
     }
     let quorum = document.section_mut("quorum");
-    for option in NOT_BESIDE_A_DEVICE {
+    for option in INCOMPATIBLE_WITH_DEVICE {
         quorum.remove(option);
     }
     quorum.push_section(device);
@@ -314,7 +314,7 @@ pub fn update(
     let Some(device) = quorum.sections_mut("device").next() else {
         return Err(Failed::because(ClusterMessage::NoQuorumDevice.into()));
     };
-    let mut check = Check { nodes, may_unset: true, force: request.force, reports };
+    let mut check = Validator { nodes, may_unset: true, force: request.force, reports };
     check.net(&request.options);
     check.generic(&request.generic);
     if let Some(heuristics) = &request.heuristics {

@@ -16,7 +16,7 @@ fn links(document: &Document) -> BTreeSet<usize> {
     addresses.filter_map(|address| address.link.parse().ok()).collect()
 }
 
-fn done(reports: &[Report]) -> Outcome {
+fn fail_on_errors(reports: &[Report]) -> Outcome {
     if any_error(reports) { Err(Failed::Reported) } else { Ok(()) }
 }
 
@@ -53,7 +53,7 @@ pub fn add_node(document: &mut Document, node: &NewNode, reports: &mut Vec<Repor
     for address in &node.addresses {
         check_address(document, address, reports);
     }
-    done(reports)?;
+    fail_on_errors(reports)?;
     let taken: BTreeSet<u32> = known.iter().filter_map(|node| node.nodeid.parse().ok()).collect();
     let id = (1..).find(|id| !taken.contains(id)).unwrap_or(u32::MAX);
     let mut section = node_section(&NewNode { name: node.name.clone(), addresses: Vec::new() }, id);
@@ -83,7 +83,7 @@ pub fn remove_nodes(
     if known.iter().all(|node| names.contains(&node.name)) {
         reports.push(error(ClusterMessage::NoNodesLeft));
     }
-    done(reports)?;
+    fail_on_errors(reports)?;
     let ids: BTreeSet<&str> = known
         .iter()
         .filter(|node| names.contains(&node.name))
@@ -110,7 +110,7 @@ pub fn rename_node(
     if new.is_empty() || known.iter().any(|node| node.name == new) {
         reports.push(error(ClusterMessage::NodeExists { node: new.to_owned() }));
     }
-    done(reports)?;
+    fail_on_errors(reports)?;
     let id = known.iter().find(|node| node.name == old).map(|node| node.nodeid.clone());
     for node in document.section_mut("nodelist").sections_mut("node") {
         if node.get("nodeid").map(str::to_owned) == id {
@@ -164,7 +164,7 @@ pub fn add_link(
     if existing.contains(&number) {
         reports.push(error(ClusterMessage::LinkTwice(format!("Link number '{number}'"))));
     }
-    done(reports)?;
+    fail_on_errors(reports)?;
     for node in document.section_mut("nodelist").sections_mut("node") {
         let first = node.get("ring0_addr").map(str::to_owned).unwrap_or_default();
         let name = node.get("name").map_or(first, str::to_owned);
@@ -220,7 +220,7 @@ pub fn update_link(
         }
     }
     link_group(&transport).check(options, true, reports);
-    done(reports)?;
+    fail_on_errors(reports)?;
     let ids: BTreeMap<String, &String> = known
         .iter()
         .filter_map(|node| Some((node.nodeid.clone(), addresses.get(&node.name)?)))
@@ -264,7 +264,7 @@ pub fn remove_links(
     if existing.iter().all(|link| numbers.contains(link)) {
         reports.push(error(ClusterMessage::LastLink));
     }
-    done(reports)?;
+    fail_on_errors(reports)?;
     for node in document.section_mut("nodelist").sections_mut("node") {
         for link in numbers {
             node.remove(&format!("ring{link}_addr"));

@@ -12,7 +12,7 @@ pub type Pairs = Vec<(String, String)>;
 
 /// The allowed values of an option.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Value {
+pub(super) enum AllowedValues {
     /// One of these words.
     OneOf(&'static [&'static str]),
     /// A non-negative integer.
@@ -33,7 +33,7 @@ pub(super) enum Value {
 
 /// A group of options that belong to the same section of corosync.conf.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Group {
+pub(super) struct OptionGroup {
     /// The name of the group in messages.
     pub(super) kind: &'static str,
     /// The prefix that turns an option name into its key in the file, unless the name is in
@@ -41,123 +41,124 @@ pub(super) struct Group {
     prefix: &'static str,
     unprefixed: &'static [&'static str],
     /// The option names in alphabetical order, with their allowed values.
-    pub(super) options: &'static [(&'static str, Value)],
+    pub(super) options: &'static [(&'static str, AllowedValues)],
 }
 
-const IP_VERSION: Value = Value::OneOf(&["ipv4", "ipv4-6", "ipv6", "ipv6-4"]);
-const FLAG: Value = Value::OneOf(&["0", "1"]);
+const IP_VERSION: AllowedValues = AllowedValues::OneOf(&["ipv4", "ipv4-6", "ipv6", "ipv6-4"]);
+const FLAG: AllowedValues = AllowedValues::OneOf(&["0", "1"]);
 /// A ping interval or timeout in milliseconds. corosync requires at least 200.
-const PING: Value = Value::Range(200, u32::MAX as u64, "an integer greater than or equal to 200");
-const PORT: Value = Value::Range(1, 65535, "a port number (1..65535)");
+const PING: AllowedValues =
+    AllowedValues::Range(200, u32::MAX as u64, "an integer greater than or equal to 200");
+const PORT: AllowedValues = AllowedValues::Range(1, 65535, "a port number (1..65535)");
 
-pub(super) const TOTEM: Group = Group {
+pub(super) const TOTEM: OptionGroup = OptionGroup {
     kind: "totem",
     prefix: "",
     unprefixed: &[],
     options: &[
-        ("block_unlisted_ips", Value::OneOf(&["no", "yes"])),
-        ("consensus", Value::Natural),
-        ("downcheck", Value::Natural),
-        ("fail_recv_const", Value::Natural),
-        ("heartbeat_failures_allowed", Value::Natural),
-        ("hold", Value::Natural),
-        ("join", Value::Natural),
-        ("max_messages", Value::Natural),
-        ("max_network_delay", Value::Natural),
-        ("merge", Value::Natural),
-        ("miss_count_const", Value::Natural),
-        ("send_join", Value::Natural),
-        ("seqno_unchanged_const", Value::Natural),
-        ("token", Value::Token),
-        ("token_coefficient", Value::Natural),
-        ("token_retransmit", Value::Natural),
-        ("token_retransmits_before_loss_const", Value::Natural),
-        ("window_size", Value::Natural),
+        ("block_unlisted_ips", AllowedValues::OneOf(&["no", "yes"])),
+        ("consensus", AllowedValues::Natural),
+        ("downcheck", AllowedValues::Natural),
+        ("fail_recv_const", AllowedValues::Natural),
+        ("heartbeat_failures_allowed", AllowedValues::Natural),
+        ("hold", AllowedValues::Natural),
+        ("join", AllowedValues::Natural),
+        ("max_messages", AllowedValues::Natural),
+        ("max_network_delay", AllowedValues::Natural),
+        ("merge", AllowedValues::Natural),
+        ("miss_count_const", AllowedValues::Natural),
+        ("send_join", AllowedValues::Natural),
+        ("seqno_unchanged_const", AllowedValues::Natural),
+        ("token", AllowedValues::Token),
+        ("token_coefficient", AllowedValues::Natural),
+        ("token_retransmit", AllowedValues::Natural),
+        ("token_retransmits_before_loss_const", AllowedValues::Natural),
+        ("window_size", AllowedValues::Natural),
     ],
 };
 
-pub(super) const KNET_TRANSPORT: Group = Group {
+pub(super) const KNET_TRANSPORT: OptionGroup = OptionGroup {
     kind: "knet transport",
     prefix: "",
     unprefixed: &[],
     options: &[
         ("ip_version", IP_VERSION),
-        ("knet_pmtud_interval", Value::Natural),
-        ("link_mode", Value::OneOf(&["active", "passive", "rr"])),
+        ("knet_pmtud_interval", AllowedValues::Natural),
+        ("link_mode", AllowedValues::OneOf(&["active", "passive", "rr"])),
     ],
 };
 
-pub(super) const UDP_TRANSPORT: Group = Group {
+pub(super) const UDP_TRANSPORT: OptionGroup = OptionGroup {
     kind: "udp/udpu transport",
     prefix: "",
     unprefixed: &[],
-    options: &[("ip_version", IP_VERSION), ("netmtu", Value::Positive)],
+    options: &[("ip_version", IP_VERSION), ("netmtu", AllowedValues::Positive)],
 };
 
-pub(super) const COMPRESSION: Group = Group {
+pub(super) const COMPRESSION: OptionGroup = OptionGroup {
     kind: "compression",
     prefix: "knet_compression_",
     unprefixed: &[],
     options: &[
-        ("level", Value::Natural),
-        ("model", Value::Text("a compression model e.g. zlib, lz4 or bzip2")),
-        ("threshold", Value::Natural),
+        ("level", AllowedValues::Natural),
+        ("model", AllowedValues::Text("a compression model e.g. zlib, lz4 or bzip2")),
+        ("threshold", AllowedValues::Natural),
     ],
 };
 
-pub(super) const CRYPTO: Group = Group {
+pub(super) const CRYPTO: OptionGroup = OptionGroup {
     kind: "crypto",
     prefix: "crypto_",
     unprefixed: &[],
     options: &[
-        ("cipher", Value::OneOf(&["aes128", "aes192", "aes256", "none"])),
-        ("hash", Value::OneOf(&["md5", "none", "sha1", "sha256", "sha384", "sha512"])),
-        ("model", Value::OneOf(&["nss", "openssl"])),
+        ("cipher", AllowedValues::OneOf(&["aes128", "aes192", "aes256", "none"])),
+        ("hash", AllowedValues::OneOf(&["md5", "none", "sha1", "sha256", "sha384", "sha512"])),
+        ("model", AllowedValues::OneOf(&["nss", "openssl"])),
     ],
 };
 
-pub(super) const KNET_LINK: Group = Group {
+pub(super) const KNET_LINK: OptionGroup = OptionGroup {
     kind: "link",
     prefix: "knet_",
     unprefixed: &["linknumber", "mcastport"],
     options: &[
-        ("link_priority", Value::Range(0, 255, "0..255")),
-        ("linknumber", Value::Range(0, 7, "0..7")),
+        ("link_priority", AllowedValues::Range(0, 255, "0..255")),
+        ("linknumber", AllowedValues::Range(0, 7, "0..7")),
         ("mcastport", PORT),
         ("ping_interval", PING),
-        ("ping_precision", Value::Natural),
+        ("ping_precision", AllowedValues::Natural),
         ("ping_timeout", PING),
-        ("pong_count", Value::Natural),
-        ("transport", Value::OneOf(&["sctp", "udp"])),
+        ("pong_count", AllowedValues::Natural),
+        ("transport", AllowedValues::OneOf(&["sctp", "udp"])),
     ],
 };
 
-pub(super) const UDP_LINK: Group = Group {
+pub(super) const UDP_LINK: OptionGroup = OptionGroup {
     kind: "link",
     prefix: "",
     unprefixed: &[],
     options: &[
-        ("bindnetaddr", Value::Address),
-        ("broadcast", Value::Broadcast),
-        ("mcastaddr", Value::Address),
+        ("bindnetaddr", AllowedValues::Address),
+        ("broadcast", AllowedValues::Broadcast),
+        ("mcastaddr", AllowedValues::Address),
         ("mcastport", PORT),
-        ("ttl", Value::Range(0, 255, "0..255")),
+        ("ttl", AllowedValues::Range(0, 255, "0..255")),
     ],
 };
 
-pub(super) const QUORUM: Group = Group {
+pub(super) const QUORUM: OptionGroup = OptionGroup {
     kind: "quorum",
     prefix: "",
     unprefixed: &[],
     options: &[
         ("auto_tie_breaker", FLAG),
         ("last_man_standing", FLAG),
-        ("last_man_standing_window", Value::Positive),
+        ("last_man_standing_window", AllowedValues::Positive),
         ("wait_for_all", FLAG),
     ],
 };
 
-impl Group {
+impl OptionGroup {
     /// Returns the corosync.conf key of an option.
     pub(super) fn key(&self, name: &str) -> String {
         let prefix = if self.unprefixed.contains(&name) { "" } else { self.prefix };
@@ -170,20 +171,20 @@ impl Group {
     }
 
     /// Converts a value to its form in corosync.conf. Returns `None` if the option must be omitted.
-    pub(super) fn written(&self, name: &str, value: &str) -> Option<String> {
+    pub(super) fn file_value(&self, name: &str, value: &str) -> Option<String> {
         match (self.value_of(name), value) {
-            (_, "") | (Some(Value::Broadcast), "0") => None,
-            (Some(Value::Broadcast), _) => Some("yes".to_owned()),
+            (_, "") | (Some(AllowedValues::Broadcast), "0") => None,
+            (Some(AllowedValues::Broadcast), _) => Some("yes".to_owned()),
             _ => Some(value.to_owned()),
         }
     }
 
     /// Returns `true` if the value is deprecated.
-    fn is_old(&self, name: &str, value: &str) -> bool {
+    fn is_deprecated(&self, name: &str, value: &str) -> bool {
         self.kind == "link" && name == "transport" && value == "sctp"
     }
 
-    fn value_of(&self, name: &str) -> Option<Value> {
+    fn value_of(&self, name: &str) -> Option<AllowedValues> {
         self.options.iter().find(|(option, _)| *option == name).map(|(_, value)| *value)
     }
 
@@ -214,13 +215,13 @@ impl Group {
         }
         for (name, value) in pairs {
             let Some(wanted) = self.value_of(name) else { continue };
-            if let (Value::Token, Ok(ms)) = (wanted, value.parse()) {
+            if let (AllowedValues::Token, Ok(ms)) = (wanted, value.parse()) {
                 reports.extend(ShortToken::of(ms).map(token_report));
             }
-            if (value.is_empty() && may_unset) || wanted.takes(value) {
+            if (value.is_empty() && may_unset) || wanted.accepts(value) {
                 continue;
             }
-            if let Value::Text(wanted) = wanted {
+            if let AllowedValues::Text(wanted) = wanted {
                 let what = name.clone();
                 reports.push(error(match value.is_empty() {
                     true => ClusterMessage::OptionEmpty { name: what, wanted: wanted.to_owned() },
@@ -236,7 +237,7 @@ impl Group {
                 words,
             }));
         }
-        for (name, value) in pairs.iter().filter(|(name, value)| self.is_old(name, value)) {
+        for (name, value) in pairs.iter().filter(|(name, value)| self.is_deprecated(name, value)) {
             let message =
                 ClusterMessage::DeprecatedValue { name: name.clone(), value: value.clone() };
             reports.push(Report::deprecation(message.into()));
@@ -252,8 +253,8 @@ fn token_report(token: ShortToken) -> Report {
     }
 }
 
-impl Value {
-    fn takes(self, value: &str) -> bool {
+impl AllowedValues {
+    fn accepts(self, value: &str) -> bool {
         match self {
             Self::OneOf(words) => words.contains(&value),
             Self::Natural | Self::Token => value.parse::<u32>().is_ok(),
@@ -307,7 +308,7 @@ pub(super) fn error(message: ClusterMessage) -> Report {
 mod tests {
     use super::*;
 
-    fn texts(group: Group, pairs: &[(&str, &str)], may_unset: bool) -> Vec<String> {
+    fn texts(group: OptionGroup, pairs: &[(&str, &str)], may_unset: bool) -> Vec<String> {
         let pairs = pairs.iter().map(|&(k, v)| (k.to_owned(), v.to_owned())).collect();
         let mut reports = Vec::new();
         group.check(&pairs, may_unset, &mut reports);

@@ -163,12 +163,12 @@ pub struct HostStatus {
     /// The fields shared with the response to [`Request::CheckHost`].
     #[serde(flatten)]
     pub host: HostState,
-    pub node: Running,
+    pub node: RunningDaemons,
 }
 
 /// The cluster daemons that are running on a host.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Running {
+pub struct RunningDaemons {
     /// `true` if the membership layer is running.
     pub corosync: bool,
     /// `true` if the controller is running.
@@ -178,7 +178,7 @@ pub struct Running {
 impl From<HostState> for HostStatus {
     fn from(host: HostState) -> Self {
         let runs = |name: &str| host.services.get(name).is_some_and(|service| service.running);
-        let node = Running { corosync: runs("corosync"), pacemaker: runs("pacemaker") };
+        let node = RunningDaemons { corosync: runs("corosync"), pacemaker: runs("pacemaker") };
         Self { host, node }
     }
 }
@@ -348,7 +348,7 @@ impl FileRequest {
 
 /// The response to `PutFile` and `RemoveFile`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FilesAnswer {
+pub struct FilesResponse {
     /// The result for each file, under the key used in the request.
     pub files: BTreeMap<String, FileOutcome>,
 }
@@ -384,7 +384,7 @@ pub enum FileCode {
 
 impl FileCode {
     /// Returns `true` if the file is now in the requested state.
-    pub fn is_good(self) -> bool {
+    pub fn is_success(self) -> bool {
         match self {
             Self::Written
             | Self::Rewritten

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::ClusterMessage;
 use super::options::{Pairs, any_error, error};
 use crate::message::Message;
-use crate::options::{Wanted, bad_value};
+use crate::options::{ValidValues, bad_value};
 use crate::report::{Failed, Outcome, Report};
 
 /// Options that a user may set.
@@ -85,7 +85,7 @@ pub struct PerNode<T> {
 impl<T: Default> PerNode<T> {
     /// Returns the override for `node`, creating it if necessary. If `node` is `None`, returns the
     /// default value.
-    pub fn place(&mut self, node: Option<&str>) -> &mut T {
+    pub fn entry(&mut self, node: Option<&str>) -> &mut T {
         match node {
             Some(node) => self.named.entry(node.to_owned()).or_default(),
             None => &mut self.all,
@@ -99,7 +99,7 @@ impl<T: Default> PerNode<T> {
 
 /// The arguments of `pcs stonith sbd enable`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct SbdWish {
+pub struct SbdRequest {
     /// The watchdog devices. `None` selects the default device.
     pub watchdogs: PerNode<Option<String>>,
     /// The shared disks.
@@ -120,12 +120,12 @@ pub struct HostSettings {
 
 /// Validates the request and builds the SBD settings of each node.
 pub fn settings(
-    wish: &SbdWish,
+    request: &SbdRequest,
     nodes: &[String],
     force: bool,
     reports: &mut Vec<Report>,
 ) -> Outcome<Vec<HostSettings>> {
-    let named = wish.watchdogs.named.keys().chain(wish.disks.named.keys());
+    let named = request.watchdogs.named.keys().chain(request.disks.named.keys());
     let mut unknown: Vec<&String> = named.filter(|name| !nodes.contains(name)).collect();
     unknown.sort();
     unknown.dedup();
@@ -133,18 +133,18 @@ pub fn settings(
         reports.push(error(ClusterMessage::NodeNotFound { node: node.clone() }));
     }
     let options: Pairs =
-        wish.options.iter().map(|(name, value)| (name.to_uppercase(), value.clone())).collect();
+        request.options.iter().map(|(name, value)| (name.to_uppercase(), value.clone())).collect();
     check_options(&options, force, reports);
-    let has_disks = !wish.disks.all.is_empty() || !wish.disks.named.is_empty();
+    let has_disks = !request.disks.all.is_empty() || !request.disks.named.is_empty();
     for node in nodes.iter().filter(|_| has_disks) {
-        check_disks(node, wish.disks.of(node), reports);
+        check_disks(node, request.disks.of(node), reports);
     }
     if any_error(reports) {
         return Err(Failed::Reported);
     }
     let of_node = |node: &String| {
-        let watchdog = wish.watchdogs.of(node).clone().unwrap_or_else(|| WATCHDOG.to_owned());
-        let disks = wish.disks.of(node).clone();
+        let watchdog = request.watchdogs.of(node).clone().unwrap_or_else(|| WATCHDOG.to_owned());
+        let disks = request.disks.of(node).clone();
         let text = text(node, &watchdog, &disks, &options);
         HostSettings { node: node.clone(), watchdog, disks, text }
     };
@@ -173,7 +173,7 @@ fn check_options(options: &Pairs, force: bool, reports: &mut Vec<Report>) {
     let is_delay = |value: &str| {
         matches!(value, "yes" | "no") || value.parse::<u32>().is_ok_and(|seconds| seconds > 1)
     };
-    let delay = Wanted::Words("'yes', 'no' or an integer greater than 1");
+    let delay = ValidValues::Words("'yes', 'no' or an integer greater than 1");
     let mut check = |name: &str, is_good: &dyn Fn(&str) -> bool, wanted, can_force| {
         let given = options.iter().find(|(known, _)| known == name);
         if let Some((_, value)) = given.filter(|(_, value)| !is_good(value)) {
@@ -186,12 +186,12 @@ fn check_options(options: &Pairs, force: bool, reports: &mut Vec<Report>) {
     };
     let modes = ["always", "clean"];
     check("SBD_DELAY_START", &is_delay, delay, true);
-    check("SBD_STARTMODE", &|value| modes.contains(&value), Wanted::Choice(&modes), true);
+    check("SBD_STARTMODE", &|value| modes.contains(&value), ValidValues::Choice(&modes), true);
     // This error cannot be forced, because the daemon does not start without a watchdog timeout.
     let is_time = |value: &str| value.parse::<u32>().is_ok_and(|seconds| seconds > 0);
-    check("SBD_WATCHDOG_TIMEOUT", &is_time, Wanted::Words("a positive integer"), false);
+    check("SBD_WATCHDOG_TIMEOUT", &is_time, ValidValues::Words("a positive integer"), false);
     let is_action = |value: &str| TIMEOUT_ACTIONS.contains(&value);
-    check("SBD_TIMEOUT_ACTION", &is_action, Wanted::Choice(&TIMEOUT_ACTIONS), true);
+    check("SBD_TIMEOUT_ACTION", &is_action, ValidValues::Choice(&TIMEOUT_ACTIONS), true);
 }
 
 fn check_disks(node: &str, disks: &[String], reports: &mut Vec<Report>) {
@@ -323,12 +323,12 @@ mod tests {
 
     #[test]
     fn the_file_is_the_one_that_pcs_writes() {
-        let mut wish = SbdWish::default();
-        *wish.watchdogs.place(Some("n2")) = Some("/dev/wd1".to_owned());
-        wish.disks.place(None).push("/dev/sda".to_owned());
-        *wish.disks.place(Some("n2")) = vec!["/dev/sdb".to_owned(), "/dev/sdc".to_owned()];
-        wish.options = pairs(&[("sbd_startmode", "clean"), ("SBD_TIMEOUT_ACTION", "off")]);
-        let made = settings(&wish, &nodes(), false, &mut Vec::new()).unwrap();
+        let mut request = SbdRequest::default();
+        *request.watchdogs.entry(Some("n2")) = Some("/dev/wd1".to_owned());
+        request.disks.entry(None).push("/dev/sda".to_owned());
+        *request.disks.entry(Some("n2")) = vec!["/dev/sdb".to_owned(), "/dev/sdc".to_owned()];
+        request.options = pairs(&[("sbd_startmode", "clean"), ("SBD_TIMEOUT_ACTION", "off")]);
+        let made = settings(&request, &nodes(), false, &mut Vec::new()).unwrap();
         assert_eq!(
             made[1].text,
             "# This file has been generated by pcs.\nSBD_DELAY_START=no\n\
@@ -342,13 +342,13 @@ mod tests {
 
     #[test]
     fn every_mistake_is_told_as_pcs_tells_it() {
-        let mut wish = SbdWish::default();
-        wish.watchdogs.place(Some("n8")).replace("/dev/a".to_owned());
-        *wish.disks.place(Some("n1")) =
+        let mut request = SbdRequest::default();
+        request.watchdogs.entry(Some("n8")).replace("/dev/a".to_owned());
+        *request.disks.entry(Some("n1")) =
             ["sda", "/dev/a", "/dev/b", "/dev/c"].map(str::to_owned).into();
-        wish.options = pairs(&[("foo", "1"), ("SBD_OPTS", "1"), ("SBD_WATCHDOG_TIMEOUT", "0")]);
+        request.options = pairs(&[("foo", "1"), ("SBD_OPTS", "1"), ("SBD_WATCHDOG_TIMEOUT", "0")]);
         let mut reports = Vec::new();
-        settings(&wish, &nodes(), false, &mut reports).unwrap_err();
+        settings(&request, &nodes(), false, &mut reports).unwrap_err();
         let allowed = "allowed options are: 'SBD_DELAY_START', 'SBD_STARTMODE', \
                        'SBD_TIMEOUT_ACTION', 'SBD_WATCHDOG_TIMEOUT'";
         assert_eq!(

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use corosync_conf::{Document, Section};
 
 use super::options::{
-    self, COMPRESSION, CRYPTO, Group, KNET_LINK, KNET_TRANSPORT, Pairs, QUORUM, TOTEM, UDP_LINK,
-    UDP_TRANSPORT, any_error,
+    self, COMPRESSION, CRYPTO, KNET_LINK, KNET_TRANSPORT, OptionGroup, Pairs, QUORUM, TOTEM,
+    UDP_LINK, UDP_TRANSPORT, any_error,
 };
 use super::setup_check;
 use crate::report::{Failed, Outcome, Report};
@@ -60,11 +60,11 @@ pub fn corosync_conf(setup: &Setup, force: bool, reports: &mut Vec<Report>) -> O
     Ok(write(setup, transport))
 }
 
-pub(super) fn transport_group(transport: &str) -> Group {
+pub(super) fn transport_group(transport: &str) -> OptionGroup {
     if transport == "knet" { KNET_TRANSPORT } else { UDP_TRANSPORT }
 }
 
-pub(super) fn link_group(transport: &str) -> Group {
+pub(super) fn link_group(transport: &str) -> OptionGroup {
     if transport == "knet" { KNET_LINK } else { UDP_LINK }
 }
 
@@ -137,7 +137,7 @@ pub(super) fn interface(transport: &str, number: usize, link: &Pairs) -> Section
     let group = link_group(transport);
     let mut settings: BTreeMap<String, String> = link
         .iter()
-        .filter_map(|(name, value)| Some((group.key(name), group.written(name, value)?)))
+        .filter_map(|(name, value)| Some((group.key(name), group.file_value(name, value)?)))
         .collect();
     settings.insert("linknumber".to_owned(), number.to_string());
     let mut section = Section::new("interface");
@@ -159,10 +159,10 @@ pub(super) fn node_section(node: &NewNode, id: u32) -> Section {
 }
 
 /// Sets options in a section. An empty value removes the option.
-pub(super) fn set_all(section: &mut Section, group: Group, pairs: &options::Pairs) {
+pub(super) fn set_all(section: &mut Section, group: OptionGroup, pairs: &options::Pairs) {
     for (name, value) in pairs {
         let key = group.key(name);
-        match group.written(name, value) {
+        match group.file_value(name, value) {
             Some(value) => section.set(&key, value),
             None => {
                 section.remove(&key);

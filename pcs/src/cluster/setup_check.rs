@@ -45,7 +45,7 @@ pub(super) fn all(setup: &Setup, transport: &str, force: bool, reports: &mut Vec
     }
     TOTEM.check(&setup.totem, false, reports);
     QUORUM.check(&setup.quorum, false, reports);
-    window(&setup.quorum, last(&setup.quorum, "last_man_standing"), reports);
+    last_man_standing_window(&setup.quorum, last(&setup.quorum, "last_man_standing"), reports);
 }
 
 /// Reports an error if there are more than `NODES_MAX` nodes.
@@ -57,7 +57,11 @@ pub(super) fn node_count(given: usize, reports: &mut Vec<Report>) {
 
 /// Reports an error if `last_man_standing_window` is set while `last_man_standing` is off. Any
 /// value except `0` counts as on, because invalid values are reported elsewhere.
-pub(super) fn window(quorum: &Pairs, last_man_standing: Option<&str>, reports: &mut Vec<Report>) {
+pub(super) fn last_man_standing_window(
+    quorum: &Pairs,
+    last_man_standing: Option<&str>,
+    reports: &mut Vec<Report>,
+) {
     let on = |value: Option<&str>| value.is_some_and(|value| value != "0");
     if on(last(quorum, "last_man_standing_window")) && !on(last_man_standing) {
         reports.push(error(ClusterMessage::LastManStandingNeeded));
@@ -79,11 +83,11 @@ pub(super) fn name(name: &str, force: bool, reports: &mut Vec<Report>) {
         let name = name.to_owned();
         reports.push(error(ClusterMessage::ClusterNameTooLong { name, most: NAME_MAX }));
     }
-    written("cluster name", name, reports);
+    writable_name("cluster name", name, reports);
 }
 
 /// Reports a name that is empty or has characters that corosync.conf does not allow.
-fn written(what: &str, name: &str, reports: &mut Vec<Report>) {
+fn writable_name(what: &str, name: &str, reports: &mut Vec<Report>) {
     let what = what.to_owned();
     if name.is_empty() {
         reports.push(error(ClusterMessage::Empty { what }));
@@ -125,10 +129,10 @@ fn nodes(setup: &Setup, transport: &str, known: bool, force: bool, reports: &mut
     let max = links_max(transport);
     let mut empty = Vec::new();
     let mut seen = BTreeSet::new();
-    let mut twice = BTreeSet::new();
+    let mut duplicates = BTreeSet::new();
     let mut families: BTreeMap<usize, BTreeSet<&str>> = BTreeMap::new();
     for (number, node) in (1..).zip(&setup.nodes) {
-        written(&format!("node {number} name"), &node.name, reports);
+        writable_name(&format!("node {number} name"), &node.name, reports);
         let given = node.addresses.len();
         if known && !(1..=max).contains(&given) {
             let node = node.name.clone();
@@ -141,7 +145,7 @@ fn nodes(setup: &Setup, transport: &str, known: bool, force: bool, reports: &mut
         }
         for (place, (link, address)) in addresses.enumerate() {
             if !seen.insert(address) {
-                twice.insert(address.clone());
+                duplicates.insert(address.clone());
             }
             if !writable(address) {
                 let what = "node address".to_owned();
@@ -164,8 +168,8 @@ fn nodes(setup: &Setup, transport: &str, known: bool, force: bool, reports: &mut
         let message = ClusterMessage::UnresolvableAddresses { addresses };
         reports.push(Report::forceable(message.into(), force));
     }
-    if !twice.is_empty() {
-        let addresses = twice.into_iter().collect();
+    if !duplicates.is_empty() {
+        let addresses = duplicates.into_iter().collect();
         reports.push(error(ClusterMessage::AddressesNotUnique { addresses }));
     }
     if !matches!(transport, "udp" | "udpu") {
@@ -227,12 +231,12 @@ fn links(setup: &Setup, transport: &str, reports: &mut Vec<Report>) {
 
 fn knet_links(links: &[Pairs], count: usize, reports: &mut Vec<Report>) {
     let mut numbers = BTreeSet::new();
-    let mut twice = Vec::new();
+    let mut duplicates = Vec::new();
     for link in links {
         let number = last(link, "linknumber");
         if let Some(number) = number {
             if !numbers.insert(number) {
-                twice.push(number.to_owned());
+                duplicates.push(number.to_owned());
             }
             let in_range =
                 number.parse::<usize>().ok().filter(|number| *number < links_max("knet"));
@@ -254,8 +258,8 @@ fn knet_links(links: &[Pairs], count: usize, reports: &mut Vec<Report>) {
             }
         }
     }
-    if !twice.is_empty() {
-        reports.push(error(ClusterMessage::LinkNumbersNotUnique { numbers: twice }));
+    if !duplicates.is_empty() {
+        reports.push(error(ClusterMessage::LinkNumbersNotUnique { numbers: duplicates }));
     }
 }
 

@@ -7,7 +7,7 @@ use crate::environment::Environment;
 use crate::ids;
 use crate::message::Message;
 use crate::nvset::{self, Pairs};
-use crate::options::{self, Wanted};
+use crate::options::{self, ValidValues};
 use crate::report::{Failed, Outcome};
 use crate::rule::{self, Expression};
 
@@ -62,7 +62,7 @@ fn check_nodes(env: &mut Environment<'_>, nodes: &[&str], force: bool) -> Outcom
             env.forceable(Message::NodeNotInCluster { node: (*node).to_owned(), near }, force);
         }
     }
-    if env.has_errors() { Err(Failed::Said) } else { Ok(()) }
+    if env.has_errors() { Err(Failed::ReportedWithoutSummary) } else { Ok(()) }
 }
 
 /// Makes a resource prefer or avoid nodes, each with a score.
@@ -136,7 +136,7 @@ pub fn add(
         && !force
     {
         env.forceable(Message::BadOption { name: name.clone() }, false);
-        return Err(Failed::Said);
+        return Err(Failed::ReportedWithoutSummary);
     }
     let discovery = nvset::get(further, "resource-discovery");
     if let Some(value) = discovery.filter(|value| !force && !DISCOVERY.contains(value)) {
@@ -146,7 +146,7 @@ pub fn add(
             allowed: DISCOVERY.map(|choice| format!("'{choice}'")).to_vec(),
         };
         env.forceable(message, false);
-        return Err(Failed::Said);
+        return Err(Failed::ReportedWithoutSummary);
     }
     check_nodes(env, &[node], force)?;
     if !options::is_score(score) {
@@ -180,7 +180,7 @@ pub fn add_with_rule(
     text: &str,
     force: bool,
 ) -> Outcome {
-    env.require_schema(crate::schema::OF_RULES);
+    env.require_schema(crate::schema::MIN_FOR_RULES);
     if let Subject::Resource(id) = subject {
         super::check_in_set(env, id, force);
     }
@@ -189,7 +189,7 @@ pub fn add_with_rule(
     }
     let discovery = nvset::get(&typed.options, "resource-discovery").map(str::to_owned);
     if let Some(value) = discovery.as_ref().filter(|value| !DISCOVERY.contains(&value.as_str())) {
-        let wanted = Wanted::Choice(&DISCOVERY);
+        let wanted = ValidValues::Choice(&DISCOVERY);
         env.forceable(options::bad_value("resource-discovery", value, wanted), force);
     }
     if let Some(id) = &typed.rule_id {
@@ -212,7 +212,7 @@ pub fn add_with_rule(
     }
     if let Some(role) = get("role") {
         let roles = ["Promoted", "Unpromoted"];
-        env.check_value("role", role, roles.contains(&role), Wanted::Choice(&roles));
+        env.check_value("role", role, roles.contains(&role), ValidValues::Choice(&roles));
     }
     if text.is_empty() {
         env.error(Message::RuleMissing);

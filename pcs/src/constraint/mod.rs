@@ -17,7 +17,7 @@ use crate::report::{Failed, Outcome, Report};
 use crate::resource::{self, is_clone};
 
 /// The constraint attributes that refer to a resource.
-pub const NAMING: [&str; 4] = ["rsc", "with-rsc", "first", "then"];
+pub const RESOURCE_ATTRIBUTES: [&str; 4] = ["rsc", "with-rsc", "first", "then"];
 
 /// Returns all constraints in the CIB.
 pub fn all(cib: &Element) -> impl Iterator<Item = &Element> {
@@ -26,7 +26,7 @@ pub fn all(cib: &Element) -> impl Iterator<Item = &Element> {
 
 /// Returns the clone or bundle that contains a resource. Constraints should refer to that parent
 /// instead of the resource.
-pub fn stand_in<'a>(cib: &'a Element, id: &str) -> Option<&'a Element> {
+pub fn enclosing_clone_or_bundle<'a>(cib: &'a Element, id: &str) -> Option<&'a Element> {
     let mut found = None;
     let mut holder = resource::parent(cib, id);
     while let Some(element) = holder {
@@ -52,7 +52,7 @@ pub fn check_resource(env: &Environment<'_>, id: &str, force: bool) -> Outcome {
         let near = resource::near(&env.cib, id);
         return Err(Failed::because(Message::ResourceNotFound { id: id.into(), near }));
     }
-    match stand_in(&env.cib, id) {
+    match enclosing_clone_or_bundle(&env.cib, id) {
         Some(element) if !force => Err(Failed::because(Message::ConstrainTheWhole {
             id: id.into(),
             kind: resource::kind(element).into(),
@@ -76,7 +76,7 @@ pub(crate) fn check_in_set(env: &mut Environment<'_>, id: &str, force: bool) -> 
         });
         return false;
     }
-    let whole = stand_in(&env.cib, id)
+    let whole = enclosing_clone_or_bundle(&env.cib, id)
         .map(|e| (resource::kind(e).to_owned(), e.id().unwrap_or_default().to_owned()));
     if let Some((kind, whole)) = whole {
         env.report(Report::forceable(
@@ -116,7 +116,7 @@ pub fn delete(env: &mut Environment<'_>, ids: &[String]) -> Outcome {
         return Err(Failed::because(Message::ConstraintsNotFound { ids: missing }));
     }
     let removal = Removal::plan(&env.cib, ids);
-    removal.tell(env);
+    removal.report(env);
     removal.apply(&mut env.cib);
     Ok(())
 }
@@ -128,10 +128,10 @@ pub fn references(cib: &Element, id: &str) -> Vec<String> {
         .and_then(|_| resource::parent(cib, id))
         .filter(|parent| is_clone(parent))
         .and_then(Element::id);
-    let is_meant = |named: Option<&str>| named.is_some() && (named == Some(id) || named == clone);
+    let is_target = |named: Option<&str>| named.is_some() && (named == Some(id) || named == clone);
     let names = |c: &&Element| {
-        NAMING.iter().any(|key| is_meant(c.get(key)))
-            || c.descendants().any(|e| e.name() == "resource_ref" && is_meant(e.id()))
+        RESOURCE_ATTRIBUTES.iter().any(|key| is_target(c.get(key)))
+            || c.descendants().any(|e| e.name() == "resource_ref" && is_target(e.id()))
     };
     let mut ids: Vec<String> =
         all(cib).filter(names).filter_map(|c| c.id().map(str::to_owned)).collect();

@@ -2,12 +2,12 @@
 
 use cib::Element;
 
-use super::set::{self, SetWords};
+use super::set::{self, SetArguments};
 use super::{check_resource, in_one_group, new_id};
 use crate::environment::Environment;
 use crate::message::Message;
 use crate::nvset::{self, Pairs};
-use crate::options::{self, Wanted};
+use crate::options::{self, ValidValues};
 use crate::report::{Failed, Outcome, Report};
 
 /// One side of an order constraint.
@@ -97,14 +97,14 @@ pub fn add(
     // The id and the actions have already been set above.
     let own = ["id", "first-action", "then-action"];
     for (name, value) in typed.iter().filter(|(name, _)| !own.contains(&name.as_str())) {
-        constraint.set(name, written(name, value));
+        constraint.set(name, schema_value(name, value));
     }
     env.section("constraints").push(constraint);
     Ok(())
 }
 
 /// Converts an option value to the form that the schema requires.
-fn written(name: &str, value: &str) -> String {
+fn schema_value(name: &str, value: &str) -> String {
     if name == "symmetrical" { options::schema_boolean(value) } else { value.to_owned() }
 }
 
@@ -115,7 +115,7 @@ fn check_duplicate(
     then: &Side,
     then_action: &str,
 ) -> Outcome {
-    let twins: Vec<String> = super::all(&env.cib)
+    let duplicates: Vec<String> = super::all(&env.cib)
         .filter(|c| c.name() == "rsc_order")
         .filter(|c| {
             c.get("first") == Some(&first.resource)
@@ -144,39 +144,39 @@ fn check_duplicate(
             )
         })
         .collect();
-    if twins.is_empty() {
+    if duplicates.is_empty() {
         return Ok(());
     }
-    env.forceable(Message::DuplicateConstraintListed { constraints: twins }, false);
-    Err(Failed::Said)
+    env.forceable(Message::DuplicateConstraintListed { constraints: duplicates }, false);
+    Err(Failed::ReportedWithoutSummary)
 }
 
 /// Adds an order constraint with resource sets.
 pub fn add_sets(
     env: &mut Environment<'_>,
-    sets: &[SetWords],
+    sets: &[SetArguments],
     typed: &Pairs,
     force: bool,
 ) -> Outcome {
     let names = typed.iter().map(|(name, _)| name.as_str());
     if !env.check_names(names, &["id", "kind", "symmetrical"], "", None) {
-        return Err(Failed::Said);
+        return Err(Failed::ReportedWithoutSummary);
     }
     if let Some(id) = nvset::get(typed, "id") {
         env.check_new_id(id, "constraint id");
     }
     if env.has_errors() {
-        return Err(Failed::Said);
+        return Err(Failed::ReportedWithoutSummary);
     }
     if let Some(kind) = nvset::get(typed, "kind") {
-        env.check_value("kind", kind, KINDS.contains(&kind), Wanted::Choice(&KINDS));
+        env.check_value("kind", kind, KINDS.contains(&kind), ValidValues::Choice(&KINDS));
     }
     if let Some(value) = nvset::get(typed, "symmetrical") {
         let good = options::is_boolean(value);
-        env.check_value("symmetrical", value, good, Wanted::Choice(&model::BOOLEANS));
+        env.check_value("symmetrical", value, good, ValidValues::Choice(&model::BOOLEANS));
     }
     if env.has_errors() {
-        return Err(Failed::Said);
+        return Err(Failed::ReportedWithoutSummary);
     }
     let resources: Vec<&String> = sets.iter().flat_map(|set| &set.resources).collect();
     let together = resources.iter().enumerate().any(|(n, one)| {
@@ -191,7 +191,7 @@ pub fn add_sets(
     let id = new_id(env, nvset::get(typed, "id"), &set::id_of("order", sets))?;
     let mut constraint = Element::new("rsc_order").with("id", id.as_str());
     for (name, value) in typed.iter().filter(|(name, _)| name != "id") {
-        constraint.set(name, written(name, value));
+        constraint.set(name, schema_value(name, value));
     }
     set::build(env, &mut constraint, &id, sets);
     env.section("constraints").push(constraint);

@@ -7,11 +7,11 @@ use crate::environment::Environment;
 use crate::ids;
 use crate::message::Message;
 use crate::nvset::Pairs;
-use crate::options::{self, Wanted};
+use crate::options::{self, ValidValues};
 
 /// A resource set as given on the command line.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct SetWords {
+pub struct SetArguments {
     pub resources: Vec<String>,
     pub options: Pairs,
 }
@@ -22,7 +22,7 @@ const ACTIONS: [&str; 4] = ["demote", "promote", "start", "stop"];
 pub const ROLES: [&str; 4] = ["Promoted", "Started", "Stopped", "Unpromoted"];
 
 /// Validates the options of the sets, then their resources. Stops at the first missing resource.
-pub(crate) fn check(env: &mut Environment<'_>, sets: &[SetWords], force: bool) {
+pub(crate) fn check(env: &mut Environment<'_>, sets: &[SetArguments], force: bool) {
     check_options(env, sets);
     if env.has_errors() {
         return;
@@ -35,7 +35,7 @@ pub(crate) fn check(env: &mut Environment<'_>, sets: &[SetWords], force: bool) {
 }
 
 /// Checks the options of sets.
-pub(crate) fn check_options(env: &mut Environment<'_>, sets: &[SetWords]) {
+pub(crate) fn check_options(env: &mut Environment<'_>, sets: &[SetArguments]) {
     for set in sets {
         env.check_names(set.options.iter().map(|(name, _)| name.as_str()), &OPTIONS, "set", None);
         let mut sorted: Vec<&(String, String)> = set.options.iter().collect();
@@ -43,9 +43,11 @@ pub(crate) fn check_options(env: &mut Environment<'_>, sets: &[SetWords]) {
         for (name, value) in sorted {
             let value_ok = |choices: &[&str]| choices.contains(&value.as_str());
             match name.as_str() {
-                "role" => env.check_value(name, value, value_ok(&ROLES), Wanted::Choice(&ROLES)),
+                "role" => {
+                    env.check_value(name, value, value_ok(&ROLES), ValidValues::Choice(&ROLES))
+                }
                 "action" => {
-                    env.check_value(name, value, value_ok(&ACTIONS), Wanted::Choice(&ACTIONS));
+                    env.check_value(name, value, value_ok(&ACTIONS), ValidValues::Choice(&ACTIONS));
                 }
                 "require-all" | "sequential" => {
                     env.check_value(name, value, options::is_boolean(value), options::BOOLEANS);
@@ -60,7 +62,7 @@ pub(crate) fn check_options(env: &mut Environment<'_>, sets: &[SetWords]) {
 const NAMED_MAX: usize = 3;
 
 /// Generates a constraint id from the first and last letter of each of the first few resources.
-pub(crate) fn id_of(kind: &str, sets: &[SetWords]) -> String {
+pub(crate) fn id_of(kind: &str, sets: &[SetArguments]) -> String {
     let short = |id: &String| {
         let first = id.chars().next();
         let last = id.chars().last();
@@ -76,7 +78,7 @@ pub(crate) fn build(
     env: &Environment<'_>,
     constraint: &mut Element,
     constraint_id: &str,
-    sets: &[SetWords],
+    sets: &[SetArguments],
 ) {
     let mut taken = vec![constraint_id.to_owned()];
     for words in sets {
@@ -106,21 +108,21 @@ pub(crate) fn check_duplicates(
     if env.has_errors() {
         return;
     }
-    let twins: Vec<Element> =
+    let duplicates: Vec<Element> =
         super::all(&env.cib).filter(|c| c.name() == kind && same(c)).cloned().collect();
-    if twins.is_empty() {
+    if duplicates.is_empty() {
         return;
     }
     let mut lines = Vec::new();
-    for twin in &twins {
-        lines.extend(Constraints::of_elements(std::iter::once(twin)).lines_of_any());
+    for duplicate in &duplicates {
+        lines.extend(Constraints::of_elements(std::iter::once(duplicate)).all_lines());
     }
     env.info(Message::DuplicateConstraints { constraints: lines });
-    env.forceable(Message::DuplicateConstraint { several: twins.len() > 1 }, force);
+    env.forceable(Message::DuplicateConstraint { several: duplicates.len() > 1 }, force);
 }
 
 /// Returns `true` if a constraint has exactly these sets.
-pub(crate) fn same_sets(constraint: &Element, sets: &[SetWords]) -> bool {
+pub(crate) fn same_sets(constraint: &Element, sets: &[SetArguments]) -> bool {
     let theirs: Vec<Vec<&str>> = constraint
         .children_named("resource_set")
         .map(|set| set.children_named("resource_ref").filter_map(Element::id).collect())
@@ -162,11 +164,11 @@ pub(crate) fn remove_references(
 
 #[cfg(test)]
 mod tests {
-    use super::{SetWords, id_of};
+    use super::{SetArguments, id_of};
 
     #[test]
     fn an_id_has_two_letters_of_each_of_the_first_resources() {
-        let set = |names: &[&str]| SetWords {
+        let set = |names: &[&str]| SetArguments {
             resources: names.iter().map(|n| (*n).to_owned()).collect(),
             options: Vec::new(),
         };

@@ -2,12 +2,12 @@
 
 use cib::Element;
 
-use super::set::{self, ROLES, SetWords};
+use super::set::{self, ROLES, SetArguments};
 use crate::environment::Environment;
 use crate::ids;
 use crate::message::Message;
 use crate::nvset::{self, Pairs};
-use crate::options::Wanted;
+use crate::options::ValidValues;
 use crate::report::{Failed, Outcome};
 
 const LOSS_POLICIES: [&str; 4] = ["demote", "fence", "freeze", "stop"];
@@ -22,7 +22,7 @@ fn check_ticket(env: &mut Environment<'_>, ticket: &str) {
 }
 
 /// Returns the options with the value of `loss-policy` in lower case.
-fn with_policy_in_small_letters(typed: &Pairs) -> Pairs {
+fn with_lowercase_policy(typed: &Pairs) -> Pairs {
     let written = |(name, value): &(String, String)| match name.as_str() {
         "loss-policy" => (name.clone(), value.to_lowercase()),
         _ => (name.clone(), value.clone()),
@@ -33,7 +33,7 @@ fn with_policy_in_small_letters(typed: &Pairs) -> Pairs {
 fn check_loss_policy(env: &mut Environment<'_>, typed: &Pairs) {
     if let Some(policy) = nvset::get(typed, "loss-policy") {
         let good = LOSS_POLICIES.contains(&policy);
-        env.check_value("loss-policy", policy, good, Wanted::Choice(&LOSS_POLICIES));
+        env.check_value("loss-policy", policy, good, ValidValues::Choice(&LOSS_POLICIES));
     }
 }
 
@@ -46,12 +46,12 @@ pub fn add(
     typed: &Pairs,
     force: bool,
 ) -> Outcome {
-    let typed = &with_policy_in_small_letters(typed);
+    let typed = &with_lowercase_policy(typed);
     super::check_in_set(env, resource, force);
     check_ticket(env, ticket);
     env.check_names(typed.iter().map(|(n, _)| n.as_str()), &["id", "loss-policy"], "", None);
     if let Some(role) = role {
-        env.check_value("role", role, ROLES.contains(&role), Wanted::Choice(&ROLES));
+        env.check_value("role", role, ROLES.contains(&role), ValidValues::Choice(&ROLES));
     }
     check_loss_policy(env, typed);
     if let Some(id) = nvset::get(typed, "id") {
@@ -83,7 +83,7 @@ pub fn add(
 /// Makes sets of resources depend on a ticket.
 pub fn add_sets(
     env: &mut Environment<'_>,
-    sets: &[SetWords],
+    sets: &[SetArguments],
     typed: &Pairs,
     force: bool,
 ) -> Outcome {

@@ -166,7 +166,7 @@ fn role(element: &Element, key: &str) -> Option<String> {
     element.get(key).map(|role| super::role(role).0)
 }
 
-fn truth(element: &Element, key: &str) -> Option<bool> {
+fn boolean(element: &Element, key: &str) -> Option<bool> {
     element.get(key).map(options::is_true)
 }
 
@@ -183,8 +183,8 @@ fn sets(element: &Element) -> Vec<SetView> {
         .children_named("resource_set")
         .map(|set| SetView {
             set_id: owned(set, "id").unwrap_or_default(),
-            sequential: truth(set, "sequential"),
-            require_all: truth(set, "require-all"),
+            sequential: boolean(set, "sequential"),
+            require_all: boolean(set, "require-all"),
             ordering: owned(set, "ordering"),
             action: owned(set, "action"),
             role: role(set, "role"),
@@ -229,7 +229,7 @@ impl Constraints {
     }
 
     /// Removes the location constraints whose rules have all expired.
-    pub fn without_expired(&mut self) {
+    pub fn remove_expired(&mut self) {
         let lasts = |attributes: &LocationAttributes| {
             attributes.rules.is_empty() || !attributes.rules.iter().all(RuleView::is_expired)
         };
@@ -287,8 +287,8 @@ impl Constraints {
             "rsc_order" => {
                 let attributes = OrderAttributes {
                     constraint_id,
-                    symmetrical: truth(c, "symmetrical"),
-                    require_all: truth(c, "require-all"),
+                    symmetrical: boolean(c, "symmetrical"),
+                    require_all: boolean(c, "require-all"),
                     score: owned(c, "score"),
                     kind: owned(c, "kind"),
                 };
@@ -328,7 +328,7 @@ impl Constraints {
 
     /// Formats the constraints with their ids and without headings. Location set constraints are
     /// omitted.
-    pub(crate) fn lines_of_any(&self) -> Vec<String> {
+    pub(crate) fn all_lines(&self) -> Vec<String> {
         let mut lines = Vec::new();
         for c in &self.location {
             lines.extend(c.lines(true));
@@ -452,7 +452,7 @@ impl Location {
     }
 
     /// Returns whether the score is negative, and the score without its sign.
-    pub fn verdict(&self) -> (bool, &str) {
+    pub fn sign_and_score(&self) -> (bool, &str) {
         let score = self.attributes.score.as_deref().unwrap_or("0");
         match score.strip_prefix('-') {
             Some(score) => (true, score),
@@ -465,7 +465,7 @@ impl Location {
         let id = &self.attributes.constraint_id;
         let head = match &self.attributes.node {
             Some(node) => {
-                let (avoids, score) = self.verdict();
+                let (avoids, score) = self.sign_and_score();
                 let verb = if avoids { "avoids" } else { "prefers" };
                 format!("{} {verb} node '{node}' with score {score}", self.subject())
             }

@@ -43,7 +43,7 @@ fn check_node(env: &mut Environment<'_>, node: &str) {
 /// Reports an error if the resource can only be moved or banned through its enclosing clone or
 /// bundle.
 fn check_holder(env: &mut Environment<'_>, id: &str, promoted: bool, moves: bool) {
-    let Some(holder) = crate::constraint::stand_in(&env.cib, id) else {
+    let Some(holder) = crate::constraint::enclosing_clone_or_bundle(&env.cib, id) else {
         if promoted {
             check_promotable(env, id);
         }
@@ -95,7 +95,7 @@ pub struct Request<'a> {
     pub bad_lifetime: Option<&'a str>,
 }
 
-fn tell_end(env: &mut Environment<'_>, request: &Request<'_>) {
+fn report_expiry(env: &mut Environment<'_>, request: &Request<'_>) {
     if let Some(until) = request.until {
         env.info(Message::MigrationUntil { until: until.into() });
     }
@@ -124,10 +124,10 @@ fn check(env: &mut Environment<'_>, request: &Request<'_>, verb: &str) -> Outcom
 /// Bans a resource from a node. `active` lists the nodes on which the resource is running.
 pub fn ban(env: &mut Environment<'_>, request: &Request<'_>, active: &[String]) -> Outcome {
     check(env, request, "ban")?;
-    keep_off(env, request, active)
+    add_ban(env, request, active)
 }
 
-fn keep_off(env: &mut Environment<'_>, request: &Request<'_>, active: &[String]) -> Outcome {
+fn add_ban(env: &mut Environment<'_>, request: &Request<'_>, active: &[String]) -> Outcome {
     let node = match (request.node, active) {
         (Some(node), _) => node.to_owned(),
         (None, [only]) => only.clone(),
@@ -140,7 +140,7 @@ fn keep_off(env: &mut Environment<'_>, request: &Request<'_>, active: &[String])
     };
     let id = format!("cli-ban-{}-on-{node}", request.resource);
     put(env, request.ban_constraint(&node));
-    tell_end(env, request);
+    report_expiry(env, request);
     env.warn(Message::BanCreated {
         id,
         resource: request.resource.into(),
@@ -155,12 +155,12 @@ fn keep_off(env: &mut Environment<'_>, request: &Request<'_>, active: &[String])
 pub fn prefer(env: &mut Environment<'_>, request: &Request<'_>, active: &[String]) -> Outcome {
     check(env, request, "move")?;
     let Some(node) = request.node else {
-        return keep_off(env, request, active);
+        return add_ban(env, request, active);
     };
     // An existing ban on the node would override the preference.
     remove(env, request.resource, Some(node), true);
     put(env, request.preference_constraint(node));
-    tell_end(env, request);
+    report_expiry(env, request);
     if request.until.is_none() {
         env.warn(Message::MoveConstraintCreated { resource: request.resource.into() });
     }
@@ -267,14 +267,17 @@ pub fn is_expired(constraint: &Element, now: &str) -> bool {
 }
 
 /// Removes the constraints that match a predicate, and returns their ids.
-fn remove_constraints(env: &mut Environment<'_>, goes: impl Fn(&Element) -> bool) -> Vec<String> {
+fn remove_constraints(
+    env: &mut Environment<'_>,
+    should_remove: impl Fn(&Element) -> bool,
+) -> Vec<String> {
     let mut gone = Vec::new();
     env.section("constraints").retain_children(|constraint| {
-        let goes = goes(constraint);
-        if goes {
+        let should_remove = should_remove(constraint);
+        if should_remove {
             gone.extend(constraint.id().map(str::to_owned));
         }
-        !goes
+        !should_remove
     });
     gone
 }
@@ -320,7 +323,7 @@ pub fn clear(
     }
     let Some(now) = expired else {
         let gone = remove(env, resource, node, false);
-        tell_cleared(env, gone);
+        report_cleared(env, gone);
         return Ok(());
     };
     let gone = remove_constraints(env, |c| {
@@ -330,11 +333,11 @@ pub fn clear(
             && node.is_none_or(|node| node_of(c) == Some(node));
         ours && is_expired(c, now)
     });
-    tell_cleared(env, gone);
+    report_cleared(env, gone);
     Ok(())
 }
 
-fn tell_cleared(env: &mut Environment<'_>, gone: Vec<String>) {
+fn report_cleared(env: &mut Environment<'_>, gone: Vec<String>) {
     for id in gone {
         env.info(Message::ClearingConstraint { id });
     }

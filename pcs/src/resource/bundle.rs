@@ -8,7 +8,7 @@ use crate::environment::Environment;
 use crate::ids;
 use crate::message::Message;
 use crate::nvset::{self, Pairs};
-use crate::options::{self, Wanted};
+use crate::options::{self, ValidValues};
 use crate::report::{Failed, Outcome};
 
 /// The settings for creating, updating or resetting a bundle.
@@ -25,9 +25,9 @@ pub struct Request {
     /// The storage mappings to add.
     pub storage: Vec<Pairs>,
     /// The ids of the port mappings to remove.
-    pub ports_gone: Vec<String>,
+    pub removed_ports: Vec<String>,
     /// The ids of the storage mappings to remove.
-    pub storage_gone: Vec<String>,
+    pub removed_storage: Vec<String>,
     pub meta: Pairs,
     /// `true` to set `target-role=Stopped`.
     pub disabled: bool,
@@ -38,8 +38,8 @@ const CONTAINER: [&str; 7] =
 const NETWORK: [&str; 4] = ["control-port", "host-interface", "host-netmask", "ip-range-start"];
 const PORT: [&str; 4] = ["id", "internal-port", "port", "range"];
 const STORAGE: [&str; 5] = ["id", "options", "source-dir", "source-dir-root", "target-dir"];
-const POSITIVE: Wanted<'static> = Wanted::Words("a positive integer");
-const PORT_NUMBER: Wanted<'static> = Wanted::Words("a port number (1..65535)");
+const POSITIVE: ValidValues<'static> = ValidValues::Words("a positive integer");
+const PORT_NUMBER: ValidValues<'static> = ValidValues::Words("a port number (1..65535)");
 
 fn names(pairs: &Pairs) -> impl Iterator<Item = &str> {
     pairs.iter().map(|(name, _)| name.as_str())
@@ -56,12 +56,12 @@ fn is_port(text: &str) -> bool {
 /// The meaning of an empty option value: it is invalid for a new element, and removes the option
 /// from an existing one.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Of {
+enum EditMode {
     New,
     Changed,
 }
 
-impl Of {
+impl EditMode {
     /// Returns the value of an option, or `None` if the option is absent or being removed.
     fn value(self, pairs: &Pairs, name: &str) -> Option<String> {
         let value = nvset::get(pairs, name)?;
@@ -75,33 +75,35 @@ impl Of {
     }
 }
 
-fn check_container(env: &mut Environment<'_>, pairs: &Pairs, of: Of, force: bool) {
-    env.check_names(of.names(pairs), &CONTAINER, "container", Some(force));
+fn check_container(env: &mut Environment<'_>, pairs: &Pairs, mode: EditMode, force: bool) {
+    env.check_names(mode.names(pairs), &CONTAINER, "container", Some(force));
     match nvset::get(pairs, "image") {
         Some("") => env.error(Message::ImageEmpty),
-        None if of == Of::New => env.check_required(vec!["image".into()], "container", None),
+        None if mode == EditMode::New => {
+            env.check_required(vec!["image".into()], "container", None)
+        }
         _ => {}
     }
-    if let Some(value) = of.value(pairs, "promoted-max") {
+    if let Some(value) = mode.value(pairs, "promoted-max") {
         let good = value.parse::<u64>().is_ok();
-        env.check_value("promoted-max", &value, good, Wanted::Words("a non-negative integer"));
+        env.check_value("promoted-max", &value, good, ValidValues::Words("a non-negative integer"));
     }
     for name in ["replicas", "replicas-per-host"] {
-        if let Some(value) = of.value(pairs, name) {
+        if let Some(value) = mode.value(pairs, name) {
             env.check_value(name, &value, is_positive(&value), POSITIVE);
         }
     }
 }
 
-fn check_network(env: &mut Environment<'_>, pairs: &Pairs, of: Of, force: bool) {
-    env.check_names(of.names(pairs), &NETWORK, "network", Some(force));
-    if let Some(value) = of.value(pairs, "control-port") {
+fn check_network(env: &mut Environment<'_>, pairs: &Pairs, mode: EditMode, force: bool) {
+    env.check_names(mode.names(pairs), &NETWORK, "network", Some(force));
+    if let Some(value) = mode.value(pairs, "control-port") {
         env.check_value("control-port", &value, is_port(&value), PORT_NUMBER);
     }
-    if let Some(value) = of.value(pairs, "host-netmask")
+    if let Some(value) = mode.value(pairs, "host-netmask")
         && !value.parse::<u8>().is_ok_and(|bits| (1..=32).contains(&bits))
     {
-        let wanted = Wanted::Words("a number of bits of the mask (1..32)");
+        let wanted = ValidValues::Words("a number of bits of the mask (1..32)");
         env.forceable(options::bad_value("host-netmask", &value, wanted), force);
     }
 }
@@ -148,7 +150,7 @@ fn check_mappings(env: &mut Environment<'_>, id: &str, request: &Request, force:
         if let Some(value) = nvset::get(pairs, "range")
             && !value.split_once('-').is_some_and(|(from, to)| is_port(from) && is_port(to))
         {
-            let wanted = Wanted::Words("port-port");
+            let wanted = ValidValues::Words("port-port");
             env.forceable(options::bad_value("range", value, wanted), force);
         }
     }
@@ -165,7 +167,7 @@ fn check_mappings(env: &mut Environment<'_>, id: &str, request: &Request, force:
 }
 
 /// Checks that the mappings to remove exist and belong to the bundle.
-fn check_gone(
+fn check_removed_mappings(
     env: &mut Environment<'_>,
     bundle: &Element,
     kind: &str,
@@ -178,7 +180,7 @@ fn check_gone(
         if bundle.descendants().any(|e| is_it(&e)) {
             continue;
         }
-        let resources = env.peek("resources");
+        let resources = env.find_section("resources");
         let elsewhere = resources.and_then(|all| all.descendants().find(is_it)).is_some();
         env.error(if elsewhere {
             Message::BundleMapOfOther {
@@ -203,16 +205,16 @@ fn warn_meta(env: &mut Environment<'_>, meta: &Pairs) {
 /// Creates a bundle.
 pub fn create(env: &mut Environment<'_>, id: &str, request: &Request, force: bool) -> Outcome {
     if request.container_type == "podman" {
-        env.require_schema(crate::schema::OF_PODMAN);
+        env.require_schema(crate::schema::MIN_FOR_PODMAN);
     }
     env.check_new_id(id, "bundle name");
     let kinds = &CONTAINERS[..2];
     let kind = request.container_type.as_str();
-    env.check_value("container type", kind, kinds.contains(&kind), Wanted::Choice(kinds));
+    env.check_value("container type", kind, kinds.contains(&kind), ValidValues::Choice(kinds));
     if kinds.contains(&kind) {
-        check_container(env, &request.container, Of::New, force);
+        check_container(env, &request.container, EditMode::New, force);
     }
-    check_network(env, &request.network, Of::New, force);
+    check_network(env, &request.network, EditMode::New, force);
     check_mappings(env, id, request, force);
     warn_meta(env, &request.meta);
     env.checked()?;
@@ -226,7 +228,7 @@ pub fn create(env: &mut Environment<'_>, id: &str, request: &Request, force: boo
         bundle.push(set.clone());
     }
     bundle.push(with_pairs(Element::new(kind), &request.container));
-    fill(env, &mut bundle, id, request, Of::New);
+    fill(env, &mut bundle, id, request, EditMode::New);
     if !in_front {
         bundle.push(set);
     }
@@ -256,12 +258,12 @@ fn with_pairs(mut element: Element, pairs: &Pairs) -> Element {
 }
 
 /// Adds the network options, port mappings and storage mappings to a bundle.
-fn fill(env: &Environment<'_>, bundle: &mut Element, id: &str, request: &Request, of: Of) {
+fn fill(env: &Environment<'_>, bundle: &mut Element, id: &str, request: &Request, mode: EditMode) {
     // Reserve the user's ids, so that no generated id collides with them.
     let mut taken: Vec<String> = (request.ports.iter().chain(&request.storage))
         .filter_map(|pairs| nvset::get(pairs, "id").map(str::to_owned))
         .collect();
-    let lasting = of.names(&request.network).next().is_some();
+    let lasting = mode.names(&request.network).next().is_some();
     if bundle.child("network").is_some() || lasting || !request.ports.is_empty() {
         let network = bundle.child_or_insert("network");
         let updated = with_pairs(network.clone(), &request.network);
@@ -313,10 +315,10 @@ fn is_reachable(network: &Element) -> bool {
 /// Updates a bundle.
 pub fn update(env: &mut Environment<'_>, id: &str, request: &Request, force: bool) -> Outcome {
     let bundle = find_bundle(env, id)?;
-    check_container(env, &request.container, Of::Changed, force);
+    check_container(env, &request.container, EditMode::Changed, force);
     let network = bundle.child("network").cloned();
-    let of = if network.is_some() { Of::Changed } else { Of::New };
-    check_network(env, &request.network, of, force);
+    let mode = if network.is_some() { EditMode::Changed } else { EditMode::New };
+    check_network(env, &request.network, mode, force);
     if !request.network.is_empty()
         && let Some(resource) = members(&bundle).next().and_then(Element::id)
     {
@@ -327,8 +329,14 @@ pub fn update(env: &mut Environment<'_>, id: &str, request: &Request, force: boo
         }
     }
     check_mappings(env, id, request, force);
-    check_gone(env, &bundle, "port-map", "port-mapping", &request.ports_gone);
-    check_gone(env, &bundle, "storage-map", "storage-mapping", &request.storage_gone);
+    check_removed_mappings(env, &bundle, "port-map", "port-mapping", &request.removed_ports);
+    check_removed_mappings(
+        env,
+        &bundle,
+        "storage-map",
+        "storage-mapping",
+        &request.removed_storage,
+    );
     warn_meta(env, &request.meta);
     env.checked()?;
     let mut changed = bundle;
@@ -337,7 +345,9 @@ pub fn update(env: &mut Environment<'_>, id: &str, request: &Request, force: boo
         let updated = with_pairs(container.clone(), &request.container);
         *container = updated;
     }
-    for (section, gone) in [("network", &request.ports_gone), ("storage", &request.storage_gone)] {
+    for (section, gone) in
+        [("network", &request.removed_ports), ("storage", &request.removed_storage)]
+    {
         if let Some(part) = changed.child_mut(section) {
             part.retain_children(|m| !m.id().is_some_and(|id| gone.iter().any(|g| g == id)));
         }
@@ -346,7 +356,7 @@ pub fn update(env: &mut Environment<'_>, id: &str, request: &Request, force: boo
     if let Some(element) = find_mut(&mut env.cib, id) {
         *element = changed.clone();
     }
-    fill(env, &mut changed, id, request, Of::Changed);
+    fill(env, &mut changed, id, request, EditMode::Changed);
     if let Some(element) = find_mut(&mut env.cib, id) {
         *element = changed;
     }
@@ -368,15 +378,15 @@ pub fn reset(env: &mut Environment<'_>, id: &str, request: &Request, force: bool
     if let Some(element) = find_mut(&mut env.cib, id) {
         *element = bundle.clone();
     }
-    check_container(env, &request.container, Of::New, force);
-    check_network(env, &request.network, Of::New, force);
+    check_container(env, &request.container, EditMode::New, force);
+    check_network(env, &request.network, EditMode::New, force);
     check_mappings(env, id, request, force);
     warn_meta(env, &request.meta);
     env.checked()?;
     if let Some(container) = bundle.children_mut().find(|part| CONTAINERS.contains(&part.name())) {
         *container = with_pairs(Element::new(container.name()), &request.container);
     }
-    fill(env, &mut bundle, id, request, Of::Changed);
+    fill(env, &mut bundle, id, request, EditMode::Changed);
     let meta = all_meta(request);
     if let Some(element) = find_mut(&mut env.cib, id) {
         *element = bundle;

@@ -2,7 +2,7 @@
 
 use cib::Element;
 
-use super::{find, find_mut, is_clone, is_stonith, members, parent, whole};
+use super::{expanded, find, find_mut, is_clone, is_stonith, members, parent};
 use crate::agent::AgentName;
 use crate::environment::Environment;
 use crate::ids;
@@ -11,7 +11,7 @@ use crate::nvset::{self, Pairs};
 use crate::report::{Failed, Outcome};
 
 /// The constraint attributes that refer to a resource.
-const NAMING: [&str; 4] = ["rsc", "with-rsc", "first", "then"];
+const RESOURCE_ATTRIBUTES: [&str; 4] = ["rsc", "with-rsc", "first", "then"];
 
 /// Clones a primitive or group, and points its constraints at the clone. Returns the id of the
 /// clone.
@@ -104,7 +104,7 @@ pub fn clone(
 }
 
 /// The clone options that require support from the agent.
-const DEMANDING: [&str; 2] = ["globally-unique", "promotable"];
+const OCF_ONLY_OPTIONS: [&str; 2] = ["globally-unique", "promotable"];
 
 /// The resource to name in an error about an incompatible agent.
 #[derive(Clone, Copy, Debug, Default)]
@@ -134,7 +134,7 @@ pub(super) fn check_agent(
         group: member.group.map(str::to_owned),
     };
     if agent.standard != "ocf" {
-        for option in DEMANDING.iter().filter(|option| wanted(option)) {
+        for option in OCF_ONLY_OPTIONS.iter().filter(|option| wanted(option)) {
             env.error(message(option));
         }
     } else if wanted(&"promotable")
@@ -162,7 +162,7 @@ pub(super) fn check_agents(
             check_member(env, inside, group, meta, force);
         }
     }
-    if env.has_errors() { Err(Failed::Said) } else { Ok(()) }
+    if env.has_errors() { Err(Failed::ReportedWithoutSummary) } else { Ok(()) }
 }
 
 /// Checks the agent of one primitive in a clone. An OCF agent must be installed, because the check
@@ -174,7 +174,7 @@ fn check_member(
     meta: &Pairs,
     force: bool,
 ) {
-    let agent = AgentName::of(&whole(&env.cib, primitive));
+    let agent = AgentName::of(&expanded(&env.cib, primitive));
     if agent.standard != "ocf" || env.load_agent(&agent, force).is_some() {
         check_agent(env, &agent, meta, Member { resource: primitive.id(), group }, force);
     }
@@ -190,7 +190,7 @@ fn push_meta(cib: &Element, new: &mut Element, clone_id: &str, meta: &Pairs) {
 
 fn rename_in_constraints(env: &mut Environment<'_>, from: &str, to: &str) {
     for constraint in env.section("constraints").children_mut() {
-        for key in NAMING {
+        for key in RESOURCE_ATTRIBUTES {
             if constraint.get(key) == Some(from) {
                 constraint.set(key, to);
             }
@@ -220,7 +220,7 @@ pub fn unclone(env: &mut Environment<'_>, id: &str) -> Outcome {
         }
         for holder in holders {
             if find(&env.cib, &holder).is_none() {
-                forget(env, &holder);
+                remove_references(env, &holder);
             }
         }
         return Ok(());
@@ -236,14 +236,14 @@ pub fn unclone(env: &mut Environment<'_>, id: &str) -> Outcome {
     let resources = env.section("resources");
     resources.remove_child(|e| e.id() == Some(clone_id.as_str()));
     resources.push(member);
-    forget(env, &clone_id);
+    remove_references(env, &clone_id);
     Ok(())
 }
 
 /// Removes the references to a deleted clone. Reports only the sets and constraints that become
 /// empty.
-fn forget(env: &mut Environment<'_>, id: &str) {
-    for message in super::group::forget(env, id) {
+fn remove_references(env: &mut Environment<'_>, id: &str) {
+    for message in super::group::remove_references(env, id) {
         if matches!(message, Message::RemovingSet { .. } | Message::RemovingEmptyConstraint { .. })
         {
             env.info(message);

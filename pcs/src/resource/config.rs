@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use cib::Element;
 use serde::Serialize;
 
-use super::{is_clone, is_stonith, members, whole};
+use super::{expanded, is_clone, is_stonith, members};
 use crate::agent::AgentName;
 use crate::nvset::{PairView, SetView};
 
@@ -151,7 +151,7 @@ fn number(element: &Element, key: &str) -> Option<u64> {
     element.get(key).and_then(|text| text.parse().ok())
 }
 
-fn truth(element: &Element, key: &str) -> Option<bool> {
+fn boolean(element: &Element, key: &str) -> Option<bool> {
     element.get(key).map(crate::options::is_true)
 }
 
@@ -202,8 +202,8 @@ impl OperationView {
             start_delay: owned(element, "start-delay"),
             interval_origin: owned(element, "interval-origin"),
             timeout: owned(element, "timeout"),
-            enabled: truth(element, "enabled"),
-            record_pending: truth(element, "record-pending"),
+            enabled: boolean(element, "enabled"),
+            record_pending: boolean(element, "record-pending"),
             role: element.get("role").map(|role| crate::constraint::role(role).0),
             on_fail: owned(element, "on-fail"),
             meta_attributes: SetView::all(element, "meta_attributes"),
@@ -284,7 +284,7 @@ impl BundleView {
                 control_port: number(n, "control-port"),
                 host_interface: owned(n, "host-interface"),
                 host_netmask: number(n, "host-netmask"),
-                add_host: truth(n, "add-host"),
+                add_host: boolean(n, "add-host"),
             }),
             port_mappings: network
                 .into_iter()
@@ -329,7 +329,7 @@ impl Resources {
     fn add(&mut self, cib: &Element, element: &Element) {
         match element.name() {
             "primitive" => {
-                let mut view = PrimitiveView::of(&whole(cib, element));
+                let mut view = PrimitiveView::of(&expanded(cib, element));
                 if element.get("template").is_some() {
                     view.drop_overridden();
                 }

@@ -2,9 +2,9 @@
 
 use cib::Element;
 
-use super::Subject;
+use super::ValidationSubject;
 use super::clone::Member;
-use super::group::{self, Place};
+use super::group::{self, InsertPosition};
 use crate::agent::AgentName;
 use crate::environment::Environment;
 use crate::ids;
@@ -46,7 +46,7 @@ pub enum Target {
     Group {
         group: String,
         /// The position in the group.
-        place: Place,
+        place: InsertPosition,
     },
     /// A new clone.
     Clone {
@@ -238,7 +238,7 @@ fn check_parameters(
     if !env.has_errors() {
         let strict = request.agent_validation;
         let validation = env.validation(agent, &request.parameters);
-        env.report_validation(Subject::New, agent, validation, strict, request.force);
+        env.report_validation(ValidationSubject::New, agent, validation, strict, request.force);
     }
 }
 

@@ -24,7 +24,7 @@ pub fn delete(env: &mut Environment<'_>, ids: &[String], stonith: bool, force: b
         check_fencing_left(env, &resources, force);
     }
     env.checked()?;
-    removal.tell(env);
+    removal.report(env);
     removal.apply(&mut env.cib);
     Ok(())
 }

@@ -24,7 +24,7 @@ pub fn expand(env: &mut Environment<'_>, ids: &[String]) -> Outcome<Vec<String>>
             continue;
         }
         let tagged: Option<Vec<String>> = env
-            .peek("tags")
+            .find_section("tags")
             .and_then(|tags| tags.children().find(|tag| tag.id() == Some(id)))
             .map(|tag| {
                 tag.children_named("obj_ref").filter_map(|r| r.id().map(str::to_owned)).collect()

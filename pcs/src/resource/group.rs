@@ -11,11 +11,11 @@ use crate::message::Message;
 use crate::report::{Failed, Outcome};
 
 /// The constraint attributes that refer to a resource.
-const NAMING: [&str; 4] = ["rsc", "with-rsc", "first", "then"];
+const RESOURCE_ATTRIBUTES: [&str; 4] = ["rsc", "with-rsc", "first", "then"];
 
 /// The position at which to insert into an ordered list, such as a group.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub enum Place {
+pub enum InsertPosition {
     #[default]
     End,
     /// Before the member with this id.
@@ -24,7 +24,7 @@ pub enum Place {
     After(String),
 }
 
-impl Place {
+impl InsertPosition {
     /// Returns the id of the neighbouring member, if any.
     pub fn adjacent(&self) -> Option<&str> {
         match self {
@@ -35,10 +35,10 @@ impl Place {
 }
 
 /// Checks that the resources in `added` can be inserted into `group` at `place`.
-pub fn check_place(env: &mut Environment<'_>, group: &str, place: &Place, coming: &[&str]) {
+pub fn check_place(env: &mut Environment<'_>, group: &str, place: &InsertPosition, added: &[&str]) {
     if check_adjacent(env, place) {
         check_name(env, group);
-        check_inside(env, group, place, coming);
+        check_inside(env, group, place, added);
     }
 }
 
@@ -50,7 +50,7 @@ fn existing<'a>(cib: &'a Element, id: &str) -> Option<&'a Element> {
 }
 
 /// Checks that the neighbour named by `place` exists in the CIB.
-pub(super) fn check_adjacent(env: &mut Environment<'_>, place: &Place) -> bool {
+pub(super) fn check_adjacent(env: &mut Environment<'_>, place: &InsertPosition) -> bool {
     let missing = place.adjacent().filter(|adjacent| existing(&env.cib, adjacent).is_none());
     if let Some(adjacent) = missing {
         let message = super::not_found(&env.cib, adjacent, &[]);
@@ -68,7 +68,12 @@ pub(super) fn check_name(env: &mut Environment<'_>, group: &str) {
 
 /// Checks that `place` is a valid position in the group. Returns `false` if the id `group` belongs
 /// to something other than a group.
-fn check_inside(env: &mut Environment<'_>, group: &str, place: &Place, coming: &[&str]) -> bool {
+fn check_inside(
+    env: &mut Environment<'_>,
+    group: &str,
+    place: &InsertPosition,
+    added: &[&str],
+) -> bool {
     let inside = match existing(&env.cib, group) {
         Some(element) if element.name() == "group" => {
             place.adjacent().is_none_or(|a| members(element).any(|m| m.id() == Some(a)))
@@ -91,7 +96,7 @@ fn check_inside(env: &mut Environment<'_>, group: &str, place: &Place, coming: &
                 group: group.into(),
             });
         }
-        if coming.contains(&adjacent) {
+        if added.contains(&adjacent) {
             env.error(Message::GroupNextToItself { resource: adjacent.into() });
         }
     }
@@ -99,7 +104,7 @@ fn check_inside(env: &mut Environment<'_>, group: &str, place: &Place, coming: &
 }
 
 /// Inserts elements into a group, creating the group if necessary.
-pub fn insert(cib: &mut Element, group: &str, place: &Place, elements: Vec<Arc<Element>>) {
+pub fn insert(cib: &mut Element, group: &str, place: &InsertPosition, elements: Vec<Arc<Element>>) {
     if find(cib, group).is_none() {
         if let Some(resources) = cib.at_mut(&["configuration", "resources"]) {
             resources.push(Element::new("group").with("id", group));
@@ -114,9 +119,13 @@ pub fn insert(cib: &mut Element, group: &str, place: &Place, elements: Vec<Arc<E
     let is = |c: &Content, id: &str| matches!(c, Content::Element(e) if e.id() == Some(id));
     let is_member = |c: &Content| matches!(c, Content::Element(e) if super::is_resource(e));
     let at = match place {
-        Place::End => content.iter().rposition(is_member).map_or(content.len(), |at| at + 1),
-        Place::Before(id) => content.iter().position(|c| is(c, id)).unwrap_or(content.len()),
-        Place::After(id) => {
+        InsertPosition::End => {
+            content.iter().rposition(is_member).map_or(content.len(), |at| at + 1)
+        }
+        InsertPosition::Before(id) => {
+            content.iter().position(|c| is(c, id)).unwrap_or(content.len())
+        }
+        InsertPosition::After(id) => {
             content.iter().position(|c| is(c, id)).map_or(content.len(), |at| at + 1)
         }
     };
@@ -126,13 +135,18 @@ pub fn insert(cib: &mut Element, group: &str, place: &Place, elements: Vec<Arc<E
 }
 
 /// Moves existing resources into a group.
-pub fn add(env: &mut Environment<'_>, group: &str, place: &Place, resources: &[String]) -> Outcome {
+pub fn add(
+    env: &mut Environment<'_>,
+    group: &str,
+    place: &InsertPosition,
+    resources: &[String],
+) -> Outcome {
     if !check_adjacent(env, place) {
         return Err(Failed::Reported);
     }
     check_name(env, group);
-    let coming: Vec<&str> =
-        resources.iter().map(String::as_str).filter(|id| check_coming(env, id)).collect();
+    let added: Vec<&str> =
+        resources.iter().map(String::as_str).filter(|id| check_can_join(env, id)).collect();
     let is_wrong = |message: &Message| {
         matches!(
             message,
@@ -143,46 +157,47 @@ pub fn add(env: &mut Environment<'_>, group: &str, place: &Place, resources: &[S
     };
     let wrong_kind = env.reports.iter().any(|report| is_wrong(&report.message));
     let is_other = existing(&env.cib, group).is_some_and(|element| element.name() != "group");
-    if coming.is_empty() && !wrong_kind && !is_other {
+    if added.is_empty() && !wrong_kind && !is_other {
         env.error(Message::GroupNothingToDo { group: group.into() });
     }
     if !is_other {
-        check_unique(env, &coming);
+        check_unique(env, &added);
     }
-    if check_inside(env, group, place, &coming) {
-        check_members(env, group, place, &coming);
-        if let Some(adjacent) = place.adjacent().filter(|_| coming.is_empty() && !wrong_kind) {
+    if check_inside(env, group, place, &added) {
+        check_members(env, group, place, &added);
+        if let Some(adjacent) = place.adjacent().filter(|_| added.is_empty() && !wrong_kind) {
             env.error(Message::GroupAdjacentWithoutResources { resource: adjacent.into() });
         }
     }
     env.checked()?;
-    check_left(env, group, &coming);
+    check_emptied_groups(env, group, &added);
     env.checked()?;
     let elements: Vec<Arc<Element>> =
-        coming.iter().filter_map(|id| take(&mut env.cib, id)).collect();
+        added.iter().filter_map(|id| take(&mut env.cib, id)).collect();
     insert(&mut env.cib, group, place, elements);
     Ok(())
 }
 
 /// Reports an error if the move would empty a group while a constraint or permission refers to that
 /// group or its clone.
-fn check_left(env: &mut Environment<'_>, target: &str, coming: &[&str]) {
-    let mut losers: Vec<(&Element, Vec<String>)> = Vec::new();
-    for id in coming {
+fn check_emptied_groups(env: &mut Environment<'_>, target: &str, added: &[&str]) {
+    let mut source_groups: Vec<(&Element, Vec<String>)> = Vec::new();
+    for id in added {
         let Some(holder) = parent(&env.cib, id).filter(|h| h.id() != Some(target)) else {
             continue;
         };
-        match losers.iter_mut().find(|(loser, _)| loser.id() == holder.id()) {
+        match source_groups.iter_mut().find(|(source_group, _)| source_group.id() == holder.id()) {
             Some((_, resources)) => resources.push((*id).to_owned()),
-            None => losers.push((holder, vec![(*id).to_owned()])),
+            None => source_groups.push((holder, vec![(*id).to_owned()])),
         }
     }
     let mut messages = Vec::new();
-    for (loser, resources) in losers {
-        let group = loser.id().unwrap_or_default();
+    for (source_group, resources) in source_groups {
+        let group = source_group.id().unwrap_or_default();
         let clone = parent(&env.cib, group).and_then(Element::id);
-        let is_needed = is_named(&env.cib, group) || clone.is_some_and(|c| is_named(&env.cib, c));
-        if members(loser).count() == resources.len() && is_needed {
+        let is_needed =
+            is_referenced(&env.cib, group) || clone.is_some_and(|c| is_referenced(&env.cib, c));
+        if members(source_group).count() == resources.len() && is_needed {
             messages.push(Message::GroupLeftEmpty { group: group.into(), resources });
         }
     }
@@ -192,18 +207,18 @@ fn check_left(env: &mut Environment<'_>, target: &str, coming: &[&str]) {
 }
 
 /// Returns `true` if a constraint or an ACL permission refers to the resource.
-fn is_named(cib: &Element, id: &str) -> bool {
+fn is_referenced(cib: &Element, id: &str) -> bool {
     let Some(configuration) = cib.child("configuration") else { return false };
     let sections = ["constraints", "acls"].into_iter().filter_map(|name| configuration.child(name));
     sections.flat_map(Element::descendants).any(|element| {
-        NAMING.iter().any(|key| element.get(key) == Some(id))
+        RESOURCE_ATTRIBUTES.iter().any(|key| element.get(key) == Some(id))
             || element.get("reference") == Some(id)
             || (element.name() == "resource_ref" && element.id() == Some(id))
     })
 }
 
 /// Returns `true` if `id` is a resource that can be moved into a group. Otherwise reports an error.
-fn check_coming(env: &mut Environment<'_>, id: &str) -> bool {
+fn check_can_join(env: &mut Environment<'_>, id: &str) -> bool {
     let Some(element) = find(&env.cib, id) else {
         let expected: &[&str] = if existing(&env.cib, id).is_some() { &["resource"] } else { &[] };
         let message = super::not_found(&env.cib, id, expected);
@@ -226,11 +241,11 @@ fn check_coming(env: &mut Environment<'_>, id: &str) -> bool {
 }
 
 /// Reports duplicate ids in `added`.
-fn check_unique(env: &mut Environment<'_>, coming: &[&str]) {
-    let mut twice: Vec<String> = coming
+fn check_unique(env: &mut Environment<'_>, added: &[&str]) {
+    let mut twice: Vec<String> = added
         .iter()
         .enumerate()
-        .filter(|(n, id)| coming[..*n].contains(id))
+        .filter(|(n, id)| added[..*n].contains(id))
         .map(|(_, id)| (*id).to_owned())
         .collect();
     twice.dedup();
@@ -241,13 +256,13 @@ fn check_unique(env: &mut Environment<'_>, coming: &[&str]) {
 
 /// Reports resources that are already in the group, unless `place` moves them next to another
 /// member.
-fn check_members(env: &mut Environment<'_>, group: &str, place: &Place, coming: &[&str]) {
-    let inside: Vec<String> = coming
+fn check_members(env: &mut Environment<'_>, group: &str, place: &InsertPosition, added: &[&str]) {
+    let inside: Vec<String> = added
         .iter()
         .filter(|id| parent(&env.cib, id).is_some_and(|p| p.id() == Some(group)))
         .map(|id| (*id).to_owned())
         .collect();
-    if !inside.is_empty() && *place == Place::End {
+    if !inside.is_empty() && *place == InsertPosition::End {
         env.error(Message::GroupAlreadyHas { resources: inside, group: group.into() });
     }
 }
@@ -298,7 +313,7 @@ pub fn ungroup(env: &mut Environment<'_>, group: &str, resources: &[String]) -> 
             return Err(Failed::because(Message::CannotEmptyClonedGroup));
         };
         replace_by_member(&mut env.cib, &clone, group, only);
-        tell_forgotten(env, group);
+        remove_and_report_references(env, group);
         return Ok(());
     }
     let taken: Vec<Arc<Element>> = going
@@ -313,7 +328,7 @@ pub fn ungroup(env: &mut Environment<'_>, group: &str, resources: &[String]) -> 
         resources.push(element);
     }
     if all {
-        tell_forgotten(env, group);
+        remove_and_report_references(env, group);
     }
     Ok(())
 }
@@ -327,23 +342,23 @@ fn replace_by_member(cib: &mut Element, clone: &str, group: &str, member: &str) 
     }
 }
 
-fn tell_forgotten(env: &mut Environment<'_>, id: &str) {
-    for message in forget(env, id) {
+fn remove_and_report_references(env: &mut Environment<'_>, id: &str) {
+    for message in remove_references(env, id) {
         env.info(message);
     }
 }
 
 /// Removes all references to a deleted element from constraints, ACLs and tags. Also removes tags
 /// that become empty. Returns messages about the removals.
-pub(super) fn forget(env: &mut Environment<'_>, id: &str) -> Vec<Message> {
+pub(super) fn remove_references(env: &mut Environment<'_>, id: &str) -> Vec<Message> {
     let mut messages: Vec<Message> =
-        remove_from_tags(env, id).iter().flat_map(|tag| forget(env, tag)).collect();
-    if env.peek("acls").is_some() {
+        remove_from_tags(env, id).iter().flat_map(|tag| remove_references(env, tag)).collect();
+    if env.find_section("acls").is_some() {
         for role in env.section("acls").children_mut() {
             role.retain_children(|permission| permission.get("reference") != Some(id));
         }
     }
-    let names_it = |c: &Element| NAMING.iter().any(|key| c.get(key) == Some(id));
+    let names_it = |c: &Element| RESOURCE_ATTRIBUTES.iter().any(|key| c.get(key) == Some(id));
     let mut constraints: Vec<String> = env
         .section("constraints")
         .children()
@@ -372,7 +387,7 @@ pub(super) fn forget(env: &mut Environment<'_>, id: &str) -> Vec<Message> {
         }
     }
     env.section("constraints").retain_children(|c| {
-        let has_subject = NAMING.iter().any(|key| c.get(key).is_some());
+        let has_subject = RESOURCE_ATTRIBUTES.iter().any(|key| c.get(key).is_some());
         has_subject || c.get("rsc-pattern").is_some() || c.children().next().is_some()
     });
     messages
@@ -380,7 +395,7 @@ pub(super) fn forget(env: &mut Environment<'_>, id: &str) -> Vec<Message> {
 
 /// Removes `id` from all tags. Deletes the tags that become empty, and returns their ids.
 fn remove_from_tags(env: &mut Environment<'_>, id: &str) -> Vec<String> {
-    if env.peek("tags").is_none() {
+    if env.find_section("tags").is_none() {
         return Vec::new();
     }
     let tags = env.section("tags");

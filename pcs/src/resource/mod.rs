@@ -62,7 +62,7 @@ pub fn find_mut<'a>(cib: &'a mut Element, id: &str) -> Option<&'a mut Element> {
 
 /// Returns a resource with its template and `id-ref` references resolved. The result is for reading
 /// only.
-pub fn whole<'a>(cib: &Element, resource: &'a Element) -> Cow<'a, Element> {
+pub fn expanded<'a>(cib: &Element, resource: &'a Element) -> Cow<'a, Element> {
     if resource.get("template").is_none() {
         return references::resolved(cib, resource);
     }
@@ -114,13 +114,13 @@ pub fn near(cib: &Element, id: &str) -> Option<String> {
 
 /// Returns `true` for Systole's own agents, whose validation fails only if the resource could not
 /// start.
-fn is_ours(agent: &AgentName) -> bool {
+fn is_systole_agent(agent: &AgentName) -> bool {
     agent.provider.as_deref() == Some("systole")
 }
 
 /// The state of the resource whose parameters an agent validates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Subject {
+pub(crate) enum ValidationSubject {
     /// A resource that is being created.
     New,
     /// A resource that is being updated.
@@ -143,7 +143,7 @@ impl Environment<'_> {
     /// and otherwise a warning. Systole's own agents are usually treated as strict.
     pub(crate) fn report_validation(
         &mut self,
-        subject: Subject,
+        subject: ValidationSubject,
         agent: &AgentName,
         validation: Option<Validation>,
         strict: bool,
@@ -155,11 +155,11 @@ impl Environment<'_> {
             return;
         }
         let message = Message::AgentValidation { agent: agent.to_string(), output };
-        let strict = match is_ours(agent) {
+        let strict = match is_systole_agent(agent) {
             true if is_installed => true,
             // Missing software on this host is not always an error: a CIB file may be for other
             // hosts, and an existing resource may run on other nodes.
-            true => subject == Subject::New && (strict || self.live),
+            true => subject == ValidationSubject::New && (strict || self.live),
             false => strict,
         };
         if strict && !valid {
@@ -185,8 +185,8 @@ impl Environment<'_> {
 
 /// Returns `true` if the agent rejected the parameters. For Systole's own agents, missing software
 /// on this host does not count.
-pub(crate) fn objects(agent: &AgentName, validation: &Validation) -> bool {
-    !validation.valid && (validation.is_installed || !is_ours(agent))
+pub(crate) fn rejects_parameters(agent: &AgentName, validation: &Validation) -> bool {
+    !validation.valid && (validation.is_installed || !is_systole_agent(agent))
 }
 
 /// Returns the error for a missing resource.

@@ -29,7 +29,7 @@ enum Key {
     OrderSet(String),
 }
 
-struct Place {
+struct TreeEntry {
     key: Key,
     above: Option<usize>,
     below: Vec<usize>,
@@ -39,18 +39,18 @@ struct Place {
 /// Builds the relation tree of resource `id`.
 pub fn tree(cib: &Element, id: &str) -> Node {
     let root = Key::Resource(id.to_owned());
-    let mut places =
-        vec![Place { key: root.clone(), above: None, below: Vec::new(), elsewhere: false }];
+    let mut entries =
+        vec![TreeEntry { key: root.clone(), above: None, below: Vec::new(), elsewhere: false }];
     let mut seen = BTreeSet::from([root]);
     let mut queue = VecDeque::from([0]);
     while let Some(at) = queue.pop_front() {
         let mut path = Vec::new();
         let mut up = Some(at);
         while let Some(place) = up {
-            path.push(places[place].key.clone());
-            up = places[place].above;
+            path.push(entries[place].key.clone());
+            up = entries[place].above;
         }
-        let next: Vec<Key> = match &places[at].key {
+        let next: Vec<Key> = match &entries[at].key {
             Key::Resource(id) => relations(cib, id)
                 .into_iter()
                 // Skip relations that only lead back to ancestors in the tree.
@@ -63,19 +63,19 @@ pub fn tree(cib: &Element, id: &str) -> Node {
                 continue;
             }
             let elsewhere = !seen.insert(key.clone());
-            let index = places.len();
-            places.push(Place { key, above: Some(at), below: Vec::new(), elsewhere });
-            places[at].below.push(index);
+            let index = entries.len();
+            entries.push(TreeEntry { key, above: Some(at), below: Vec::new(), elsewhere });
+            entries[at].below.push(index);
             if !elsewhere {
                 queue.push_back(index);
             }
         }
     }
-    node(cib, &places, 0)
+    node(cib, &entries, 0)
 }
 
-fn node(cib: &Element, places: &[Place], at: usize) -> Node {
-    let place = &places[at];
+fn node(cib: &Element, entries: &[TreeEntry], at: usize) -> Node {
+    let place = &entries[at];
     let (title, detail) = match &place.key {
         Key::Resource(id) => {
             let kind = find(cib, id).map_or_else(String::new, |element| {
@@ -97,7 +97,7 @@ fn node(cib: &Element, places: &[Place], at: usize) -> Node {
         title,
         remarks: if place.elsewhere { Vec::new() } else { remarks(cib, &place.key) },
         elsewhere: place.elsewhere,
-        children: place.below.iter().map(|child| node(cib, places, *child)).collect(),
+        children: place.below.iter().map(|child| node(cib, entries, *child)).collect(),
     }
 }
 

@@ -27,7 +27,7 @@ pub struct Preference {
 
 impl Preference {
     /// Returns `true` if the resource is not on its optimal node.
-    pub fn is_elsewhere(&self) -> bool {
+    pub fn needs_move(&self) -> bool {
         self.optimal.as_ref().is_some_and(|optimal| self.current != [optimal.clone()])
     }
 }
@@ -81,11 +81,11 @@ pub fn preferences(
     now: WallTime,
     options: &pengine::Options,
 ) -> Vec<Preference> {
-    let told = explain(&without_stickiness(cib), now, options);
+    let explained = explain(&without_stickiness(cib), now, options);
     let mut found: BTreeMap<String, Preference> = BTreeMap::new();
     let mut order: Vec<String> = Vec::new();
     let mut members: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-    for explanation in &told.resources {
+    for explanation in &explained.resources {
         let Some(unit) = unit(cib, explanation) else { continue };
         let promoted = find(cib, unit).is_some_and(is_clone);
         members.entry(unit.to_owned()).or_default().insert(explanation.resource.clone());
@@ -121,7 +121,7 @@ pub fn constraint_id(preference: &Preference) -> String {
 
 /// Adds location constraints that move resources to their optimal nodes.
 pub fn constrain(cib: &mut Element, preferences: &[Preference]) {
-    for preference in preferences.iter().filter(|preference| preference.is_elsewhere()) {
+    for preference in preferences.iter().filter(|preference| preference.needs_move()) {
         let Some(node) = &preference.optimal else { continue };
         let id = constraint_id(preference);
         let mut constraint = Element::new("rsc_location")
@@ -179,7 +179,7 @@ mod tests {
             optimal: Some("a".into()),
         };
         assert_eq!(found, [expected]);
-        assert!(found[0].is_elsewhere());
+        assert!(found[0].needs_move());
         let named = ["web".to_owned()];
         assert_eq!(preferences(&cib, &named, WallTime(0), &options), found);
         let mut moved = cib.clone();

@@ -4,7 +4,7 @@ use cib::{Content, Element};
 
 use super::clone::check_agents;
 use super::create::{check_deprecated, check_names, check_required, check_unique};
-use super::{Subject, find, find_mut, is_clone, whole};
+use super::{ValidationSubject, expanded, find, find_mut, is_clone};
 use crate::agent::AgentName;
 use crate::constraint;
 use crate::environment::Environment;
@@ -32,7 +32,7 @@ pub struct Request {
 }
 
 fn said(env: &Environment<'_>) -> Outcome {
-    if env.has_errors() { Err(Failed::Said) } else { Ok(()) }
+    if env.has_errors() { Err(Failed::ReportedWithoutSummary) } else { Ok(()) }
 }
 
 /// Updates a resource or a fence device.
@@ -57,7 +57,7 @@ pub fn update(env: &mut Environment<'_>, request: &Request) -> Outcome {
         nvset::update(&mut env.cib, &request.id, "meta_attributes", &nvset::sorted(&meta));
         return Ok(());
     }
-    let element = whole(&env.cib, &element).into_owned();
+    let element = expanded(&env.cib, &element).into_owned();
     let agent = AgentName::of(&element);
     let area = if agent.is_stonith() { "stonith" } else { "resource" };
     check_parameters(env, &element, &agent, request);
@@ -119,7 +119,7 @@ fn check_parameters(
     // If the parameters were already invalid, only warn, so that the old problem does not block
     // this update.
     let validation = match env.validation(agent, &before) {
-        Some(former) if super::objects(agent, &former) => {
+        Some(former) if super::rejects_parameters(agent, &former) => {
             return env.warn(Message::MisconfiguredBefore { output: former.output });
         }
         // Reuse the result, because running the agent is the slowest part of the command.
@@ -127,7 +127,7 @@ fn check_parameters(
         Some(_) | None => env.validation(agent, &after),
     };
     let (strict, force) = (request.agent_validation, request.force);
-    env.report_validation(Subject::Existing, agent, validation, strict, force);
+    env.report_validation(ValidationSubject::Existing, agent, validation, strict, force);
 }
 
 fn operations_of<'a>(cib: &'a Element, id: &str) -> Vec<&'a Element> {
@@ -151,8 +151,8 @@ fn role_of(operation: &Element) -> String {
 /// none.
 fn replace_operation(env: &mut Environment<'_>, id: &str, typed: &Pairs, force: bool) -> Outcome {
     env.require_schema_for(std::slice::from_ref(typed), Message::ClusterCibUpgraded);
-    references::write_out(&mut env.cib, id);
-    let agent = find(&env.cib, id).map(|element| AgentName::of(&whole(&env.cib, element)));
+    references::inline_references(&mut env.cib, id);
+    let agent = find(&env.cib, id).map(|element| AgentName::of(&expanded(&env.cib, element)));
     check_typed_operation(env, agent, typed, force)?;
     let name = nvset::get(typed, "name").unwrap_or_default();
     let mut operation = typed.clone();
@@ -248,7 +248,7 @@ fn check_interval(
             |seconds| format!("{seconds}s"),
         ),
         resource: id.into(),
-        present: same.iter().map(|o| listed(o)).collect(),
+        present: same.iter().map(|o| describe_operation(o)).collect(),
     }))
 }
 
@@ -352,7 +352,7 @@ fn check_guest(env: &mut Environment<'_>, element: &Element, pairs: &Pairs, forc
 }
 
 /// Formats an operation for error messages.
-fn listed(operation: &Element) -> String {
+fn describe_operation(operation: &Element) -> String {
     let mut options: Vec<String> = operation
         .attributes()
         .filter(|(key, _)| !matches!(*key, "id" | "name"))
@@ -375,9 +375,9 @@ pub fn add_operation(env: &mut Environment<'_>, id: &str, typed: &Pairs, force: 
     if name.contains('=') {
         return Err(Failed::because(Message::NotAnAction { word: name.into() }));
     }
-    references::write_out(&mut env.cib, id);
+    references::inline_references(&mut env.cib, id);
     env.require_schema_for(std::slice::from_ref(typed), Message::ClusterCibUpgraded);
-    let agent = AgentName::of(&whole(&env.cib, &element));
+    let agent = AgentName::of(&expanded(&env.cib, &element));
     check_typed_operation(env, Some(agent), typed, force)?;
     let mut operation = typed.clone();
     if nvset::get(&operation, "interval").is_none() {
@@ -395,7 +395,7 @@ pub fn add_operation(env: &mut Environment<'_>, id: &str, typed: &Pairs, force: 
     let same_role: Vec<String> = same_name
         .iter()
         .filter(|o| role_of(o) == role && level_of(o) == level)
-        .map(|o| listed(o))
+        .map(|o| describe_operation(o))
         .collect();
     if !same_role.is_empty() && !force {
         env.forceable(
@@ -406,7 +406,7 @@ pub fn add_operation(env: &mut Environment<'_>, id: &str, typed: &Pairs, force: 
             },
             false,
         );
-        return Err(Failed::Said);
+        return Err(Failed::ReportedWithoutSummary);
     }
     let new = build_operation(&env.cib, id, &operation);
     push_operation(env, id, new, None);

@@ -10,7 +10,7 @@ pub const PARAMETER: &str = "devices";
 
 /// A requested change to a device's disks.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Change {
+pub struct DiskChange {
     set: Vec<String>,
     add: Vec<String>,
     remove: Vec<String>,
@@ -18,14 +18,14 @@ pub struct Change {
 
 /// The disks of a device after a change.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Changed {
+pub struct UpdatedDisks {
     /// The complete list of disks.
     pub all: Vec<String>,
     /// The disks that the change adds.
     pub new: Vec<String>,
 }
 
-impl Change {
+impl DiskChange {
     /// Parses either `set DISK...`, or `add DISK...` and `delete DISK...` in any order. Returns
     /// `None` for anything else.
     pub fn read(words: &[String]) -> Option<Self> {
@@ -53,7 +53,7 @@ impl Change {
     }
 
     /// Applies the change to the comma-separated list `before`. The resulting lists are sorted.
-    pub fn apply(&self, before: &str) -> Changed {
+    pub fn apply(&self, before: &str) -> UpdatedDisks {
         let before: BTreeSet<&str> =
             before.split(',').map(str::trim).filter(|disk| !disk.is_empty()).collect();
         let kept = before.iter().copied().filter(|_| self.set.is_empty());
@@ -62,17 +62,17 @@ impl Change {
         all.retain(|disk| !self.remove.iter().any(|removed| removed == disk));
         let own = |disks: Vec<&str>| disks.into_iter().map(str::to_owned).collect();
         let new = all.iter().copied().filter(|disk| !before.contains(disk)).collect();
-        Changed { all: own(all.into_iter().collect()), new: own(new) }
+        UpdatedDisks { all: own(all.into_iter().collect()), new: own(new) }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::Change;
+    use super::DiskChange;
 
-    fn change(words: &str) -> Option<Change> {
+    fn change(words: &str) -> Option<DiskChange> {
         let words: Vec<String> = words.split_whitespace().map(str::to_owned).collect();
-        Change::read(&words)
+        DiskChange::read(&words)
     }
 
     #[test]

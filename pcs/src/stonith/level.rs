@@ -7,7 +7,7 @@ use serde::Serialize;
 use crate::environment::Environment;
 use crate::ids;
 use crate::message::Message;
-use crate::options::{self, Wanted};
+use crate::options::{self, ValidValues};
 use crate::report::Outcome;
 use crate::resource;
 
@@ -139,7 +139,7 @@ fn index_number(text: &str) -> Option<u8> {
 }
 
 fn check_index(env: &mut Environment<'_>, index: &str) {
-    env.check_value("level", index, index_number(index).is_some(), Wanted::Words("1..9"));
+    env.check_value("level", index, index_number(index).is_some(), ValidValues::Words("1..9"));
 }
 
 fn has_index(level: &Element, index: &str) -> bool {

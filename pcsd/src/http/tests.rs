@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use hyper::client::conn::http1;
 use model::Paths;
-use pcs::cluster::protocol::{FileCode, FilesAnswer, HostState};
+use pcs::cluster::protocol::{FileCode, FilesResponse, HostState};
 
 use super::*;
 use crate::services::Services;
@@ -147,14 +147,14 @@ async fn files_make_a_member_and_destroy_unmakes_it() {
     let body: String =
         form_urlencoded::Serializer::new(String::new()).append_pair("data_json", &files).finish();
     let (_, answer) = host.ask(None, &token, "put_file", &body).await;
-    let answer: FilesAnswer = serde_json::from_str(&answer).unwrap();
+    let answer: FilesResponse = serde_json::from_str(&answer).unwrap();
     assert_eq!(answer.files["c"].code, FileCode::Written);
     // Third-party clients send the file without base64 encoding.
     let plain = serde_json::json!({"c": {"type": "corosync_conf", "data": conf}}).to_string();
     let body: String =
         form_urlencoded::Serializer::new(String::new()).append_pair("data_json", &plain).finish();
     let (_, answer) = host.ask(None, &token, "put_file", &body).await;
-    let answer: FilesAnswer = serde_json::from_str(&answer).unwrap();
+    let answer: FilesResponse = serde_json::from_str(&answer).unwrap();
     assert_eq!(answer.files["c"].code, FileCode::SameContent);
     let (_, body) = host.ask(None, &token, "check_host", "").await;
     assert!(state(body).cluster_configuration_exists);

@@ -47,7 +47,7 @@ impl Daemon {
 
 /// The exit status of a process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum End {
+pub(crate) enum ProcessExit {
     /// The process exited with this code.
     Code(i32),
     /// The process was killed by this signal.
@@ -57,7 +57,7 @@ pub(crate) enum End {
     Unknown,
 }
 
-impl End {
+impl ProcessExit {
     fn text(self) -> String {
         match self {
             Self::Code(code) => format!("ended with exit status {code}"),
@@ -90,7 +90,7 @@ pub(crate) enum Event {
     /// The daemon reported that it is shutting down intentionally.
     Stopping(Daemon),
     /// The daemon exited. Includes the last line of its log, if there is one.
-    Ended(Daemon, End, Option<String>),
+    Ended(Daemon, ProcessExit, Option<String>),
     /// The result of the leave request to the node daemon.
     LeaveAnswered(Result<(), String>),
     /// A deadline may have passed.
@@ -107,7 +107,7 @@ pub(crate) enum Effect {
     /// Send SIGKILL to the daemon.
     Kill(Daemon),
     /// Request that the node daemon stop the local resources and leave the cluster.
-    AskLeave {
+    RequestLeave {
         /// `true` if every node of the cluster is being stopped.
         all: bool,
     },
@@ -121,10 +121,10 @@ pub(crate) enum Effect {
 const EXIT_FATAL: i32 = 100;
 
 /// The period during which a crash counts towards the restart backoff.
-const DEATHS_WINDOW_MS: u64 = 10_000;
+const CRASH_WINDOW_MS: u64 = 10_000;
 /// The number of crashes within `CRASH_WINDOW_MS` that are followed by an immediate restart.
 /// Further restarts back off, so that a crash loop does not overload the host.
-const DEATHS_AT_ONCE: usize = 3;
+const IMMEDIATE_RESTARTS_MAX: usize = 3;
 const BACKOFF_FIRST_MS: u64 = 250;
 const BACKOFF_MAX_MS: u64 = 10_000;
 /// The timeout for the daemons to become ready. Startup normally takes about a second.
@@ -158,7 +158,7 @@ enum Goal {
 #[derive(Clone, Debug)]
 struct Child {
     phase: Phase,
-    deaths: VecDeque<Monotonic>,
+    crashes: VecDeque<Monotonic>,
     /// The reason for the exit, preferably as reported by the daemon.
     reason: Option<String>,
     /// `true` if the daemon has announced an intentional shutdown.
@@ -167,7 +167,7 @@ struct Child {
 
 impl Child {
     fn new() -> Self {
-        Self { phase: Phase::Absent, deaths: VecDeque::new(), reason: None, stopping: false }
+        Self { phase: Phase::Absent, crashes: VecDeque::new(), reason: None, stopping: false }
     }
 
     fn alive(&self) -> bool {
@@ -188,7 +188,7 @@ pub(crate) struct DaemonState {
     /// `true` if the daemon has been signalled to exit but is still running.
     pub(crate) ending: bool,
     /// The reason why the daemon is down although it should be running.
-    pub(crate) trouble: Option<String>,
+    pub(crate) error: Option<String>,
 }
 
 /// The supervisor's state machine.
@@ -233,19 +233,19 @@ impl Core {
             }
             Event::SpawnFailed(daemon, reason) => {
                 self.child(daemon).reason = Some(reason);
-                self.ended(now, daemon, End::Unknown, None, out);
+                self.handle_exit(now, daemon, ProcessExit::Unknown, None, out);
             }
             Event::Ready(daemon) => {
                 let child = self.child(daemon);
                 if child.phase == Phase::Starting {
                     child.phase = Phase::Up;
                 }
-                self.answer_if_up(out);
+                self.finish_start_if_ready(out);
             }
             Event::Failed(daemon, reason) => self.child(daemon).reason = Some(reason),
             Event::Stopping(daemon) => self.child(daemon).stopping = true,
-            Event::Ended(daemon, end, last_words) => {
-                self.ended(now, daemon, end, last_words, out);
+            Event::Ended(daemon, end, last_log_line) => {
+                self.handle_exit(now, daemon, end, last_log_line, out);
             }
             Event::LeaveAnswered(Ok(())) => {}
             Event::LeaveAnswered(Err(_)) => {
@@ -280,21 +280,21 @@ impl Core {
     }
 
     /// Returns `true` if the cluster should be running on this host.
-    pub(crate) fn wanted(&self) -> bool {
+    pub(crate) fn should_run(&self) -> bool {
         self.goal == Goal::Up
     }
 
     /// Returns the state of a daemon.
     pub(crate) fn state(&self, daemon: Daemon) -> DaemonState {
         let child = &self.children[daemon.index()];
-        let trouble = match child.phase {
+        let error = match child.phase {
             Phase::GaveUp | Phase::BackingOff { .. } => {
                 Some(child.reason.clone().unwrap_or_else(|| "died repeatedly".to_owned()))
             }
             Phase::Absent | Phase::Starting | Phase::Up | Phase::Ending { .. } => None,
         };
         let ending = matches!(child.phase, Phase::Ending { .. });
-        DaemonState { running: child.alive(), ready: child.phase == Phase::Up, ending, trouble }
+        DaemonState { running: child.alive(), ready: child.phase == Phase::Up, ending, error }
     }
 
     fn child(&mut self, daemon: Daemon) -> &mut Child {
@@ -318,12 +318,12 @@ impl Core {
                     }
                 }
                 self.starting_until = Some(now + READY_TIMEOUT_MS);
-                self.answer_if_up(out);
+                self.finish_start_if_ready(out);
             }
         }
     }
 
-    fn answer_if_up(&mut self, out: &mut Vec<Effect>) {
+    fn finish_start_if_ready(&mut self, out: &mut Vec<Effect>) {
         let up = self.children.iter().all(|child| child.phase == Phase::Up);
         if up && self.starting_until.take().is_some() {
             out.push(Effect::StartDone(Ok(())));
@@ -359,7 +359,7 @@ impl Core {
             self.finish_leaving(now, out);
         } else if daemon_alive {
             if !already_leaving {
-                out.push(Effect::AskLeave { all });
+                out.push(Effect::RequestLeave { all });
             }
         } else {
             self.child(Daemon::Daemon).phase = Phase::Absent;
@@ -391,18 +391,20 @@ impl Core {
         }
     }
 
-    fn ended(
+    fn handle_exit(
         &mut self,
         now: Monotonic,
         daemon: Daemon,
-        end: End,
-        last_words: Option<String>,
+        end: ProcessExit,
+        last_log_line: Option<String>,
         out: &mut Vec<Effect>,
     ) {
         let child = self.child(daemon);
         let first_start = child.phase == Phase::Starting;
-        let reason = child.reason.get_or_insert_with(|| why(daemon, end, last_words)).clone();
-        let on_purpose = child.stopping || (daemon == Daemon::Daemon && end == End::Code(0));
+        let reason =
+            child.reason.get_or_insert_with(|| describe_exit(daemon, end, last_log_line)).clone();
+        let on_purpose =
+            child.stopping || (daemon == Daemon::Daemon && end == ProcessExit::Code(0));
         child.phase = Phase::Absent;
         match self.goal {
             Goal::Down => self.start_if_asked_again(now, out),
@@ -433,7 +435,9 @@ impl Core {
                 self.goal = Goal::Leaving;
                 self.finish_leaving(now, out);
             }
-            Goal::Up if end == End::Code(EXIT_FATAL) => self.child(daemon).phase = Phase::GaveUp,
+            Goal::Up if end == ProcessExit::Code(EXIT_FATAL) => {
+                self.child(daemon).phase = Phase::GaveUp
+            }
             Goal::Up => self.restart(now, daemon, out),
         }
     }
@@ -441,11 +445,11 @@ impl Core {
     /// Restarts a daemon immediately, or after a backoff if it has crashed too often recently.
     fn restart(&mut self, now: Monotonic, daemon: Daemon, out: &mut Vec<Effect>) {
         let child = self.child(daemon);
-        child.deaths.push_back(now);
-        while child.deaths.front().is_some_and(|death| now.since(*death) > DEATHS_WINDOW_MS) {
-            child.deaths.pop_front();
+        child.crashes.push_back(now);
+        while child.crashes.front().is_some_and(|death| now.since(*death) > CRASH_WINDOW_MS) {
+            child.crashes.pop_front();
         }
-        match child.deaths.len().checked_sub(DEATHS_AT_ONCE + 1) {
+        match child.crashes.len().checked_sub(IMMEDIATE_RESTARTS_MAX + 1) {
             None => self.spawn(daemon, out),
             Some(surplus) => {
                 let doublings = u32::try_from(surplus).unwrap_or(u32::MAX).min(16);
@@ -495,9 +499,9 @@ impl Core {
 }
 
 /// Describes the exit of a daemon that did not report a reason itself.
-fn why(daemon: Daemon, end: End, last_words: Option<String>) -> String {
+fn describe_exit(daemon: Daemon, end: ProcessExit, last_log_line: Option<String>) -> String {
     let what = format!("'systole {}' {}", daemon.program(), end.text());
-    match last_words {
+    match last_log_line {
         Some(words) => format!("{what}; the last line of its log: {words}"),
         None => what,
     }

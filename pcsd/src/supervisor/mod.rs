@@ -17,9 +17,9 @@ use rustix::process::Signal;
 use tokio::net::UnixDatagram;
 use tokio::sync::{mpsc, oneshot};
 
-use self::core::{Core, Daemon, DaemonState, Effect, End, Event};
+use self::core::{Core, Daemon, DaemonState, Effect, Event, ProcessExit};
 use self::process::Process;
-pub(crate) use self::process::when_ended;
+pub(crate) use self::process::watch_exit;
 use crate::store::{self, StoreError};
 
 /// The capacity of the input queue. User commands and process exits are rare, so a small queue is
@@ -29,16 +29,16 @@ const QUEUE_MAX: usize = 64;
 /// The maximum size of an `sd_notify` message, the same as in systemd.
 const NOTE_BYTES_MAX: usize = 4096;
 
-type Answer = Result<(), String>;
+type CommandResult = Result<(), String>;
 
 /// A message to the supervisor's event loop.
 #[derive(Debug)]
 enum Input {
-    Start(oneshot::Sender<Answer>),
-    Stop { all: bool, force: bool, answer: oneshot::Sender<Answer> },
+    Start(oneshot::Sender<CommandResult>),
+    Stop { all: bool, force: bool, answer: oneshot::Sender<CommandResult> },
     Status(oneshot::Sender<Status>),
-    Ended(Daemon, End, Option<String>),
-    LeaveAnswered(Answer),
+    Ended(Daemon, ProcessExit, Option<String>),
+    LeaveAnswered(CommandResult),
 }
 
 /// The state of both daemons, for display.
@@ -59,7 +59,7 @@ pub(crate) struct Supervisor {
 
 /// Returns the error message for a closed channel to the supervisor task. This happens only while
 /// pcsd shuts down.
-fn gone<T>(_: T) -> String {
+fn shutdown_error<T>(_: T) -> String {
     "pcsd is ending, try again".to_owned()
 }
 
@@ -71,8 +71,8 @@ impl Supervisor {
     /// Fails if the runtime directory cannot be used.
     pub(crate) fn launch(paths: Paths, program: PathBuf) -> Result<Self, StoreError> {
         let (inputs, receiver) = mpsc::channel(QUEUE_MAX);
-        let (executor, executor_said) = process::notify_socket(&paths, Daemon::Executor)?;
-        let (daemon, daemon_said) = process::notify_socket(&paths, Daemon::Daemon)?;
+        let (executor, executor_direct) = process::notify_socket(&paths, Daemon::Executor)?;
+        let (daemon, daemon_direct) = process::notify_socket(&paths, Daemon::Daemon)?;
         let notify = [executor, daemon];
         let mut shell = Shell {
             program,
@@ -82,7 +82,7 @@ impl Supervisor {
             inputs: inputs.clone(),
             processes: [None, None],
             notes: [None, None],
-            said: [executor_said, daemon_said],
+            direct_sockets: [executor_direct, daemon_direct],
             starting: Vec::new(),
             stopping: Vec::new(),
         };
@@ -92,18 +92,18 @@ impl Supervisor {
     }
 
     /// Starts the cluster daemons and waits until they are ready or have failed.
-    pub(crate) async fn start(&self) -> Answer {
+    pub(crate) async fn start(&self) -> CommandResult {
         let (answer, answered) = oneshot::channel();
-        self.inputs.send(Input::Start(answer)).await.map_err(gone)?;
-        answered.await.map_err(gone)?
+        self.inputs.send(Input::Start(answer)).await.map_err(shutdown_error)?;
+        answered.await.map_err(shutdown_error)?
     }
 
     /// Leaves the cluster and waits until its daemons have exited.
-    pub(crate) async fn stop(&self, all: bool, force: bool) -> Answer {
+    pub(crate) async fn stop(&self, all: bool, force: bool) -> CommandResult {
         self.stops.fetch_add(1, Ordering::AcqRel);
         let (answer, answered) = oneshot::channel();
-        self.inputs.send(Input::Stop { all, force, answer }).await.map_err(gone)?;
-        answered.await.map_err(gone)?
+        self.inputs.send(Input::Stop { all, force, answer }).await.map_err(shutdown_error)?;
+        answered.await.map_err(shutdown_error)?
     }
 
     /// Returns the number of stop requests so far.
@@ -117,8 +117,8 @@ impl Supervisor {
     /// Fails if pcsd is shutting down.
     pub(crate) async fn status(&self) -> Result<Status, String> {
         let (answer, answered) = oneshot::channel();
-        self.inputs.send(Input::Status(answer)).await.map_err(gone)?;
-        answered.await.map_err(gone)
+        self.inputs.send(Input::Status(answer)).await.map_err(shutdown_error)?;
+        answered.await.map_err(shutdown_error)
     }
 }
 
@@ -132,9 +132,9 @@ struct Shell {
     notes: [Option<String>; 2],
     /// Duplicates of the notification sockets, which can be read without waiting for tokio to
     /// report readiness.
-    said: [std::os::unix::net::UnixDatagram; 2],
-    starting: Vec<oneshot::Sender<Answer>>,
-    stopping: Vec<oneshot::Sender<Answer>>,
+    direct_sockets: [std::os::unix::net::UnixDatagram; 2],
+    starting: Vec<oneshot::Sender<CommandResult>>,
+    stopping: Vec<oneshot::Sender<CommandResult>>,
 }
 
 fn slot(daemon: Daemon) -> usize {
@@ -173,13 +173,13 @@ impl Shell {
                 .next_deadline()
                 .map(|at| self.epoch + Duration::from_millis(at.0) + Duration::from_millis(1));
             tokio::select! {
-                _ = executor.readable() => self.listen(Daemon::Executor, executor),
-                _ = daemon.readable() => self.listen(Daemon::Daemon, daemon),
+                _ = executor.readable() => self.read_notifications(Daemon::Executor, executor),
+                _ = daemon.readable() => self.read_notifications(Daemon::Daemon, daemon),
                 input = inputs.recv() => match input {
                     Some(input) => {
                         // A daemon's last notifications must be handled before its exit, even if
                         // tokio has not reported the socket as readable yet.
-                        self.listen_anyway();
+                        self.drain_notifications();
                         self.input(input);
                     }
                     None => return,
@@ -190,19 +190,19 @@ impl Shell {
     }
 
     /// Handles all pending notifications from a daemon.
-    fn listen(&mut self, daemon: Daemon, socket: &UnixDatagram) {
+    fn read_notifications(&mut self, daemon: Daemon, socket: &UnixDatagram) {
         let mut buffer = [0; NOTE_BYTES_MAX];
         while let Ok(length) = socket.try_recv(&mut buffer) {
-            self.noted(daemon, &buffer[..length]);
+            self.handle_notification(daemon, &buffer[..length]);
         }
     }
 
     /// Handles all pending notifications from both daemons, bypassing tokio's readiness tracking.
-    fn listen_anyway(&mut self) {
+    fn drain_notifications(&mut self) {
         let mut buffer = [0; NOTE_BYTES_MAX];
         for daemon in Daemon::ALL {
-            while let Ok(length) = self.said[slot(daemon)].recv(&mut buffer) {
-                self.noted(daemon, &buffer[..length]);
+            while let Ok(length) = self.direct_sockets[slot(daemon)].recv(&mut buffer) {
+                self.handle_notification(daemon, &buffer[..length]);
             }
         }
     }
@@ -222,17 +222,17 @@ impl Shell {
                 // The requester may have dropped the receiver.
                 drop(answer.send(Status { daemons, notes: self.notes.clone() }));
             }
-            Input::Ended(daemon, end, last_words) => {
+            Input::Ended(daemon, end, last_log_line) => {
                 tracing::info!(daemon = daemon.program(), ?end, "ended");
                 self.processes[slot(daemon)] = None;
-                self.feed(Event::Ended(daemon, end, last_words));
+                self.feed(Event::Ended(daemon, end, last_log_line));
             }
             Input::LeaveAnswered(answer) => self.feed(Event::LeaveAnswered(answer)),
         }
     }
 
     /// Handles one `sd_notify` message from a daemon.
-    fn noted(&mut self, daemon: Daemon, datagram: &[u8]) {
+    fn handle_notification(&mut self, daemon: Daemon, datagram: &[u8]) {
         let text = String::from_utf8_lossy(datagram);
         let value =
             |key: &str| text.lines().find_map(|line| line.strip_prefix(key)).map(str::to_owned);
@@ -268,7 +268,7 @@ impl Shell {
                 Effect::Spawn(daemon) => self.spawn(daemon),
                 Effect::Terminate(daemon) => self.signal(daemon, Signal::TERM),
                 Effect::Kill(daemon) => self.signal(daemon, Signal::KILL),
-                Effect::AskLeave { all } => {
+                Effect::RequestLeave { all } => {
                     let (inputs, socket) = (self.inputs.clone(), self.paths.node_socket());
                     tokio::spawn(async move {
                         let answer = crate::node_daemon::leave(&socket, all).await;
@@ -279,12 +279,12 @@ impl Shell {
                     for waiter in self.starting.drain(..) {
                         drop(waiter.send(answer.clone()));
                     }
-                    if answer.is_err() && !self.core.wanted() {
-                        self.forget();
+                    if answer.is_err() && !self.core.should_run() {
+                        self.clear_run_state();
                     }
                 }
                 Effect::StopDone(answer) => {
-                    self.forget();
+                    self.clear_run_state();
                     for waiter in self.stopping.drain(..) {
                         drop(waiter.send(answer.clone()));
                     }
@@ -316,7 +316,7 @@ impl Shell {
 
     /// Removes the pid files and status texts, so that a later pcsd does not restart the stopped
     /// cluster.
-    fn forget(&mut self) {
+    fn clear_run_state(&mut self) {
         self.notes = [None, None];
         for daemon in Daemon::ALL {
             if let Err(error) = store::remove(&process::pid_file(&self.paths, daemon)) {
@@ -392,7 +392,7 @@ mod tests {
 
     /// Simulates one run of pcsd. All tasks are dropped when `work` completes, as if pcsd were
     /// killed.
-    fn life<T>(work: impl Future<Output = T>) -> T {
+    fn run_incarnation<T>(work: impl Future<Output = T>) -> T {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
         let result = runtime.block_on(work);
         runtime.shutdown_background();
@@ -402,7 +402,7 @@ mod tests {
     #[test]
     fn a_killed_daemon_is_back_and_a_new_supervisor_adopts_both() {
         let host = Host::new("exec sleep 100");
-        let (executor, second) = life(async {
+        let (executor, second) = run_incarnation(async {
             let supervisor = host.launch();
             let starter = supervisor.clone();
             let starting = tokio::spawn(async move { starter.start().await });
@@ -421,7 +421,7 @@ mod tests {
             assert_eq!(host.pid(Daemon::Executor).unwrap(), executor);
             (executor, host.pid(Daemon::Daemon).unwrap())
         });
-        life(async {
+        run_incarnation(async {
             let supervisor = host.launch();
             let status = supervisor.status().await.unwrap();
             assert!(status.daemons.iter().all(|daemon| daemon.running && daemon.ready));

@@ -10,9 +10,9 @@ use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
-use exec::files::{Keeping, Owner};
-use exec::keep::{is_alive, start_ticks};
+use exec::files::{FileOptions, Owner};
 use exec::pacemaker::Settings;
+use exec::supervise::{is_alive, start_ticks};
 use model::Paths;
 use rustix::event::{PollFd, PollFlags, poll};
 use rustix::io::Errno;
@@ -22,12 +22,12 @@ use tokio::process::Command;
 use tokio::sync::mpsc::Sender;
 
 use super::Input;
-use super::core::{Daemon, End};
+use super::core::{Daemon, ProcessExit};
 use crate::settings;
 use crate::store::{self, PUBLIC, StoreError};
 
 /// The number of bytes read from the end of the log to find its last line.
-const LAST_WORDS_BYTES: u64 = 4096;
+const LOG_TAIL_BYTES: u64 = 4096;
 
 /// A running daemon process.
 #[derive(Debug)]
@@ -53,7 +53,7 @@ impl Process {
         daemon: Daemon,
         inputs: &Sender<Input>,
     ) -> io::Result<Self> {
-        let given = settings::of_cluster(paths).unwrap_or_else(|error| {
+        let given = settings::cluster_environment(paths).unwrap_or_else(|error| {
             tracing::error!("{}; the daemons start without it", model::with_causes(&error));
             BTreeMap::new()
         });
@@ -75,7 +75,7 @@ impl Process {
         let pid = id.ok_or_else(|| io::Error::other("the new process has no id"))?;
         let pidfd = pidfd_open(pid, PidfdFlags::NONBLOCK)?;
         let pid = pid.as_raw_nonzero().get();
-        if let Err(error) = note_pid(&pid_file(paths, daemon), pid) {
+        if let Err(error) = write_pid_file(&pid_file(paths, daemon), pid) {
             // The daemon works without a pid file, but a restarted pcsd cannot adopt it.
             tracing::warn!(error = model::with_causes(&error), "cannot note a daemon's process id");
         }
@@ -83,15 +83,15 @@ impl Process {
         tokio::spawn(async move {
             let end = match child.wait().await {
                 Ok(status) => match (status.code(), status.signal()) {
-                    (Some(code), _) => End::Code(code),
-                    (None, Some(signal)) => End::Signal(signal),
-                    (None, None) => End::Unknown,
+                    (Some(code), _) => ProcessExit::Code(code),
+                    (None, Some(signal)) => ProcessExit::Signal(signal),
+                    (None, None) => ProcessExit::Unknown,
                 },
-                Err(_) => End::Unknown,
+                Err(_) => ProcessExit::Unknown,
             };
-            let last_words = log.last_words();
+            let last_line = log.last_line();
             // Sending fails only while pcsd is shutting down.
-            drop(inputs.send(Input::Ended(daemon, end, last_words)).await);
+            drop(inputs.send(Input::Ended(daemon, end, last_line)).await);
         });
         Ok(Self { pidfd, pid })
     }
@@ -109,8 +109,9 @@ impl Process {
         }
         let watched = pidfd.try_clone().ok()?;
         let inputs = inputs.clone();
-        let tell = move || drop(inputs.blocking_send(Input::Ended(daemon, End::Unknown, None)));
-        when_ended(watched, daemon.program(), tell).ok()?;
+        let on_exit =
+            move || drop(inputs.blocking_send(Input::Ended(daemon, ProcessExit::Unknown, None)));
+        watch_exit(watched, daemon.program(), on_exit).ok()?;
         Some(Self { pidfd, pid: id.as_raw_nonzero().get() })
     }
 
@@ -123,16 +124,16 @@ impl Process {
 }
 
 /// Calls `on_exit` when the process behind a pidfd exits. The process need not be a child.
-pub(crate) fn when_ended(
+pub(crate) fn watch_exit(
     process: OwnedFd,
     name: &str,
-    tell: impl FnOnce() + Send + 'static,
+    on_exit: impl FnOnce() + Send + 'static,
 ) -> io::Result<()> {
     // A thread blocked in `poll` is cheap, and there are at most three of them.
     let watch = move || {
         let mut wanted = [PollFd::new(&process, PollFlags::IN)];
         while matches!(poll(&mut wanted, None), Err(Errno::INTR)) {}
-        tell();
+        on_exit();
     };
     std::thread::Builder::new().name(format!("{name} watch")).spawn(watch).map(drop)
 }
@@ -150,7 +151,7 @@ impl Log {
     fn open(settings: &Settings) -> Self {
         let opened = settings.log_file.as_ref().and_then(|path| {
             let mode = settings.log_mode;
-            let keeping = Keeping { mode, owner: Owner::Cluster, synced: false };
+            let keeping = FileOptions { mode, owner: Owner::Cluster, synced: false };
             match exec::log::open(path, keeping) {
                 Ok(file) => Some((file, path.clone())),
                 Err(error) => {
@@ -170,15 +171,15 @@ impl Log {
     }
 
     /// Returns the last non-empty line written since the daemon was started.
-    fn last_words(&self) -> Option<String> {
+    fn last_line(&self) -> Option<String> {
         let (_, path) = self.file.as_ref()?;
         let mut log = File::open(path).ok()?;
         let length = log.metadata().ok()?.len();
         // If the file has become shorter, it was rotated, so read from its beginning.
         let start = if length < self.start { 0 } else { self.start };
-        log.seek(SeekFrom::Start(start.max(length.saturating_sub(LAST_WORDS_BYTES)))).ok()?;
+        log.seek(SeekFrom::Start(start.max(length.saturating_sub(LOG_TAIL_BYTES)))).ok()?;
         let mut bytes = Vec::new();
-        log.take(LAST_WORDS_BYTES).read_to_end(&mut bytes).ok()?;
+        log.take(LOG_TAIL_BYTES).read_to_end(&mut bytes).ok()?;
         let text = String::from_utf8_lossy(&bytes);
         let line = text.lines().map(str::trim).rfind(|line| !line.is_empty())?;
         Some(line.to_owned())
@@ -186,7 +187,7 @@ impl Log {
 }
 
 /// Writes a pid file. It includes the process start time, so that pid reuse can be detected.
-fn note_pid(path: &Path, pid: i32) -> Result<(), StoreError> {
+fn write_pid_file(path: &Path, pid: i32) -> Result<(), StoreError> {
     let started = u32::try_from(pid).ok().and_then(start_ticks);
     let started = started.map_or_else(|| "?".to_owned(), |ticks| ticks.to_string());
     store::write(path, format!("{pid} {started}\n").as_bytes(), PUBLIC)
@@ -229,7 +230,7 @@ mod tests {
         let paths = Paths::under(Some(root.path().into()));
         let mut child = std::process::Command::new("sleep").arg("600").spawn().unwrap();
         let pid = i32::try_from(child.id()).unwrap();
-        note_pid(&pid_file(&paths, Daemon::Executor), pid).unwrap();
+        write_pid_file(&pid_file(&paths, Daemon::Executor), pid).unwrap();
         let (inputs, _ended) = tokio::sync::mpsc::channel(1);
         let adopt = || Process::adopt(&paths, Daemon::Executor, &inputs);
         assert_eq!(adopt().map(|process| process.pid), Some(pid));
@@ -247,13 +248,13 @@ mod tests {
         std::fs::write(&path, "old\n").unwrap();
         let variable = ("PCMK_logfile".to_owned(), path.display().to_string());
         let log = Log::open(&Settings::read(&Paths::default(), [variable]));
-        assert_eq!(log.last_words(), None);
+        assert_eq!(log.last_line(), None);
         std::fs::write(&path, "old\nnew\nlast \n\n").unwrap();
-        assert_eq!(log.last_words().as_deref(), Some("last"));
+        assert_eq!(log.last_line().as_deref(), Some("last"));
         std::fs::write(&path, "a\n").unwrap();
-        assert_eq!(log.last_words().as_deref(), Some("a"), "the log was moved away");
+        assert_eq!(log.last_line().as_deref(), Some("a"), "the log was moved away");
         let nowhere = ("PCMK_logfile".to_owned(), "/proc/none/log".to_owned());
         let log = Log::open(&Settings::read(&Paths::default(), [nowhere]));
-        assert_eq!(log.last_words(), None, "and a daemon can be started");
+        assert_eq!(log.last_line(), None, "and a daemon can be started");
     }
 }

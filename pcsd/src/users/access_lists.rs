@@ -18,7 +18,7 @@ pub(crate) fn stored_configuration(paths: &Paths) -> Result<Option<Element>, Str
 
 /// The CIB access required for a request that the node daemon does not check itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Need {
+enum RequiredAccess {
     /// Any access is enough, because the response is filtered.
     ReadSome,
     /// Full read access, because the response reveals the whole configuration.
@@ -28,12 +28,12 @@ enum Need {
     WriteAll,
 }
 
-fn need(request: Request) -> Option<Need> {
+fn required_access(request: Request) -> Option<RequiredAccess> {
     match request {
-        Request::Repetitions => Some(Need::ReadSome),
-        Request::Report | Request::SchedulerInput => Some(Need::ReadAll),
+        Request::Repetitions => Some(RequiredAccess::ReadSome),
+        Request::Report | Request::SchedulerInput => Some(RequiredAccess::ReadAll),
         Request::OpenDisks | Request::SetSbdConfig | Request::SbdEnable | Request::SbdDisable => {
-            Some(Need::WriteAll)
+            Some(RequiredAccess::WriteAll)
         }
         _ => None,
     }
@@ -54,7 +54,7 @@ impl Restriction {
         user: &str,
         request: Request,
     ) -> Result<Option<Self>, String> {
-        if acl::is_exempt(user) || need(request).is_none() {
+        if acl::is_exempt(user) || required_access(request).is_none() {
             return Ok(None);
         }
         let document = match node_daemon::section(&paths.node_socket(), "").await {
@@ -70,12 +70,14 @@ impl Restriction {
     /// Returns `true` if the user has the access that the request requires. Requests with a
     /// filtered response are always allowed.
     pub(crate) fn allows(&self, request: Request) -> bool {
-        match need(request) {
-            Some(Need::ReadAll) => {
+        match required_access(request) {
+            Some(RequiredAccess::ReadAll) => {
                 self.permissions.readable(&self.document).as_ref() == Some(&self.document)
             }
-            Some(Need::WriteAll) => self.permissions.may_write_configuration(&self.document),
-            Some(Need::ReadSome) | None => true,
+            Some(RequiredAccess::WriteAll) => {
+                self.permissions.may_write_configuration(&self.document)
+            }
+            Some(RequiredAccess::ReadSome) | None => true,
         }
     }
 

@@ -9,14 +9,14 @@ use nix::unistd::{Group, Uid, User, getgrouplist};
 
 /// Returns the name of a user.
 pub(crate) async fn name_of(uid: u32) -> Option<String> {
-    let user = aside(move || User::from_uid(Uid::from_raw(uid)).ok().flatten()).await;
+    let user = run_blocking(move || User::from_uid(Uid::from_raw(uid)).ok().flatten()).await;
     user.flatten().map(|user| user.name)
 }
 
 /// Returns the names of the groups a user is in.
 pub(crate) async fn groups_of(user: &str) -> Vec<String> {
     let user = user.to_owned();
-    aside(move || look_up_groups(&user)).await.unwrap_or_default()
+    run_blocking(move || look_up_groups(&user)).await.unwrap_or_default()
 }
 
 fn look_up_groups(user: &str) -> Vec<String> {
@@ -27,7 +27,7 @@ fn look_up_groups(user: &str) -> Vec<String> {
 }
 
 /// Runs a blocking function on a separate thread. Returns `None` if it panics or is cancelled.
-async fn aside<T: Send + 'static>(ask: impl FnOnce() -> T + Send + 'static) -> Option<T> {
+async fn run_blocking<T: Send + 'static>(ask: impl FnOnce() -> T + Send + 'static) -> Option<T> {
     tokio::task::spawn_blocking(ask).await.ok()
 }
 
@@ -43,7 +43,7 @@ mod tests {
         let (answer, answers) = mpsc::channel();
         let database = move || answers.recv_timeout(Duration::from_secs(20)).ok();
         let served = async { answer.send("hacluster").unwrap() };
-        let (found, ()) = tokio::join!(aside(database), served);
+        let (found, ()) = tokio::join!(run_blocking(database), served);
         assert_eq!(found, Some(Some("hacluster")));
     }
 

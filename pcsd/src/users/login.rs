@@ -18,7 +18,7 @@ const FAILURE_DELAY: Duration = Duration::from_secs(1);
 
 /// The maximum number of concurrent password checks. Each costs a key derivation and possibly a PAM
 /// process.
-const CHECKS_AT_ONCE: usize = 4;
+const CONCURRENT_CHECKS_MAX: usize = 4;
 
 /// The result of a login attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,7 +44,7 @@ pub(crate) struct Logins {
 impl Logins {
     pub(crate) fn new() -> Self {
         Self {
-            checks: Arc::new(Semaphore::new(CHECKS_AT_ONCE)),
+            checks: Arc::new(Semaphore::new(CONCURRENT_CHECKS_MAX)),
             turns: Mutex::default(),
             throttle: Mutex::default(),
         }
@@ -87,7 +87,7 @@ impl Logins {
         // The attempt runs in a task, so it counts even if the client hangs up.
         let attempt = tokio::spawn(async move {
             let _turn = turn;
-            if is_right(&paths, &user, &password).await {
+            if verify_credentials(&paths, &user, &password).await {
                 return Login::Accepted;
             }
             drop(permit);
@@ -101,7 +101,7 @@ impl Logins {
 }
 
 /// Checks a password, first against the cluster password (for hacluster only) and then with PAM.
-async fn is_right(paths: &Paths, user: &str, password: &str) -> bool {
+async fn verify_credentials(paths: &Paths, user: &str, password: &str) -> bool {
     if user.is_empty() || password.is_empty() {
         return false;
     }

@@ -28,7 +28,7 @@ const REFUSED: u8 = 1;
 const NO_PAM: u8 = 2;
 
 /// The helper's output if PAM accepts the login.
-const YES: &[u8] = b"the password is right\n";
+const SUCCESS_OUTPUT: &[u8] = b"the password is right\n";
 
 /// The result of a PAM check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,7 +52,7 @@ fn service(paths: &Paths) -> &'static str {
 
 /// Checks a user name and password with PAM, in a helper process.
 pub(crate) async fn check(paths: &Paths, user: &str, password: &str) -> Verdict {
-    match tokio::time::timeout(TIMEOUT, ask_helper(service(paths), user, password)).await {
+    match tokio::time::timeout(TIMEOUT, run_helper(service(paths), user, password)).await {
         Ok(Ok(verdict)) => verdict,
         Ok(Err(error)) => {
             tracing::warn!(%error, "cannot ask PAM");
@@ -65,7 +65,7 @@ pub(crate) async fn check(paths: &Paths, user: &str, password: &str) -> Verdict 
     }
 }
 
-async fn ask_helper(service: &str, user: &str, password: &str) -> std::io::Result<Verdict> {
+async fn run_helper(service: &str, user: &str, password: &str) -> std::io::Result<Verdict> {
     let mut child = Command::new(exec::own_program()?)
         .args(["pcsd", HELPER_ARGUMENT, service])
         .stdin(Stdio::piped())
@@ -80,7 +80,7 @@ async fn ask_helper(service: &str, user: &str, password: &str) -> std::io::Resul
     // Require both the exit code and the exact output, so that an unrelated program that exits with
     // 0 cannot grant access.
     Ok(match output.status.code().and_then(|code| u8::try_from(code).ok()) {
-        Some(0) if output.stdout == YES => Verdict::Yes,
+        Some(0) if output.stdout == SUCCESS_OUTPUT => Verdict::Yes,
         Some(REFUSED) => Verdict::No,
         _ => Verdict::Unavailable,
     })
@@ -103,7 +103,7 @@ pub(crate) fn helper(service: &str) -> ExitCode {
         return ExitCode::from(REFUSED);
     };
     match pam_library::check(&service, &user, &password) {
-        Ok(()) => match std::io::stdout().write_all(YES) {
+        Ok(()) => match std::io::stdout().write_all(SUCCESS_OUTPUT) {
             Ok(()) => ExitCode::SUCCESS,
             Err(_) => ExitCode::from(NO_PAM),
         },

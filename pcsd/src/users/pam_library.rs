@@ -84,7 +84,7 @@ pub(super) fn check(service: &CStr, user: &CStr, password: &CString) -> Result<(
         )
     };
     let conversation =
-        Conversation { callback: answer, data: std::ptr::from_ref(password).cast_mut().cast() };
+        Conversation { callback: converse, data: std::ptr::from_ref(password).cast_mut().cast() };
     let mut handle = std::ptr::null_mut();
     // SAFETY: both strings and the conversation live until `pam_end` below; `handle` is written.
     let mut code =
@@ -118,7 +118,7 @@ pub(super) fn check(service: &CStr, user: &CStr, password: &CString) -> Result<(
 
 /// Implements the PAM conversation. Responds to hidden prompts with the password, fails on echoed
 /// prompts, and ignores other messages.
-extern "C" fn answer(
+extern "C" fn converse(
     count: c_int,
     messages: *mut *const Message,
     responses: *mut *mut Response,

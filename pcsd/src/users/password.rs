@@ -44,7 +44,7 @@ pub(crate) enum PasswordError {
     Random(#[from] NoRandomness),
     /// The file at this path does not contain a valid password hash.
     #[error("'{0}' holds no password hash, set the password again with 'pcs pcsd passwd'")]
-    Form(String),
+    Malformed(String),
     /// The password has fewer than `LENGTH_MIN` characters.
     #[error("the password is too short, use at least {LENGTH_MIN} characters")]
     TooShort,
@@ -65,7 +65,7 @@ pub(crate) fn set(path: &Path, password: &str) -> Result<(), PasswordError> {
         hash: STANDARD.encode(hash),
     };
     let mut text = serde_json::to_string(&stored)
-        .map_err(|_| PasswordError::Form(path.display().to_string()))?;
+        .map_err(|_| PasswordError::Malformed(path.display().to_string()))?;
     text.push('\n');
     Ok(store::write(path, text.as_bytes(), SECRET)?)
 }
@@ -76,7 +76,7 @@ pub(crate) fn set(path: &Path, password: &str) -> Result<(), PasswordError> {
 /// Blocks for one key derivation. The comparison takes constant time.
 pub(crate) fn verify(path: &Path, password: &str) -> Result<bool, PasswordError> {
     let Some(text) = store::read_text(path)? else { return Ok(false) };
-    let form = || PasswordError::Form(path.display().to_string());
+    let form = || PasswordError::Malformed(path.display().to_string());
     let stored: Stored = serde_json::from_str(&text).map_err(|_| form())?;
     if stored.algorithm != ALGORITHM {
         return Err(form());
@@ -112,6 +112,6 @@ mod tests {
         let path = directory.path().join("password");
         let text = r#"{"algorithm":"pbkdf2-hmac-sha512","iterations":1,"salt":"","hash":""}"#;
         store::write(&path, text.as_bytes(), SECRET).unwrap();
-        assert!(matches!(verify(&path, ""), Err(PasswordError::Form(_))));
+        assert!(matches!(verify(&path, ""), Err(PasswordError::Malformed(_))));
     }
 }

@@ -51,7 +51,7 @@ pub(crate) enum PermissionsError {
     Store(#[from] StoreError),
     /// The file cannot be parsed.
     #[error("'{path}' holds no permissions; mend or remove it")]
-    Form {
+    Malformed {
         path: String,
         #[source]
         source: serde_json::Error,
@@ -59,7 +59,11 @@ pub(crate) enum PermissionsError {
 }
 
 /// Returns `true` if `caller` has the permission `wanted` on this host.
-pub(crate) fn may(path: &Path, caller: &Caller, wanted: Right) -> Result<bool, PermissionsError> {
+pub(crate) fn is_permitted(
+    path: &Path,
+    caller: &Caller,
+    wanted: Right,
+) -> Result<bool, PermissionsError> {
     if wanted == Right::None || caller.user == SUPERUSER || caller.user == "root" {
         return Ok(true);
     }
@@ -68,7 +72,7 @@ pub(crate) fn may(path: &Path, caller: &Caller, wanted: Right) -> Result<bool, P
         Some(text) if text.trim().is_empty() => Vec::new(),
         Some(text) => {
             let file: File = serde_json::from_str(&text).map_err(|source| {
-                PermissionsError::Form { path: path.display().to_string(), source }
+                PermissionsError::Malformed { path: path.display().to_string(), source }
             })?;
             file.permissions.local_cluster
         }
@@ -78,11 +82,11 @@ pub(crate) fn may(path: &Path, caller: &Caller, wanted: Right) -> Result<bool, P
             allow: vec![Right::Grant, Right::Read, Right::Write],
         }],
     };
-    let meant = |entry: &Entry| match entry.kind {
+    let applies = |entry: &Entry| match entry.kind {
         Kind::User => entry.name == caller.user,
         Kind::Group => caller.groups.contains(&entry.name),
     };
-    let mut allowed = entries.iter().filter(|entry| meant(entry)).flat_map(|entry| &entry.allow);
+    let mut allowed = entries.iter().filter(|entry| applies(entry)).flat_map(|entry| &entry.allow);
     Ok(allowed.any(|right| includes(*right, wanted)))
 }
 
@@ -102,7 +106,7 @@ mod tests {
     /// Returns all permissions that a caller has.
     fn rights(path: &Path, caller: &Caller) -> Vec<Right> {
         let all = [Right::Read, Right::Write, Right::Grant, Right::Full];
-        all.into_iter().filter(|right| may(path, caller, *right).unwrap()).collect()
+        all.into_iter().filter(|right| is_permitted(path, caller, *right).unwrap()).collect()
     }
 
     #[test]
@@ -111,8 +115,8 @@ mod tests {
         let usual = [Right::Read, Right::Write, Right::Grant];
         assert_eq!(rights(none, &caller("ann", &["haclient"])), usual);
         assert_eq!(rights(none, &caller("ann", &["users"])), []);
-        assert!(may(none, &caller("hacluster", &[]), Right::Full).unwrap());
-        assert!(may(none, &caller("ann", &[]), Right::None).unwrap());
+        assert!(is_permitted(none, &caller("hacluster", &[]), Right::Full).unwrap());
+        assert!(is_permitted(none, &caller("ann", &[]), Right::None).unwrap());
     }
 
     #[test]
@@ -138,6 +142,9 @@ mod tests {
         store::write(&path, b"", store::PUBLIC).unwrap();
         assert_eq!(rights_of_ann(&path), [], "an empty file names nobody");
         store::write(&path, b"{", store::PUBLIC).unwrap();
-        assert!(may(&path, &caller("ann", &[]), Right::Read).is_err(), "in doubt nobody may");
+        assert!(
+            is_permitted(&path, &caller("ann", &[]), Right::Read).is_err(),
+            "in doubt nobody may"
+        );
     }
 }

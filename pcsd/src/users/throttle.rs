@@ -15,7 +15,7 @@ const WAIT_MAX: Duration = Duration::from_secs(60);
 
 /// The time without a new failure after which a source's count is reset. A successful login does
 /// not reset it, because a user could then guess other users' passwords without limit.
-const MEMORY: Duration = Duration::from_secs(15 * 60);
+const FAILURE_EXPIRY: Duration = Duration::from_secs(15 * 60);
 
 /// The maximum number of sources that have their own counter.
 const SOURCES_MAX: usize = 4096;
@@ -50,7 +50,7 @@ struct Failures {
 
 impl Failures {
     fn count_at(self, now: Instant) -> u32 {
-        if now.saturating_duration_since(self.last) < MEMORY { self.count } else { 0 }
+        if now.saturating_duration_since(self.last) < FAILURE_EXPIRY { self.count } else { 0 }
     }
 }
 
@@ -118,8 +118,8 @@ mod tests {
         assert_eq!(waits, [0, 0, 0, 0, 4, 8, 16, 32, 60, 60]);
         assert_eq!(throttle.wait(address(2), now), None);
         assert_eq!(throttle.wait(address(1), now + WAIT_MAX), None);
-        throttle.fail(address(1), now + MEMORY);
-        assert_eq!(throttle.wait(address(1), now + MEMORY), None);
+        throttle.fail(address(1), now + FAILURE_EXPIRY);
+        assert_eq!(throttle.wait(address(1), now + FAILURE_EXPIRY), None);
     }
 
     #[test]

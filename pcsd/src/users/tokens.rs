@@ -49,7 +49,7 @@ pub(crate) enum TokensError {
     Random(#[from] NoRandomness),
     /// The file cannot be parsed.
     #[error("'{path}' is no list of tokens; remove it and run 'pcs host auth' again")]
-    Form {
+    Malformed {
         path: String,
         #[source]
         source: serde_json::Error,
@@ -72,11 +72,11 @@ impl Tokens {
     }
 
     fn malformed(&self, source: serde_json::Error) -> TokensError {
-        TokensError::Form { path: self.path.display().to_string(), source }
+        TokensError::Malformed { path: self.path.display().to_string(), source }
     }
 
     /// Issues a new token for a user.
-    pub(crate) fn give(&mut self, user: &str, date: String) -> Result<String, TokensError> {
+    pub(crate) fn issue(&mut self, user: &str, date: String) -> Result<String, TokensError> {
         let token = hex(&random::<32>()?);
         self.accept(user, &token, date)?;
         Ok(token)
@@ -99,20 +99,20 @@ impl Tokens {
             !drop
         });
         entries.push(Entry { username: user.to_owned(), token: hash(token), creation_date: date });
-        self.keep(&entries)
+        self.save(&entries)
     }
 
     /// Revokes the given tokens, or all tokens if the list is empty. Returns the number revoked.
-    pub(crate) fn drop_these(&mut self, tokens: &[String]) -> Result<usize, TokensError> {
+    pub(crate) fn revoke(&mut self, tokens: &[String]) -> Result<usize, TokensError> {
         let hashes: Vec<String> = tokens.iter().map(|token| hash(token)).collect();
         let mut entries = self.entries()?;
         let before = entries.len();
         entries.retain(|entry| !tokens.is_empty() && !hashes.contains(&entry.hash()));
-        self.keep(&entries)?;
+        self.save(&entries)?;
         Ok(before - entries.len())
     }
 
-    fn keep(&mut self, entries: &[Entry]) -> Result<(), TokensError> {
+    fn save(&mut self, entries: &[Entry]) -> Result<(), TokensError> {
         let text =
             serde_json::to_string_pretty(entries).map_err(|source| self.malformed(source))?;
         Ok(store::write(&self.path, text.as_bytes(), SECRET)?)
@@ -149,7 +149,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("pcs_users.conf");
         let mut tokens = Tokens::open(&path).unwrap();
-        let token = tokens.give("hacluster", String::new()).unwrap();
+        let token = tokens.issue("hacluster", String::new()).unwrap();
         assert!(!store::read_text(&path).unwrap().unwrap().contains(&token));
         let again = Tokens::open(&path).unwrap();
         assert_eq!(user_of(&again, &token), "hacluster");
@@ -168,11 +168,11 @@ mod tests {
         store::write(&path, text.as_bytes(), SECRET).unwrap();
         assert_eq!(user_of(&tokens, "YWJjZGVm"), "hacluster");
         assert_eq!(user_of(&tokens, ""), "");
-        let own = tokens.give("ops", String::new()).unwrap();
+        let own = tokens.issue("ops", String::new()).unwrap();
         let mut again = Tokens::open(&path).unwrap();
         assert_eq!(user_of(&again, "YWJjZGVm"), "hacluster");
         assert_eq!(user_of(&again, &own), "ops");
-        assert_eq!(again.drop_these(&["YWJjZGVm".to_owned()]).unwrap(), 1);
+        assert_eq!(again.revoke(&["YWJjZGVm".to_owned()]).unwrap(), 1);
         assert_eq!(user_of(&again, "YWJjZGVm"), "");
     }
 
@@ -181,16 +181,16 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("pcs_users.conf");
         let mut tokens = Tokens::open(&path).unwrap();
-        let other = tokens.give("ops", String::new()).unwrap();
-        let first = tokens.give("hacluster", String::new()).unwrap();
+        let other = tokens.issue("ops", String::new()).unwrap();
+        let first = tokens.issue("hacluster", String::new()).unwrap();
         let mut entries = tokens.entries().unwrap();
         entries.extend((1..PER_USER_MAX).map(|number| Entry {
             username: "hacluster".into(),
             token: number.to_string(),
             creation_date: String::new(),
         }));
-        tokens.keep(&entries).unwrap();
-        let last = tokens.give("hacluster", String::new()).unwrap();
+        tokens.save(&entries).unwrap();
+        let last = tokens.issue("hacluster", String::new()).unwrap();
         assert_eq!(user_of(&tokens, &first), "");
         assert_eq!(user_of(&tokens, &last), "hacluster");
         assert_eq!(user_of(&tokens, &other), "ops");
@@ -201,14 +201,14 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("pcs_users.conf");
         let mut tokens = Tokens::open(&path).unwrap();
-        let one = tokens.give("hacluster", String::new()).unwrap();
-        let two = tokens.give("hacluster", String::new()).unwrap();
+        let one = tokens.issue("hacluster", String::new()).unwrap();
+        let two = tokens.issue("hacluster", String::new()).unwrap();
         tokens.accept("hacluster", "given elsewhere", String::new()).unwrap();
-        assert_eq!(tokens.drop_these(std::slice::from_ref(&one)).unwrap(), 1);
+        assert_eq!(tokens.revoke(std::slice::from_ref(&one)).unwrap(), 1);
         assert_eq!(user_of(&tokens, &one), "");
         assert_eq!(user_of(&tokens, &two), "hacluster");
         assert_eq!(user_of(&tokens, "given elsewhere"), "hacluster");
-        assert_eq!(tokens.drop_these(&[]).unwrap(), 2);
+        assert_eq!(tokens.revoke(&[]).unwrap(), 2);
         assert_eq!(user_of(&Tokens::open(&path).unwrap(), &two), "");
     }
 }

@@ -4,7 +4,7 @@ use crate::actions::planned::Planned;
 use crate::basics::index::{NodeIx, ResourceIx};
 use crate::basics::task;
 use crate::place::placing::Placed;
-use crate::state::action::{Point, relation::*};
+use crate::state::action::{OrderingSide, relation::*};
 
 /// The priority of the pseudo-actions that mark a task as complete for all replicas.
 const COMPLETION_PRIORITY: i32 = 1_000_000;
@@ -13,11 +13,11 @@ const COMPLETION_PRIORITY: i32 = 1_000_000;
 pub(crate) fn create(planned: &mut Planned, rsc: ResourceIx) {
     let Some(bundle) = planned.cluster().bundle(rsc).cloned() else { return };
     for replica in &bundle.replicas {
-        for part in replica.shell() {
+        for part in replica.implicit_resources() {
             planned.create(part);
         }
     }
-    crate::actions::clone_create::of_instances(planned, rsc, &bundle.containers());
+    crate::actions::clone_create::create_instance_actions(planned, rsc, &bundle.containers());
     let Some(child) = bundle.child else { return };
     planned.create(child);
     if !planned.cluster()[child].promotable() {
@@ -59,8 +59,8 @@ pub(crate) fn probe(planned: &mut Planned, rsc: ResourceIx, node: NodeIx) {
             // The node on which to probe the connection depends on where its container runs.
             let book = &mut planned.placed.book;
             if let Some(probe) = book.first_action(remote, task::MONITOR, Some(node)) {
-                let here = Point::Action(probe);
-                book.order(Point::of(container, task::START), here, NESTED_PROBE);
+                let here = OrderingSide::Action(probe);
+                book.order(OrderingSide::of(container, task::START), here, NESTED_PROBE);
             }
         }
     }

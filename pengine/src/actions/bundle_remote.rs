@@ -2,7 +2,7 @@
 
 use crate::actions::planned::Planned;
 use crate::place::placing::Placed;
-use crate::state::host_address::{CheckAbout, DeferredCheck};
+use crate::state::host_address::{CheckKind, DeferredCheck};
 
 /// Runs the deferred checks for changed resource parameters.
 pub(crate) fn check_deferred(planned: &mut Planned) {
@@ -10,10 +10,10 @@ pub(crate) fn check_deferred(planned: &mut Planned) {
     for check in std::mem::take(&mut cluster.deferred_checks) {
         let DeferredCheck { rsc, node, entry, about } = check;
         match about {
-            CheckAbout::Active => {
+            CheckKind::Active => {
                 crate::constraints::config_change::check_entry(cluster, book, rsc, node, &entry);
             }
-            CheckAbout::LastFailure => {
+            CheckKind::LastFailure => {
                 if crate::state::digest::failed_with_other_parameters(
                     cluster, book, rsc, node, &entry,
                 ) {

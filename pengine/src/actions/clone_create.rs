@@ -30,7 +30,7 @@ impl Activity {
 /// Creates a clone's actions and those of its instances.
 pub(crate) fn create(planned: &mut Planned, rsc: ResourceIx) {
     let instances = planned.cluster()[rsc].children.clone();
-    of_instances(planned, rsc, &instances);
+    create_instance_actions(planned, rsc, &instances);
     if planned.cluster()[rsc].promotable() {
         crate::actions::promotable_actions::create(planned, rsc);
     }
@@ -38,12 +38,16 @@ pub(crate) fn create(planned: &mut Planned, rsc: ResourceIx) {
 
 /// Creates the actions of the instances of a clone or bundle, and the pseudo-actions of the
 /// collective resource.
-pub(crate) fn of_instances(planned: &mut Planned, collective: ResourceIx, parts: &[ResourceIx]) {
+pub(crate) fn create_instance_actions(
+    planned: &mut Planned,
+    collective: ResourceIx,
+    parts: &[ResourceIx],
+) {
     let mut all = Activity::default();
     for &instance in parts {
         planned.create(instance);
         let mut one = Activity::default();
-        observe(&planned.placed, instance, &mut one);
+        collect_activity(&planned.placed, instance, &mut one);
         all.merge(one);
     }
     let Placed { cluster, book, .. } = &mut planned.placed;
@@ -63,12 +67,12 @@ pub(crate) fn of_instances(planned: &mut Planned, collective: ResourceIx, parts:
 }
 
 /// Adds the state and required actions of an instance and its descendants to `found`.
-fn observe(placed: &Placed, rsc: ResourceIx, found: &mut Activity) {
+fn collect_activity(placed: &Placed, rsc: ResourceIx, found: &mut Activity) {
     let rsc_data = &placed.cluster[rsc];
     found.active |= !rsc_data.running_on.is_empty();
     if !rsc_data.children.is_empty() {
         for &child in &rsc_data.children {
-            observe(placed, child, found);
+            collect_activity(placed, child, found);
         }
         return;
     }

@@ -8,7 +8,7 @@ use crate::basics::role::Role;
 use crate::basics::task;
 use crate::basics::task::Key;
 use crate::place::placing::Placed;
-use crate::state::action::{Point, relation::*};
+use crate::state::action::{OrderingSide, relation::*};
 use crate::state::cluster::{Cluster, MultipleActive, Requires, Variant};
 use crate::state::flags_memo::FlagsMemo;
 use crate::state::propagation::Propagation;
@@ -48,7 +48,7 @@ impl Planned {
                     continue;
                 }
                 let clear = book.clear_fail_count(cluster, rsc, node, "it is orphaned");
-                book.order(Point::Action(clear), Point::of(rsc, task::STOP), ORDERED);
+                book.order(OrderingSide::Action(clear), OrderingSide::of(rsc, task::STOP), ORDERED);
             }
         }
     }
@@ -350,9 +350,10 @@ impl Planned {
         if let Some(migrate_to) = migrate_to {
             book[migrate_to].migratable = true;
         }
-        let order = |book: &mut crate::state::action::Book, first: task::Task, then, flags| {
-            book.order(Point::of(rsc, first), Point::of(rsc, then), flags);
-        };
+        let order =
+            |book: &mut crate::state::action::ActionBook, first: task::Task, then, flags| {
+                book.order(OrderingSide::of(rsc, first), OrderingSide::of(rsc, then), flags);
+            };
         if fresh {
             order(book, task::MONITOR, task::MIGRATE_TO, ORDERED);
             order(book, task::MIGRATE_TO, task::MIGRATE_FROM, ORDERED | UNMIGRATABLE_THEN_BLOCKS);

@@ -6,7 +6,7 @@ use crate::basics::plan::Level;
 use crate::basics::task;
 use crate::basics::task::Key;
 use crate::place::placing::Placed;
-use crate::state::action::{Point, relation::*};
+use crate::state::action::{OrderingSide, relation::*};
 use crate::state::cluster::Requires;
 
 /// Schedules all fencing and shutdown actions. The DC is fenced or shut down last.
@@ -63,7 +63,7 @@ pub(crate) fn all(planned: &mut Planned) {
         } else {
             "An unclean node can't be fenced: no fencing device is configured"
         };
-        cluster.say(Level::Warning, text.to_owned());
+        cluster.add_message(Level::Warning, text.to_owned());
     }
     let Some(dc_down) = dc_down else { return };
     if book[dc_down].task == task::SHUTDOWN {
@@ -83,7 +83,7 @@ pub(crate) fn all(planned: &mut Planned) {
 fn schedule_fencing(planned: &mut Planned, node: NodeIx) -> ActionIx {
     let Placed { cluster, book, .. } = &mut planned.placed;
     let name = cluster[node].name.clone();
-    cluster.say(Level::Warning, format!("Scheduling node {name} for fencing"));
+    cluster.add_message(Level::Warning, format!("Scheduling node {name} for fencing"));
     let fence = book.fencing(cluster, node, None, false, Some("node is unclean"), false);
     order_resources(planned, fence);
     fence
@@ -108,7 +108,11 @@ fn shutdown(planned: &mut Planned, node: NodeIx) -> ActionIx {
             continue;
         }
         book[action].optional = false;
-        book.order(Point::Action(action), Point::Action(down), ORDERED | UNRUNNABLE_FIRST_BLOCKS);
+        book.order(
+            OrderingSide::Action(action),
+            OrderingSide::Action(down),
+            ORDERED | UNRUNNABLE_FIRST_BLOCKS,
+        );
     }
     book[down].meta.insert("op_no_wait", "true");
     down

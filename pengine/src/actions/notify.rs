@@ -21,7 +21,7 @@ const COMPLETION_PRIORITY: i32 = 1_000_000;
 
 /// A pair of pseudo-actions. Instances are notified after `begin` and before `done`.
 #[derive(Clone, Copy, Debug)]
-struct Points {
+struct NotifyBoundaries {
     begin: ActionIx,
     done: ActionIx,
 }
@@ -30,8 +30,8 @@ struct Points {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Notification {
     about: Task,
-    pre: Option<Points>,
-    post: Option<Points>,
+    pre: Option<NotifyBoundaries>,
+    post: Option<NotifyBoundaries>,
 }
 
 /// Creates the pre-notification pseudo-actions before `action` and the post-notification
@@ -76,7 +76,7 @@ fn points(
     (begin, done): (&'static str, &'static str),
     about: Task,
     action: ActionIx,
-) -> Points {
+) -> NotifyBoundaries {
     let mut point = |when: &'static str, task: Task| {
         let Placed { cluster, book, .. } = &mut *placed;
         let (subject, optional) = (book[action].task, book[action].optional);
@@ -94,7 +94,7 @@ fn points(
         point
     };
     let begin_point = point(begin, task::NOTIFY);
-    Points { begin: begin_point, done: point(done, task::NOTIFIED) }
+    NotifyBoundaries { begin: begin_point, done: point(done, task::NOTIFIED) }
 }
 
 /// Creates the notification pseudo-actions for a clone's start and stop. The clone's own
@@ -102,7 +102,7 @@ fn points(
 pub(crate) fn announce_activity(planned: &mut Planned, rsc: ResourceIx) {
     let start = announce_task(planned, rsc, task::START, task::RUNNING);
     let stop = announce_task(planned, rsc, task::STOP, task::STOPPED);
-    one_after_another(planned, &[(stop, start)]);
+    order_notifications(planned, &[(stop, start)]);
 }
 
 /// Creates the notification pseudo-actions for a clone's promote or demote. Those for start and
@@ -114,8 +114,8 @@ pub(crate) fn announce_promotion(planned: &mut Planned, rsc: ResourceIx, about: 
     let known = [task::START, task::STOP, task::PROMOTE, task::DEMOTE].map(known);
     if let [Some(start), Some(stop), Some(promote), Some(demote)] = known {
         let order = [(stop, promote), (start, promote), (demote, promote), (demote, start)];
-        one_after_another(planned, &order);
-        one_after_another(planned, &[(demote, stop)]);
+        order_notifications(planned, &order);
+        order_notifications(planned, &[(demote, stop)]);
     }
 }
 
@@ -130,7 +130,7 @@ fn announce_task(planned: &mut Planned, rsc: ResourceIx, about: Task, done: Task
 
 /// For each pair, orders the post-notifications of the first task before the pre-notifications of
 /// the second.
-fn one_after_another(planned: &mut Planned, pairs: &[(Notification, Notification)]) {
+fn order_notifications(planned: &mut Planned, pairs: &[(Notification, Notification)]) {
     for (first, then) in pairs {
         if let (Some(first), Some(then)) = (first.post, then.pre) {
             planned.placed.book.order_actions(first.done, then.begin, ORDERED);
@@ -142,10 +142,10 @@ fn one_after_another(planned: &mut Planned, pairs: &[(Notification, Notification
 /// required.
 pub(crate) fn complete(planned: &mut Planned, rsc: ResourceIx) {
     for notification in planned.notifications.remove(&rsc).unwrap_or_default() {
-        let mut news = News::default();
-        news.collect(&planned.placed, rsc, true);
-        let keys = news.keys(&planned.placed.cluster, &planned.placed.scores, rsc);
-        let happens = !news.about(notification.about).is_empty();
+        let mut data = NotifyData::default();
+        data.collect(&planned.placed, rsc, true);
+        let keys = data.keys(&planned.placed.cluster, &planned.placed.scores, rsc);
+        let happens = !data.about(notification.about).is_empty();
         if happens {
             for points in [notification.pre, notification.post].into_iter().flatten() {
                 for point in [points.begin, points.done] {
@@ -153,7 +153,7 @@ pub(crate) fn complete(planned: &mut Planned, rsc: ResourceIx) {
                 }
             }
         }
-        tell(&mut planned.placed, rsc, &notification, &keys, happens);
+        notify_instances(&mut planned.placed, rsc, &notification, &keys, happens);
     }
 }
 
@@ -171,13 +171,13 @@ pub(crate) fn order_after_fencing(
         ("notify_stop_uname".to_owned(), node.unwrap_or_default()),
     ]);
     let top = placed.cluster.uppermost(rsc, false);
-    tell(placed, top, &notification, &keys, true);
+    notify_instances(placed, top, &notification, &keys, true);
 }
 
 /// The content of a notification: a clone's instances and their nodes, by current role and by
 /// scheduled action.
 #[derive(Debug, Default)]
-struct News {
+struct NotifyData {
     active: Vec<Entry>,
     inactive: Vec<Entry>,
     promoted: Vec<Entry>,
@@ -190,7 +190,7 @@ struct News {
 
 type Entry = (ResourceIx, Option<NodeIx>);
 
-impl News {
+impl NotifyData {
     fn about(&self, task: Task) -> &[Entry] {
         match task {
             task::START => &self.start,
@@ -230,9 +230,9 @@ impl News {
             let action = &placed.book[action];
             let Some(node) = action.node.filter(|_| !action.optional) else { continue };
             // A stop on an unclean node is reported even though it is not runnable.
-            let told =
+            let notified =
                 action.runnable || (action.task == task::STOP && placed.cluster[node].unclean);
-            if !told {
+            if !notified {
                 continue;
             }
             let entry = (rsc, Some(node));
@@ -313,7 +313,7 @@ fn words(list: &[&str]) -> String {
 }
 
 /// Creates the notify actions of all instances of a clone.
-fn tell(
+fn notify_instances(
     placed: &mut Placed,
     rsc: ResourceIx,
     notification: &Notification,
@@ -323,15 +323,16 @@ fn tell(
     let children = placed.cluster[rsc].children.clone();
     if !children.is_empty() {
         for child in children {
-            tell(placed, child, notification, keys, happens);
+            notify_instances(placed, child, notification, keys, happens);
         }
         return;
     }
     // The instance's own actions also receive the notification data.
     for action in placed.book.of_resource(rsc).to_vec() {
         let action = &mut placed.book[action];
-        let told = matches!(action.task, task::START | task::STOP | task::PROMOTE | task::DEMOTE);
-        if told && !action.optional && action.node.is_some() {
+        let notified =
+            matches!(action.task, task::START | task::STOP | task::PROMOTE | task::DEMOTE);
+        if notified && !action.optional && action.node.is_some() {
             action.meta.extend(keys);
         }
     }
@@ -354,9 +355,9 @@ fn tell(
                 // A node that is being fenced cannot be notified.
                 continue;
             }
-            before(placed, rsc, node, notification, keys);
+            pre_notify(placed, rsc, node, notification, keys);
             if stays {
-                after(placed, rsc, node, notification, keys);
+                post_notify(placed, rsc, node, notification, keys);
             }
         }
     }
@@ -368,9 +369,9 @@ fn tell(
         && placed.cluster[node].connection.is_none_or(|connection| can_start(placed, connection))
     {
         if about == task::PROMOTE || !required(placed, task::START) {
-            before(placed, rsc, node, notification, keys);
+            pre_notify(placed, rsc, node, notification, keys);
         }
-        after(placed, rsc, node, notification, keys);
+        post_notify(placed, rsc, node, notification, keys);
     }
 }
 
@@ -380,7 +381,7 @@ fn can_start(placed: &Placed, rsc: ResourceIx) -> bool {
     start.is_none_or(|start| placed.book[start].optional || placed.book[start].runnable)
 }
 
-fn before(
+fn pre_notify(
     placed: &mut Placed,
     rsc: ResourceIx,
     node: NodeIx,
@@ -388,11 +389,11 @@ fn before(
     keys: &Pairs,
 ) {
     if let Some(points) = notification.pre {
-        tell_one(placed, rsc, node, points, keys);
+        notify_instance(placed, rsc, node, points, keys);
     }
 }
 
-fn after(
+fn post_notify(
     placed: &mut Placed,
     rsc: ResourceIx,
     node: NodeIx,
@@ -400,8 +401,8 @@ fn after(
     keys: &Pairs,
 ) {
     let Some(points) = notification.post else { return };
-    if let Some(told) = tell_one(placed, rsc, node, points, keys) {
-        placed.book[told].priority = COMPLETION_PRIORITY;
+    if let Some(notified) = notify_instance(placed, rsc, node, points, keys) {
+        placed.book[notified].priority = COMPLETION_PRIORITY;
     }
     // Recurring monitors start only after all post-notifications are complete.
     for action in placed.book.of_resource(rsc).to_vec() {
@@ -413,11 +414,11 @@ fn after(
 }
 
 /// Creates the notify action of one instance on a node.
-fn tell_one(
+fn notify_instance(
     placed: &mut Placed,
     rsc: ResourceIx,
     node: NodeIx,
-    points: Points,
+    points: NotifyBoundaries,
     keys: &Pairs,
 ) -> Option<ActionIx> {
     let Placed { cluster, book, .. } = placed;
@@ -428,13 +429,13 @@ fn tell_one(
     let (meta, optional, task) = (begin.meta.clone(), begin.optional, begin.task);
     let word = |name: &str| meta.get(name).unwrap_or_default();
     let key = Key::once(task::notification(word("notify_type"), word("notify_operation")));
-    let told = book.action(cluster, rsc, key, task, Some(node), optional);
+    let notified = book.action(cluster, rsc, key, task, Some(node), optional);
     for (name, value) in meta.iter() {
         // The instance's own operation settings take precedence.
-        book[told].meta.insert_missing(name.to_owned(), value.to_owned());
+        book[notified].meta.insert_missing(name.to_owned(), value.to_owned());
     }
-    book[told].meta.extend(keys);
-    book.order_actions(points.begin, told, ORDERED);
-    book.order_actions(told, points.done, ORDERED);
-    Some(told)
+    book[notified].meta.extend(keys);
+    book.order_actions(points.begin, notified, ORDERED);
+    book.order_actions(notified, points.done, ORDERED);
+    Some(notified)
 }

@@ -32,6 +32,6 @@ impl Planned {
     /// Returns the node that a resource is assigned to. For a collective resource, returns a node
     /// only if there is exactly one.
     pub(crate) fn assigned_node(&self, rsc: ResourceIx) -> Option<NodeIx> {
-        self.placed.scene().assigned_node(rsc)
+        self.placed.placement_view().assigned_node(rsc)
     }
 }

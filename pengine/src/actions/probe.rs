@@ -7,7 +7,7 @@ use crate::basics::task;
 use crate::basics::values;
 use crate::constraints::constrained::Discovery;
 use crate::place::placing::Placed;
-use crate::state::action::{Point, relation::*};
+use crate::state::action::{OrderingSide, relation::*};
 use crate::state::cluster::Variant;
 
 /// Schedules all probes that are needed.
@@ -175,10 +175,10 @@ fn create(planned: &mut Planned, rsc: ResourceIx, node: NodeIx) {
     }
     let top = cluster.uppermost(rsc, false);
     let top = if cluster[top].is_clone() { top } else { rsc };
-    let here = Point::Action(probe);
+    let here = OrderingSide::Action(probe);
     // An unrunnable probe must not force a resource that is already active to stop.
     let blocks = !book[probe].runnable && cluster[top].running_on.is_empty();
     let flags = if blocks { ORDERED | UNRUNNABLE_FIRST_BLOCKS } else { ORDERED };
-    book.order(here, Point::of(top, task::START), flags);
-    book.order(here, Point::of(rsc, task::RELOAD), ORDERED);
+    book.order(here, OrderingSide::of(top, task::START), flags);
+    book.order(here, OrderingSide::of(rsc, task::RELOAD), ORDERED);
 }

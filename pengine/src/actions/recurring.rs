@@ -9,7 +9,7 @@ use crate::basics::task::Key;
 use crate::basics::task::{self, Task};
 use crate::constraints::config_change::cancel_recurring;
 use crate::place::placing::Placed;
-use crate::state::action::{Book, Point, relation::*};
+use crate::state::action::{ActionBook, OrderingSide, relation::*};
 use crate::state::cluster::Cluster;
 use crate::state::operation;
 
@@ -62,14 +62,20 @@ fn read(op: &Element) -> Option<Recurring> {
     }
     let name = op.get("name").filter(|name| !NEVER_REPEATED.contains(name))?;
     let task = task::of_operation(name, interval_ms)?;
-    if task != task::MONITOR && !task.is_own() {
+    if task != task::MONITOR && !task.is_custom() {
         return None;
     }
     let role = op.get("role").and_then(Role::parse).filter(|role| *role != Role::Unknown);
     Some(Recurring { key: Key { task, interval_ms }, role })
 }
 
-fn goes_on(book: &Book, rsc: ResourceIx, node: Option<NodeIx>, key: Key, start: ActionIx) -> bool {
+fn is_already_running(
+    book: &ActionBook,
+    rsc: ResourceIx,
+    node: Option<NodeIx>,
+    key: Key,
+    start: ActionIx,
+) -> bool {
     let Some(node) = node else { return false };
     if !book[start].optional {
         return false;
@@ -85,7 +91,7 @@ fn goes_on(book: &Book, rsc: ResourceIx, node: Option<NodeIx>, key: Key, start: 
 
 fn for_active(
     cluster: &mut Cluster,
-    book: &mut Book,
+    book: &mut ActionBook,
     rsc: ResourceIx,
     start: ActionIx,
     node: Option<NodeIx>,
@@ -94,14 +100,14 @@ fn for_active(
     if op.role == Some(Role::Stopped) {
         return;
     }
-    let going_on = goes_on(book, rsc, node, op.key, start);
+    let already_running = is_already_running(book, rsc, node, op.key, start);
     let next = cluster[rsc].next_role;
-    let unfit = match op.role {
+    let wrong_role = match op.role {
         Some(role) => role != next,
         None => next == Role::Promoted,
     };
-    if unfit {
-        if going_on {
+    if wrong_role {
+        if already_running {
             let after: Option<Task> = match cluster[rsc].role {
                 Role::Unpromoted | Role::Started => match next {
                     Role::Promoted => Some(task::PROMOTE),
@@ -113,12 +119,16 @@ fn for_active(
             };
             let cancel = cancel_recurring(cluster, book, rsc, op.key, node);
             if let Some(after) = after {
-                book.order(Point::Action(cancel), Point::of(rsc, after), UNRUNNABLE_FIRST_BLOCKS);
+                book.order(
+                    OrderingSide::Action(cancel),
+                    OrderingSide::of(rsc, after),
+                    UNRUNNABLE_FIRST_BLOCKS,
+                );
             }
         }
         return;
     }
-    let monitor = book.action(cluster, rsc, op.key, op.key.task, node, going_on);
+    let monitor = book.action(cluster, rsc, op.key, op.key.task, node, already_running);
     let unusable = node.is_none_or(|n| !cluster[n].online || cluster[n].unclean);
     if !book[start].runnable || unusable {
         book[monitor].runnable = false;
@@ -127,14 +137,22 @@ fn for_active(
         book[monitor].meta.insert("op_target_rc", "8");
     }
     if node.is_none() || cluster[rsc].managed {
-        let here = Point::Action(monitor);
+        let here = OrderingSide::Action(monitor);
         let flags = FIRST_IMPLIES_THEN | UNRUNNABLE_FIRST_BLOCKS;
-        book.order(Point::of(rsc, task::START), here, flags);
-        book.order(Point::of(rsc, task::RELOAD), here, flags);
+        book.order(OrderingSide::of(rsc, task::START), here, flags);
+        book.order(OrderingSide::of(rsc, task::RELOAD), here, flags);
         if next == Role::Promoted {
-            book.order(Point::of(rsc, task::PROMOTE), here, ORDERED | UNRUNNABLE_FIRST_BLOCKS);
+            book.order(
+                OrderingSide::of(rsc, task::PROMOTE),
+                here,
+                ORDERED | UNRUNNABLE_FIRST_BLOCKS,
+            );
         } else if cluster[rsc].role == Role::Promoted {
-            book.order(Point::of(rsc, task::DEMOTE), here, ORDERED | UNRUNNABLE_FIRST_BLOCKS);
+            book.order(
+                OrderingSide::of(rsc, task::DEMOTE),
+                here,
+                ORDERED | UNRUNNABLE_FIRST_BLOCKS,
+            );
         }
     }
 }
@@ -142,7 +160,7 @@ fn for_active(
 /// Schedules an operation with `role=Stopped` on every node except the resource's assigned node.
 fn for_inactive(
     cluster: &mut Cluster,
-    book: &mut Book,
+    book: &mut ActionBook,
     rsc: ResourceIx,
     home: Option<NodeIx>,
     op: &Recurring,
@@ -157,8 +175,8 @@ fn for_inactive(
                 let cancel = cancel_recurring(cluster, book, rsc, op.key, Some(node));
                 if matches!(cluster[rsc].next_role, Role::Started | Role::Unpromoted) {
                     book.order(
-                        Point::Action(cancel),
-                        Point::of(rsc, task::START),
+                        OrderingSide::Action(cancel),
+                        OrderingSide::of(rsc, task::START),
                         UNRUNNABLE_FIRST_BLOCKS,
                     );
                 }
@@ -177,15 +195,19 @@ fn for_inactive(
     }
 }
 
-fn after_probes(book: &mut Book, rsc: ResourceIx, node: NodeIx, monitor: ActionIx) {
+fn after_probes(book: &mut ActionBook, rsc: ResourceIx, node: NodeIx, monitor: ActionIx) {
     for probe in book.matching(rsc, Key::once(task::MONITOR), Some(node)) {
-        book.order(Point::Action(probe), Point::Action(monitor), UNRUNNABLE_FIRST_BLOCKS);
+        book.order(
+            OrderingSide::Action(probe),
+            OrderingSide::Action(monitor),
+            UNRUNNABLE_FIRST_BLOCKS,
+        );
     }
 }
 
 fn after_stops(
     cluster: &Cluster,
-    book: &mut Book,
+    book: &mut ActionBook,
     rsc: ResourceIx,
     node: NodeIx,
     monitor: ActionIx,
@@ -199,8 +221,8 @@ fn after_stops(
         }
         if cluster[rsc].managed {
             book.order(
-                Point::Action(stop),
-                Point::Action(monitor),
+                OrderingSide::Action(stop),
+                OrderingSide::Action(monitor),
                 FIRST_IMPLIES_THEN | UNRUNNABLE_FIRST_BLOCKS,
             );
         }

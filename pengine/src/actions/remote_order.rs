@@ -6,12 +6,12 @@ use crate::basics::index::{ActionIx, NodeIx, ResourceIx};
 use crate::basics::role::Role;
 use crate::basics::task::{self, Task};
 use crate::place::placing::Placed;
-use crate::state::action::{Book, Point, relation::*};
+use crate::state::action::{ActionBook, OrderingSide, relation::*};
 use crate::state::cluster::Cluster;
 
 /// The state of a remote node's connection during this transition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Connection {
+enum ConnectionState {
     /// The connection is active on a healthy node.
     Alive,
     /// The connection is unusable because its host is lost or it is migrating, but it can be
@@ -35,7 +35,7 @@ pub(crate) fn all(planned: &mut Planned) {
         let Some(rsc) = book[action].resource else { continue };
         if cluster[rsc].is_remote && book[action].task == task::CLEAR_FAILCOUNT {
             // Clear the connection's fail count before reconnecting.
-            book.order(Point::Action(action), Point::of(rsc, task::START), ORDERED);
+            book.order(OrderingSide::Action(action), OrderingSide::of(rsc, task::START), ORDERED);
             continue;
         }
         let Some(node) = book[action].node else { continue };
@@ -44,7 +44,7 @@ pub(crate) fn all(planned: &mut Planned) {
         }
         let Some(connection) = cluster[node].connection else { continue };
         if book[action].task == task::START {
-            leave_after_connected(book, rsc, node, connection);
+            order_stop_after_connect(book, rsc, node, connection);
         }
         if let Some(container) = cluster[connection].container {
             on_guest(cluster, book, action, connection, container);
@@ -56,31 +56,44 @@ pub(crate) fn all(planned: &mut Planned) {
 
 /// Orders the stop of a resource that moves to a remote node after the start of that node's
 /// connection. If the connection cannot start, the resource keeps running on its current node.
-fn leave_after_connected(book: &mut Book, rsc: ResourceIx, node: NodeIx, connection: ResourceIx) {
+fn order_stop_after_connect(
+    book: &mut ActionBook,
+    rsc: ResourceIx,
+    node: NodeIx,
+    connection: ResourceIx,
+) {
     for stop in book.of_resource(rsc).iter().rev().copied().collect::<Vec<_>>() {
         if book[stop].task == task::STOP && book[stop].node != Some(node) {
-            book.order(Point::of(connection, task::START), Point::Action(stop), ORDERED);
+            book.order(
+                OrderingSide::of(connection, task::START),
+                OrderingSide::Action(stop),
+                ORDERED,
+            );
         }
     }
 }
 
 /// Orders an action after the start of `first`, a connection or container. `more` holds additional
 /// ordering flags.
-fn after_start(book: &mut Book, first: ResourceIx, action: ActionIx, more: u32) {
+fn after_start(book: &mut ActionBook, first: ResourceIx, action: ActionIx, more: u32) {
     let flags = GUEST_ALLOWED | UNRUNNABLE_FIRST_BLOCKS | more;
-    book.order(Point::of(first, task::START), Point::Action(action), flags);
+    book.order(OrderingSide::of(first, task::START), OrderingSide::Action(action), flags);
 }
 
 /// Orders an action before the stop of the connection `then`. `more` holds additional ordering
 /// flags.
-fn before_stop(book: &mut Book, action: ActionIx, then: ResourceIx, more: u32) {
-    book.order(Point::Action(action), Point::of(then, task::STOP), GUEST_ALLOWED | more);
+fn before_stop(book: &mut ActionBook, action: ActionIx, then: ResourceIx, more: u32) {
+    book.order(
+        OrderingSide::Action(action),
+        OrderingSide::of(then, task::STOP),
+        GUEST_ALLOWED | more,
+    );
 }
 
 /// Orders an action on a guest node relative to the guest's container and connection.
 fn on_guest(
     cluster: &mut Cluster,
-    book: &mut Book,
+    book: &mut ActionBook,
     action: ActionIx,
     connection: ResourceIx,
     container: ResourceIx,
@@ -118,17 +131,17 @@ fn on_remote(planned: &mut Planned, action: ActionIx, node: NodeIx, connection: 
     match book[action].task {
         task::START | task::PROMOTE => {
             // Recovering a failed connection forces the resources on the node to restart.
-            let more = if state == Connection::Failed { FIRST_IMPLIES_THEN } else { 0 };
+            let more = if state == ConnectionState::Failed { FIRST_IMPLIES_THEN } else { 0 };
             after_start(book, connection, action, more);
         }
         task::STOP | task::MIGRATE_TO | task::MIGRATE_FROM => match state {
-            Connection::Alive => before_stop(book, action, connection, THEN_IMPLIES_FIRST),
-            Connection::Failed => {
+            ConnectionState::Alive => before_stop(book, action, connection, THEN_IMPLIES_FIRST),
+            ConnectionState::Failed => {
                 // Without a connection, only fencing can stop the resource.
                 let reason = "resources are active but connection is unrecoverable";
                 book.fence_node(cluster, node, reason, false);
             }
-            Connection::Resting | Connection::Unknown | Connection::Stopped => {
+            ConnectionState::Resting | ConnectionState::Unknown | ConnectionState::Stopped => {
                 if cluster[connection].next_role == Role::Stopped {
                     before_stop(book, action, connection, THEN_IMPLIES_FIRST);
                 } else {
@@ -139,7 +152,7 @@ fn on_remote(planned: &mut Planned, action: ActionIx, node: NodeIx, connection: 
         task::DEMOTE => {
             // A stopping connection needs no ordering here. It waits for the resource's stop, which
             // follows the demote.
-            if matches!(state, Connection::Resting | Connection::Unknown) {
+            if matches!(state, ConnectionState::Resting | ConnectionState::Unknown) {
                 after_start(book, connection, action, 0);
             }
         }
@@ -148,11 +161,11 @@ fn on_remote(planned: &mut Planned, action: ActionIx, node: NodeIx, connection: 
             after_start(book, connection, action, FIRST_IMPLIES_THEN);
         }
         what => {
-            if what == task::MONITOR && state == Connection::Failed {
+            if what == task::MONITOR && state == ConnectionState::Failed {
                 let reason = "resources are in unknown state and connection is unrecoverable";
                 book.fence_node(cluster, node, reason, false);
             }
-            if state == Connection::Stopped && cluster.current_node(connection).is_some() {
+            if state == ConnectionState::Stopped && cluster.current_node(connection).is_some() {
                 // Run the action while the connection is still up.
                 before_stop(book, action, connection, UNRUNNABLE_FIRST_BLOCKS);
             } else {
@@ -166,36 +179,36 @@ fn on_remote(planned: &mut Planned, action: ActionIx, node: NodeIx, connection: 
 pub(crate) fn is_lost(planned: &Planned, node: NodeIx) -> bool {
     let host = &planned.cluster()[node];
     let connection = host.connection.filter(|_| planned.cluster().is_remote_node(node));
-    connection.is_some_and(|connection| state(planned, node, connection) == Connection::Failed)
+    connection.is_some_and(|connection| state(planned, node, connection) == ConnectionState::Failed)
 }
 
-fn state(planned: &Planned, node: NodeIx, connection: ResourceIx) -> Connection {
+fn state(planned: &Planned, node: NodeIx, connection: ResourceIx) -> ConnectionState {
     let cluster = planned.cluster();
     let host = cluster.current_node(connection);
     let rsc = &cluster[connection];
     if rsc.next_role == Role::Stopped || planned.home(connection).is_none() {
         if host.is_some_and(|host| cluster[host].unclean) {
-            return Connection::Failed;
+            return ConnectionState::Failed;
         }
         if !rsc.failed {
-            return Connection::Stopped;
+            return ConnectionState::Stopped;
         }
         let delayed = rsc.next_role == Role::Stopped
             && rsc.reconnect_ms > 0
             && cluster[node].was_fenced
             && !crate::read::node_status::shutdown_requested(cluster, node);
         // With a reconnect interval, the state is unknown until the next connection attempt.
-        return if delayed { Connection::Unknown } else { Connection::Failed };
+        return if delayed { ConnectionState::Unknown } else { ConnectionState::Failed };
     }
-    let Some(host) = host else { return Connection::Unknown };
+    let Some(host) = host else { return ConnectionState::Unknown };
     if cluster[host].unclean || !cluster[host].online {
-        return Connection::Resting;
+        return ConnectionState::Resting;
     }
     if rsc.running_on.len() > 1 && rsc.migration_source.is_some() && rsc.migration_target.is_some()
     {
-        return Connection::Resting;
+        return ConnectionState::Resting;
     }
-    Connection::Alive
+    ConnectionState::Alive
 }
 
 /// Returns the cluster node through which an action on a remote node is routed.
@@ -215,14 +228,17 @@ pub(crate) fn router(planned: &Planned, action: ActionIx) -> Option<NodeIx> {
     let rsc = &cluster[connection];
     let partial = rsc.container.is_none() && rsc.migration_target.is_some();
     let before_it_moves = matches!(
-        about(&known.meta, known.task),
+        effective_task(&known.meta, known.task),
         Some(task::CANCEL | task::STOP | task::DEMOTE | task::MIGRATE_FROM | task::MIGRATE_TO)
     );
     Some(if before_it_moves && !partial { began } else { ended })
 }
 
 /// Returns the task that a notify action reports on, or `own` for any other action.
-pub(crate) fn about(meta: &crate::state::action_meta::ActionMeta, own: Task) -> Option<Task> {
+pub(crate) fn effective_task(
+    meta: &crate::state::action_meta::ActionMeta,
+    own: Task,
+) -> Option<Task> {
     match meta.get("notify_operation") {
         Some(operation) if own == task::NOTIFY => task::parse(operation),
         _ => Some(own),

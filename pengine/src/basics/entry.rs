@@ -77,7 +77,7 @@ impl Entry {
 
     /// Returns the entries of a resource's history on one node, oldest first. Entries that compare
     /// equal are in reverse document order.
-    pub(crate) fn in_order(history: &Element) -> Vec<Self> {
+    pub(crate) fn oldest_first(history: &Element) -> Vec<Self> {
         let mut entries: Vec<Self> = Self::all(history).collect();
         entries.reverse();
         list_sort(&mut entries, &mut |a, b| compare(a, b, true));
@@ -132,7 +132,7 @@ impl Entry {
     }
 
     /// Returns the expected exit code, or -1 if it is unknown.
-    pub(crate) fn expected(&self) -> i32 {
+    pub(crate) fn expected_rc(&self) -> i32 {
         self.transition.as_ref().map_or(-1, |key| key.target_rc)
     }
 }

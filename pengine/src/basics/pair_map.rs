@@ -8,7 +8,7 @@
 pub(crate) struct Pairs(Vec<(String, String)>);
 
 /// The maximum number of pairs for which `get` uses a linear search.
-const FEW: usize = 16;
+const LINEAR_SEARCH_MAX: usize = 16;
 
 impl Pairs {
     pub(crate) fn new() -> Self {
@@ -26,7 +26,7 @@ impl Pairs {
     pub(crate) fn get(&self, name: &str) -> Option<&String> {
         // A linear search is faster for a small map, because most comparisons end at the length
         // check.
-        if self.0.len() <= FEW {
+        if self.0.len() <= LINEAR_SEARCH_MAX {
             return self.0.iter().find(|(known, _)| known == name).map(|(_, value)| value);
         }
         self.find(name).ok().map(|at| &self.0[at].1)
@@ -63,7 +63,7 @@ impl Pairs {
     }
 
     /// Returns the pairs whose names begin with `start`, sorted by name.
-    pub(crate) fn beginning_with<'a>(
+    pub(crate) fn with_prefix<'a>(
         &'a self,
         start: &'a str,
     ) -> impl Iterator<Item = (&'a String, &'a String)> {
@@ -150,7 +150,7 @@ mod tests {
         }
         pairs.set_default("z".into(), "other");
         assert_eq!(pairs.get("z").map(String::as_str), Some("z1"));
-        assert_eq!(pairs.beginning_with("m").count(), 1);
+        assert_eq!(pairs.with_prefix("m").count(), 1);
         assert_eq!(pairs.get("m").map(String::as_str), Some("m3"));
         assert_eq!(pairs.iter().map(|(name, _)| name.as_str()).collect::<String>(), "amz");
         assert_eq!(pairs.remove("a").as_deref(), Some("a2"));
@@ -159,7 +159,7 @@ mod tests {
 
     #[test]
     fn few_pairs_and_many_are_found_alike() {
-        for count in [0, 1, super::FEW, super::FEW + 1, 100] {
+        for count in [0, 1, super::LINEAR_SEARCH_MAX, super::LINEAR_SEARCH_MAX + 1, 100] {
             let pairs: Pairs = (0..count).map(|n| (format!("n{n}"), n.to_string())).collect();
             for n in 0..count {
                 assert_eq!(pairs.get(&format!("n{n}")), Some(&n.to_string()), "of {count}");

@@ -21,7 +21,7 @@ pub(crate) struct Context<'a> {
     /// The node's attributes, including built-in ones such as `#uname`.
     pub(crate) node: Option<&'a Pairs>,
     /// A flag that evaluation sets if the result depends on the node.
-    pub(crate) asked_node: Option<&'a Cell<bool>>,
+    pub(crate) depends_on_node: Option<&'a Cell<bool>>,
     /// The resource's parameters, for `value-source="param"`.
     pub(crate) parameters: Option<&'a Pairs>,
     pub(crate) meta: Option<&'a Pairs>,
@@ -55,32 +55,32 @@ impl<'a> Context<'a> {
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Zone {
     /// The offset for times in the CIB that do not specify one.
-    written: i64,
+    cib_offset: i64,
     /// The offset at the time for which the plan is made.
-    shown: i64,
+    now_offset: i64,
 }
 
 impl Zone {
     pub(crate) fn of(options: &Options) -> Self {
-        let written = options.utc_offset;
-        Self { written, shown: options.now_offset.unwrap_or(written) }
+        let cib_offset = options.utc_offset;
+        Self { cib_offset, now_offset: options.now_offset.unwrap_or(cib_offset) }
     }
 
     /// Parses a time from the CIB.
     pub(crate) fn read(self, text: &str, now: i64) -> Option<Moment> {
-        Moment::parse(text, Moment { seconds: now, offset: self.written })
+        Moment::parse(text, Moment { seconds: now, offset: self.cib_offset })
     }
 
     /// Converts a timestamp to the local date and time.
-    fn show(self, now: i64) -> Civil {
-        Moment { seconds: now, offset: self.shown }.civil()
+    fn to_civil(self, now: i64) -> Civil {
+        Moment { seconds: now, offset: self.now_offset }.civil()
     }
 }
 
 /// The earliest time at which a rule's result may change, in seconds since the epoch.
 pub(crate) type NextChange = Option<i64>;
 
-fn sooner(next: &mut NextChange, when: i64) {
+fn update_next_change(next: &mut NextChange, when: i64) {
     *next = Some(next.map_or(when, |known| known.min(when)));
 }
 
@@ -131,7 +131,7 @@ fn attribute_expression(element: &Element, context: &Context<'_>) -> bool {
             _ => false,
         };
     }
-    if let Some(asked) = context.asked_node {
+    if let Some(asked) = context.depends_on_node {
         asked.set(true);
     }
     let Some(node) = context.node else { return false };
@@ -237,13 +237,13 @@ fn date_expression(element: &Element, context: &Context<'_>, next: &mut NextChan
     match element.get("operation").unwrap_or("in_range") {
         "in_range" => {
             if let Some(start) = start.filter(|start| now < *start) {
-                sooner(next, start);
+                update_next_change(next, start);
                 return false;
             }
             match end {
                 Some(end) if now > end => false,
                 Some(end) => {
-                    sooner(next, end + 1);
+                    update_next_change(next, end + 1);
                     true
                 }
                 None => start.is_some(),
@@ -252,30 +252,30 @@ fn date_expression(element: &Element, context: &Context<'_>, next: &mut NextChan
         "gt" => match start {
             Some(start) if now > start => true,
             Some(start) => {
-                sooner(next, start + 1);
+                update_next_change(next, start + 1);
                 false
             }
             None => false,
         },
         "lt" => match end {
             Some(end) if now < end => {
-                sooner(next, end);
+                update_next_change(next, end);
                 true
             }
             _ => false,
         },
-        "date_spec" => {
-            element.child("date_spec").is_some_and(|spec| in_spec(spec, &context.zone.show(now)))
-        }
+        "date_spec" => element
+            .child("date_spec")
+            .is_some_and(|spec| in_spec(spec, &context.zone.to_civil(now))),
         _ => false,
     }
 }
 
 fn length_of(duration: &Element) -> Duration {
     // This limit exceeds any realistic duration but keeps the sums below from overflowing.
-    const MOST: i64 = 10_000_000_000;
+    const COUNT_MAX: i64 = 10_000_000_000;
     let number = |name: &str| duration.get(name).and_then(crate::basics::values::number);
-    let of = |name: &str| number(name).map_or(0, |count| count.clamp(-MOST, MOST));
+    let of = |name: &str| number(name).map_or(0, |count| count.clamp(-COUNT_MAX, COUNT_MAX));
     Duration {
         years: of("years"),
         months: of("months"),

@@ -15,12 +15,12 @@ macro_rules! tasks {
     ($($name:ident = $text:literal,)*) => {
         #[allow(non_camel_case_types, reason = "counts the constants below")]
         #[allow(clippy::upper_case_acronyms, reason = "as above")]
-        enum Place { $($name,)* Count }
+        enum TaskIndex { $($name,)* Count }
 
-        $(pub(crate) const $name: Task = Task(Place::$name as u16);)*
+        $(pub(crate) const $name: Task = Task(TaskIndex::$name as u16);)*
 
         /// The names of the built-in tasks, excluding notifications.
-        const NAMES: [&str; Place::Count as usize] = [$($text,)*];
+        const NAMES: [&str; TaskIndex::Count as usize] = [$($text,)*];
     };
 }
 
@@ -54,19 +54,19 @@ tasks! {
 
 /// The interned names of agent-defined recurring operations, such as `backup`, in the order first
 /// seen. There are few, so they are never freed.
-static OWN_NAMES: RwLock<Vec<&'static str>> = RwLock::new(Vec::new());
+static CUSTOM_NAMES: RwLock<Vec<&'static str>> = RwLock::new(Vec::new());
 
 /// The index of the first agent-defined task.
-const FIRST_OWN: usize = NAMES.len() + NOTIFICATIONS.len();
+const FIRST_CUSTOM: usize = NAMES.len() + NOTIFICATIONS.len();
 
 /// The maximum number of agent-defined tasks.
-const OWN_MAX: usize = u16::MAX as usize - FIRST_OWN;
+const CUSTOM_MAX: usize = u16::MAX as usize - FIRST_CUSTOM;
 
 impl Ord for Task {
     /// Orders agent-defined tasks by name, because their indices depend on which CIBs this process
     /// has read before.
     fn cmp(&self, other: &Self) -> Ordering {
-        if self.is_own() && other.is_own() {
+        if self.is_custom() && other.is_custom() {
             self.name().cmp(other.name())
         } else {
             self.0.cmp(&other.0)
@@ -102,58 +102,60 @@ impl fmt::Debug for Task {
 
 impl Task {
     pub(crate) fn name(self) -> &'static str {
-        let place = usize::from(self.0);
-        if let Some(name) = NAMES.get(place) {
+        let index = usize::from(self.0);
+        if let Some(name) = NAMES.get(index) {
             return name;
         }
-        match NOTIFICATIONS.get(place - NAMES.len()) {
+        match NOTIFICATIONS.get(index - NAMES.len()) {
             Some(name) => name,
-            None => OWN_NAMES.read().unwrap_or_else(PoisonError::into_inner)[place - FIRST_OWN],
+            None => {
+                CUSTOM_NAMES.read().unwrap_or_else(PoisonError::into_inner)[index - FIRST_CUSTOM]
+            }
         }
     }
 
     /// Returns the task for an index into `NOTIFICATIONS`.
-    fn notification(place: usize) -> Self {
-        Self(u16::try_from(NAMES.len() + place).unwrap_or(NOTIFY.0))
+    fn notification(index: usize) -> Self {
+        Self(u16::try_from(NAMES.len() + index).unwrap_or(NOTIFY.0))
     }
 
     /// Returns `true` for a notification task, such as `pre_notify_start`.
     pub(crate) fn is_notification(self) -> bool {
-        (NAMES.len()..FIRST_OWN).contains(&usize::from(self.0))
+        (NAMES.len()..FIRST_CUSTOM).contains(&usize::from(self.0))
     }
 
     /// Returns `true` if the task is defined by an agent rather than built in.
-    pub(crate) fn is_own(self) -> bool {
-        usize::from(self.0) >= FIRST_OWN
+    pub(crate) fn is_custom(self) -> bool {
+        usize::from(self.0) >= FIRST_CUSTOM
     }
 }
 
 /// Returns the built-in task with the given name, as used in operation keys.
 pub(crate) fn parse(text: &str) -> Option<Task> {
-    let place = NAMES.iter().position(|name| *name == text)?;
-    u16::try_from(place).ok().map(Task).filter(|task| *task != PROBE_COMPLETE)
+    let index = NAMES.iter().position(|name| *name == text)?;
+    u16::try_from(index).ok().map(Task).filter(|task| *task != PROBE_COMPLETE)
 }
 
 /// Returns the task for an operation. An unknown name is interned as an agent-defined task if the
 /// operation is recurring.
 pub(crate) fn of_operation(name: &str, interval_ms: u64) -> Option<Task> {
-    parse(name).or_else(|| if interval_ms > 0 { own(name) } else { None })
+    parse(name).or_else(|| if interval_ms > 0 { intern_custom(name) } else { None })
 }
 
-fn own(name: &str) -> Option<Task> {
+fn intern_custom(name: &str) -> Option<Task> {
     let find = |names: &[&str]| names.iter().position(|known| *known == name);
-    let known = find(&OWN_NAMES.read().unwrap_or_else(PoisonError::into_inner));
-    let place = known.or_else(|| {
-        let mut names = OWN_NAMES.write().unwrap_or_else(PoisonError::into_inner);
+    let known = find(&CUSTOM_NAMES.read().unwrap_or_else(PoisonError::into_inner));
+    let index = known.or_else(|| {
+        let mut names = CUSTOM_NAMES.write().unwrap_or_else(PoisonError::into_inner);
         // Search again, because another thread may have added the name before the write lock was
         // acquired.
         find(&names).or_else(|| {
-            let free = names.len() < OWN_MAX;
+            let free = names.len() < CUSTOM_MAX;
             free.then(|| names.push(name.to_owned().leak()))?;
             Some(names.len() - 1)
         })
     })?;
-    u16::try_from(FIRST_OWN + place).ok().map(Task)
+    u16::try_from(FIRST_CUSTOM + index).ok().map(Task)
 }
 
 /// Returns the task that marks the completion of `task` for a clone or group, such as `running` for
@@ -279,7 +281,7 @@ mod tests {
         assert_eq!((verify.name(), backup.name()), ("verify", "backup"));
         assert_eq!(recurring("verify"), verify);
         assert!(backup < verify && MONITOR < backup);
-        assert!(verify.is_own() && !verify.is_notification());
+        assert!(verify.is_custom() && !verify.is_notification());
         assert_eq!((recurring("monitor"), of_operation("verify", 0)), (MONITOR, None));
     }
 }

@@ -12,7 +12,7 @@ use crate::state::cluster::Cluster;
 pub(crate) fn apply(unpacked: Unpacked) -> Constrained {
     let Unpacked { cluster, book, scores } = unpacked;
     let mut all = Constrained { cluster, book, scores, rules: Constraints::default() };
-    all.book.expect(all.cluster.resources.len());
+    all.book.reserve_for_resources(all.cluster.resources.len());
     crate::constraints::bundle_constraints::discovery(&mut all);
     crate::constraints::health::apply(&mut all);
     let document = Arc::clone(&all.cluster.document);

@@ -45,20 +45,20 @@ pub(crate) fn internal(all: &mut Constrained, rsc: ResourceIx) {
         of_replica(all, rsc, replica);
     }
     let Some(child) = bundle.child else { return };
-    mirror(all, rsc, child, task::START);
-    mirror(all, rsc, child, task::STOP);
+    order_with_child(all, rsc, child, task::START);
+    order_with_child(all, rsc, child, task::STOP);
     internal_constraints(all, child);
     if !all.cluster[child].promotable() {
         return;
     }
     crate::constraints::promotable_order::sequence(all, rsc);
-    mirror(all, rsc, child, task::DEMOTE);
-    mirror(all, rsc, child, task::PROMOTE);
+    order_with_child(all, rsc, child, task::DEMOTE);
+    order_with_child(all, rsc, child, task::PROMOTE);
 }
 
 /// Orders a bundle's task before the same task of its inner clone, and the bundle's completion
 /// after the clone's.
-fn mirror(all: &mut Constrained, rsc: ResourceIx, child: ResourceIx, task: Task) {
+fn order_with_child(all: &mut Constrained, rsc: ResourceIx, child: ResourceIx, task: Task) {
     let done = task::completed(task);
     all.book.order_tasks((rsc, task), (child, task), THEN_IMPLIES_FIRST_GRAPHED);
     all.book.order_tasks((child, done), (rsc, done), FIRST_IMPLIES_THEN_GRAPHED);

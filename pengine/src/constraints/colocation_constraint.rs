@@ -50,9 +50,9 @@ pub(crate) fn unpack(all: &mut Constrained, element: &Element) {
     }
     let mut last: Option<&Element> = None;
     for set in &sets {
-        within(all, set, score, &common);
+        colocate_within_set(all, set, score, &common);
         if let Some(last) = last {
-            between(all, last, set, score, &common);
+            colocate_between_sets(all, last, set, score, &common);
         }
         last = Some(set);
     }
@@ -79,8 +79,8 @@ fn add(
 ) {
     let influence = common.influence.unwrap_or(all.cluster[dependent.0].critical);
     if score == Score::MINUS_INFINITY {
-        leave_before_coming(all, dependent, primary);
-        leave_before_coming(all, primary, dependent);
+        order_anti_colocation(all, dependent, primary);
+        order_anti_colocation(all, primary, dependent);
     }
     all.rules.colocate(|index| Colocation {
         index,
@@ -97,7 +97,11 @@ fn add(
 
 /// Adds the orderings for a mandatory anti-colocation: `first` must leave its role on a node before
 /// `then` takes its role there.
-fn leave_before_coming(all: &mut Constrained, first: (ResourceIx, Role), then: (ResourceIx, Role)) {
+fn order_anti_colocation(
+    all: &mut Constrained,
+    first: (ResourceIx, Role),
+    then: (ResourceIx, Role),
+) {
     let leaving: &[Task] = match first.1 {
         Role::Promoted => &[task::DEMOTE],
         Role::Unpromoted => &[task::STOP, task::PROMOTE],
@@ -129,7 +133,7 @@ fn simple(all: &mut Constrained, element: &Element, score: Score, common: &Commo
     add(all, common, score, (dependent, roles.0), (primary, roles.1));
 }
 
-fn within(all: &mut Constrained, set: &Element, score: Score, common: &Common<'_>) {
+fn colocate_within_set(all: &mut Constrained, set: &Element, score: Score, common: &Common<'_>) {
     let score = set.get("score").map_or(score, read_score);
     if !sequential(set) || score == Score::ZERO {
         return;
@@ -155,7 +159,13 @@ fn within(all: &mut Constrained, set: &Element, score: Score, common: &Common<'_
     }
 }
 
-fn between(all: &mut Constrained, one: &Element, two: &Element, score: Score, common: &Common<'_>) {
+fn colocate_between_sets(
+    all: &mut Constrained,
+    one: &Element,
+    two: &Element,
+    score: Score,
+    common: &Common<'_>,
+) {
     let (role_1, role_2) = (role(one.get("role")), role(two.get("role")));
     // If a set is sequential, only its first member is a dependent and only its last member is a
     // primary. Otherwise all existing members are used.

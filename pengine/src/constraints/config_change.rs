@@ -12,10 +12,10 @@ use crate::basics::task;
 use crate::basics::task::Key;
 use crate::constraints::constrained::Constrained;
 use crate::read::history::active_span;
-use crate::state::action::{Book, Point, relation::*};
+use crate::state::action::{ActionBook, OrderingSide, relation::*};
 use crate::state::cluster::Cluster;
 use crate::state::digest::Comparison;
-use crate::state::host_address::{CheckAbout, DeferredCheck};
+use crate::state::host_address::{CheckKind, DeferredCheck};
 use crate::state::operation;
 
 /// Compares every history entry with the configuration.
@@ -105,7 +105,7 @@ fn check(
     if !running {
         return;
     }
-    let entries = Entry::in_order(element);
+    let entries = Entry::oldest_first(element);
     let (start, stop) = active_span(&entries);
     for (at, entry) in (0_i64..).zip(&entries) {
         if start < stop || at < start {
@@ -119,9 +119,9 @@ fn check(
         } else if entry.interval_ms > 0
             || matches!(name, task::MONITOR | task::START | task::PROMOTE | task::MIGRATE_FROM)
         {
-            if crate::state::host_address::found_at_host(cluster, rsc) {
+            if crate::state::host_address::uses_host_address(cluster, rsc) {
                 let entry = entry.clone();
-                let about = CheckAbout::Active;
+                let about = CheckKind::Active;
                 cluster.deferred_checks.push(DeferredCheck { rsc, node, entry, about });
             } else {
                 check_entry(cluster, book, rsc, node, entry);
@@ -132,7 +132,7 @@ fn check(
 
 fn cancel(
     cluster: &mut Cluster,
-    book: &mut Book,
+    book: &mut ActionBook,
     rsc: ResourceIx,
     key: Key,
     node: NodeIx,
@@ -141,14 +141,14 @@ fn cancel(
     let cancel = cancel_recurring(cluster, book, rsc, key, Some(node));
     // If an operation has several history entries, the first one provides the call id.
     book[cancel].meta.insert_missing("call-id", entry.call_id.to_string());
-    book.order(Point::of(rsc, task::STOP), Point::Action(cancel), ORDERED);
+    book.order(OrderingSide::of(rsc, task::STOP), OrderingSide::Action(cancel), ORDERED);
 }
 
 /// Schedules the actions that are needed if a history entry's operation has been reconfigured. Also
 /// clears the fail count in that case.
 pub(crate) fn check_entry(
     cluster: &mut Cluster,
-    book: &mut Book,
+    book: &mut ActionBook,
     rsc: ResourceIx,
     node: NodeIx,
     entry: &Entry,
@@ -165,7 +165,7 @@ pub(crate) fn check_entry(
 /// cancellation. Returns `true` if the operation has changed.
 fn entry_changed(
     cluster: &mut Cluster,
-    book: &mut Book,
+    book: &mut ActionBook,
     rsc: ResourceIx,
     node: NodeIx,
     key: Key,
@@ -184,7 +184,7 @@ fn entry_changed(
     let forgiven = |(one, at, id): &(ResourceIx, NodeIx, String)| {
         *one == rsc && *at == node && *id == entry.id()
     };
-    if entry.xml.get("op-digest").is_some() && cluster.forgiven.iter().any(forgiven) {
+    if entry.xml.get("op-digest").is_some() && cluster.expired_monitors.iter().any(forgiven) {
         force_restart(cluster, book, rsc, node, key);
         return true;
     }
@@ -213,7 +213,13 @@ fn entry_changed(
     }
 }
 
-fn force_restart(cluster: &mut Cluster, book: &mut Book, rsc: ResourceIx, node: NodeIx, key: Key) {
+fn force_restart(
+    cluster: &mut Cluster,
+    book: &mut ActionBook,
+    rsc: ResourceIx,
+    node: NodeIx,
+    key: Key,
+) {
     let key = match key {
         // For a probe, migration or promotion, force a start, because they use the same parameters
         // as a start.
@@ -233,7 +239,7 @@ fn force_restart(cluster: &mut Cluster, book: &mut Book, rsc: ResourceIx, node: 
     );
 }
 
-fn reload(cluster: &mut Cluster, book: &mut Book, rsc: ResourceIx, node: NodeIx) {
+fn reload(cluster: &mut Cluster, book: &mut ActionBook, rsc: ResourceIx, node: NodeIx) {
     if !cluster[rsc].managed || cluster[rsc].failed {
         return;
     }
@@ -245,14 +251,18 @@ fn reload(cluster: &mut Cluster, book: &mut Book, rsc: ResourceIx, node: NodeIx)
     let reload = book.simple(cluster, rsc, task::RELOAD, Some(node), false);
     book.set_reason(reload, "resource definition change", false);
     for what in [task::STOP, task::DEMOTE] {
-        book.order(Point::Action(reload), Point::of(rsc, what), ORDERED | THEN_CANCELS_FIRST);
+        book.order(
+            OrderingSide::Action(reload),
+            OrderingSide::of(rsc, what),
+            ORDERED | THEN_CANCELS_FIRST,
+        );
     }
 }
 
 /// Schedules the deletion of a resource's history on a node.
 pub(crate) fn schedule_delete(
     cluster: &mut Cluster,
-    book: &mut Book,
+    book: &mut ActionBook,
     rsc: ResourceIx,
     node: NodeIx,
     optional: bool,
@@ -276,7 +286,7 @@ pub(crate) fn schedule_delete(
 /// Creates the action that cancels a recurring operation.
 pub(crate) fn cancel_recurring(
     cluster: &mut Cluster,
-    book: &mut Book,
+    book: &mut ActionBook,
     rsc: ResourceIx,
     key: Key,
     node: Option<NodeIx>,

@@ -6,7 +6,7 @@ use model::Score;
 
 use crate::basics::index::{ColocationIx, LocationIx, NodeIx, ResourceIx};
 use crate::basics::role::Role;
-use crate::state::action::Book;
+use crate::state::action::ActionBook;
 use crate::state::cluster::Cluster;
 use crate::state::ledger::Scores;
 
@@ -172,7 +172,7 @@ impl Constraints {
 #[derive(Debug)]
 pub(crate) struct Constrained {
     pub(crate) cluster: Cluster,
-    pub(crate) book: Book,
+    pub(crate) book: ActionBook,
     pub(crate) scores: Scores,
     pub(crate) rules: Constraints,
 }

@@ -30,7 +30,7 @@ impl Health {
 ///
 /// Returns green if no health strategy is configured. A numeric value counts as red if it is
 /// `-INFINITY`, and as green otherwise.
-pub(crate) fn shown(cluster: &Cluster, node: NodeIx) -> Health {
+pub(crate) fn display_health(cluster: &Cluster, node: NodeIx) -> Health {
     if cluster.properties.health == HealthStrategy::None {
         return Health::Green;
     }
@@ -62,7 +62,7 @@ fn scores(cluster: &Cluster) -> [Score; 3] {
 }
 
 /// Returns a node's total health score.
-fn of_node(cluster: &Cluster, node: NodeIx) -> Score {
+fn node_score(cluster: &Cluster, node: NodeIx) -> Score {
     let properties = &cluster.properties;
     if properties.health == HealthStrategy::None {
         return Score::ZERO;
@@ -93,7 +93,7 @@ pub(crate) fn apply(all: &mut Constrained) {
         return;
     }
     for &node in &cluster.node_order {
-        let health = of_node(cluster, node);
+        let health = node_score(cluster, node);
         if health == Score::ZERO {
             continue;
         }

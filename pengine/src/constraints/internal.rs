@@ -13,11 +13,11 @@ use crate::state::ledger::Cause;
 /// Adds the internal constraints of all resources.
 pub(crate) fn all(all: &mut Constrained) {
     for rsc in all.cluster.top.clone() {
-        of(all, rsc);
+        add_for_resource(all, rsc);
     }
 }
 
-fn of(all: &mut Constrained, rsc: ResourceIx) {
+fn add_for_resource(all: &mut Constrained, rsc: ResourceIx) {
     match &all.cluster[rsc].variant {
         Variant::Primitive => primitive(all, rsc),
         Variant::Group { ordered, colocated } => group(all, rsc, *ordered, *colocated),
@@ -28,7 +28,7 @@ fn of(all: &mut Constrained, rsc: ResourceIx) {
 
 /// Adds the internal constraints of a resource and its descendants.
 pub(crate) fn internal_constraints(all: &mut Constrained, rsc: ResourceIx) {
-    of(all, rsc);
+    add_for_resource(all, rsc);
 }
 
 fn primitive(all: &mut Constrained, rsc: ResourceIx) {
@@ -69,14 +69,14 @@ fn primitive(all: &mut Constrained, rsc: ResourceIx) {
         crate::constraints::load_order::order_load(all, rsc);
     }
     if all.cluster[rsc].container.is_some() {
-        contained(all, rsc);
+        add_container_constraints(all, rsc);
     }
     if all.cluster[rsc].is_remote || all.cluster[rsc].fence_device {
         avoid_remote_nodes(all, rsc);
     }
 }
 
-fn contained(all: &mut Constrained, rsc: ResourceIx) {
+fn add_container_constraints(all: &mut Constrained, rsc: ResourceIx) {
     let Some(container) = all.cluster[rsc].container else { return };
     let bundled = all.cluster.bundle_of(rsc).is_some();
     let mut forced = None;
@@ -146,7 +146,7 @@ fn group(all: &mut Constrained, rsc: ResourceIx, ordered: bool, colocated: bool)
     let mut previous: Option<ResourceIx> = None;
     let mut last_active: Option<ResourceIx> = None;
     for member in all.cluster[rsc].children.clone() {
-        of(all, member);
+        add_for_resource(all, member);
         let mut down = THEN_IMPLIES_FIRST_GRAPHED;
         let mut post_down = FIRST_IMPLIES_THEN_GRAPHED;
         match previous {
@@ -239,7 +239,7 @@ fn clone(all: &mut Constrained, rsc: ResourceIx) {
     let ordered = all.cluster[rsc].clone_info().is_some_and(|info| info.ordered);
     let instances = all.cluster[rsc].children.clone();
     for (at, &instance) in instances.iter().enumerate() {
-        of(all, instance);
+        add_for_resource(all, instance);
         let book = &mut all.book;
         book.order_tasks(
             (rsc, task::START),

@@ -3,20 +3,24 @@
 use crate::basics::index::{ActionIx, NodeIx, ResourceIx};
 use crate::basics::task;
 use crate::constraints::constrained::Constrained;
-use crate::state::action::{Point, relation::*};
+use crate::state::action::{OrderingSide, relation::*};
 
 /// Orders a resource's stop before a node's `load_stopped` pseudo-action, and its start after that
 /// action.
 pub(crate) fn order_load(all: &mut Constrained, rsc: ResourceIx) {
     for node in all.cluster[rsc].running_on.clone() {
         let point = load_stopped(all, node);
-        all.book.order(Point::of(rsc, task::STOP), Point::Action(point), IF_ON_SAME_NODE_OR_TARGET);
+        all.book.order(
+            OrderingSide::of(rsc, task::STOP),
+            OrderingSide::Action(point),
+            IF_ON_SAME_NODE_OR_TARGET,
+        );
     }
     for node in sorted_candidates(all, rsc) {
         let point = load_stopped(all, node);
-        let here = Point::Action(point);
-        all.book.order(here, Point::of(rsc, task::START), IF_ON_SAME_NODE_OR_TARGET);
-        all.book.order(here, Point::of(rsc, task::MIGRATE_TO), IF_ON_SAME_NODE_OR_TARGET);
+        let here = OrderingSide::Action(point);
+        all.book.order(here, OrderingSide::of(rsc, task::START), IF_ON_SAME_NODE_OR_TARGET);
+        all.book.order(here, OrderingSide::of(rsc, task::MIGRATE_TO), IF_ON_SAME_NODE_OR_TARGET);
     }
 }
 

@@ -8,7 +8,9 @@ use crate::basics::role::Role;
 use crate::basics::rules::{self, Context};
 use crate::basics::values;
 use crate::constraints::constrained::{Constrained, Discovery, Location};
-use crate::constraints::resource_sets::{as_sets, find_resource, is_whole, set_members, sets};
+use crate::constraints::resource_sets::{
+    all_members_exist, as_sets, find_resource, set_members, sets,
+};
 use crate::read::unpacked::{add_own_score, add_score};
 use crate::state::cluster::Variant;
 use crate::state::ledger::{Cause, Cell};
@@ -29,7 +31,7 @@ pub(crate) fn unpack(all: &mut Constrained, element: &Element) {
                 one(all, element, resource, role, score, &Matches::new());
             }
             // A reference to a missing resource ends the constraint, so later sets are ignored.
-            if !is_whole(&all.cluster, set) {
+            if !all_members_exist(&all.cluster, set) {
                 return;
             }
         }
@@ -89,13 +91,13 @@ fn one(
     let rules: Vec<Element> =
         element.children_named("rule").filter_map(|rule| context.resolve(rule)).cloned().collect();
     for rule in rules {
-        by_rule(all, element, &rule, resource, matches);
+        unpack_rule(all, element, &rule, resource, matches);
     }
 }
 
 /// Unpacks one rule of a location constraint. The rule's role is used and the constraint's role is
 /// ignored.
-fn by_rule(
+fn unpack_rule(
     all: &mut Constrained,
     element: &Element,
     rule: &Element,
@@ -252,7 +254,7 @@ fn shutdown_lock(all: &mut Constrained, rsc: ResourceIx) {
     if let Some(lock) = one.lock_node {
         // The resource is active despite the lock, so drop the lock to avoid disturbing it.
         if !one.running_on.is_empty() {
-            crate::read::history::forget_lock(&mut all.cluster, &mut all.book, rsc, lock);
+            crate::read::history::schedule_lock_removal(&mut all.cluster, &mut all.book, rsc, lock);
             all.cluster[rsc].lock_node = None;
             all.cluster[rsc].lock_time = 0;
         }
@@ -287,7 +289,7 @@ pub(crate) fn apply_location(
     location: &Location,
     scores_given: bool,
 ) {
-    own_location(all, rsc, location, scores_given);
+    apply_own_location(all, rsc, location, scores_given);
     let colocated = match all.cluster[rsc].variant {
         Variant::Group { colocated, .. } => colocated,
         Variant::Primitive | Variant::Clone(_) | Variant::Bundle(_) => false,
@@ -320,7 +322,7 @@ fn bundle_parts(all: &Constrained, rsc: ResourceIx, location: &Location) -> Vec<
     parts
 }
 
-fn own_location(all: &mut Constrained, rsc: ResourceIx, location: &Location, zero: bool) {
+fn apply_own_location(all: &mut Constrained, rsc: ResourceIx, location: &Location, zero: bool) {
     let any = matches!(location.role, Role::Unknown | Role::Started);
     if !any && location.role != all.cluster[rsc].next_role {
         return;
@@ -356,7 +358,7 @@ fn stickiness(all: &mut Constrained, rsc: ResourceIx) {
 
 /// Returns `true` if exclusive discovery is enabled for a resource on a node. On a bundle node this
 /// is the default mode, so only an explicit constraint counts.
-fn asked_for(all: &Constrained, rsc: ResourceIx, node: NodeIx) -> bool {
+fn has_exclusive_discovery(all: &Constrained, rsc: ResourceIx, node: NodeIx) -> bool {
     if !all.cluster.is_bundle_node(node) {
         return all.rules.discovery(rsc, node) == Discovery::Exclusive;
     }
@@ -375,7 +377,7 @@ fn exclusive(all: &mut Constrained, rsc: ResourceIx, node: NodeIx) {
     for child in all.cluster[rsc].children.clone() {
         exclusive(all, child, node);
     }
-    if all.scores.allowed(rsc, node) && !asked_for(all, rsc, node) {
+    if all.scores.allowed(rsc, node) && !has_exclusive_discovery(all, rsc, node) {
         let cause = Cause::BuiltIn("exclusive discovery elsewhere");
         add_own_score(&all.cluster, &mut all.scores, rsc, node, Score::MINUS_INFINITY, cause);
     }

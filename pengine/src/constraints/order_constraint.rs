@@ -6,8 +6,10 @@ use crate::basics::index::ResourceIx;
 use crate::basics::task::{self, Task};
 use crate::basics::values;
 use crate::constraints::constrained::Constrained;
-use crate::constraints::resource_sets::{as_sets, is_whole, sequential, set_members, sets};
-use crate::state::action::{Point, relation};
+use crate::constraints::resource_sets::{
+    all_members_exist, as_sets, sequential, set_members, sets,
+};
+use crate::state::action::{OrderingSide, relation};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Kind {
@@ -83,15 +85,15 @@ pub(crate) fn unpack(all: &mut Constrained, element: &Element) {
     let mut last: Option<&Element> = None;
     for set in &sets {
         // If a set refers to a missing resource, ignore it and all later sets.
-        if !is_whole(&all.cluster, set) {
+        if !all_members_exist(&all.cluster, set) {
             return;
         }
-        within(all, set, kind, symmetric);
+        order_within_set(all, set, kind, symmetric);
         if let Some(last) = last {
             let forward = if symmetric { Symmetry::Symmetric } else { Symmetry::Asymmetric };
-            between(all, last, set, kind, forward);
+            order_between_sets(all, last, set, kind, forward);
             if symmetric {
-                between(all, set, last, kind, Symmetry::Inverse);
+                order_between_sets(all, set, last, kind, Symmetry::Inverse);
             }
         }
         last = Some(set);
@@ -153,24 +155,28 @@ fn after_minimum(
     needed: usize,
 ) {
     let name = format!("{}:{}", task::CLONE_ONE_OR_MORE, element.id().unwrap_or_default());
-    let point = gate(all, &name, task::CLONE_ONE_OR_MORE);
+    let point = min_runnable_action(all, &name, task::CLONE_ONE_OR_MORE);
     all.book[point].required_before = u32::try_from(needed).unwrap_or(u32::MAX);
     for child in all.cluster[first.0].children.clone() {
         all.book.order(
-            Point::of(child, first.1),
-            Point::Action(point),
+            OrderingSide::of(child, first.1),
+            OrderingSide::Action(point),
             relation::MIN_RUNNABLE | relation::FIRST_IMPLIES_THEN_GRAPHED,
         );
     }
     all.book.order(
-        Point::Action(point),
-        Point::of(then.0, then.1),
+        OrderingSide::Action(point),
+        OrderingSide::of(then.0, then.1),
         relation | relation::UNRUNNABLE_FIRST_BLOCKS,
     );
 }
 
 /// Creates a pseudo-action that is runnable once a minimum number of its predecessors are runnable.
-fn gate(all: &mut Constrained, name: &str, task: Task) -> crate::basics::index::ActionIx {
+fn min_runnable_action(
+    all: &mut Constrained,
+    name: &str,
+    task: Task,
+) -> crate::basics::index::ActionIx {
     let point = all.book.named(&mut all.cluster, name, task, None, true);
     let action = &mut all.book[point];
     action.pseudo = true;
@@ -179,7 +185,7 @@ fn gate(all: &mut Constrained, name: &str, task: Task) -> crate::basics::index::
     point
 }
 
-fn within(all: &mut Constrained, set: &Element, kind: Kind, symmetric: bool) {
+fn order_within_set(all: &mut Constrained, set: &Element, kind: Kind, symmetric: bool) {
     let kind = kind_of(set, Some(kind));
     let task = task_of(set, "action").unwrap_or(task::START);
     let symmetric = symmetry_of(set, kind, Some(symmetric));
@@ -211,7 +217,13 @@ fn within(all: &mut Constrained, set: &Element, kind: Kind, symmetric: bool) {
     }
 }
 
-fn between(all: &mut Constrained, one: &Element, two: &Element, kind: Kind, symmetry: Symmetry) {
+fn order_between_sets(
+    all: &mut Constrained,
+    one: &Element,
+    two: &Element,
+    kind: Kind,
+    symmetry: Symmetry,
+) {
     let (first, second) = (set_members(&all.cluster, one), set_members(&all.cluster, two));
     let require_all =
         one.get("require-all").is_none_or(|text| values::boolean(text).unwrap_or(true));
@@ -231,11 +243,11 @@ fn between(all: &mut Constrained, one: &Element, two: &Element, kind: Kind, symm
     let require_all = require_all || matches!(task_1, task::STOP | task::DEMOTE);
     if !require_all {
         let name = format!("{}:{}", task::ONE_OR_MORE, one.id().unwrap_or_default());
-        let point = gate(all, &name, task::ONE_OR_MORE);
-        let here = Point::Action(point);
+        let point = min_runnable_action(all, &name, task::ONE_OR_MORE);
+        let here = OrderingSide::Action(point);
         for member in first {
             all.book.order(
-                Point::of(member, task_1),
+                OrderingSide::of(member, task_1),
                 here,
                 relation::MIN_RUNNABLE | relation::FIRST_IMPLIES_THEN_GRAPHED,
             );
@@ -243,7 +255,7 @@ fn between(all: &mut Constrained, one: &Element, two: &Element, kind: Kind, symm
         for member in second {
             all.book.order(
                 here,
-                Point::of(member, task_2),
+                OrderingSide::of(member, task_2),
                 relation | relation::UNRUNNABLE_FIRST_BLOCKS,
             );
         }
@@ -256,9 +268,10 @@ fn between(all: &mut Constrained, one: &Element, two: &Element, kind: Kind, symm
     };
     // If a set has an explicit `sequential="true"`, only its first or last member is ordered.
     // Otherwise every member is ordered, even though sets are sequential by default.
-    let said = |set: &Element| set.get("sequential").and_then(values::boolean) == Some(true);
-    let firsts = if said(one) { end(&first, !inverse) } else { first };
-    let thens = if said(two) { end(&second, inverse) } else { second };
+    let is_explicitly_sequential =
+        |set: &Element| set.get("sequential").and_then(values::boolean) == Some(true);
+    let firsts = if is_explicitly_sequential(one) { end(&first, !inverse) } else { first };
+    let thens = if is_explicitly_sequential(two) { end(&second, inverse) } else { second };
     for first in &firsts {
         for then in &thens {
             all.book.order_tasks((*first, task_1), (*then, task_2), relation);

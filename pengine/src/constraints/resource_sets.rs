@@ -109,7 +109,7 @@ pub(crate) fn existing_members(cluster: &Cluster, set: &Element) -> Vec<Resource
 }
 
 /// Returns `true` if all members of a set exist.
-pub(crate) fn is_whole(cluster: &Cluster, set: &Element) -> bool {
+pub(crate) fn all_members_exist(cluster: &Cluster, set: &Element) -> bool {
     references(cluster, set).all(|member| member.is_some())
 }
 

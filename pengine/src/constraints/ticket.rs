@@ -6,7 +6,9 @@ use model::Score;
 use crate::basics::index::{NodeIx, ResourceIx};
 use crate::basics::role::Role;
 use crate::constraints::constrained::{Constrained, LossPolicy, TicketConstraint};
-use crate::constraints::resource_sets::{as_sets, find_resource, is_whole, set_members, sets};
+use crate::constraints::resource_sets::{
+    all_members_exist, as_sets, find_resource, set_members, sets,
+};
 use crate::state::ledger::Cause;
 
 /// Unpacks an `rsc_ticket` constraint.
@@ -33,7 +35,7 @@ pub(crate) fn unpack(all: &mut Constrained, element: &Element) {
             add(all, &ticket, resource, role(set.get("role")), policy);
         }
         // A reference to a missing resource ends the constraint, so later sets are ignored.
-        if !is_whole(&all.cluster, set) {
+        if !all_members_exist(&all.cluster, set) {
             return;
         }
     }

@@ -4,7 +4,7 @@
 use crate::basics::index::{ActionIx, NodeIx, ResourceIx};
 use crate::basics::task;
 use crate::constraints::constrained::Constrained;
-use crate::state::action::{Book, Point, relation::*};
+use crate::state::action::{ActionBook, OrderingSide, relation::*};
 use crate::state::cluster::{Cluster, Requires};
 use crate::state::digest;
 
@@ -12,11 +12,11 @@ use crate::state::digest;
 /// the node again restarts the resource.
 pub(crate) fn order(all: &mut Constrained, rsc: ResourceIx, node: NodeIx) {
     let unfence = all.book.fencing(&mut all.cluster, node, Some("on"), true, None, false);
-    let here = Point::Action(unfence);
-    all.book.order(Point::of(rsc, task::STOP), here, ORDERED | IF_ON_SAME_NODE);
+    let here = OrderingSide::Action(unfence);
+    all.book.order(OrderingSide::of(rsc, task::STOP), here, ORDERED | IF_ON_SAME_NODE);
     all.book.order(
         here,
-        Point::of(rsc, task::START),
+        OrderingSide::of(rsc, task::START),
         FIRST_IMPLIES_SAME_NODE_THEN | IF_ON_SAME_NODE,
     );
 }
@@ -29,7 +29,7 @@ pub(crate) fn order(all: &mut Constrained, rsc: ResourceIx, node: NodeIx) {
 /// all other resources.
 pub(crate) fn order_after(
     cluster: &mut Cluster,
-    book: &mut Book,
+    book: &mut ActionBook,
     rsc: ResourceIx,
     node: Option<NodeIx>,
     action: ActionIx,
@@ -55,7 +55,7 @@ pub(crate) fn order_after(
 /// as after `pcs stonith update-scsi-devices`.
 pub(crate) fn device_changed(
     cluster: &mut Cluster,
-    book: &mut Book,
+    book: &mut ActionBook,
     rsc: ResourceIx,
     node: NodeIx,
     reason: &str,
@@ -68,7 +68,7 @@ pub(crate) fn device_changed(
     }
 }
 
-fn require(cluster: &mut Cluster, book: &mut Book, node: NodeIx, reason: &str) {
+fn require(cluster: &mut Cluster, book: &mut ActionBook, node: NodeIx, reason: &str) {
     let host = &cluster[node];
     if cluster.has_unfencing && host.online && !host.unclean && !host.shutdown {
         book.fencing(cluster, node, Some("on"), false, Some(reason), false);

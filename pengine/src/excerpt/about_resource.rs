@@ -6,8 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use cib::{Element, resources};
 
 use super::histories::Histories;
-use super::quiet_history::{Tells, states};
-use super::{Memory, refers};
+use super::quiet_history::{HistoryKind, states};
+use super::{ExcerptCache, has_id_ref};
 use crate::basics::entry::base_name;
 use crate::read::configuration::unfencing_provided;
 use crate::report::explain::Explained;
@@ -22,9 +22,9 @@ struct Links<'a> {
     /// The member ids of each template and tag.
     collections: BTreeMap<&'a str, Vec<&'a str>>,
     /// For each constraint that names exactly one resource, the position of that resource.
-    alone: Vec<Option<usize>>,
+    sole_resource: Vec<Option<usize>>,
     /// For each constraint that connects several top-level resources, their positions.
-    together: Vec<BTreeSet<usize>>,
+    linked_sets: Vec<BTreeSet<usize>>,
     /// For each resource position, the indices of the `linked_sets` that contain it.
     of: BTreeMap<usize, Vec<usize>>,
 }
@@ -34,16 +34,16 @@ struct Links<'a> {
 /// Returns `None` if the resource is not configured or may depend on all other resources. The
 /// excerpt explains the resource in the same way as the full CIB, provided that [`is_enough`]
 /// returns `true`.
-pub fn about_resource(document: &Element, id: &str, memory: &mut Memory) -> Option<Element> {
-    if !memory.read(document) || counts_capacity(document) || unfencing_provided(document) {
+pub fn about_resource(document: &Element, id: &str, memory: &mut ExcerptCache) -> Option<Element> {
+    if !memory.read(document) || has_placement_strategy(document) || unfencing_provided(document) {
         return None;
     }
     let histories = &memory.histories;
     let links = Links::of(document)?;
     let related = links.related(id)?;
     let mut kept = related;
-    kept.extend(disturbed(document, &links, histories));
-    let kept = links.whole(kept);
+    kept.extend(node_affecting_resources(document, &links, histories));
+    let kept = links.with_linked(kept);
     let is_kept = |id: &str| links.are_in(id, &kept);
     let mut excerpt = document.clone();
     let configuration = excerpt.child_mut("configuration")?;
@@ -53,22 +53,22 @@ pub fn about_resource(document: &Element, id: &str, memory: &mut Memory) -> Opti
         is_kept || !resources::is_resource(one)
     });
     if let Some(constraints) = configuration.child_mut("constraints") {
-        let mut alone = links.alone.iter();
-        constraints.retain_children(|constraint| match alone.next().copied().flatten() {
+        let mut sole_resource = links.sole_resource.iter();
+        constraints.retain_children(|constraint| match sole_resource.next().copied().flatten() {
             Some(place) => kept.contains(&place),
-            None => named(constraint).all(is_kept),
+            None => referenced_ids(constraint).all(is_kept),
         });
     }
-    if refers(configuration) {
+    if has_id_ref(configuration) {
         return None;
     }
     let ids = links.place.iter().filter(|(_, place)| kept.contains(place));
     let ids: BTreeSet<&str> = ids.map(|(id, _)| *id).collect();
-    histories.put_into(&mut excerpt, |_, history| {
+    histories.replace_in(&mut excerpt, |_, history| {
         // An idle history matters only if its resource is kept.
-        let matters = |id: &str| match history.tells {
-            Tells::Idle => ids.contains(id),
-            Tells::Runs(_) | Tells::More => is_kept(id),
+        let matters = |id: &str| match history.kind {
+            HistoryKind::Idle => ids.contains(id),
+            HistoryKind::Running(_) | HistoryKind::Other => is_kept(id),
         };
         history.id().is_none_or(|id| matters(base_name(id))).then(|| history.whole())
     });
@@ -84,12 +84,12 @@ pub fn is_enough<Graph>(excerpt: &Element, id: &str, explained: &Explained<Graph
     let Some(related) = links.related(id) else { return false };
     let is_close =
         |close: &String| links.places(base_name(close)).iter().any(|at| related.contains(at));
-    !explained.close.iter().any(is_close)
+    !explained.tied.iter().any(is_close)
 }
 
 /// Returns `true` if `placement-strategy` is set, in which case any resource's utilization can
 /// affect any other resource.
-fn counts_capacity(document: &Element) -> bool {
+fn has_placement_strategy(document: &Element) -> bool {
     let options = document.at(&["configuration", "crm_config"]);
     let mut options = options.into_iter().flat_map(Element::descendants);
     options.any(|option| option.get("name") == Some("placement-strategy"))
@@ -98,7 +98,11 @@ fn counts_capacity(document: &Element) -> bool {
 /// Returns the positions of resources that can affect whole nodes: fence devices, and resources
 /// that have a ticket constraint, have failed, have pending operations, or run on a node that is
 /// not a full member.
-fn disturbed(document: &Element, links: &Links<'_>, histories: &Histories) -> BTreeSet<usize> {
+fn node_affecting_resources(
+    document: &Element,
+    links: &Links<'_>,
+    histories: &Histories,
+) -> BTreeSet<usize> {
     let any_device = links.outermost.iter().any(|one| one.name() == "template" && is_device(one));
     let may_be_device =
         |one: &Element| is_device(one) || (any_device && one.get("template").is_some());
@@ -106,13 +110,13 @@ fn disturbed(document: &Element, links: &Links<'_>, histories: &Histories) -> BT
     let mut found: BTreeSet<usize> = devices.map(|(at, _)| at).collect();
     let constraints = document.at(&["configuration", "constraints"]).into_iter();
     let tickets = constraints.flat_map(|all| all.children_named("rsc_ticket"));
-    found.extend(tickets.flat_map(named).flat_map(|id| links.places(id)));
+    found.extend(tickets.flat_map(referenced_ids).flat_map(|id| links.places(id)));
     for ((_, is_here), histories) in states(document).zip(histories.of_states()) {
         for history in histories {
-            let is_quiet = match history.tells {
-                Tells::Idle => true,
-                Tells::Runs(_) => is_here,
-                Tells::More => false,
+            let is_quiet = match history.kind {
+                HistoryKind::Idle => true,
+                HistoryKind::Running(_) => is_here,
+                HistoryKind::Other => false,
             };
             if let (false, Some(id)) = (is_quiet, history.id()) {
                 found.extend(links.places(base_name(id)));
@@ -128,7 +132,7 @@ fn is_device(resource: &Element) -> bool {
 }
 
 /// Returns the ids of all resources, templates and tags that a constraint refers to.
-fn named(constraint: &Element) -> impl Iterator<Item = &str> {
+fn referenced_ids(constraint: &Element) -> impl Iterator<Item = &str> {
     // There may be thousands of constraints, so scan the attributes only once.
     let is_side = |name: &str| matches!(name, "rsc" | "with-rsc" | "first" | "then");
     let sides = constraint.attributes().filter(move |(name, _)| is_side(name)).map(|(_, id)| id);
@@ -156,8 +160,8 @@ impl<'a> Links<'a> {
             let members = collections.entry(tag.id().unwrap_or_default()).or_default();
             members.extend(tag.children().filter_map(Element::id));
         }
-        let (alone, together, of) = (Vec::new(), Vec::new(), BTreeMap::new());
-        let mut links = Self { outermost, place, collections, alone, together, of };
+        let (sole_resource, linked_sets, of) = (Vec::new(), Vec::new(), BTreeMap::new());
+        let mut links = Self { outermost, place, collections, sole_resource, linked_sets, of };
         for constraint in configuration.child("constraints").into_iter().flat_map(Element::children)
         {
             links.add(constraint);
@@ -166,20 +170,22 @@ impl<'a> Links<'a> {
     }
 
     fn add(&mut self, constraint: &Element) {
-        let mut names = named(constraint);
+        let mut names = referenced_ids(constraint);
         let (first, second) = (names.next(), names.next());
-        let alone = first.filter(|_| second.is_none()).and_then(|id| self.place.get(id).copied());
-        self.alone.push(alone);
-        if alone.is_some() {
+        let sole_resource =
+            first.filter(|_| second.is_none()).and_then(|id| self.place.get(id).copied());
+        self.sole_resource.push(sole_resource);
+        if sole_resource.is_some() {
             // Most constraints are locations of a single resource and connect nothing.
             return;
         }
-        let places: BTreeSet<usize> = named(constraint).flat_map(|id| self.places(id)).collect();
+        let places: BTreeSet<usize> =
+            referenced_ids(constraint).flat_map(|id| self.places(id)).collect();
         if places.len() > 1 {
             for place in &places {
-                self.of.entry(*place).or_default().push(self.together.len());
+                self.of.entry(*place).or_default().push(self.linked_sets.len());
             }
-            self.together.push(places);
+            self.linked_sets.push(places);
         }
     }
 
@@ -212,7 +218,7 @@ impl<'a> Links<'a> {
     /// Returns the positions of a resource and of all resources that it may depend on. Returns
     /// `None` if these include a clone or bundle, whose placement depends on all resources.
     fn related(&self, id: &str) -> Option<BTreeSet<usize>> {
-        let related = self.whole(BTreeSet::from([*self.place.get(id)?]));
+        let related = self.with_linked(BTreeSet::from([*self.place.get(id)?]));
         let is_simple = |at: &usize| {
             let one = self.outermost.get(*at).map_or("", |one| one.name());
             matches!(one, "primitive" | "group")
@@ -222,12 +228,12 @@ impl<'a> Links<'a> {
 
     /// Extends a set of positions with all resources that are transitively connected to it by
     /// constraints.
-    fn whole(&self, some: BTreeSet<usize>) -> BTreeSet<usize> {
+    fn with_linked(&self, some: BTreeSet<usize>) -> BTreeSet<usize> {
         let mut open: Vec<usize> = some.iter().copied().collect();
         let mut found = some;
         while let Some(one) = open.pop() {
-            let together = self.of.get(&one).into_iter().flatten();
-            for other in together.filter_map(|at| self.together.get(*at)).flatten() {
+            let linked_sets = self.of.get(&one).into_iter().flatten();
+            for other in linked_sets.filter_map(|at| self.linked_sets.get(*at)).flatten() {
                 if found.insert(*other) {
                     open.push(*other);
                 }

@@ -7,7 +7,7 @@ use std::vec;
 
 use cib::Element;
 
-use super::quiet_history::{Tells, read};
+use super::quiet_history::{HistoryKind, read};
 use super::replace_child;
 
 /// A cache of the classified operation histories of a CIB.
@@ -27,19 +27,19 @@ pub(super) struct History {
     whole: Arc<Element>,
     /// The resource id, cached because looking it up in thousands of elements takes milliseconds.
     id: Option<Box<str>>,
-    pub(super) tells: Tells,
+    pub(super) kind: HistoryKind,
     /// `true` if the resource is a remote node connection.
-    pub(super) is_of_remote: bool,
+    pub(super) is_remote_connection: bool,
 }
 
 impl History {
     fn read(whole: &Arc<Element>) -> Self {
-        let is_of_remote = whole.get("type") == Some("remote");
+        let is_remote_connection = whole.get("type") == Some("remote");
         Self {
             whole: Arc::clone(whole),
             id: whole.id().map(Into::into),
-            tells: read(whole),
-            is_of_remote,
+            kind: read(whole),
+            is_remote_connection,
         }
     }
 
@@ -55,9 +55,9 @@ impl History {
     /// Returns a minimal history that records only that the resource is running, or `None` if it is
     /// not running normally.
     pub(super) fn brief(&self) -> Option<Arc<Element>> {
-        match &self.tells {
-            Tells::Runs(brief) => Some(Arc::clone(brief)),
-            Tells::Idle | Tells::More => None,
+        match &self.kind {
+            HistoryKind::Running(brief) => Some(Arc::clone(brief)),
+            HistoryKind::Idle | HistoryKind::Other => None,
         }
     }
 }
@@ -65,7 +65,7 @@ impl History {
 impl Histories {
     /// Updates the cache from a CIB, classifying new histories and dropping those that are gone.
     pub(super) fn read(&mut self, document: &Element) {
-        let mut before = Before::new(std::mem::take(&mut self.of_states));
+        let mut before = PreviousHistories::new(std::mem::take(&mut self.of_states));
         let states = document.child("status").into_iter().flat_map(Element::children);
         self.of_states = states
             .map(|state| {
@@ -84,7 +84,7 @@ impl Histories {
 
     /// Replaces each history in `copy` with the result of `other`, or removes it if that is `None`.
     /// `other` receives the position of the enclosing node state and the history.
-    pub(super) fn put_into(
+    pub(super) fn replace_in(
         &self,
         copy: &mut Element,
         other: impl Fn(usize, &History) -> Option<Arc<Element>>,
@@ -103,25 +103,25 @@ impl Histories {
 }
 
 /// The cached histories of the previous CIB.
-struct Before {
+struct PreviousHistories {
     /// The remaining histories in document order, which rarely changes between CIBs.
     next: Flatten<vec::IntoIter<Vec<History>>>,
     /// The skipped histories, by address. An address cannot be reused while its history is held
     /// here.
-    passed: BTreeMap<usize, History>,
+    skipped: BTreeMap<usize, History>,
 }
 
-impl Before {
+impl PreviousHistories {
     fn new(of_states: Vec<Vec<History>>) -> Self {
-        Self { next: of_states.into_iter().flatten(), passed: BTreeMap::new() }
+        Self { next: of_states.into_iter().flatten(), skipped: BTreeMap::new() }
     }
 
     /// Removes and returns the cached entry for `history`, if the previous CIB had the same
     /// allocation.
     fn take(&mut self, history: &Arc<Element>) -> Option<History> {
         let address = |history: &Arc<Element>| Arc::as_ptr(history).addr();
-        if let Some(passed) = self.passed.remove(&address(history)) {
-            return Some(passed);
+        if let Some(skipped) = self.skipped.remove(&address(history)) {
+            return Some(skipped);
         }
         loop {
             let next = self.next.next()?;
@@ -129,7 +129,7 @@ impl Before {
                 return Some(next);
             }
             let is_changed = next.id() == history.id();
-            self.passed.insert(address(&next.whole), next);
+            self.skipped.insert(address(&next.whole), next);
             if is_changed {
                 return None;
             }
@@ -168,12 +168,12 @@ mod tests {
             histories.read(document);
             let all = histories.of_states.iter_mut().flatten();
             // Overwrite each cached result, so that a history that is classified again stands out.
-            let news = all.filter_map(|history| match &history.tells {
-                Tells::Runs(_) => {
-                    history.tells = Tells::More;
+            let news = all.filter_map(|history| match &history.kind {
+                HistoryKind::Running(_) => {
+                    history.kind = HistoryKind::Other;
                     history.id().map(str::to_owned)
                 }
-                Tells::Idle | Tells::More => None,
+                HistoryKind::Idle | HistoryKind::Other => None,
             });
             news.collect()
         };

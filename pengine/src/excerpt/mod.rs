@@ -16,18 +16,18 @@ use std::sync::Arc;
 use cib::{Content, Element};
 
 use histories::Histories;
-use state_excerpt::Brief;
+use state_excerpt::ReducedConfiguration;
 
 /// A cache that is kept between excerpts, because successive CIBs are usually almost identical.
 #[derive(Debug, Default)]
-pub struct Memory {
+pub struct ExcerptCache {
     histories: Histories,
-    configuration: Option<Brief>,
+    configuration: Option<ReducedConfiguration>,
     /// The resources section, and `true` if it defines remote, guest or bundle nodes.
     resources: Option<(Arc<Element>, bool)>,
 }
 
-impl Memory {
+impl ExcerptCache {
     /// Updates the cache from a CIB and returns `true` if an excerpt can be built.
     ///
     /// An excerpt is not possible with remote, guest or bundle nodes, which affect all resources.
@@ -41,24 +41,25 @@ impl Memory {
             document.child("configuration").into_iter().flat_map(Element::shared_children);
         let Some(resources) = sections.find(|one| one.name() == "resources") else { return false };
         let known = self.resources.take().filter(|(known, _)| Arc::ptr_eq(known, resources));
-        let known = known.unwrap_or_else(|| (Arc::clone(resources), makes_nodes(resources)));
-        let makes_nodes = self.resources.insert(known).1;
-        !is_old && !makes_nodes && !has_made_nodes(document, &self.histories)
+        let known =
+            known.unwrap_or_else(|| (Arc::clone(resources), defines_remote_nodes(resources)));
+        let defines_remote_nodes = self.resources.insert(known).1;
+        !is_old && !defines_remote_nodes && !has_remote_nodes(document, &self.histories)
     }
 }
 
 /// Returns `true` if the CIB has remote or guest nodes, including those whose resources have been
 /// deleted.
-fn has_made_nodes(document: &Element, histories: &Histories) -> bool {
+fn has_remote_nodes(document: &Element, histories: &Histories) -> bool {
     let mut nodes =
         document.at(&["configuration", "nodes"]).into_iter().flat_map(Element::children);
     let mut states = document.child("status").into_iter().flat_map(Element::children);
     nodes.any(|node| node.get("type") == Some("remote"))
         || states.any(|state| state.get("remote_node").is_some())
-        || histories.of_states().flatten().any(|history| history.is_of_remote)
+        || histories.of_states().flatten().any(|history| history.is_remote_connection)
 }
 
-fn makes_nodes(resources: &Element) -> bool {
+fn defines_remote_nodes(resources: &Element) -> bool {
     let has_guest = |primitive: &Element| {
         let sets = primitive.children_named("meta_attributes");
         sets.flat_map(Element::children)
@@ -67,12 +68,12 @@ fn makes_nodes(resources: &Element) -> bool {
     resources.children().any(|one| match one.name() {
         "primitive" | "template" => one.get("type") == Some("remote") || has_guest(one),
         "bundle" => true,
-        _ => makes_nodes(one),
+        _ => defines_remote_nodes(one),
     })
 }
 
 /// Returns `true` if the element or any descendant has an `id-ref`.
-fn refers(element: &Element) -> bool {
+fn has_id_ref(element: &Element) -> bool {
     element.descendants().any(|one| one.get("id-ref").is_some())
 }
 

@@ -10,7 +10,7 @@ use crate::basics::task;
 use crate::basics::values;
 
 /// The attributes of a start entry that are needed to show that the resource is running.
-const TELLING: [&str; 8] = [
+const ESSENTIAL_ATTRIBUTES: [&str; 8] = [
     "id",
     "operation",
     "interval",
@@ -23,19 +23,19 @@ const TELLING: [&str; 8] = [
 
 /// The classification of a resource's operation history on one node.
 #[derive(Debug)]
-pub(super) enum Tells {
+pub(super) enum HistoryKind {
     /// The resource is not running: a probe found it inactive, or it was stopped.
     Idle,
     /// The resource was started and every monitor succeeded. Contains a minimal equivalent history.
-    Runs(Arc<Element>),
+    Running(Arc<Element>),
     /// Any other history, such as one with failures or pending operations.
-    More,
+    Other,
 }
 
 /// Classifies a history.
-pub(super) fn read(history: &Element) -> Tells {
+pub(super) fn read(history: &Element) -> HistoryKind {
     if history.get("shutdown-lock").is_some() {
-        return Tells::More;
+        return HistoryKind::Other;
     }
     let mut last = None;
     let mut monitored = -1;
@@ -43,7 +43,9 @@ pub(super) fn read(history: &Element) -> Tells {
         let Content::Element(operation) = content else { continue };
         let entry = (operation.name() == "lrm_rsc_op").then(|| Entry::read(operation)).flatten();
         match entry {
-            Some(entry) if entry.status != exec::DONE || entry.call_id < 0 => return Tells::More,
+            Some(entry) if entry.status != exec::DONE || entry.call_id < 0 => {
+                return HistoryKind::Other;
+            }
             Some(entry) if entry.interval_ms == 0 && last.is_none() => last = Some(entry),
             Some(entry)
                 if entry.task == Some(task::MONITOR)
@@ -52,26 +54,26 @@ pub(super) fn read(history: &Element) -> Tells {
             {
                 monitored = entry.call_id.max(monitored);
             }
-            Some(_) | None => return Tells::More,
+            Some(_) | None => return HistoryKind::Other,
         }
     }
-    let Some(last) = last else { return Tells::More };
+    let Some(last) = last else { return HistoryKind::Other };
     match last.task {
         Some(task::START) if went_as_expected(&last, rc::OK) => {
-            Tells::Runs(Arc::new(brief(history, &last.xml)))
+            HistoryKind::Running(Arc::new(brief(history, &last.xml)))
         }
         // Monitor entries from before the stop remain in the history.
         Some(task::STOP) if went_as_expected(&last, rc::OK) && monitored < last.call_id => {
-            Tells::Idle
+            HistoryKind::Idle
         }
-        Some(task::MONITOR) if last.rc == rc::NOT_RUNNING && monitored < 0 => Tells::Idle,
-        _ => Tells::More,
+        Some(task::MONITOR) if last.rc == rc::NOT_RUNNING && monitored < 0 => HistoryKind::Idle,
+        _ => HistoryKind::Other,
     }
 }
 
 fn brief(history: &Element, start: &Element) -> Element {
     let mut entry = Element::new("lrm_rsc_op");
-    for name in TELLING {
+    for name in ESSENTIAL_ATTRIBUTES {
         // `transition-magic` is redundant if `transition-key` is present.
         if let Some(value) = start.get(name)
             && (name != "transition-magic" || entry.get("transition-key").is_none())
@@ -83,7 +85,7 @@ fn brief(history: &Element, start: &Element) -> Element {
 }
 
 fn went_as_expected(entry: &Entry, rc: i32) -> bool {
-    entry.rc == rc && entry.expected() == rc
+    entry.rc == rc && entry.expected_rc() == rc
 }
 
 /// Returns each node state, paired with `true` if the node is configured and is a full cluster
@@ -95,10 +97,10 @@ pub(super) fn states(document: &Element) -> impl Iterator<Item = (&Element, bool
         nodes.iter().any(|node| node.id() == state.id() && node.get("uname") == state.get("uname"))
     };
     let states = document.child("status").into_iter().flat_map(Element::children);
-    states.map(move |state| (state, takes_part(state) && is_known(state)))
+    states.map(move |state| (state, is_full_member(state) && is_known(state)))
 }
 
-fn takes_part(state: &Element) -> bool {
+fn is_full_member(state: &Element) -> bool {
     // The value is either a boolean or the time at which the node joined.
     let is_so = |text: &str| values::truth(Some(text)) || values::number(text) > Some(0);
     state.get("in_ccm").is_some_and(is_so)
@@ -109,7 +111,7 @@ fn takes_part(state: &Element) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::{Tells, read};
+    use super::{HistoryKind, read};
 
     #[test]
     fn only_what_went_well_is_quiet() {
@@ -119,31 +121,31 @@ mod tests {
                  rc-code=\"{rc}\" op-status=\"0\" transition-key=\"1:1:{expected}:u\"/>"
             )
         };
-        let told = |entries: &[String]| {
+        let classify = |entries: &[String]| {
             let text = format!("<lrm_resource id=\"w\">{}</lrm_resource>", entries.concat());
             match read(&cib::parse(&text).unwrap()) {
-                Tells::Idle => "idle",
-                Tells::Runs(brief) => {
+                HistoryKind::Idle => "idle",
+                HistoryKind::Running(brief) => {
                     let operations: Vec<_> =
                         brief.children().map(|one| one.get("operation")).collect();
                     assert_eq!(operations, [Some("start")]);
                     "runs"
                 }
-                Tells::More => "more",
+                HistoryKind::Other => "more",
             }
         };
         let (start, good) = (entry("start", 0, 5, 0, 0), entry("monitor", 9, 6, 0, 0));
-        assert_eq!(told(&[entry("monitor", 0, 1, 7, 7)]), "idle");
-        assert_eq!(told(std::slice::from_ref(&start)), "runs");
-        assert_eq!(told(&[start.clone(), good.clone()]), "runs");
-        assert_eq!(told(&[entry("stop", 0, 7, 0, 0), good.clone()]), "idle");
+        assert_eq!(classify(&[entry("monitor", 0, 1, 7, 7)]), "idle");
+        assert_eq!(classify(std::slice::from_ref(&start)), "runs");
+        assert_eq!(classify(&[start.clone(), good.clone()]), "runs");
+        assert_eq!(classify(&[entry("stop", 0, 7, 0, 0), good.clone()]), "idle");
         // The cases are: found running, failed start, failed monitor, monitored after the stop,
         // pending, and empty.
-        assert_eq!(told(&[entry("monitor", 0, 1, 0, 7)]), "more");
-        assert_eq!(told(&[entry("start", 0, 5, 1, 0)]), "more");
-        assert_eq!(told(&[start.clone(), entry("monitor", 9, 6, 7, 0)]), "more");
-        assert_eq!(told(&[entry("stop", 0, 5, 0, 0), good]), "more");
-        assert_eq!(told(&[start.replace("op-status=\"0\"", "op-status=\"-1\"")]), "more");
-        assert_eq!(told(&[]), "more");
+        assert_eq!(classify(&[entry("monitor", 0, 1, 0, 7)]), "more");
+        assert_eq!(classify(&[entry("start", 0, 5, 1, 0)]), "more");
+        assert_eq!(classify(&[start.clone(), entry("monitor", 9, 6, 7, 0)]), "more");
+        assert_eq!(classify(&[entry("stop", 0, 5, 0, 0), good]), "more");
+        assert_eq!(classify(&[start.replace("op-status=\"0\"", "op-status=\"-1\"")]), "more");
+        assert_eq!(classify(&[]), "more");
     }
 }

@@ -8,8 +8,8 @@ use cib::{Content, Element};
 use model::Score;
 
 use super::histories::Histories;
-use super::quiet_history::{Tells, states};
-use super::{Memory, refers, replace_child};
+use super::quiet_history::{HistoryKind, states};
+use super::{ExcerptCache, has_id_ref, replace_child};
 use crate::basics::values;
 
 /// A map from the id of each healthy, running primitive to the position of its node in the status
@@ -18,14 +18,14 @@ type Running<'a> = BTreeMap<&'a str, usize>;
 
 /// A cached copy of the configuration, without the parts that do not affect the status.
 #[derive(Debug)]
-pub(super) struct Brief {
+pub(super) struct ReducedConfiguration {
     whole: Arc<Element>,
     /// The ids of the healthy, running primitives for which this copy was built.
     running: Vec<String>,
     brief: Arc<Element>,
 }
 
-impl Brief {
+impl ReducedConfiguration {
     fn of(whole: &Arc<Element>, running: &Running<'_>) -> Self {
         let mut brief = Element::clone(whole);
         if let Some(constraints) = brief.child_mut("constraints") {
@@ -33,9 +33,9 @@ impl Brief {
         }
         // Keep the operations if another resource has an `id-ref`, which could point to them.
         if let Some(resources) = brief.child_mut("resources")
-            && !resources.children().any(|one| !is_quiet(one, running) && refers(one))
+            && !resources.children().any(|one| !is_quiet(one, running) && has_id_ref(one))
         {
-            leave_out_operations(resources, running);
+            remove_operations(resources, running);
         }
         let running = running.keys().map(|id| (*id).to_owned()).collect();
         Self { whole: Arc::clone(whole), running, brief: Arc::new(brief) }
@@ -43,7 +43,7 @@ impl Brief {
 
     /// Returns `true` if this copy was built from the same configuration and the same running
     /// primitives.
-    fn is_of(&self, whole: &Arc<Element>, running: &Running<'_>) -> bool {
+    fn is_valid_for(&self, whole: &Arc<Element>, running: &Running<'_>) -> bool {
         Arc::ptr_eq(&self.whole, whole)
             && self.running.iter().map(String::as_str).eq(running.keys().copied())
     }
@@ -53,21 +53,22 @@ impl Brief {
 /// or `None` if nothing can be omitted.
 ///
 /// The history of a primitive that runs normally on one node is reduced to its start entry.
-pub fn for_state(document: &Element, memory: &mut Memory) -> Option<Element> {
+pub fn for_state(document: &Element, memory: &mut ExcerptCache) -> Option<Element> {
     if !memory.read(document) {
         return None;
     }
-    let Memory { histories, configuration, .. } = memory;
+    let ExcerptCache { histories, configuration, .. } = memory;
     let running = running(document, histories);
     if running.is_empty() {
         return None;
     }
     let whole = document.shared_children().find(|child| child.name() == "configuration")?;
-    let known = configuration.take().filter(|known| known.is_of(whole, &running));
-    let known = configuration.insert(known.unwrap_or_else(|| Brief::of(whole, &running)));
+    let known = configuration.take().filter(|known| known.is_valid_for(whole, &running));
+    let known =
+        configuration.insert(known.unwrap_or_else(|| ReducedConfiguration::of(whole, &running)));
     let mut excerpt = document.clone();
     replace_child(&mut excerpt, "configuration", |_| Arc::clone(&known.brief));
-    histories.put_into(&mut excerpt, |at, history| {
+    histories.replace_in(&mut excerpt, |at, history| {
         match history.id().and_then(|id| running.get(id)) {
             Some(place) if *place == at => history.brief(),
             Some(_) => None,
@@ -90,12 +91,13 @@ fn running<'a>(document: &'a Element, histories: &Histories) -> Running<'a> {
     for (at, ((state, is_here), histories)) in
         states(document).zip(histories.of_states()).enumerate()
     {
-        for history in histories.iter().filter(|history| !matches!(history.tells, Tells::Idle)) {
+        for history in histories.iter().filter(|history| !matches!(history.kind, HistoryKind::Idle))
+        {
             let Some(id) = history.id() else { continue };
             let Some(place) = found.get_mut(id) else { continue };
-            match history.tells {
-                Tells::Runs(_) if is_here && place.is_none() => *place = Some(at),
-                Tells::Runs(_) | Tells::More | Tells::Idle => {
+            match history.kind {
+                HistoryKind::Running(_) if is_here && place.is_none() => *place = Some(at),
+                HistoryKind::Running(_) | HistoryKind::Other | HistoryKind::Idle => {
                     found.remove(id);
                 }
             }
@@ -125,13 +127,13 @@ fn is_quiet(element: &Element, running: &Running<'_>) -> bool {
         && element.id().is_some_and(|id| running.contains_key(id))
 }
 
-fn leave_out_operations(within: &mut Element, running: &Running<'_>) {
+fn remove_operations(within: &mut Element, running: &Running<'_>) {
     for content in within.content_mut() {
         let Content::Element(one) = content else { continue };
         if is_quiet(one, running) && one.child("operations").is_some() {
             Arc::make_mut(one).retain_children(|child| child.name() != "operations");
         } else if one.name() == "group" {
-            leave_out_operations(Arc::make_mut(one), running);
+            remove_operations(Arc::make_mut(one), running);
         }
     }
 }

@@ -2,7 +2,7 @@
 //! values.
 
 use crate::actions::planned::Planned;
-use crate::actions::remote_order::about;
+use crate::actions::remote_order::effective_task;
 use crate::basics::index::{ActionIx, ResourceIx};
 use crate::basics::markup::{Digits, Markup};
 use crate::basics::rules::{NextChange, Pairs};
@@ -109,13 +109,13 @@ pub(crate) fn write(graph: &Graph, action: ActionIx, out: &mut dyn Markup) -> Ne
     for (name, value) in known.meta.iter() {
         all.meta(name, value);
     }
-    if let Some(node) = graph.told_node(action) {
+    if let Some(node) = graph.graph_node(action) {
         all.meta("on_node", &cluster[node].name);
         all.meta("on_node_uuid", &cluster[node].id);
     }
     let mut at = known.resource;
     while let Some(rsc) = at {
-        describe(cluster, rsc, &mut all);
+        add_resource_meta(cluster, rsc, &mut all);
         at = cluster[rsc].parent;
     }
     guest_meta(&graph.ordered.planned, action, &mut all);
@@ -164,7 +164,7 @@ fn parameters(
 
 /// Adds the meta-attributes that depend on the kind of `rsc`, which is the action's resource or one
 /// of its ancestors.
-fn describe<'a>(cluster: &'a Cluster, rsc: ResourceIx, all: &mut Attributes<'a>) {
+fn add_resource_meta<'a>(cluster: &'a Cluster, rsc: ResourceIx, all: &mut Attributes<'a>) {
     let one = &cluster[rsc];
     match &one.variant {
         Variant::Primitive => {
@@ -204,7 +204,7 @@ pub(crate) fn guest_meta<'a>(planned: &'a Planned, action: ActionIx, all: &mut A
     let (cluster, known) = (&planned.placed.cluster, &planned.placed.book[action]);
     let (Some(node), Some(rsc)) = (known.node, known.resource) else { return };
     let Some(container) = cluster.guest_container(node) else { return };
-    let host = match about(&known.meta, known.task) {
+    let host = match effective_task(&known.meta, known.task) {
         Some(task::STOP | task::STOPPED | task::DEMOTE | task::DEMOTED) => {
             cluster.current_node(container)
         }

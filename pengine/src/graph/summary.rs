@@ -80,7 +80,9 @@ fn resource(planned: &Planned, rsc: ResourceIx, out: &mut Vec<PlannedAction>) {
         return;
     }
     let children = match planned.cluster().bundle(rsc) {
-        Some(bundle) => bundle.replicas.iter().flat_map(|r| r.shell().chain(r.child)).collect(),
+        Some(bundle) => {
+            bundle.replicas.iter().flat_map(|r| r.implicit_resources().chain(r.child)).collect()
+        }
         None => one.children.clone(),
     };
     for child in children {

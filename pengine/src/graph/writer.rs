@@ -12,13 +12,14 @@ use crate::state::cluster::Resource;
 
 /// Builds the plan, writing the transition graph to `out`.
 pub(crate) fn build<M: Markup>(ordered: Ordered, options: &Options, mut out: M) -> Plan<M::Done> {
-    let Plan { graph: (), scores, utilization, dot, report } = tell(ordered, options, &mut out);
+    let Plan { graph: (), scores, utilization, dot, report } =
+        write_plan(ordered, options, &mut out);
     Plan { graph: out.finish(), scores, utilization, dot, report }
 }
 
 /// Does the work of [`build`], except for finishing `out`. Dynamic dispatch avoids compiling this
 /// code once per sink type.
-fn tell(ordered: Ordered, options: &Options, out: &mut dyn Markup) -> Plan<()> {
+fn write_plan(ordered: Ordered, options: &Options, out: &mut dyn Markup) -> Plan<()> {
     let mut graph = Graph::new(ordered);
     graph.write(options, out);
     let placed = graph.placed();
@@ -208,7 +209,7 @@ impl Graph {
             }
             _ => out.attribute_of("operation_key", key),
         }
-        if let Some(node) = self.told_node(action) {
+        if let Some(node) = self.graph_node(action) {
             out.attribute("on_node", &cluster[node].name);
             out.attribute("on_node_uuid", &cluster[node].id);
             if let Some(router) =
@@ -220,7 +221,7 @@ impl Graph {
     }
 
     /// Returns the node to write for an action. Pseudo-actions have none, except for fencing.
-    pub(crate) fn told_node(&self, action: ActionIx) -> Option<NodeIx> {
+    pub(crate) fn graph_node(&self, action: ActionIx) -> Option<NodeIx> {
         let known = &self.placed().book[action];
         known.node.filter(|_| !known.pseudo || known.task == task::STONITH)
     }
@@ -239,16 +240,16 @@ impl Graph {
             primitive(&cluster[rsc], out);
         }
         let next = crate::graph::graph_attributes::write(self, action, out);
-        self.downed(action, out);
+        self.write_downed(action, out);
         if let Some(when) = next {
             self.placed_mut().cluster.recheck(when);
         }
     }
 
     /// Writes the `downed` element, which lists the nodes that an action takes down.
-    fn downed(&self, action: ActionIx, out: &mut dyn Markup) {
+    fn write_downed(&self, action: ActionIx, out: &mut dyn Markup) {
         let cluster = &self.placed().cluster;
-        let Some(nodes) = self.downs(action) else { return };
+        let Some(nodes) = self.downed_nodes(action) else { return };
         out.open("downed");
         for node in nodes {
             out.open("node");
@@ -258,7 +259,7 @@ impl Graph {
         out.close();
     }
 
-    fn downs(&self, action: ActionIx) -> Option<Vec<NodeIx>> {
+    fn downed_nodes(&self, action: ActionIx) -> Option<Vec<NodeIx>> {
         let (cluster, known) = (&self.placed().cluster, &self.placed().book[action]);
         match known.task {
             task::SHUTDOWN => Some(vec![known.node?]),
@@ -284,7 +285,7 @@ impl Graph {
                 // The remote node stays up if its connection is only migrating.
                 let moving = self.placed().book.of_resource(rsc).iter().any(|other| {
                     let other = &self.placed().book[*other];
-                    other.task == task::MIGRATE_FROM && other.in_graph_soon()
+                    other.task == task::MIGRATE_FROM && other.will_be_in_graph()
                 });
                 if moving {
                     return None;
@@ -302,7 +303,7 @@ impl Graph {
 }
 
 impl crate::state::action::Action {
-    fn in_graph_soon(&self) -> bool {
+    fn will_be_in_graph(&self) -> bool {
         self.in_graph || (self.runnable && !self.optional)
     }
 }

@@ -40,7 +40,7 @@ pub(crate) fn block_dependents(planned: &mut Planned, action: ActionIx) {
         }
         let blocked =
             if colocation.dependent_role == Role::Promoted { task::PROMOTE } else { task::START };
-        mark(planned, colocation.dependent, blocked, &reason);
+        mark_unrunnable(planned, colocation.dependent, blocked, &reason);
     }
 }
 
@@ -61,7 +61,7 @@ fn colocations_with(planned: &Planned, rsc: ResourceIx) -> Vec<crate::basics::in
     found
 }
 
-fn mark(planned: &mut Planned, rsc: ResourceIx, task: Task, reason: &str) {
+fn mark_unrunnable(planned: &mut Planned, rsc: ResourceIx, task: Task, reason: &str) {
     for action in planned.placed.book.of_resource(rsc).iter().rev().copied().collect::<Vec<_>>() {
         let known = &planned.placed.book[action];
         if known.runnable && known.task == task {
@@ -72,6 +72,6 @@ fn mark(planned: &mut Planned, rsc: ResourceIx, task: Task, reason: &str) {
         }
     }
     for child in planned.placed.cluster[rsc].children.clone() {
-        mark(planned, child, task, reason);
+        mark_unrunnable(planned, child, task, reason);
     }
 }

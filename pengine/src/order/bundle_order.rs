@@ -8,7 +8,7 @@ use crate::basics::task;
 ///
 /// For a bundle's promote, demote and notify actions, this is the inner clone. Otherwise it is
 /// `rsc` itself.
-pub(crate) fn acting(planned: &Planned, action: ActionIx, rsc: ResourceIx) -> ResourceIx {
+pub(crate) fn acting_resource(planned: &Planned, action: ActionIx, rsc: ResourceIx) -> ResourceIx {
     let inside = matches!(
         task::begun(planned.placed.book[action].task),
         task::PROMOTE | task::DEMOTE | task::NOTIFY

@@ -6,7 +6,7 @@ use crate::basics::index::{ActionIx, ResourceIx};
 use crate::basics::role::Role;
 use crate::basics::task::{self};
 use crate::place::placing::Placed;
-use crate::state::action::{Book, Ordering, Point, relation::*};
+use crate::state::action::{ActionBook, Ordering, OrderingSide, relation::*};
 use crate::state::cluster::{Cluster, Variant};
 use crate::state::flags_memo::Flags;
 
@@ -36,7 +36,7 @@ fn resolve(planned: &mut Planned) {
     for at in 0..book.orderings.len() {
         let ordering = book.orderings[at];
         let then_resource = book.resource_at(ordering.then);
-        for first in firsts(cluster, book, &ordering) {
+        for first in first_actions(cluster, book, &ordering) {
             let known = &book[first];
             let of_same = known.resource.is_some() && known.resource == then_resource;
             let flags = match known.migration_aborted && of_same {
@@ -52,9 +52,13 @@ fn resolve(planned: &mut Planned) {
 
 /// Returns the actions on the first side of an ordering. If there are none, this may create an
 /// optional placeholder action without a node.
-fn firsts(cluster: &mut Cluster, book: &mut Book, ordering: &Ordering) -> Few<ActionIx> {
+fn first_actions(
+    cluster: &mut Cluster,
+    book: &mut ActionBook,
+    ordering: &Ordering,
+) -> Few<ActionIx> {
     let found = book.at(ordering.first);
-    let Point::Task(rsc, task) = ordering.first else { return found };
+    let OrderingSide::Task(rsc, task) = ordering.first else { return found };
     if !found.is_empty() || book.resource_at(ordering.then) == Some(rsc) {
         return found;
     }
@@ -108,16 +112,16 @@ impl Planned {
             Variant::Primitive => own,
             Variant::Group { .. } => self.group_flags(action, rsc, node),
             Variant::Clone(_) | Variant::Bundle(_) => {
-                let whole = crate::order::bundle_order::acting(self, action, rsc);
+                let whole = crate::order::bundle_order::acting_resource(self, action, rsc);
                 let edition = self.placed.book.edition_of_instances(whole);
                 if let Some(flags) = self.flags_memo.get(action, node, edition) {
-                    self.take_over(action, node, flags);
+                    self.apply_instance_flags(action, node, flags);
                     return flags;
                 }
                 let instances = crate::place::bundle_place::instances(&self.placed.cluster, whole);
                 let flags = self.collective_flags(action, &instances, node);
                 let edition = self.placed.book.edition_of_instances(whole);
-                self.flags_memo.note(action, node, edition, flags);
+                self.flags_memo.insert(action, node, edition, flags);
                 flags
             }
         }
@@ -177,12 +181,12 @@ impl Planned {
             any_runnable |= of_instance.runnable;
         }
         flags.runnable = any_runnable;
-        self.take_over(action, node, flags);
+        self.apply_instance_flags(action, node, flags);
         flags
     }
 
     /// Updates a clone's or bundle's action with the flags computed from its instances.
-    fn take_over(
+    fn apply_instance_flags(
         &mut self,
         action: ActionIx,
         node: Option<crate::basics::index::NodeIx>,

@@ -22,7 +22,7 @@ pub(crate) fn applies(planned: &Planned, first: ActionIx, then: ActionIx) -> boo
     crate::basics::values::truth(cluster[dependent].meta.get("interleave").map(String::as_str))
 }
 
-fn goes_down(planned: &Planned, action: ActionIx) -> bool {
+fn is_stop_or_demote(planned: &Planned, action: ActionIx) -> bool {
     let task = planned.placed.book[action].key.task;
     matches!(task::subject(task), task::STOPPED | task::DEMOTED)
 }
@@ -41,22 +41,24 @@ pub(crate) fn update(
     let (Some(first_rsc), Some(then_rsc)) = (book[first].resource, book[then].resource) else {
         return changed;
     };
-    let current = goes_down(planned, first);
+    let current = is_stop_or_demote(planned, first);
     let (first_task, then_task) = (task::subject(book[first].key.task), book[then].key.task);
     for then_instance in crate::place::bundle_place::instances(&planned.placed.cluster, then_rsc) {
-        let scene = planned.placed.scene();
-        let Some(first_instance) = scene.compatible(then_instance, first_rsc, None, current) else {
+        let scene = planned.placed.placement_view();
+        let Some(first_instance) =
+            scene.find_compatible_instance(then_instance, first_rsc, None, current)
+        else {
             // An instance without a matching instance on its node cannot run. This does not matter
             // when stopping or demoting.
             if !current && kind & (FIRST_IMPLIES_THEN | UNRUNNABLE_FIRST_BLOCKS) != 0 {
-                changed.then |= planned.placed.give_up(then_instance);
+                changed.then |= planned.placed.unassign_and_stop(then_instance);
             }
             continue;
         };
         let cluster = &planned.placed.cluster;
-        let first_part = completing(cluster, first_instance, first_task);
-        let then_part = beginning(cluster, then_instance, then_task);
-        let task = of_instance(cluster, first_part, first_task);
+        let first_part = completing_part(cluster, first_instance, first_task);
+        let then_part = beginning_part(cluster, then_instance, then_task);
+        let task = instance_task(cluster, first_part, first_task);
         let book = &mut planned.placed.book;
         let (Some(first_action), Some(then_action)) = (
             book.first_action(first_part, task, node),
@@ -77,25 +79,25 @@ pub(crate) fn update(
 
 /// Returns the part of an instance that completes a task. A bundle replica counts as started when
 /// its inner resource has started, and as stopped when its container has stopped.
-fn completing(cluster: &Cluster, instance: ResourceIx, task: Task) -> ResourceIx {
+fn completing_part(cluster: &Cluster, instance: ResourceIx, task: Task) -> ResourceIx {
     match task::begun(task) {
-        task::START | task::PROMOTE | task::DEMOTE => inside(cluster, instance),
+        task::START | task::PROMOTE | task::DEMOTE => inner_resource(cluster, instance),
         _ => instance,
     }
 }
 
 /// Returns the part of an instance that begins a task. For a bundle replica, this is the inner
 /// resource for promote and demote, and the container otherwise.
-fn beginning(cluster: &Cluster, instance: ResourceIx, task: Task) -> ResourceIx {
+fn beginning_part(cluster: &Cluster, instance: ResourceIx, task: Task) -> ResourceIx {
     match task {
-        task::PROMOTE | task::DEMOTE => inside(cluster, instance),
+        task::PROMOTE | task::DEMOTE => inner_resource(cluster, instance),
         _ => instance,
     }
 }
 
 /// Returns the resource inside a bundle's container, or `instance` itself if it is not such a
 /// container.
-fn inside(cluster: &Cluster, instance: ResourceIx) -> ResourceIx {
+fn inner_resource(cluster: &Cluster, instance: ResourceIx) -> ResourceIx {
     let bundle = cluster.bundle_of(instance).and_then(|bundle| cluster.bundle(bundle));
     let replica =
         bundle.and_then(|bundle| bundle.replicas.iter().find(|r| r.container == instance));
@@ -104,7 +106,7 @@ fn inside(cluster: &Cluster, instance: ResourceIx) -> ResourceIx {
 
 /// Maps a clone's task to an instance's task. Primitives have no completion actions, so `running`
 /// becomes `start`, for example.
-pub(crate) fn of_instance(cluster: &Cluster, instance: ResourceIx, task: Task) -> Task {
+pub(crate) fn instance_task(cluster: &Cluster, instance: ResourceIx, task: Task) -> Task {
     if cluster[instance].is_primitive() { task::begun(task) } else { task }
 }
 

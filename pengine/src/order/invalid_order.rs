@@ -13,7 +13,8 @@ pub(crate) fn disable(planned: &mut Planned) {
     let placed = &mut planned.placed;
     for action in crate::state::action::newest_first(&placed.book) {
         for at in (0..placed.book[action].before.len()).rev() {
-            if between_guest_and_host(placed, action, at) || swaps_places(placed, action, at) {
+            if between_guest_and_host(placed, action, at) || is_migration_cycle(placed, action, at)
+            {
                 placed.book[action].before[at].flags = 0;
             }
         }
@@ -42,13 +43,13 @@ fn between_guest_and_host(placed: &mut Placed, action: ActionIx, at: usize) -> b
         book.describe(cluster, edge.other),
         book.describe(cluster, action)
     );
-    cluster.say(Level::Warning, text);
+    cluster.add_message(Level::Warning, text);
     true
 }
 
 /// Returns `true` if an edge is part of a utilization cycle, as when two migrating resources swap
 /// nodes and each waits for the other to free capacity.
-fn swaps_places(placed: &mut Placed, action: ActionIx, at: usize) -> bool {
+fn is_migration_cycle(placed: &mut Placed, action: ActionIx, at: usize) -> bool {
     let edge = placed.book[action].before[at];
     edge.flags == IF_ON_SAME_NODE_OR_TARGET
         && placed.book[action].resource.is_some()

@@ -3,7 +3,7 @@
 use crate::actions::planned::Planned;
 use crate::basics::task::{self, Task};
 use crate::state::action::{
-    Ordering, Point,
+    Ordering, OrderingSide,
     relation::{IF_FIRST_UNMIGRATABLE, ORDERED},
 };
 
@@ -37,8 +37,8 @@ fn equivalents(planned: &Planned, ordering: &Ordering, out: &mut Vec<Ordering>) 
         if cluster[first].allow_migrate { ORDERED | IF_FIRST_UNMIGRATABLE } else { ORDERED };
     let mut add = |first_task: Task, then_task: Task, flags: u32| {
         out.push(Ordering {
-            first: Point::of(first, first_task),
-            then: Point::of(then, then_task),
+            first: OrderingSide::of(first, first_task),
+            then: OrderingSide::of(then, then_task),
             flags,
         });
     };

@@ -40,16 +40,16 @@ fn before_instances(planned: &mut Planned) {
                     && then.task == task::START
             })
         };
-        let silent: Vec<ActionIx> =
+        let unrunnable: Vec<ActionIx> =
             probes.filter(|probe| !book[*probe].runnable && lets_start(probe)).collect();
-        if silent.is_empty() {
+        if unrunnable.is_empty() {
             continue;
         }
         // Instances that are already active may keep running and be recovered.
         let inactive = |instance: &&ResourceIx| cluster[**instance].running_on.is_empty();
         for instance in cluster[clone].children.iter().filter(inactive) {
             for start in book.matching(*instance, Key::once(task::START), None) {
-                for probe in &silent {
+                for probe in &unrunnable {
                     book.order_actions(*probe, start, ORDERED | UNRUNNABLE_FIRST_BLOCKS);
                 }
             }
@@ -74,7 +74,7 @@ fn all_before_restarts(planned: &mut Planned) {
                     let then = planned.placed.book[probe].after[at].other;
                     let ends = known.entry(then).or_insert_with(|| {
                         round += 1;
-                        ends_of_restarts(planned, part, then, &mut seen, round)
+                        restart_stops(planned, part, then, &mut seen, round)
                     });
                     for end in ends {
                         planned.placed.book.order_actions(probe, *end, ORDERED);
@@ -87,7 +87,7 @@ fn all_before_restarts(planned: &mut Planned) {
 
 /// Returns the stop and demote actions of all resources whose start or promote transitively follows
 /// `then`. Ordering probes before these actions does not change the result.
-fn ends_of_restarts(
+fn restart_stops(
     planned: &Planned,
     probed: ResourceIx,
     then: ActionIx,
@@ -122,7 +122,9 @@ fn ends_of_restarts(
             crate::basics::values::truth(cluster[*r].meta.get("interleave").map(String::as_str))
         });
         let compatible = LazyCell::new(|| {
-            interleave.and_then(|r| planned.placed.scene().compatible(probed, r, None, false))
+            interleave.and_then(|r| {
+                planned.placed.placement_view().find_compatible_instance(probed, r, None, false)
+            })
         });
         let from = stack.len();
         for edge in &book[after].after {

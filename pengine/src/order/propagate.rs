@@ -54,29 +54,29 @@ pub(crate) fn update(planned: &mut Planned, action: ActionIx) {
     let is_first = planned.propagation.depth == 0;
     if is_first {
         let most = UPDATES_MAX * planned.placed.book.actions.len().max(100);
-        let shift = (2 * planned.propagation.used_up).min(usize::BITS - 1);
-        planned.propagation.left = (most >> shift).max(UPDATES_MIN);
+        let shift = (2 * planned.propagation.times_exhausted).min(usize::BITS - 1);
+        planned.propagation.updates_left = (most >> shift).max(UPDATES_MIN);
     } else if planned.propagation.depth == DEPTH_MAX {
-        planned.propagation.later.push_back(action);
+        planned.propagation.deferred.push_back(action);
         return;
     }
     let mut next = Some(action);
     while let Some(action) = next {
-        if planned.propagation.left == 0 {
-            planned.propagation.later.clear();
+        if planned.propagation.updates_left == 0 {
+            planned.propagation.deferred.clear();
             break;
         }
-        planned.propagation.left -= 1;
+        planned.propagation.updates_left -= 1;
         planned.propagation.depth += 1;
         update_one(planned, action);
         planned.propagation.depth -= 1;
         next = match planned.propagation.depth {
-            0 => planned.propagation.later.pop_front(),
+            0 => planned.propagation.deferred.pop_front(),
             _ => None,
         };
     }
-    if is_first && planned.propagation.left == 0 {
-        planned.propagation.used_up += 1;
+    if is_first && planned.propagation.updates_left == 0 {
+        planned.propagation.times_exhausted += 1;
     }
 }
 
@@ -175,13 +175,13 @@ fn update_edge(planned: &mut Planned, then: ActionIx, at: usize, edge: Edge) -> 
         }
         return changed;
     }
-    let first_flags = for_ordering(planned, first, then_node);
-    let then_flags = for_ordering(planned, then, first_node);
+    let first_flags = flags_for_ordering(planned, first, then_node);
+    let then_flags = flags_for_ordering(planned, then, first_node);
     changed.merge(apply(planned, first, then, first_flags, then_flags, at));
     changed
 }
 
-fn for_ordering(planned: &mut Planned, action: ActionIx, node: Option<NodeIx>) -> Flags {
+fn flags_for_ordering(planned: &mut Planned, action: ActionIx, node: Option<NodeIx>) -> Flags {
     let Some(rsc) = planned.placed.book[action].resource else {
         return planned.flags_of(action, None);
     };
@@ -346,9 +346,9 @@ pub(crate) fn dispatch(
     kind: u32,
 ) -> Changed {
     match planned.placed.cluster[rsc].variant {
-        Variant::Primitive => pair(planned, first, then, flags, filter, kind),
+        Variant::Primitive => update_pair(planned, first, then, flags, filter, kind),
         Variant::Group { .. } => {
-            let mut changed = pair(planned, first, then, flags, filter, kind);
+            let mut changed = update_pair(planned, first, then, flags, filter, kind);
             let task = planned.placed.book[then].task;
             if planned.placed.book[then].resource != Some(rsc) {
                 return changed;
@@ -380,7 +380,7 @@ fn instances(
         return crate::order::interleaved_order::update(planned, first, then, node, filter, kind);
     }
     let Some(rsc) = planned.placed.book[then].resource else { return Changed::default() };
-    let mut changed = pair(planned, first, then, flags, filter, kind);
+    let mut changed = update_pair(planned, first, then, flags, filter, kind);
     // Apply the ordering to each instance's action as well.
     let task = planned.placed.book[then].task;
     for instance in crate::place::bundle_place::instances(&planned.placed.cluster, rsc) {
@@ -401,7 +401,7 @@ fn instances(
 
 /// Records that `action` changed because of the action `of`, unless both belong to the same
 /// resource.
-fn because(planned: &mut Planned, action: ActionIx, what: &str, of: ActionIx) {
+fn record_reason(planned: &mut Planned, action: ActionIx, what: &str, of: ActionIx) {
     let book = &planned.placed.book;
     if book[action].resource.is_some() && book[action].resource == book[of].resource {
         return;
@@ -413,26 +413,26 @@ fn because(planned: &mut Planned, action: ActionIx, what: &str, of: ActionIx) {
 fn require(planned: &mut Planned, action: ActionIx, of: ActionIx) {
     if planned.placed.book[action].optional {
         planned.placed.book[action].optional = false;
-        because(planned, action, "required", of);
+        record_reason(planned, action, "required", of);
     }
 }
 
-fn forbid(planned: &mut Planned, action: ActionIx, of: ActionIx) {
+fn make_unrunnable(planned: &mut Planned, action: ActionIx, of: ActionIx) {
     if planned.placed.book[action].runnable {
         planned.placed.book[action].runnable = false;
-        because(planned, action, "unrunnable", of);
+        record_reason(planned, action, "unrunnable", of);
     }
 }
 
-fn unmigrate(planned: &mut Planned, action: ActionIx, of: ActionIx) {
+fn make_unmigratable(planned: &mut Planned, action: ActionIx, of: ActionIx) {
     if planned.placed.book[action].migratable {
         planned.placed.book[action].migratable = false;
-        because(planned, action, "unmigrateable", of);
+        record_reason(planned, action, "unmigrateable", of);
     }
 }
 
 /// Applies an ordering to two actions, without descending into members or instances.
-fn pair(
+fn update_pair(
     planned: &mut Planned,
     first: ActionIx,
     then: ActionIx,
@@ -454,7 +454,7 @@ fn pair(
             require(planned, first, then);
         }
         if unmigratable {
-            unmigrate(planned, first, then);
+            make_unmigratable(planned, first, then);
         }
     }
     let book = &planned.placed.book;
@@ -466,14 +466,14 @@ fn pair(
         let unmigratable = book[first].migratable && !book[then].migratable;
         require(planned, first, then);
         if unmigratable {
-            unmigrate(planned, first, then);
+            make_unmigratable(planned, first, then);
         }
     }
     if has(UNMIGRATABLE_THEN_BLOCKS) && filter.optional {
         let action = &planned.placed.book[then];
         let (able, optional) = (action.migratable && action.runnable, action.optional);
         if !able {
-            forbid(planned, first, then);
+            make_unrunnable(planned, first, then);
         }
         if !optional {
             require(planned, first, then);
@@ -481,12 +481,12 @@ fn pair(
     }
     let book = &mut planned.placed.book;
     if has(FIRST_ELSE_THEN) && filter.optional && !book[first].runnable {
-        unmigrate(planned, then, first);
+        make_unmigratable(planned, then, first);
         planned.placed.book[then].pseudo = false;
     }
     let book = &planned.placed.book;
     if has(UNRUNNABLE_FIRST_BLOCKS) && filter.runnable && book[then].runnable && !flags.runnable {
-        forbid(planned, then, first);
+        make_unrunnable(planned, then, first);
         planned.placed.book[then].migratable = false;
     }
     let book = &planned.placed.book;
@@ -534,7 +534,7 @@ fn asymmetric(planned: &mut Planned, first: ActionIx, then: ActionIx) {
         }
     }
     require(planned, then, first);
-    forbid(planned, then, first);
+    make_unrunnable(planned, then, first);
 }
 
 /// Applies a restart ordering. The stop `first` becomes required if `then` is required, or if
@@ -554,11 +554,11 @@ fn intermediate_stop(planned: &mut Planned, first: ActionIx, then: ActionIx, fil
     }
     let book = &planned.placed.book;
     if !book[then].migratable {
-        unmigrate(planned, first, then);
+        make_unmigratable(planned, first, then);
     }
     let book = &planned.placed.book;
     if !book[first].optional && !book[first].runnable {
-        forbid(planned, then, first);
+        make_unrunnable(planned, then, first);
     }
 }
 

@@ -11,14 +11,14 @@ use crate::basics::role::Role;
 use crate::constraints::constrained::{Colocation, Constrained};
 use crate::place::placing::{Placed, Placing};
 use crate::state::cluster::{Placement, QuorumPolicy, Variant};
-use crate::state::decision::{Decided, Listed, Record, Shown};
+use crate::state::decision::{DecisionReason, Record, RecordedScore, ScoreKind};
 use crate::state::ledger::Table;
-use crate::state::scene::Home;
+use crate::state::placement_view::Assignment;
 
 /// Assigns every resource and records the scores behind each decision.
 pub(crate) fn place(constrained: Constrained, record: Record) -> Placed {
     let Constrained { cluster, book, scores, rules } = constrained;
-    let home = Home { node: None, provisional: true, assigning: false, merging: false };
+    let home = Assignment { node: None, provisional: true, assigning: false, merging: false };
     let mut placing = Placing {
         homes: vec![home; cluster.resources.len()],
         counts: vec![0; cluster.nodes.len()],
@@ -65,16 +65,21 @@ pub(crate) fn place(constrained: Constrained, record: Record) -> Placed {
 impl Placing {
     /// Records the node scores of a resource and its descendants in the scores listing, labelled
     /// with `step`.
-    pub(crate) fn show(&mut self, rsc: ResourceIx, step: &'static str) {
+    pub(crate) fn record_scores(&mut self, rsc: ResourceIx, step: &'static str) {
         if self.cluster[rsc].removed || !self.record.wanted() {
             return;
         }
         for node in self.candidates_in_order(rsc) {
             let cell = self.scores.cell(rsc, node);
-            self.record.show(Shown { what: Listed::Node(step), rsc, node: Some(node), cell });
+            self.record.add_score(RecordedScore {
+                what: ScoreKind::Node(step),
+                rsc,
+                node: Some(node),
+                cell,
+            });
         }
         for child in self.cluster[rsc].children.clone() {
-            self.show(child, step);
+            self.record_scores(child, step);
         }
     }
 
@@ -112,7 +117,7 @@ impl Placing {
         };
         self.homes[rsc.position()].assigning = true;
         self.cluster[rsc].role = self.cluster[first].role;
-        self.show(rsc, "pcmk__group_assign");
+        self.record_scores(rsc, "pcmk__group_assign");
         let mut node = None;
         for member in members {
             let assigned = self.assign(member, prefer, stop_if_fail);
@@ -170,7 +175,7 @@ impl Placing {
         {
             self.cluster[rsc].next_role = self.cluster[rsc].role;
         }
-        self.show(rsc, "pcmk__primitive_assign");
+        self.record_scores(rsc, "pcmk__primitive_assign");
         if self.cluster.properties.fencing && !self.cluster.has_fencing_device {
             self.cluster[rsc].managed = false;
         }
@@ -194,7 +199,7 @@ impl Placing {
     fn connection_assigned(&mut self, rsc: ResourceIx) {
         let id = self.cluster[rsc].id.clone();
         let Some(node) = self.cluster.find_node(Some(&id), Some(&id)) else { return };
-        self.surveys.forget_all();
+        self.surveys.invalidate_all();
         let next = self.cluster[rsc].next_role;
         if self.home(rsc).node.is_some() && next != Role::Stopped {
             self.cluster[node].online = true;
@@ -209,7 +214,7 @@ impl Placing {
 
     /// Returns a resource's allowed nodes, best first.
     pub(crate) fn sorted_nodes(&self, rsc: ResourceIx, active: Option<NodeIx>) -> Vec<NodeIx> {
-        self.scene().sorted_nodes(rsc, active)
+        self.placement_view().sorted_nodes(rsc, active)
     }
 
     fn assign_best(&mut self, rsc: ResourceIx, prefer: Option<NodeIx>, stop_if_fail: bool) {
@@ -217,13 +222,13 @@ impl Placing {
         if self.record.wanted() && self.cluster.properties.placement != Placement::Default {
             for node in self.candidates_in_order(rsc) {
                 let cell = self.scores.cell(rsc, node);
-                let what = Listed::Decision;
-                self.record.show(Shown { what, rsc, node: Some(node), cell });
+                let what = ScoreKind::Decision;
+                self.record.add_score(RecordedScore { what, rsc, node: Some(node), cell });
             }
         }
         let prefer = prefer.or(roomiest);
         let current = self.cluster.current_node(rsc);
-        let best = self.scene().best_node(rsc, current, |_| true);
+        let best = self.placement_view().best_node(rsc, current, |_| true);
         let score = |node: NodeIx| self.scores.get(rsc, node);
         let mut chosen = prefer.filter(|prefer| {
             self.scores.allowed(rsc, *prefer)
@@ -254,8 +259,9 @@ impl Placing {
                     && score(*node) == score(chosen)
                     && self.available(*node, None, false)
             });
-            let decided = equal
-                .map_or(Decided::Score, |other| self.decided_by(chosen, other, current, prefer));
+            let decided = equal.map_or(DecisionReason::Score, |other| {
+                self.decided_by(chosen, other, current, prefer)
+            });
             self.record.decide(rsc, (decided, equal));
         }
         self.assign_to(rsc, chosen, false, stop_if_fail);
@@ -268,26 +274,26 @@ impl Placing {
         other: NodeIx,
         current: Option<NodeIx>,
         prefer: Option<NodeIx>,
-    ) -> Decided {
+    ) -> DecisionReason {
         if prefer == Some(chosen) {
-            return Decided::Wanted;
+            return DecisionReason::Preferred;
         }
         let placement = self.cluster.properties.placement;
         let count = |node: NodeIx| self.counts[node.position()];
         if placement == Placement::Balanced
-            && crate::state::scene::compare_capacity(
+            && crate::state::placement_view::compare_capacity(
                 &self.free[chosen.position()],
                 &self.free[other.position()],
             )
             .is_lt()
         {
-            Decided::Capacity
+            DecisionReason::Capacity
         } else if placement != Placement::Minimal && count(chosen) < count(other) {
-            Decided::Count
+            DecisionReason::Count
         } else if current == Some(chosen) {
-            Decided::Current
+            DecisionReason::Current
         } else {
-            Decided::Name
+            DecisionReason::Name
         }
     }
 
@@ -330,7 +336,7 @@ impl Placing {
             // time.
             if stop_if_fail {
                 self.cluster[rsc].next_role = Role::Stopped;
-                self.book.stop_for_good(rsc);
+                self.book.force_stop(rsc);
             }
             return changed;
         };
@@ -356,7 +362,7 @@ impl Placing {
 
     /// Returns the assigned node if there is exactly one.
     pub(crate) fn assigned_node(&self, rsc: ResourceIx) -> Option<NodeIx> {
-        self.scene().assigned_node(rsc)
+        self.placement_view().assigned_node(rsc)
     }
 
     fn sort_by_placement(&mut self) {
@@ -375,7 +381,7 @@ impl Placing {
             if by_score.is_ne() || !balanced {
                 return by_score;
             }
-            crate::state::scene::compare_capacity(&free[a.position()], &free[b.position()])
+            crate::state::placement_view::compare_capacity(&free[a.position()], &free[b.position()])
         });
         let mut top = self.cluster.top.clone();
         let mut tables: BTreeMap<ResourceIx, Table> = BTreeMap::new();
@@ -387,7 +393,7 @@ impl Placing {
                 &mut table,
                 None,
                 1.0,
-                crate::place::wishes::Select::THIS_WITH,
+                crate::place::preferences::MergeFlags::THIS_WITH,
             );
             tables.insert(rsc, table.unwrap_or_default());
         }

@@ -27,7 +27,7 @@ impl Placing {
         }
         let bundle = self.cluster.bundle(rsc).cloned()?;
         self.homes[rsc.position()].assigning = true;
-        self.show(rsc, "pcmk__bundle_assign");
+        self.record_scores(rsc, "pcmk__bundle_assign");
         let mut containers = bundle.containers();
         self.sort_instances(&mut containers);
         let limits = Limits { total: bundle.replicas.len(), per_node: bundle.per_host };
@@ -126,7 +126,11 @@ impl Placing {
 
     /// Returns the bundle's container that is on the same host as `instance`. If `instance` is
     /// unassigned, uses its best node that has such a container.
-    fn container_beside(&self, instance: ResourceIx, bundle: ResourceIx) -> Option<ResourceIx> {
+    fn container_on_same_host(
+        &self,
+        instance: ResourceIx,
+        bundle: ResourceIx,
+    ) -> Option<ResourceIx> {
         let host = |node: NodeIx| match self.cluster.guest_container(node) {
             Some(container) if self.cluster.is_bundle_node(node) => self.home(container).node,
             _ => Some(node),
@@ -139,15 +143,18 @@ impl Placing {
         };
         match self.assigned_node(instance).and_then(host) {
             Some(host) => on(host),
-            None => {
-                self.scene().sorted_nodes(instance, None).into_iter().filter_map(host).find_map(on)
-            }
+            None => self
+                .placement_view()
+                .sorted_nodes(instance, None)
+                .into_iter()
+                .filter_map(host)
+                .find_map(on),
         }
     }
 
     /// Returns `true` if colocations should use the host of `node` for `rsc`. This is the case for
     /// a bundled resource, because nothing else can run on its bundle node.
-    pub(crate) fn seen_at_host(&self, rsc: ResourceIx, node: NodeIx) -> bool {
+    pub(crate) fn is_colocated_by_host(&self, rsc: ResourceIx, node: NodeIx) -> bool {
         self.cluster.is_bundle_node(node)
             && self
                 .cluster
@@ -168,7 +175,7 @@ impl Placing {
         }
         if self.cluster[colocation.dependent].is_collective() {
             // The dependent is an instance of a clone or bundle, so pair it with one container.
-            match self.container_beside(dependent, primary) {
+            match self.container_on_same_host(dependent, primary) {
                 Some(container) => self.apply_score(dependent, container, colocation, true),
                 None if colocation.score.is_infinite() => {
                     self.assign_to(dependent, None, true, true);
@@ -196,7 +203,7 @@ impl Placing {
             }
             hosts.push((host, Score::ZERO));
         }
-        self.keep_to(dependent, primary, &hosts, colocation);
+        self.restrict_to_nodes(dependent, primary, &hosts, colocation);
     }
 }
 
@@ -208,6 +215,6 @@ pub(crate) fn instances(cluster: &Cluster, rsc: ResourceIx) -> Vec<ResourceIx> {
 /// Returns all parts of a bundle, in the order in which they are scheduled and displayed.
 pub(crate) fn parts(cluster: &Cluster, rsc: ResourceIx) -> Vec<ResourceIx> {
     let Some(bundle) = cluster.bundle(rsc) else { return Vec::new() };
-    let shells = bundle.replicas.iter().flat_map(|replica| replica.shell());
+    let shells = bundle.replicas.iter().flat_map(|replica| replica.implicit_resources());
     bundle.child.into_iter().chain(shells).collect()
 }

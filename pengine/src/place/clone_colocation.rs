@@ -30,7 +30,7 @@ impl Placing {
         }
         let instances = self.cluster[primary].children.clone();
         if self.interleaves(colocation) {
-            match self.scene().compatible(dependent, primary, None, false) {
+            match self.placement_view().find_compatible_instance(dependent, primary, None, false) {
                 Some(instance) => self.apply_score(dependent, instance, colocation, true),
                 None if colocation.score.is_infinite() => {
                     // Without a matching instance of the primary, the dependent cannot run
@@ -46,7 +46,7 @@ impl Placing {
                 .filter_map(|instance| self.assigned_node(*instance))
                 .map(|node| (node, Score::ZERO))
                 .collect();
-            self.keep_to(dependent, primary, &places, colocation);
+            self.restrict_to_nodes(dependent, primary, &places, colocation);
         } else {
             for instance in instances {
                 self.apply_score(dependent, instance, colocation, false);
@@ -65,7 +65,7 @@ impl Placing {
 
     /// Bans a resource from all nodes except those in `places`, and adds the given score on each of
     /// those. The colocation's `node-attribute` is ignored.
-    pub(crate) fn keep_to(
+    pub(crate) fn restrict_to_nodes(
         &mut self,
         rsc: ResourceIx,
         other: ResourceIx,
@@ -89,12 +89,19 @@ impl Placing {
         rsc: ResourceIx,
         table: &mut Option<Table>,
     ) {
-        use crate::place::wishes::Select;
+        use crate::place::preferences::MergeFlags;
         for index in self.this_with(rsc) {
             let colocation = self.colocation(index);
             let factor = fraction(colocation.score);
             let other = colocation.primary;
-            self.add_colocated(other, Some(rsc), table, Some(&colocation), factor, Select::NONE);
+            self.add_colocated(
+                other,
+                Some(rsc),
+                table,
+                Some(&colocation),
+                factor,
+                MergeFlags::NONE,
+            );
         }
         for index in self.with_this(rsc) {
             let colocation = self.colocation(index);
@@ -102,7 +109,7 @@ impl Placing {
                 continue;
             }
             let (factor, other) = (fraction(colocation.score), colocation.dependent);
-            let select = Select::NONNEGATIVE;
+            let select = MergeFlags::NONNEGATIVE;
             self.add_colocated(other, Some(rsc), table, Some(&colocation), factor, select);
         }
     }

@@ -310,11 +310,11 @@ impl Placing {
         if !preview && assigned {
             return Affects::Nothing;
         }
-        let unfit = |role: Role, bearer: ResourceIx| {
+        let has_wrong_role = |role: Role, bearer: ResourceIx| {
             role != Role::Unknown && role != self.cluster[bearer].next_role
         };
-        if unfit(colocation.dependent_role, dependent_bearer)
-            || unfit(colocation.primary_role, primary_bearer)
+        if has_wrong_role(colocation.dependent_role, dependent_bearer)
+            || has_wrong_role(colocation.primary_role, primary_bearer)
         {
             return Affects::Nothing;
         }
@@ -349,7 +349,7 @@ impl Placing {
         attribute: &str,
         rsc: ResourceIx,
     ) -> Option<&str> {
-        if self.seen_at_host(rsc, node) {
+        if self.is_colocated_by_host(rsc, node) {
             return self.value_at(node, attribute, || true);
         }
         self.node_value(node, attribute, rsc)
@@ -389,7 +389,10 @@ impl Placing {
             let node = NodeIx::at(position);
             let delta = if home.is_none() {
                 -colocation.score
-            } else if same(self.colocation_value(node, &attribute, dependent), value.as_deref()) {
+            } else if values_match(
+                self.colocation_value(node, &attribute, dependent),
+                value.as_deref(),
+            ) {
                 if colocation.score.is_infinite() {
                     continue;
                 }
@@ -426,17 +429,18 @@ impl Placing {
         // An unassigned primary counts as being on a different node.
         let attribute = colocation.attribute();
         let own = self.colocation_value(here, attribute, dependent);
-        let together =
-            there.is_some_and(|there| same(own, self.colocation_value(there, attribute, primary)));
+        let together = there.is_some_and(|there| {
+            values_match(own, self.colocation_value(there, attribute, primary))
+        });
         if !together {
             if colocation.score.is_infinite() && colocation.dependent_role == Role::Promoted {
-                self.sway(dependent, Score::MINUS_INFINITY, cause);
+                self.adjust_merit(dependent, Score::MINUS_INFINITY, cause);
             }
             return;
         }
         let unpromoted = colocation.dependent_role == Role::Unpromoted;
         let score = if unpromoted { -colocation.score } else { colocation.score };
-        self.sway(dependent, score, cause);
+        self.adjust_merit(dependent, score, cause);
     }
 
     /// Adds to `found` a resource and all resources that must run on the same node.
@@ -484,7 +488,7 @@ impl Placing {
 }
 
 /// Compares attribute values case-insensitively. Two missing values are equal.
-pub(crate) fn same(a: Option<&str>, b: Option<&str>) -> bool {
+pub(crate) fn values_match(a: Option<&str>, b: Option<&str>) -> bool {
     match (a, b) {
         (Some(a), Some(b)) => a.eq_ignore_ascii_case(b),
         (None, None) => true,

@@ -46,7 +46,7 @@ impl Placing {
         self.homes[rsc.position()].assigning = true;
         let promotable = self.cluster[rsc].promotable();
         if promotable {
-            self.draw_to_promotion(rsc);
+            self.add_promotion_scores(rsc);
         }
         for colocation in self.this_with(rsc) {
             let primary = self.rules[colocation].primary;
@@ -55,7 +55,7 @@ impl Placing {
         for colocation in self.with_this(rsc) {
             self.add_dependents_scores(colocation, rsc);
         }
-        self.show(rsc, "pcmk__clone_assign");
+        self.record_scores(rsc, "pcmk__clone_assign");
         let mut instances = self.cluster[rsc].children.clone();
         self.sort_instances(&mut instances);
         self.assign_instances(rsc, &instances, limits);
@@ -229,8 +229,8 @@ impl Placing {
 
     /// Sorts instances into the order in which they are assigned.
     pub(crate) fn sort_instances(&mut self, instances: &mut [ResourceIx]) {
-        let mut pulls = Pulls::new();
-        list_sort(instances, &mut |a, b| self.compare_instances(*a, *b, &mut pulls));
+        let mut colocation_scores = ColocationScores::new();
+        list_sort(instances, &mut |a, b| self.compare_instances(*a, *b, &mut colocation_scores));
     }
 
     /// Compares two instances for assignment order. The instance with the stronger claim to stay on
@@ -239,7 +239,7 @@ impl Placing {
         &mut self,
         a: ResourceIx,
         b: ResourceIx,
-        pulls: &mut Pulls,
+        colocation_scores: &mut ColocationScores,
     ) -> Ordering {
         let (mut node_a, count_a, _) = self.cluster.active_node(a);
         let (mut node_b, count_b, _) = self.cluster.active_node(b);
@@ -248,8 +248,8 @@ impl Placing {
             return count_a.cmp(&count_b);
         }
         // Prefer an instance that is inactive or active on an allowed node.
-        let fits_a = self.forget_banned(a, &mut node_a);
-        let fits_b = self.forget_banned(b, &mut node_b);
+        let fits_a = self.clear_node_if_banned(a, &mut node_a);
+        let fits_b = self.clear_node_if_banned(b, &mut node_b);
         let order = fits_b.cmp(&fits_a).then_with(|| self.merit(b).cmp(&self.merit(a)));
         if order.is_ne() {
             return order;
@@ -272,13 +272,19 @@ impl Placing {
         }
         self.did_fail(a)
             .cmp(&self.did_fail(b))
-            .then_with(|| self.pull(b, node_b, pulls).cmp(&self.pull(a, node_a, pulls)))
+            .then_with(|| {
+                self.colocation_score(b, node_b, colocation_scores).cmp(&self.colocation_score(
+                    a,
+                    node_a,
+                    colocation_scores,
+                ))
+            })
             .then_with(|| number_of(&self.cluster, a).cmp(&number_of(&self.cluster, b)))
     }
 
     /// Returns `true` if an instance is inactive or active on an allowed node. Otherwise clears
     /// `node`, so that the instance counts as inactive.
-    fn forget_banned(&self, instance: ResourceIx, node: &mut Option<NodeIx>) -> bool {
+    fn clear_node_if_banned(&self, instance: ResourceIx, node: &mut Option<NodeIx>) -> bool {
         let Some(at) = *node else { return true };
         let fits =
             self.scores.allowed(instance, at) && self.scores.get(instance, at) >= Score::ZERO;
@@ -293,8 +299,13 @@ impl Placing {
     }
 
     /// Returns the score that colocations give to an instance's current node.
-    fn pull(&mut self, instance: ResourceIx, node: NodeIx, pulls: &mut Pulls) -> Score {
-        if let Some(known) = pulls.get(&instance) {
+    fn colocation_score(
+        &mut self,
+        instance: ResourceIx,
+        node: NodeIx,
+        colocation_scores: &mut ColocationScores,
+    ) -> Score {
+        if let Some(known) = colocation_scores.get(&instance) {
             return *known;
         }
         let mut table: Table = vec![Cell::ABSENT; self.cluster.nodes.len()];
@@ -303,15 +314,15 @@ impl Placing {
         let mut table = Some(table);
         self.add_colocations_of_instance(instance, &mut table);
         let table = table.unwrap_or_default();
-        let pull = self.scores.ledger.score(cell_of(&table, node));
-        pulls.insert(instance, pull);
-        pull
+        let colocation_score = self.scores.ledger.score(cell_of(&table, node));
+        colocation_scores.insert(instance, colocation_score);
+        colocation_score
     }
 }
 
 /// A cache of the colocation score of each instance's current node. The scores cannot change during
 /// one sort.
-pub(crate) type Pulls = BTreeMap<ResourceIx, Score>;
+pub(crate) type ColocationScores = BTreeMap<ResourceIx, Score>;
 
 /// Returns the instance number at the end of an instance's id, or 0 if there is none.
 fn number_of(cluster: &Cluster, instance: ResourceIx) -> u64 {

@@ -6,7 +6,7 @@ pub(crate) mod clone_colocation;
 pub(crate) mod colocate;
 pub(crate) mod instances;
 pub(crate) mod placing;
+pub(crate) mod preferences;
 pub(crate) mod promote;
 pub(crate) mod survey;
 pub(crate) mod utilization;
-pub(crate) mod wishes;

@@ -7,20 +7,20 @@ use model::Score;
 use crate::basics::index::{NodeIx, ResourceIx};
 use crate::basics::role::Role;
 use crate::constraints::constrained::Constraints;
-use crate::state::action::Book;
+use crate::state::action::ActionBook;
 use crate::state::cluster::Cluster;
 use crate::state::decision::Record;
 use crate::state::ledger::{Cell, Scores, Table};
-use crate::state::scene::{Home, Scene};
+use crate::state::placement_view::{Assignment, PlacementView};
 
 /// The scheduler state while resources are being assigned.
 #[derive(Debug)]
 pub(crate) struct Placing {
     pub(crate) cluster: Cluster,
-    pub(crate) book: Book,
+    pub(crate) book: ActionBook,
     pub(crate) scores: Scores,
     pub(crate) rules: Constraints,
-    pub(crate) homes: Vec<Home>,
+    pub(crate) homes: Vec<Assignment>,
     /// The number of resources assigned to each node so far.
     pub(crate) counts: Vec<i64>,
     /// The free capacity of each node.
@@ -34,10 +34,10 @@ pub(crate) struct Placing {
 #[derive(Debug)]
 pub(crate) struct Placed {
     pub(crate) cluster: Cluster,
-    pub(crate) book: Book,
+    pub(crate) book: ActionBook,
     pub(crate) scores: Scores,
     pub(crate) rules: Constraints,
-    pub(crate) homes: Vec<Home>,
+    pub(crate) homes: Vec<Assignment>,
     pub(crate) counts: Vec<i64>,
     pub(crate) free: Vec<BTreeMap<String, i64>>,
     pub(crate) record: Record,
@@ -69,8 +69,8 @@ impl Promotion {
 
 impl Placed {
     /// Returns a read-only view of the current assignments.
-    pub(crate) fn scene(&self) -> Scene<'_> {
-        Scene {
+    pub(crate) fn placement_view(&self) -> PlacementView<'_> {
+        PlacementView {
             cluster: &self.cluster,
             scores: &self.scores,
             homes: &self.homes,
@@ -81,7 +81,7 @@ impl Placed {
 
     /// Unassigns and stops a resource and its descendants, releasing their node capacity. Returns
     /// `true` if any of them was assigned.
-    pub(crate) fn give_up(&mut self, rsc: ResourceIx) -> bool {
+    pub(crate) fn unassign_and_stop(&mut self, rsc: ResourceIx) -> bool {
         let mut changed = false;
         for part in self.cluster.family(rsc) {
             if self.cluster[part].is_primitive() {
@@ -92,7 +92,7 @@ impl Placed {
                     changed = true;
                 }
                 self.cluster[part].next_role = Role::Stopped;
-                self.book.stop_for_good(part);
+                self.book.force_stop(part);
             }
         }
         changed
@@ -100,13 +100,13 @@ impl Placed {
 }
 
 impl Placing {
-    pub(crate) fn home(&self, rsc: ResourceIx) -> Home {
+    pub(crate) fn home(&self, rsc: ResourceIx) -> Assignment {
         self.homes[rsc.position()]
     }
 
     /// Returns a read-only view of the current assignments.
-    pub(crate) fn scene(&self) -> Scene<'_> {
-        Scene {
+    pub(crate) fn placement_view(&self) -> PlacementView<'_> {
+        PlacementView {
             cluster: &self.cluster,
             scores: &self.scores,
             homes: &self.homes,
@@ -117,12 +117,12 @@ impl Placing {
 
     /// Returns a resource's allowed nodes, sorted by name.
     pub(crate) fn candidates_in_order(&self, rsc: ResourceIx) -> Vec<NodeIx> {
-        self.scene().candidates_in_order(rsc)
+        self.placement_view().candidates_in_order(rsc)
     }
 
     /// Returns `true` if a node can run resources and `score`, if given, is not negative.
     pub(crate) fn available(&self, node: NodeIx, score: Option<Score>, guest: bool) -> bool {
-        self.scene().available(node, score, guest)
+        self.placement_view().available(node, score, guest)
     }
 
     /// Returns `true` if a score table has an available node with a non-negative score.

@@ -18,20 +18,20 @@ use crate::basics::list_sort::list_sort;
 use crate::basics::role::Role;
 use crate::basics::values::{self, fraction};
 use crate::constraints::constrained::{Colocation, Location};
-use crate::place::instances::Pulls;
+use crate::place::instances::ColocationScores;
 use crate::place::placing::Placing;
-use crate::place::wishes::Select;
+use crate::place::preferences::MergeFlags;
 use crate::state::cluster::{Cluster, QuorumPolicy};
-use crate::state::decision::{Listed, Shown};
+use crate::state::decision::{RecordedScore, ScoreKind};
 use crate::state::ledger::{Cause, Cell};
 
 /// The promotion priority of an instance that has no promotion score. Any positive constraint for
 /// the promoted role outweighs it.
-const UNWANTED: i64 = -1;
+const DEFAULT_MERIT: i64 = -1;
 
 /// The names of the node attributes that can hold a primitive's promotion score: one for this
 /// instance, and one shared by all instances of an anonymous clone.
-struct Asked {
+struct PromotionAttributes {
     rsc: ResourceIx,
     own: String,
     shared: Option<String>,
@@ -39,15 +39,15 @@ struct Asked {
 
 impl Placing {
     /// Adds each instance's positive promotion scores to its node scores.
-    pub(crate) fn draw_to_promotion(&mut self, clone: ResourceIx) {
+    pub(crate) fn add_promotion_scores(&mut self, clone: ResourceIx) {
         for instance in self.cluster[clone].children.clone() {
             let mut best = self.merit(instance);
-            let asked = self.asked_by(instance);
+            let attributes = self.promotion_attribute_names(instance);
             for node in self.candidates_in_order(instance) {
                 if !self.available(node, None, false) {
                     continue;
                 }
-                let score = self.promotion_score(&asked, node).unwrap_or_default();
+                let score = self.promotion_score(&attributes, node).unwrap_or_default();
                 if score > Score::ZERO {
                     self.scores.add(instance, node, score, Cause::BuiltIn("promotion score"));
                 }
@@ -63,7 +63,7 @@ impl Placing {
     pub(crate) fn choose_promoted(&mut self, clone: ResourceIx) {
         let locations = self.promoted_locations(clone);
         for instance in self.cluster[clone].children.clone() {
-            self.judge(instance, &locations);
+            self.compute_merit(instance, &locations);
         }
         let ranked = self.rank_instances(clone);
         self.cluster[clone].children.clone_from(&ranked);
@@ -79,7 +79,7 @@ impl Placing {
         let mut promoted_on: Vec<NodeIx> = Vec::new();
         for instance in ranked {
             let rank = self.rank_of(instance);
-            self.show_rank(instance);
+            self.record_rank(instance);
             let wanted =
                 rank >= Score::ZERO && (promoted_on.len() < limit || !self.cluster[clone].managed);
             let node = wanted
@@ -105,7 +105,7 @@ impl Placing {
     }
 
     /// Computes an instance's promotion priority on its assigned node.
-    fn judge(&mut self, instance: ResourceIx, locations: &[Location]) {
+    fn compute_merit(&mut self, instance: ResourceIx, locations: &[Location]) {
         // A cloned group in which a member already has a higher role than `Started` keeps its
         // roles.
         if self.cluster.role_of(instance, true) == Role::Started {
@@ -118,13 +118,14 @@ impl Placing {
         // An unassigned instance keeps its priority, so it sorts before assigned instances that
         // must not be promoted.
         let Some(node) = self.assigned_node(instance) else { return };
-        let score = |this: &Self| this.promotion_score(&this.asked_by(instance), node);
+        let score =
+            |this: &Self| this.promotion_score(&this.promotion_attribute_names(instance), node);
         match self.cluster.role_of(instance, false) {
             Role::Unknown | Role::Started => match score(self) {
                 Some(score) => self.set_merit(instance, score, Cause::BuiltIn("promotion score")),
                 None => {
                     let cause = Cause::BuiltIn("no promotion score");
-                    self.set_merit(instance, Score::new(UNWANTED), cause);
+                    self.set_merit(instance, Score::new(DEFAULT_MERIT), cause);
                 }
             },
             Role::Stopped | Role::Unpromoted => {
@@ -169,7 +170,7 @@ impl Placing {
         self.promotion.begun.insert(clone);
         let instances = self.cluster[clone].children.clone();
         for &instance in &instances {
-            if let Some((node, merit)) = self.standing(instance) {
+            if let Some((node, merit)) = self.promotion_candidate(instance) {
                 self.scores.add(clone, node, merit, Cause::BuiltIn("merit of an instance"));
             }
         }
@@ -178,7 +179,7 @@ impl Placing {
             self.ban_everywhere(clone, "no ticket for promotion");
         }
         for &instance in &instances {
-            let rank = match self.standing(instance) {
+            let rank = match self.promotion_candidate(instance) {
                 _ if self.stays_promoted(instance) => self.infinite_rank(),
                 Some((node, _)) => self.scores.cell(clone, node),
                 // A colocation may have unassigned the instance in the meantime.
@@ -188,15 +189,17 @@ impl Placing {
             self.promotion.ranks.insert(instance, rank);
         }
         let mut sorted = instances;
-        let mut pulls = Pulls::new();
-        list_sort(&mut sorted, &mut |a, b| self.compare_for_promotion(*a, *b, &mut pulls));
+        let mut colocation_scores = ColocationScores::new();
+        list_sort(&mut sorted, &mut |a, b| {
+            self.compare_for_promotion(*a, *b, &mut colocation_scores)
+        });
         self.homes[clone.position()].merging = false;
         sorted
     }
 
     /// Returns an instance's assigned node and promotion priority, or `None` if it is not eligible
     /// for promotion.
-    fn standing(&self, instance: ResourceIx) -> Option<(NodeIx, Score)> {
+    fn promotion_candidate(&self, instance: ResourceIx) -> Option<(NodeIx, Score)> {
         let node = self.assigned_node(instance)?;
         let merit = if self.cluster.role_of(instance, false) == Role::Promoted {
             Score::INFINITY
@@ -211,18 +214,18 @@ impl Placing {
         for index in self.with_this(clone) {
             let colocation = self.colocation(index);
             if colocation.primary_role == Role::Promoted && self.has_influence(&colocation, None) {
-                let select = Select::ACTIVE.and(Select::NONNEGATIVE);
-                self.add_wishes(clone, colocation.dependent, &colocation, select);
+                let select = MergeFlags::ACTIVE.and(MergeFlags::NONNEGATIVE);
+                self.add_colocated_preferences(clone, colocation.dependent, &colocation, select);
             }
         }
     }
 
-    fn add_wishes(
+    fn add_colocated_preferences(
         &mut self,
         clone: ResourceIx,
         other: ResourceIx,
         colocation: &Colocation,
-        select: Select,
+        select: MergeFlags,
     ) {
         let mut table = Some(self.scores.table(clone));
         let factor = fraction(colocation.score);
@@ -264,13 +267,13 @@ impl Placing {
         &mut self,
         a: ResourceIx,
         b: ResourceIx,
-        pulls: &mut Pulls,
+        colocation_scores: &mut ColocationScores,
     ) -> Ordering {
         let role = |rsc: ResourceIx| self.cluster.role_of(rsc, true);
         self.rank_of(b)
             .cmp(&self.rank_of(a))
             .then_with(|| role(b).cmp(&role(a)))
-            .then_with(|| self.compare_instances(a, b, pulls))
+            .then_with(|| self.compare_instances(a, b, colocation_scores))
     }
 
     /// Returns an instance's assigned node if the instance can be promoted there.
@@ -315,18 +318,23 @@ impl Placing {
 
     fn leave_unpromoted(&mut self, instance: ResourceIx) {
         for part in self.cluster.family(instance) {
-            let active = !self.scene().assigned_nodes(part).is_empty();
+            let active = !self.placement_view().assigned_nodes(part).is_empty();
             self.cluster[part].next_role = if active { Role::Unpromoted } else { Role::Stopped };
         }
     }
 
-    fn show_rank(&mut self, instance: ResourceIx) {
+    fn record_rank(&mut self, instance: ResourceIx) {
         let node = self.assigned_node(instance);
         let cell = self.promotion.rank(instance).unwrap_or(Cell::EMPTY);
         if let Some(merit) = self.promotion.merits.get(&instance) {
             self.record.note_merit(instance, *merit);
         }
-        self.record.show(Shown { what: Listed::Promotion, rsc: instance, node, cell });
+        self.record.add_score(RecordedScore {
+            what: ScoreKind::Promotion,
+            rsc: instance,
+            node,
+            cell,
+        });
     }
 
     fn rank_of(&self, instance: ResourceIx) -> Score {
@@ -359,7 +367,7 @@ impl Placing {
     ///
     /// For a group member, the score is also added to the group, and the result becomes the
     /// priority of the member's actions.
-    pub(crate) fn sway(&mut self, rsc: ResourceIx, score: Score, cause: Cause) {
+    pub(crate) fn adjust_merit(&mut self, rsc: ResourceIx, score: Score, cause: Cause) {
         self.add_merit(rsc, score, cause);
         if let Some(group) = self.cluster[rsc].parent.filter(|p| self.cluster[*p].is_group()) {
             self.cluster[rsc].priority = i64::from(self.merit(rsc).value());
@@ -375,31 +383,36 @@ impl Placing {
     }
 
     /// Returns the names of the promotion score attributes for each primitive in an instance.
-    fn asked_by(&self, instance: ResourceIx) -> Vec<Asked> {
+    fn promotion_attribute_names(&self, instance: ResourceIx) -> Vec<PromotionAttributes> {
         let family = self.cluster.family(instance).into_iter();
         let agents = family.filter(|part| self.cluster[*part].children.is_empty());
-        let asked = agents.map(|rsc| {
+        let attributes = agents.map(|rsc| {
             let name = self.cluster[rsc].history_id();
             let base = base_name(&self.cluster, rsc);
             let shared = self.cluster.anonymous(rsc) && base != name;
             let attribute = |name: &str| ["master-", name].concat();
-            Asked { rsc, own: attribute(name), shared: shared.then(|| attribute(base)) }
+            PromotionAttributes {
+                rsc,
+                own: attribute(name),
+                shared: shared.then(|| attribute(base)),
+            }
         });
-        asked.collect()
+        attributes.collect()
     }
 
     /// Returns an instance's promotion score on a node, or `None` if none is set.
     ///
     /// The score of a cloned group is the sum of its members' scores.
-    fn promotion_score(&self, asked: &[Asked], node: NodeIx) -> Option<Score> {
-        let scores = asked.iter().filter_map(|asked| {
-            if !self.promotion_score_counts(asked.rsc, node) {
+    fn promotion_score(&self, attributes: &[PromotionAttributes], node: NodeIx) -> Option<Score> {
+        let scores = attributes.iter().filter_map(|attributes| {
+            if !self.promotion_score_counts(attributes.rsc, node) {
                 return None;
             }
-            let text = self.promotion_attribute(asked.rsc, node, &asked.own).or_else(|| {
-                let shared = asked.shared.as_deref()?;
-                self.promotion_attribute(asked.rsc, node, shared)
-            })?;
+            let text =
+                self.promotion_attribute(attributes.rsc, node, &attributes.own).or_else(|| {
+                    let shared = attributes.shared.as_deref()?;
+                    self.promotion_attribute(attributes.rsc, node, shared)
+                })?;
             Some(values::score(text).unwrap_or_default())
         });
         scores.reduce(|sum, score| sum + score)
@@ -473,21 +486,21 @@ impl Placing {
                 continue;
             }
             if !colocation.score.is_infinite() {
-                self.add_score_beside(dependent, primary, node, colocation);
+                self.add_score_to_matching_nodes(dependent, primary, node, colocation);
             }
-            places.push((node, self.score_at_home(instance)));
+            places.push((node, self.score_on_assigned_node(instance)));
         }
         // A colocation between two promoted roles does not restrict where instances are started.
         let both_promoted = colocation.dependent_role == Role::Promoted
             && colocation.primary_role == Role::Promoted;
         if colocation.score.is_infinite() && !both_promoted {
-            self.keep_to(dependent, primary, &places, colocation);
+            self.restrict_to_nodes(dependent, primary, &places, colocation);
         }
     }
 
     /// Returns an instance's score on its assigned node. A group uses its first assigned member,
     /// and an unmanaged resource uses the node's own score.
-    fn score_at_home(&self, instance: ResourceIx) -> Score {
+    fn score_on_assigned_node(&self, instance: ResourceIx) -> Score {
         let family = self.cluster.family(instance);
         let score = |part: ResourceIx| {
             let one = &self.cluster[part];
@@ -499,7 +512,7 @@ impl Placing {
 
     /// Adds a colocation's score to all of the dependent's nodes that match `node` in the
     /// colocation's node attribute.
-    fn add_score_beside(
+    fn add_score_to_matching_nodes(
         &mut self,
         dependent: ResourceIx,
         primary: ResourceIx,
@@ -511,7 +524,7 @@ impl Placing {
         let cause = Cause::Colocation(colocation.index, primary);
         for candidate in self.scores.candidates(dependent) {
             let own = self.colocation_value(candidate, attribute, dependent);
-            if crate::place::colocate::same(own, value.as_deref()) {
+            if crate::place::colocate::values_match(own, value.as_deref()) {
                 self.scores.add(dependent, candidate, colocation.score, cause);
             }
         }
@@ -526,9 +539,9 @@ impl Placing {
     ) {
         let cause = Cause::Colocation(colocation.index, primary);
         if self.has_partner_in_role(dependent, primary, colocation) {
-            self.sway(dependent, colocation.score, cause);
+            self.adjust_merit(dependent, colocation.score, cause);
         } else if colocation.score.is_infinite() {
-            self.sway(dependent, Score::MINUS_INFINITY, cause);
+            self.adjust_merit(dependent, Score::MINUS_INFINITY, cause);
         }
     }
 
@@ -543,7 +556,10 @@ impl Placing {
         let role = colocation.primary_role;
         let node = self.assigned_node(dependent);
         let Some((attribute, node)) = colocation.node_attribute.as_deref().zip(node) else {
-            return self.scene().compatible(dependent, primary, Some(role), false).is_some();
+            return self
+                .placement_view()
+                .find_compatible_instance(dependent, primary, Some(role), false)
+                .is_some();
         };
         let own = self.colocation_value(node, attribute, dependent);
         let instances = self.cluster[primary].children.iter().copied();
@@ -553,7 +569,10 @@ impl Placing {
             })
             .filter_map(|instance| self.assigned_node(instance))
             .any(|other| {
-                crate::place::colocate::same(own, self.colocation_value(other, attribute, primary))
+                crate::place::colocate::values_match(
+                    own,
+                    self.colocation_value(other, attribute, primary),
+                )
             })
     }
 }

@@ -16,111 +16,114 @@ use crate::state::ledger::{Cell, Table};
 
 /// The effect that a colocation traversal can have on a node's score.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Say {
+enum ScoreEffect {
     Nothing,
     /// The score can only rise, unless the chain contains an anti-colocation.
-    More,
-    Less,
+    Increase,
+    Decrease,
 }
 
 /// The possible effects on node scores of traversing a resource and all its colocation dependents.
 #[derive(Debug, Default)]
 pub(crate) struct Survey {
     /// The effect on each node. Missing entries mean no effect.
-    says: Vec<Say>,
+    effects: Vec<ScoreEffect>,
     /// `true` if the chain contains an anti-colocation, which turns an increase into a decrease.
-    apart: bool,
+    has_anti_colocation: bool,
 }
 
 impl Survey {
     /// Returns `true` if the traversal cannot change a node's score.
-    pub(crate) fn silent_about(&self, node: NodeIx) -> bool {
-        self.says.get(node.position()).is_none_or(|say| *say == Say::Nothing)
+    pub(crate) fn has_no_effect_on(&self, node: NodeIx) -> bool {
+        self.effects.get(node.position()).is_none_or(|effect| *effect == ScoreEffect::Nothing)
     }
 
     /// Returns `true` if the traversal cannot change any table entry that `of_interest` selects.
-    fn silent_for(&self, table: &Table, of_interest: impl Fn(Cell) -> bool) -> bool {
-        self.says.iter().zip(table).all(|(say, cell)| *say == Say::Nothing || !of_interest(*cell))
+    fn has_no_effect_on_table(&self, table: &Table, of_interest: impl Fn(Cell) -> bool) -> bool {
+        self.effects
+            .iter()
+            .zip(table)
+            .all(|(effect, cell)| *effect == ScoreEffect::Nothing || !of_interest(*cell))
     }
 
     /// Returns `true` if the traversal can lower a node's score.
     fn lowers(&self, node: NodeIx, factor: f32) -> bool {
-        match self.says.get(node.position()) {
-            None | Some(Say::Nothing) => false,
-            Some(Say::More) => self.apart || factor <= 0.0,
-            Some(Say::Less) => true,
+        match self.effects.get(node.position()) {
+            None | Some(ScoreEffect::Nothing) => false,
+            Some(ScoreEffect::Increase) => self.has_anti_colocation || factor <= 0.0,
+            Some(ScoreEffect::Decrease) => true,
         }
     }
 
-    fn note(&mut self, node: NodeIx, say: Say) {
-        if say == Say::Nothing {
+    fn note(&mut self, node: NodeIx, effect: ScoreEffect) {
+        if effect == ScoreEffect::Nothing {
             return;
         }
-        if self.says.len() <= node.position() {
-            self.says.resize(node.position() + 1, Say::Nothing);
+        if self.effects.len() <= node.position() {
+            self.effects.resize(node.position() + 1, ScoreEffect::Nothing);
         }
-        let known = &mut self.says[node.position()];
-        *known = say.max(*known);
+        let known = &mut self.effects[node.position()];
+        *known = effect.max(*known);
     }
 
     fn merge(&mut self, other: &Self) {
-        self.apart |= other.apart;
-        for (position, say) in other.says.iter().enumerate() {
-            self.note(NodeIx::at(position), *say);
+        self.has_anti_colocation |= other.has_anti_colocation;
+        for (position, effect) in other.effects.iter().enumerate() {
+            self.note(NodeIx::at(position), *effect);
         }
     }
 }
 
 /// The cache state of a resource's survey.
 #[derive(Clone, Debug, Default)]
-enum Known {
+enum SurveyState {
     #[default]
     Nothing,
     /// The survey is being computed.
-    Asked,
+    InProgress,
     /// No survey is possible, because the chain has a cycle, includes a bundle, or uses a
     /// `node-attribute`.
-    Untold,
-    Told(Rc<Survey>),
+    Unpredictable,
+    Computed(Rc<Survey>),
 }
 
 /// The cache of surveys, by resource.
 #[derive(Debug, Default)]
 pub(crate) struct Surveys {
-    known: Vec<Known>,
+    known: Vec<SurveyState>,
     /// For each resource, the resources whose surveys include its survey.
     used_by: Vec<Vec<ResourceIx>>,
 }
 
 impl Surveys {
-    fn known(&self, rsc: ResourceIx) -> &Known {
-        self.known.get(rsc.position()).unwrap_or(&Known::Nothing)
+    fn known(&self, rsc: ResourceIx) -> &SurveyState {
+        self.known.get(rsc.position()).unwrap_or(&SurveyState::Nothing)
     }
 
-    fn set(&mut self, rsc: ResourceIx, known: Known) {
+    fn set(&mut self, rsc: ResourceIx, known: SurveyState) {
         if self.known.len() <= rsc.position() {
-            self.known.resize(rsc.position() + 1, Known::Nothing);
+            self.known.resize(rsc.position() + 1, SurveyState::Nothing);
             self.used_by.resize(rsc.position() + 1, Vec::new());
         }
         self.known[rsc.position()] = known;
     }
 
     /// Invalidates the surveys that depend on a resource's scores.
-    fn forget(&mut self, rsc: ResourceIx) {
+    fn invalidate(&mut self, rsc: ResourceIx) {
         let mut stack = vec![rsc];
         while let Some(next) = stack.pop() {
-            if let Some(known @ Known::Told(_)) = self.known.get_mut(next.position()) {
-                *known = Known::Nothing;
+            if let Some(known @ SurveyState::Computed(_)) = self.known.get_mut(next.position()) {
+                *known = SurveyState::Nothing;
                 stack.append(&mut self.used_by[next.position()]);
             }
         }
     }
 
     /// Invalidates all computed surveys.
-    pub(crate) fn forget_all(&mut self) {
+    pub(crate) fn invalidate_all(&mut self) {
         for (known, used_by) in self.known.iter_mut().zip(&mut self.used_by) {
-            if matches!(known, Known::Told(_)) {
-                *known = Known::Nothing;
+            if matches!(known, SurveyState::Computed(_)) {
+                *known = SurveyState::Nothing;
                 used_by.clear();
             }
         }
@@ -139,10 +142,10 @@ impl Placing {
         factor: f32,
     ) -> Option<Rc<Survey>> {
         while let Some(changed) = self.scores.next_changed() {
-            self.surveys.forget(changed);
+            self.surveys.invalidate(changed);
             if self.cluster[changed].is_group() {
                 for member in &self.cluster[changed].children {
-                    self.surveys.forget(*member);
+                    self.surveys.invalidate(*member);
                 }
             }
         }
@@ -157,24 +160,26 @@ impl Placing {
     }
 
     /// Returns `true` if the surveyed traversal cannot change `table`.
-    pub(crate) fn is_silent(&self, survey: &Survey, table: &Table) -> bool {
+    pub(crate) fn can_skip_traversal(&self, survey: &Survey, table: &Table) -> bool {
         // A ban cannot be overridden, so further scores on a banned node matter only for
         // explanations.
         let explained = self.record.wanted();
-        survey.silent_for(table, |cell| {
+        survey.has_no_effect_on_table(table, |cell| {
             cell.present() && (explained || !self.scores.ledger.score(cell).forbids())
         })
     }
 
     fn survey(&mut self, source: ResourceIx) -> Option<Rc<Survey>> {
         match self.surveys.known(source) {
-            Known::Told(survey) => return Some(Rc::clone(survey)),
-            Known::Asked | Known::Untold => return None,
-            Known::Nothing => {}
+            SurveyState::Computed(survey) => return Some(Rc::clone(survey)),
+            SurveyState::InProgress | SurveyState::Unpredictable => return None,
+            SurveyState::Nothing => {}
         }
-        self.surveys.set(source, Known::Asked);
+        self.surveys.set(source, SurveyState::InProgress);
         let found = self.explore(source).map(Rc::new);
-        let known = found.as_ref().map_or(Known::Untold, |survey| Known::Told(Rc::clone(survey)));
+        let known = found
+            .as_ref()
+            .map_or(SurveyState::Unpredictable, |survey| SurveyState::Computed(Rc::clone(survey)));
         self.surveys.set(source, known);
         found
     }
@@ -191,13 +196,13 @@ impl Placing {
             self.scores.watch(source);
             for position in 0..self.cluster.nodes.len() {
                 let node = NodeIx::at(position);
-                survey.note(node, self.own_say(source, node));
+                survey.note(node, self.own_effect(source, node));
             }
             if let Some(group) = self.cluster.followed_group(source) {
                 self.scores.watch(group);
                 for position in 0..self.cluster.nodes.len() {
                     let node = NodeIx::at(position);
-                    survey.note(node, self.own_say(group, node));
+                    survey.note(node, self.own_effect(group, node));
                 }
             }
             for index in self.with_this(source) {
@@ -205,7 +210,7 @@ impl Placing {
                 if !colocation.by_name() {
                     return None;
                 }
-                survey.apart |= colocation.score < Score::ZERO;
+                survey.has_anti_colocation |= colocation.score < Score::ZERO;
                 followers.push(colocation.dependent);
             }
         }
@@ -219,14 +224,14 @@ impl Placing {
         Some(survey)
     }
 
-    fn own_say(&self, source: ResourceIx, node: NodeIx) -> Say {
+    fn own_effect(&self, source: ResourceIx, node: NodeIx) -> ScoreEffect {
         if self.cluster.guest_container(node).is_some() || !self.cluster.is_named(node) {
-            return Say::Less;
+            return ScoreEffect::Decrease;
         }
         match self.score_if_available(source, node).cmp(&Score::ZERO) {
-            std::cmp::Ordering::Less => Say::Less,
-            std::cmp::Ordering::Equal => Say::Nothing,
-            std::cmp::Ordering::Greater => Say::More,
+            std::cmp::Ordering::Less => ScoreEffect::Decrease,
+            std::cmp::Ordering::Equal => ScoreEffect::Nothing,
+            std::cmp::Ordering::Greater => ScoreEffect::Increase,
         }
     }
 }

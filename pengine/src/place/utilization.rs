@@ -4,7 +4,7 @@ use crate::basics::index::{NodeIx, ResourceIx};
 use crate::place::placing::Placing;
 use crate::state::cluster::Placement;
 use crate::state::ledger::Cause;
-use crate::state::scene::{Amounts, compare_capacity};
+use crate::state::placement_view::{Amounts, compare_capacity};
 
 /// Formats amounts as ` name=value` pairs for the utilization listing.
 fn listed(amounts: &Amounts) -> String {
@@ -32,20 +32,21 @@ impl Placing {
         for &node in &self.cluster.node_order {
             let name = &self.cluster[node].name;
             let free = &self.free[node.position()];
-            self.record.note(|| format!("{when}: {name} capacity:{}", listed(free)));
+            self.record
+                .add_utilization_line(|| format!("{when}: {name} capacity:{}", listed(free)));
         }
     }
 
     /// Adds a resource's usage of a node to the utilization listing.
     pub(crate) fn note_use(&mut self, rsc: ResourceIx, node: NodeIx) {
         let (rsc, node) = (&self.cluster[rsc], &self.cluster[node]);
-        self.record.note(|| {
+        self.record.add_utilization_line(|| {
             let takes = listed(&rsc.utilization);
             format!("pcmk__finalize_assignment: {} utilization on {}:{takes}", rsc.id, node.name)
         });
     }
 
-    fn suffices(&self, node: NodeIx, need: &Amounts) -> bool {
+    fn has_capacity(&self, node: NodeIx, need: &Amounts) -> bool {
         let free = &self.free[node.position()];
         // A missing capacity value counts as 0.
         let have = |name: &str| free.get(name).copied().unwrap_or(0);
@@ -80,7 +81,7 @@ impl Placing {
         let mut most: Option<NodeIx> = None;
         let mut any = false;
         for &node in &candidates {
-            any |= self.suffices(node, &need);
+            any |= self.has_capacity(node, &need);
             let better = most.is_none_or(|most| {
                 compare_capacity(&self.free[node.position()], &self.free[most.position()]).is_lt()
             });
@@ -91,7 +92,7 @@ impl Placing {
         let own = self.needs(rsc);
         let need = if any { need } else { own };
         for node in candidates {
-            if !self.suffices(node, &need) {
+            if !self.has_capacity(node, &need) {
                 let cause = Cause::BuiltIn("not enough capacity");
                 self.scores.add(rsc, node, model::Score::MINUS_INFINITY, cause);
             }

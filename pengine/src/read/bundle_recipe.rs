@@ -10,7 +10,7 @@ use cib::Element;
 use crate::basics::rules::Pairs;
 use crate::basics::values;
 use crate::state::bundle::Launcher;
-use crate::state::host_address::HOST_MARK;
+use crate::state::host_address::HOST_PLACEHOLDER;
 
 /// The default port of the executor inside a container.
 const DEFAULT_PORT: &str = "3121";
@@ -37,7 +37,7 @@ struct Port {
 
 /// A replica's number and IP address.
 #[derive(Clone, Debug)]
-pub(crate) struct Place {
+pub(crate) struct ReplicaAddress {
     pub(crate) number: usize,
     pub(crate) address: Option<String>,
 }
@@ -71,14 +71,14 @@ impl Recipe {
     /// Parses a `bundle` element. Returns `None` if it has no id or no container element such as
     /// `docker` or `podman`.
     pub(crate) fn read(xml: &Element) -> Option<Self> {
-        let (launcher, how) = Launcher::ALL
+        let (launcher, launcher_element) = Launcher::ALL
             .into_iter()
             .find_map(|launcher| Some((launcher, xml.child(launcher.name())?)))?;
         let text = |element: &Element, name: &str| element.get(name).map(str::to_owned);
         let count = |names: &[&str], default: usize, least: usize| {
             names
                 .iter()
-                .find_map(|name| how.get(name))
+                .find_map(|name| launcher_element.get(name))
                 .map_or(Some(default), |text| {
                     values::number(text).map(|number| usize::try_from(number).unwrap_or(0))
                 })
@@ -92,13 +92,13 @@ impl Recipe {
         Some(Self {
             name: xml.id()?.to_owned(),
             launcher,
-            image: how.get("image").unwrap_or_default().to_owned(),
+            image: launcher_element.get("image").unwrap_or_default().to_owned(),
             replicas: count(&["replicas"], promoted_max, 1),
             per_host_wanted: count(&["replicas-per-host"], 1, 1),
             promoted_max,
-            command: text(how, "run-command"),
-            options: text(how, "options"),
-            network: text(how, "network"),
+            command: text(launcher_element, "run-command"),
+            options: text(launcher_element, "options"),
+            network: text(launcher_element, "network"),
             first_address: text(network, "ip-range-start"),
             netmask: text(network, "host-netmask"),
             interface: text(network, "host-interface"),
@@ -135,16 +135,16 @@ impl Recipe {
     }
 
     /// Returns the number and IP address of every replica.
-    pub(crate) fn places(&self) -> Vec<Place> {
+    pub(crate) fn replica_addresses(&self) -> Vec<ReplicaAddress> {
         let mut last: Option<String> = None;
         (0..self.replicas)
             .map(|number| {
                 let address = self.first_address.as_ref().and_then(|first| match &last {
                     None => Some(first.clone()),
-                    Some(last) => following(last),
+                    Some(last) => next_address(last),
                 });
                 last.clone_from(&address);
-                Place { number, address }
+                ReplicaAddress { number, address }
             })
             .collect()
     }
@@ -169,7 +169,11 @@ impl Recipe {
     }
 
     /// Builds the resource that runs a replica's container.
-    pub(crate) fn container_element(&self, place: &Place, all: &[Place]) -> Element {
+    pub(crate) fn container_element(
+        &self,
+        place: &ReplicaAddress,
+        all: &[ReplicaAddress],
+    ) -> Element {
         let id = sanitized(&format!("{}-{}-{}", self.name, self.launcher.name(), place.number));
         let (volumes, directories) = self.volumes(place);
         let mut parameters = vec![
@@ -186,11 +190,11 @@ impl Recipe {
         }
         // The resource inside the container has its own monitors.
         parameters.push(("monitor_cmd", "/bin/true".to_owned()));
-        implicit(&id, self.launcher.name(), &self.attributes_id(place), &parameters)
+        implicit_primitive(&id, self.launcher.name(), &self.attributes_id(place), &parameters)
     }
 
     /// Builds the `IPaddr2` resource for a replica's IP address, if it has one.
-    pub(crate) fn address_element(&self, place: &Place) -> Option<Element> {
+    pub(crate) fn address_element(&self, place: &ReplicaAddress) -> Option<Element> {
         let address = place.address.as_ref()?;
         let id = sanitized(&format!("{}-ip-{address}", self.name));
         let mut parameters = vec![("ip", address.clone())];
@@ -199,18 +203,23 @@ impl Recipe {
         }
         let netmask = self.netmask.clone().unwrap_or_else(|| "32".to_owned());
         parameters.push(("cidr_netmask", netmask));
-        Some(implicit(&id, "IPaddr2", &self.attributes_id(place), &parameters))
+        Some(implicit_primitive(&id, "IPaddr2", &self.attributes_id(place), &parameters))
     }
 
     /// Returns the default name of a replica's node.
-    pub(crate) fn node_name(&self, place: &Place) -> String {
+    pub(crate) fn node_name(&self, place: &ReplicaAddress) -> String {
         format!("{}-{}", self.name, place.number)
     }
 
     /// Builds the connection resource for a replica's executor. If the replica has no IP address, a
     /// placeholder is used and later replaced by the container's host.
-    pub(crate) fn connection_element(&self, place: &Place, name: &str, container: &str) -> Element {
-        let address = place.address.clone().unwrap_or_else(|| HOST_MARK.to_owned());
+    pub(crate) fn connection_element(
+        &self,
+        place: &ReplicaAddress,
+        name: &str,
+        container: &str,
+    ) -> Element {
+        let address = place.address.clone().unwrap_or_else(|| HOST_PLACEHOLDER.to_owned());
         let meta: Pairs = [
             ("remote-addr".to_owned(), address),
             ("remote-port".to_owned(), self.port().to_owned()),
@@ -223,11 +232,11 @@ impl Recipe {
         self.control_port.as_deref().unwrap_or(DEFAULT_PORT)
     }
 
-    fn attributes_id(&self, place: &Place) -> String {
+    fn attributes_id(&self, place: &ReplicaAddress) -> String {
         format!("{}-attributes-{}", self.name, place.number)
     }
 
-    fn run_options(&self, place: &Place, all: &[Place], volumes: &str) -> String {
+    fn run_options(&self, place: &ReplicaAddress, all: &[ReplicaAddress], volumes: &str) -> String {
         let rkt = self.launcher == Launcher::Rkt;
         let mut text = String::new();
         if self.launcher == Launcher::Docker {
@@ -264,7 +273,7 @@ impl Recipe {
 
     /// Returns the command-line options for all mounts, and a comma-separated list of the replica's
     /// own host directories.
-    fn volumes(&self, place: &Place) -> (String, String) {
+    fn volumes(&self, place: &ReplicaAddress) -> (String, String) {
         let mut mounts = self.mounts.clone();
         if self.inner.is_some() {
             // The executor needs the authentication key, and its log must outlive the container.
@@ -298,7 +307,7 @@ impl Recipe {
         (text, directories.join(","))
     }
 
-    fn port_options(&self, place: &Place) -> String {
+    fn port_options(&self, place: &ReplicaAddress) -> String {
         let control = self
             .inner
             .as_ref()
@@ -364,7 +373,7 @@ impl Port {
 
 /// Returns the next IPv4 address, continuing at `.1` of the next /24 after `.254`. Returns `None`
 /// for IPv6 or if the range is exhausted.
-fn following(address: &str) -> Option<String> {
+fn next_address(address: &str) -> Option<String> {
     let [a, b, c, d] = address.parse::<Ipv4Addr>().ok()?.octets();
     if c > 253 {
         None
@@ -394,7 +403,12 @@ fn nvpairs(name: &str, id: &str, pairs: &[(&str, String)]) -> Element {
 }
 
 /// Builds an implicit `ocf:heartbeat` primitive with a monitor every 60 s.
-fn implicit(id: &str, agent: &str, set_id: &str, parameters: &[(&str, String)]) -> Element {
+fn implicit_primitive(
+    id: &str,
+    agent: &str,
+    set_id: &str,
+    parameters: &[(&str, String)],
+) -> Element {
     let monitor = Element::new("op")
         .with("id", format!("{id}-monitor-60s"))
         .with("name", "monitor")
@@ -410,7 +424,7 @@ fn implicit(id: &str, agent: &str, set_id: &str, parameters: &[(&str, String)]) 
 
 #[cfg(test)]
 mod tests {
-    use super::{Recipe, following};
+    use super::{Recipe, next_address};
 
     fn recipe(xml: &str) -> Recipe {
         Recipe::read(&cib::parse(xml).unwrap()).unwrap()
@@ -418,10 +432,10 @@ mod tests {
 
     #[test]
     fn addresses_skip_the_ends_of_networks() {
-        assert_eq!(following("10.0.0.7").as_deref(), Some("10.0.0.8"));
-        assert_eq!(following("10.0.0.254").as_deref(), Some("10.0.1.1"));
-        assert_eq!(following("10.0.254.1"), None);
-        assert_eq!(following("fe80::1"), None);
+        assert_eq!(next_address("10.0.0.7").as_deref(), Some("10.0.0.8"));
+        assert_eq!(next_address("10.0.0.254").as_deref(), Some("10.0.1.1"));
+        assert_eq!(next_address("10.0.254.1"), None);
+        assert_eq!(next_address("fe80::1"), None);
     }
 
     #[test]
@@ -450,8 +464,8 @@ mod tests {
                  options='rw'/></storage></bundle>"
             );
             let recipe = recipe(&text);
-            let places = recipe.places();
-            let element = recipe.container_element(&places[0], &places);
+            let replica_addresses = recipe.replica_addresses();
+            let element = recipe.container_element(&replica_addresses[0], &replica_addresses);
             let value = |name: &str| {
                 element
                     .descendants()

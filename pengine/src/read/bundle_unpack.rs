@@ -7,14 +7,14 @@ use model::Score;
 
 use crate::basics::index::{NodeIx, ResourceIx};
 use crate::basics::plan::Level;
-use crate::read::bundle_recipe::{Place, Recipe};
+use crate::read::bundle_recipe::{Recipe, ReplicaAddress};
 use crate::read::unpacked::Unpacked;
 use crate::state::bundle::{Bundle, Replica};
 use crate::state::cluster::{Resource, Variant};
 use crate::state::ledger::{Cause, Cell};
 
 /// The initial score of a bundled instance on its own bundle node.
-const OWN_NODE: i64 = 500;
+const OWN_NODE_SCORE: i64 = 500;
 
 /// Adds a bundle and all its implicit resources and nodes.
 pub(crate) fn add(unpacked: &mut Unpacked, xml: &Arc<Element>) -> Option<ResourceIx> {
@@ -41,7 +41,7 @@ pub(crate) fn add(unpacked: &mut Unpacked, xml: &Arc<Element>) -> Option<Resourc
     if let Some(child) = child {
         adopt(unpacked, bundle, child, &instances);
     }
-    let places = recipe.places();
+    let places = recipe.replica_addresses();
     let mut replicas = Vec::new();
     for place in &places {
         let instance = instances.get(place.number).copied();
@@ -58,7 +58,7 @@ pub(crate) fn add(unpacked: &mut Unpacked, xml: &Arc<Element>) -> Option<Resourc
         own.child = child;
     }
     unpacked.locate_by_default(bundle);
-    unpacked.wanted_role(bundle);
+    unpacked.apply_target_role(bundle);
     Some(bundle)
 }
 
@@ -66,14 +66,14 @@ pub(crate) fn add(unpacked: &mut Unpacked, xml: &Arc<Element>) -> Option<Resourc
 fn read(unpacked: &mut Unpacked, xml: &Element) -> Option<Recipe> {
     let id = xml.id().unwrap_or_default();
     let Some(mut recipe) = Recipe::read(xml) else {
-        unpacked.cluster.say(
+        unpacked.cluster.add_message(
             Level::Error,
             format!("Bundle {id} is ignored because it has no container; add a `docker` or `podman` element to it"),
         );
         return None;
     };
     if let Some(inner) = recipe.inner().filter(|_| !recipe.reachable()) {
-        unpacked.cluster.say(
+        unpacked.cluster.add_message(
             Level::Error,
             format!(
                 "Bundle {id} is ignored because {} can't be reached inside it; give its network an `ip-range-start` or a `control-port`",
@@ -82,9 +82,9 @@ fn read(unpacked: &mut Unpacked, xml: &Element) -> Option<Recipe> {
         );
         return None;
     }
-    recipe.replicas = unpacked.instances(id, "replicas", recipe.replicas);
+    recipe.replicas = unpacked.limit_instances(id, "replicas", recipe.replicas);
     if recipe.port_conflict() {
-        unpacked.cluster.say(
+        unpacked.cluster.add_message(
             Level::Error,
             format!("Bundle {id} runs one replica a host because its `control-port` can be used only once there; give its network an `ip-range-start` or set `replicas-per-host` to 1"),
         );
@@ -116,8 +116,8 @@ fn replica(
     unpacked: &mut Unpacked,
     bundle: ResourceIx,
     recipe: &Recipe,
-    place: &Place,
-    places: &[Place],
+    place: &ReplicaAddress,
+    places: &[ReplicaAddress],
     child: Option<ResourceIx>,
 ) -> Option<Replica> {
     let element = Arc::new(recipe.container_element(place, places));
@@ -161,14 +161,19 @@ fn replica(
 
 /// Returns the name of a replica's node and connection. Uses an internal name if a resource already
 /// has the default name.
-fn node_name(unpacked: &mut Unpacked, recipe: &Recipe, place: &Place, child: ResourceIx) -> String {
+fn node_name(
+    unpacked: &mut Unpacked,
+    recipe: &Recipe,
+    place: &ReplicaAddress,
+    child: ResourceIx,
+) -> String {
     let cluster = &mut unpacked.cluster;
     let name = recipe.node_name(place);
     if !cluster.resources.iter().any(|other| other.parent.is_none() && other.id == name) {
         return name;
     }
     let other = format!("pcmk-internal-{}-remote-{}", cluster[child].id, place.number);
-    cluster.say(
+    cluster.add_message(
         Level::Warning,
         format!("A replica's node is called {other} because {name} is a resource; rename that"),
     );
@@ -199,7 +204,7 @@ fn node(unpacked: &mut Unpacked, bundle: ResourceIx, name: &str) -> NodeIx {
 fn confine(unpacked: &mut Unpacked, child: ResourceIx, node: NodeIx) {
     let own = Cause::BuiltIn("its own container");
     unpacked.scores.replace(child, Vec::new());
-    unpacked.scores.add(child, node, Score::new(OWN_NODE), own);
+    unpacked.scores.add(child, node, Score::new(OWN_NODE_SCORE), own);
     if let Some(clone) = unpacked.cluster[child].parent {
         unpacked.scores.set(clone, node, Cell::EMPTY);
         unpacked.scores.add(clone, node, Score::MINUS_INFINITY, Cause::NodeScore);

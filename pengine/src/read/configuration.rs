@@ -16,7 +16,7 @@ use crate::basics::values;
 use crate::read::unpacked::{
     Unpacked, add_own_score, add_score, amounts, special_attributes, target_role,
 };
-use crate::state::action::Book;
+use crate::state::action::ActionBook;
 use crate::state::cluster::{CloneInfo, Cluster, Node, Resource, Variant};
 use crate::state::ledger::{Cause, Scores};
 use crate::state::properties;
@@ -60,7 +60,7 @@ pub(crate) fn unpack(document: &Element, now: WallTime, options: &Options) -> Un
             recheck_by: None,
             blocked_count: 0,
             disabled_count: 0,
-            forgiven: Vec::new(),
+            expired_monitors: Vec::new(),
             deferred_checks: Vec::new(),
             stop_needed: Vec::new(),
             dc: None,
@@ -69,7 +69,7 @@ pub(crate) fn unpack(document: &Element, now: WallTime, options: &Options) -> Un
             secrets_are_masked: options.secrets_are_masked,
             document: Arc::clone(&document),
         },
-        book: Book::default(),
+        book: ActionBook::default(),
         scores: Scores::new(),
     };
     if let Some(when) = next {
@@ -173,7 +173,7 @@ impl Unpacked {
                     "Either configure some or disable STONITH with the stonith-enabled option",
                     "NOTE: Clusters with shared data need STONITH to ensure data integrity",
                 ] {
-                    cluster.say(Level::Error, text.to_owned());
+                    cluster.add_message(Level::Error, text.to_owned());
                 }
             }
         }
@@ -196,7 +196,7 @@ impl Unpacked {
             "group" => Variant::Group { ordered: true, colocated: true },
             "clone" | "master" if !xml.children().any(is_cloneable) => {
                 let text = format!("Ignoring clone '{base}': there is no resource in it to clone");
-                self.cluster.say(Level::Error, text);
+                self.cluster.add_message(Level::Error, text);
                 return None;
             }
             "clone" | "master" => Variant::Clone(Box::new(CloneInfo {
@@ -232,7 +232,7 @@ impl Unpacked {
             "clone" | "master" => self.add_instances(index, &xml),
             _ => {}
         }
-        self.wanted_role(index);
+        self.apply_target_role(index);
         Some(index)
     }
 
@@ -266,7 +266,7 @@ impl Unpacked {
         let id = self.cluster[clone].id.clone();
         let nodes = self.cluster.nodes.len().max(1);
         let info = CloneInfo {
-            max: self.instances(&id, "clone-max", count(&["clone-max"], nodes)),
+            max: self.limit_instances(&id, "clone-max", count(&["clone-max"], nodes)),
             node_max: if unique { count(&["clone-node-max"], 1) } else { 1 },
             min: count(&["clone-min"], 0),
             promotable,
@@ -293,13 +293,13 @@ impl Unpacked {
 
     /// Limits a configured instance count to the supported maximum, and reports an error if it was
     /// too high.
-    pub(crate) fn instances(&mut self, id: &str, option: &str, wanted: usize) -> usize {
+    pub(crate) fn limit_instances(&mut self, id: &str, option: &str, wanted: usize) -> usize {
         let most = INSTANCES_MAX.max(self.cluster.nodes.len());
         if wanted > most {
             let text = format!(
                 "Making {most} instances of {id} rather than {wanted}; set its {option} to what can run"
             );
-            self.cluster.say(Level::Error, text);
+            self.cluster.add_message(Level::Error, text);
         }
         wanted.min(most)
     }
@@ -318,7 +318,7 @@ impl Unpacked {
             cluster[rsc].class(),
             cluster[rsc].id
         );
-        cluster.say(Level::Warning, text);
+        cluster.add_message(Level::Warning, text);
         let nodes = cluster.nodes.len();
         if let Variant::Clone(info) = &mut cluster[clone].variant {
             info.node_max = 1;
@@ -355,7 +355,7 @@ impl Unpacked {
     }
 
     /// Sets the next role from `target-role`.
-    pub(crate) fn wanted_role(&mut self, index: ResourceIx) {
+    pub(crate) fn apply_target_role(&mut self, index: ResourceIx) {
         if let Some(role) = target_role(&self.cluster, index) {
             self.cluster[index].next_role = role;
         }
@@ -418,7 +418,7 @@ impl Unpacked {
             .children()
             .find(|child| child.name() == "template" && child.id() == Some(template_id));
         let Some(template) = template else {
-            self.cluster.say(
+            self.cluster.add_message(
                 Level::Error,
                 format!("No template named '{template_id}' (for {})", element.id().unwrap_or("")),
             );

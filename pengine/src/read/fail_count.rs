@@ -9,11 +9,11 @@ use crate::basics::task::Key;
 use crate::basics::values;
 use crate::read::unpacked::Unpacked;
 use crate::state::cluster::Cluster;
-use crate::state::host_address::{CheckAbout, DeferredCheck};
+use crate::state::host_address::{CheckKind, DeferredCheck};
 use crate::state::operation;
 
 /// The name prefix of fail count attributes.
-const COUNT: &str = "fail-count-";
+const COUNT_PREFIX: &str = "fail-count-";
 
 /// The value of an `INFINITY` fail count.
 const INFINITY: i64 = 1_000_000;
@@ -27,7 +27,7 @@ pub(crate) struct FailCount {
 
 /// Returns `true` if any resource has a fail count on a node.
 pub(crate) fn any(cluster: &Cluster, node: NodeIx) -> bool {
-    cluster[node].attributes.beginning_with(COUNT).next().is_some()
+    cluster[node].attributes.with_prefix(COUNT_PREFIX).next().is_some()
 }
 
 /// Returns the sum of a resource's fail counts on a node, ignoring expiry.
@@ -49,10 +49,10 @@ pub(crate) fn raw(cluster: &Cluster, rsc: ResourceIx, node: NodeIx) -> FailCount
     };
     let mut total = FailCount::default();
     let of = |prefix: &'static str| {
-        let attributes = cluster[node].attributes.beginning_with(prefix);
+        let attributes = cluster[node].attributes.with_prefix(prefix);
         attributes.filter(move |(attribute, _)| matches(attribute, prefix))
     };
-    for (_, value) in of(COUNT) {
+    for (_, value) in of(COUNT_PREFIX) {
         let count = values::score(value).map_or(0, |score| i64::from(score.value()));
         total.count = (total.count + count).min(INFINITY);
     }
@@ -82,12 +82,12 @@ pub(crate) fn get(
     effective: bool,
     with_fillers: bool,
 ) -> FailCount {
-    get_about(cluster, rsc, node, effective, with_fillers, None)
+    get_for_entry(cluster, rsc, node, effective, with_fillers, None)
 }
 
 /// Like `get`, but if `entry` is given, only that entry is checked for an `on-fail=block` failure.
 /// Such a failure prevents the count from expiring.
-fn get_about(
+fn get_for_entry(
     cluster: &mut Cluster,
     rsc: ResourceIx,
     node: NodeIx,
@@ -137,7 +137,7 @@ fn blocks_on_failure(cluster: &Cluster, rsc: ResourceIx, history: &[Entry]) -> b
                 entry.task == Some(key.task)
                     && entry.interval_ms == key.interval_ms
                     && entry.status != exec::PENDING
-                    && entry.rc != entry.expected().max(0)
+                    && entry.rc != entry.expected_rc().max(0)
             })
     })
 }
@@ -195,7 +195,7 @@ pub(crate) fn expired(
         if now >= last_run + timeout && !counts_in_spite_of_timeout(cluster, rsc, entry) {
             expired = true;
         }
-        let unexpired = get_about(cluster, rsc, node, true, false, Some(entry));
+        let unexpired = get_for_entry(cluster, rsc, node, true, false, Some(entry));
         unexpired_count = unexpired.count;
         let when = unexpired.last + timeout + 1;
         if unexpired_count > 0 && now < when {
@@ -204,7 +204,7 @@ pub(crate) fn expired(
     }
     let mut clear_reason = None;
     if expired {
-        if get_about(cluster, rsc, node, false, false, Some(entry)).count > 0 {
+        if get_for_entry(cluster, rsc, node, false, false, Some(entry)).count > 0 {
             if unexpired_count == 0 {
                 clear_reason = Some("it expired");
             } else {
@@ -215,8 +215,8 @@ pub(crate) fn expired(
         }
     }
     if !expired && is_last_failure && matches!(entry.task, Some(task::START | task::MONITOR)) {
-        if crate::state::host_address::found_at_host(cluster, rsc) {
-            let (entry, about) = (entry.clone(), CheckAbout::LastFailure);
+        if crate::state::host_address::uses_host_address(cluster, rsc) {
+            let (entry, about) = (entry.clone(), CheckKind::LastFailure);
             cluster.deferred_checks.push(DeferredCheck { rsc, node, entry, about });
         } else if crate::state::digest::failed_with_other_parameters(
             cluster, book, rsc, node, entry,

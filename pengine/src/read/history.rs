@@ -14,7 +14,7 @@ use crate::basics::task;
 use crate::basics::task::Key;
 use crate::basics::values;
 use crate::read::unpacked::Unpacked;
-use crate::state::action::Book;
+use crate::state::action::ActionBook;
 use crate::state::cluster::{Cluster, Resource};
 use crate::state::ledger::Cause;
 use crate::state::operation::OnFail;
@@ -51,7 +51,7 @@ fn link_removed_filler(unpacked: &mut Unpacked, filler: ResourceIx) {
 
 fn unpack_resource(unpacked: &mut Unpacked, node: NodeIx, element: &Element) -> Option<ResourceIx> {
     let id = element.id()?.to_owned();
-    let entries = Entry::in_order(element);
+    let entries = Entry::oldest_first(element);
     let locks = unpacked.cluster.properties.shutdown_lock;
     if entries.is_empty() && !locks {
         return None;
@@ -68,16 +68,16 @@ fn unpack_resource(unpacked: &mut Unpacked, node: NodeIx, element: &Element) -> 
     unpacked.cluster[rsc].role = Role::Unknown;
     let mut playback = crate::read::playback::Playback::new(rsc, node);
     for entry in &entries {
-        let void = playback.play(unpacked, entry);
+        let is_expired = playback.play(unpacked, entry);
         // If a monitor has several entries, the oldest one records how it was configured.
         let is_same = |other: &&Entry| other.key() == entry.key();
         let is_oldest = entries.iter().find(is_same).is_some_and(|one| one.id() == entry.id());
-        if void && entry.interval_ms > 0 && is_oldest {
-            unpacked.cluster.forgiven.push((rsc, node, entry.id().to_owned()));
+        if is_expired && entry.interval_ms > 0 && is_oldest {
+            unpacked.cluster.expired_monitors.push((rsc, node, entry.id().to_owned()));
         }
     }
     recurring(unpacked, rsc, node, &entries);
-    conclude(unpacked, rsc, node, playback.on_fail);
+    finish_replay(unpacked, rsc, node, playback.on_fail);
     if let Some(role) = crate::read::unpacked::target_role(&unpacked.cluster, rsc) {
         let rsc = &mut unpacked.cluster[rsc];
         if rsc.next_role == Role::Unknown || role < rsc.next_role {
@@ -99,7 +99,7 @@ fn shutdown_lock(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx, element
     };
     let limit = i64::try_from(cluster.properties.shutdown_lock_limit_ms / 1000).unwrap_or(0);
     if limit > 0 && cluster.now > lock + limit {
-        forget_lock(cluster, book, rsc, node);
+        schedule_lock_removal(cluster, book, rsc, node);
         return;
     }
     cluster[rsc].lock_node = Some(node);
@@ -107,7 +107,12 @@ fn shutdown_lock(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx, element
 }
 
 /// Schedules the deletion of a resource's history on a node, which removes its shutdown lock.
-pub(crate) fn forget_lock(cluster: &mut Cluster, book: &mut Book, rsc: ResourceIx, node: NodeIx) {
+pub(crate) fn schedule_lock_removal(
+    cluster: &mut Cluster,
+    book: &mut ActionBook,
+    rsc: ResourceIx,
+    node: NodeIx,
+) {
     let action = book.simple(cluster, rsc, task::LRM_DELETE, Some(node), false);
     book[action].meta.insert("on-fail", "ignore");
 }
@@ -155,7 +160,7 @@ fn recurring(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx, entries: &[
 }
 
 /// Updates a resource's state after all its history entries on a node have been replayed.
-fn conclude(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx, on_fail: OnFail) {
+fn finish_replay(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx, on_fail: OnFail) {
     let Unpacked { cluster, book, .. } = unpacked;
     // If all entries have expired, the resource's state on this node stays unknown.
     let mut at = (cluster[rsc].role != Role::Unknown).then_some(rsc);
@@ -340,7 +345,7 @@ pub(crate) fn add_running(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx
         let primitive = cluster[one].is_primitive();
         if primitive {
             cluster[node].running.push(one);
-            crate::state::fencing::note_priority(cluster, one, node, failed);
+            crate::state::fencing::add_node_priority(cluster, one, node, failed);
             if cluster[node].maintenance {
                 cluster[one].managed = false;
                 cluster[one].maintenance = true;
@@ -422,9 +427,9 @@ fn find(unpacked: &mut Unpacked, node: NodeIx, id: &str) -> Option<ResourceIx> {
     }
     let base = base_name(id).to_owned();
     if cluster.bundle_of(clone).is_some() {
-        rsc = bundled(cluster, clone, node);
+        rsc = find_bundled_instance(cluster, clone, node);
     } else {
-        rsc = anonymous(unpacked, node, clone, &base);
+        rsc = find_anonymous_instance(unpacked, node, clone, &base);
     }
     if let Some(rsc) = rsc {
         let one = &mut unpacked.cluster[rsc];
@@ -435,7 +440,7 @@ fn find(unpacked: &mut Unpacked, node: NodeIx, id: &str) -> Option<ResourceIx> {
     rsc
 }
 
-fn bundled(cluster: &Cluster, clone: ResourceIx, node: NodeIx) -> Option<ResourceIx> {
+fn find_bundled_instance(cluster: &Cluster, clone: ResourceIx, node: NodeIx) -> Option<ResourceIx> {
     let bundle = cluster.bundle_of(clone)?;
     cluster
         .bundle(bundle)?
@@ -456,7 +461,7 @@ pub(crate) fn member_named(
 
 /// Chooses the instance of an anonymous clone that a node's history belongs to. Creates an orphan
 /// instance if none is suitable.
-fn anonymous(
+fn find_anonymous_instance(
     unpacked: &mut Unpacked,
     node: NodeIx,
     clone: ResourceIx,
@@ -500,7 +505,7 @@ fn anonymous(
         && !needs_fencing(&cluster[found])
         && (!cluster[node].online || cluster[node].unclean)
         && !cluster.is_guest(node)
-        && !universal(cluster, clone)
+        && !is_universal_clone(cluster, clone)
     {
         rsc = None;
     }
@@ -513,7 +518,7 @@ fn anonymous(
 }
 
 /// Returns `true` if a clone has exactly as many instances as there are nodes.
-fn universal(cluster: &Cluster, clone: ResourceIx) -> bool {
+fn is_universal_clone(cluster: &Cluster, clone: ResourceIx) -> bool {
     cluster[clone].clone_info().is_some_and(|info| info.max == cluster.nodes.len())
 }
 

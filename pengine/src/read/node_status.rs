@@ -29,9 +29,9 @@ pub(crate) fn unpack(unpacked: &mut Unpacked) {
     for state in status.children_named("node_state") {
         node_state(unpacked, state);
     }
-    while histories(unpacked, status, false) {}
+    while unpack_histories(unpacked, status, false) {}
     let fencing = unpacked.cluster.properties.fencing;
-    histories(unpacked, status, fencing);
+    unpack_histories(unpacked, status, fencing);
     for container in std::mem::take(&mut unpacked.cluster.stop_needed) {
         if let Some(node) = unpacked.cluster.current_node(container) {
             let Unpacked { cluster, book, .. } = unpacked;
@@ -48,7 +48,7 @@ pub(crate) fn unpack(unpacked: &mut Unpacked) {
             cluster[connection].next_role = Role::Stopped;
         }
         if !cluster[node].unpacked {
-            remote_online(cluster, node);
+            update_remote_online(cluster, node);
         }
     }
 }
@@ -64,21 +64,28 @@ fn find(cluster: &Cluster, state: &Element) -> Option<NodeIx> {
     cluster.find_node(state.id(), state.get("uname"))
 }
 
-fn transient(cluster: &mut Cluster, node: NodeIx, state: &Element) {
+fn unpack_transient_attributes(cluster: &mut Cluster, node: NodeIx, state: &Element) {
     let mut attributes = Pairs::new();
     let mut capacity = Pairs::new();
     let mut next = None;
-    if let Some(transient) = state.child("transient_attributes") {
+    if let Some(unpack_transient_attributes) = state.child("transient_attributes") {
         let context = Context { node: Some(&cluster[node].attributes), ..cluster.context() };
         pairs::collect(
-            transient,
+            unpack_transient_attributes,
             "instance_attributes",
             &context,
             None,
             &mut attributes,
             &mut next,
         );
-        pairs::collect(transient, "utilization", &context, None, &mut capacity, &mut next);
+        pairs::collect(
+            unpack_transient_attributes,
+            "utilization",
+            &context,
+            None,
+            &mut capacity,
+            &mut next,
+        );
     }
     // Transient attributes override permanent ones.
     cluster[node].attributes.extend(attributes);
@@ -105,7 +112,7 @@ fn node_state(unpacked: &mut Unpacked, state: &Element) {
     cluster[node].unseen = false;
     cluster[node].left_running = lists_left_running(state);
     cluster[node].feature_set = state.get("crm_feature_set").map(str::to_owned);
-    transient(cluster, node, state);
+    unpack_transient_attributes(cluster, node, state);
     let flag = |name: &str, cluster: &Cluster| values::truth(cluster.attribute(node, name));
     cluster[node].standby |= flag("standby", cluster);
     cluster[node].maintenance |= flag("maintenance", cluster);
@@ -126,7 +133,7 @@ pub(crate) fn shutdown_requested(cluster: &Cluster, node: NodeIx) -> bool {
 
 /// Parses a value that is either a boolean or a timestamp. Returns 0 for false, 1 for true without
 /// a time, and the timestamp otherwise.
-fn since(text: Option<&str>) -> i64 {
+fn parse_bool_or_time(text: Option<&str>) -> i64 {
     match text {
         None => 0,
         Some(text) => match values::boolean(text) {
@@ -149,7 +156,7 @@ fn online(unpacked: &mut Unpacked, node: NodeIx, state: &Element) {
         return;
     }
     // A missing `in_ccm` means that the node has never been seen.
-    let member = state.get("in_ccm").map_or(-1, |text| since(Some(text)));
+    let member = state.get("in_ccm").map_or(-1, |text| parse_bool_or_time(Some(text)));
     let controller = match state.get("crmd") {
         Some("online") => 1,
         Some("offline" | "") | None => 0,
@@ -168,7 +175,7 @@ fn online(unpacked: &mut Unpacked, node: NodeIx, state: &Element) {
     }
     if cluster[node].unclean {
         let name = cluster[node].name.clone();
-        cluster.say(Level::Warning, format!("Node {name} is unclean!"));
+        cluster.add_message(Level::Warning, format!("Node {name} is unclean!"));
     }
 }
 
@@ -261,7 +268,7 @@ fn pending_too_long(cluster: &mut Cluster, member: i64, controller: i64) -> bool
 
 /// Unpacks the history of each node that is ready for it, or of every remaining node if `all` is
 /// set. Returns `true` if any history was unpacked.
-fn histories(unpacked: &mut Unpacked, status: &Element, all: bool) -> bool {
+fn unpack_histories(unpacked: &mut Unpacked, status: &Element, all: bool) -> bool {
     let mut any = false;
     for state in status.children_named("node_state") {
         let cluster = &mut unpacked.cluster;
@@ -290,7 +297,7 @@ fn histories(unpacked: &mut Unpacked, status: &Element, all: bool) -> bool {
             continue;
         }
         if cluster[node].remote {
-            remote_online(cluster, node);
+            update_remote_online(cluster, node);
             remote_attributes(cluster, node, state);
         }
         crate::read::history::unpack_node(unpacked, node, state);
@@ -307,7 +314,7 @@ fn remote_attributes(cluster: &mut Cluster, node: NodeIx, state: &Element) {
         cluster[node].unclean = false;
         cluster[node].unseen = false;
     }
-    transient(cluster, node, state);
+    unpack_transient_attributes(cluster, node, state);
     let flag = |name: &str, cluster: &Cluster| values::truth(cluster.attribute(node, name));
     if shutdown_requested(cluster, node) {
         cluster[node].shutdown = true;
@@ -323,7 +330,7 @@ fn remote_attributes(cluster: &mut Cluster, node: NodeIx, state: &Element) {
 }
 
 /// Derives a remote node's online state from its connection resource.
-pub(crate) fn remote_online(cluster: &mut Cluster, node: NodeIx) {
+pub(crate) fn update_remote_online(cluster: &mut Cluster, node: NodeIx) {
     let Some(connection) = cluster[node].connection else {
         cluster[node].online = false;
         return;

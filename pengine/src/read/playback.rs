@@ -46,7 +46,7 @@ impl Playback {
             return false;
         }
         // A cancelled operation is ignored, regardless of its earlier result.
-        if entry.status == exec::CANCELLED || !tells_role(entry) {
+        if entry.status == exec::CANCELLED || !determines_role(entry) {
             return false;
         }
         let reported = entry;
@@ -62,8 +62,8 @@ impl Playback {
         let host = &unpacked.cluster[self.node];
         // An expired monitor failure is ignored only on a healthy node, where the monitor can be
         // restarted.
-        let anew = entry.interval_ms == 0 || (host.online && !host.unclean);
-        if expired && anew && entry.status != exec::DONE {
+        let can_restart = entry.interval_ms == 0 || (host.online && !host.unclean);
+        if expired && can_restart && entry.status != exec::DONE {
             return true;
         }
         if masked {
@@ -72,18 +72,18 @@ impl Playback {
             self.record(unpacked, reported);
             self.ban_here(unpacked, Cause::HardError);
         } else {
-            self.take(unpacked, &entry);
+            self.apply_by_status(unpacked, &entry);
         }
         false
     }
 
     /// Applies an entry according to its execution status.
-    fn take(&mut self, unpacked: &mut Unpacked, entry: &Entry) {
+    fn apply_by_status(&mut self, unpacked: &mut Unpacked, entry: &Entry) {
         match entry.status {
             exec::PENDING => self.pending(unpacked, entry),
             exec::DONE => self.apply(unpacked, entry, entry.rc),
             exec::NOT_INSTALLED => {
-                let (mut on_fail, role) = self.handling(unpacked, entry);
+                let (mut on_fail, role) = self.failure_handling(unpacked, entry);
                 if on_fail == OnFail::Ignore {
                     on_fail = OnFail::Ban;
                 }
@@ -107,12 +107,12 @@ impl Playback {
     }
 
     fn failed(&mut self, unpacked: &mut Unpacked, entry: &Entry) {
-        let (on_fail, role) = self.handling(unpacked, entry);
+        let (on_fail, role) = self.failure_handling(unpacked, entry);
         if on_fail == OnFail::Ignore
             || (on_fail == OnFail::RestartContainer && entry.task == Some(task::STOP))
         {
             // Treat the operation as successful.
-            self.apply(unpacked, entry, entry.expected());
+            self.apply(unpacked, entry, entry.expected_rc());
             unpacked.cluster[self.rsc].failure_ignored = true;
             self.record(unpacked, entry);
             if on_fail == OnFail::RestartContainer && self.on_fail.compare(OnFail::Restart).is_le()
@@ -125,7 +125,7 @@ impl Playback {
         match entry.status {
             exec::ERROR_HARD => self.ban_here(unpacked, Cause::HardError),
             exec::ERROR_FATAL => {
-                let top = self.banned_as(&unpacked.cluster);
+                let top = self.ban_target(&unpacked.cluster);
                 unpacked.locate_everywhere(top, Score::MINUS_INFINITY, Cause::FatalError);
             }
             _ => {}
@@ -134,16 +134,16 @@ impl Playback {
 
     /// Returns the resource to ban after a failure: the whole clone for an anonymous instance, and
     /// the resource itself otherwise.
-    fn banned_as(&self, cluster: &Cluster) -> ResourceIx {
+    fn ban_target(&self, cluster: &Cluster) -> ResourceIx {
         if cluster[self.rsc].unique { self.rsc } else { cluster.uppermost(self.rsc, false) }
     }
 
     fn ban_here(&self, unpacked: &mut Unpacked, cause: Cause) {
-        let top = self.banned_as(&unpacked.cluster);
+        let top = self.ban_target(&unpacked.cluster);
         unpacked.locate(top, self.node, Score::MINUS_INFINITY, cause);
     }
 
-    fn handling(&self, unpacked: &Unpacked, entry: &Entry) -> (OnFail, Role) {
+    fn failure_handling(&self, unpacked: &Unpacked, entry: &Entry) -> (OnFail, Role) {
         let cluster = &unpacked.cluster;
         let name = entry.task.unwrap_or(task::MONITOR);
         let key = Key { task: name, interval_ms: entry.interval_ms };
@@ -182,7 +182,7 @@ impl Playback {
         if entry.status != exec::DONE && entry.status != exec::ERROR {
             return;
         }
-        let expected = entry.expected();
+        let expected = entry.expected_rc();
         let probe = entry.is_probe();
         // If the transition key is unreadable, no result is expected and every exit code is a
         // mismatch.
@@ -370,7 +370,7 @@ impl Playback {
                 unpacked.cluster[rsc].id,
                 unpacked.cluster[node].name,
             );
-            unpacked.cluster.say(Level::Warning, text);
+            unpacked.cluster.add_message(Level::Warning, text);
             self.record(unpacked, entry);
         }
         if self.on_fail.compare(on_fail).is_lt() {
@@ -460,7 +460,7 @@ impl Playback {
 
 /// Returns `true` if an operation sets or observes a resource's role. Operations such as cancel and
 /// reload never do.
-fn tells_role(entry: &Entry) -> bool {
+fn determines_role(entry: &Entry) -> bool {
     matches!(
         entry.task,
         Some(

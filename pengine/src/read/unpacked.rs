@@ -9,7 +9,7 @@ use crate::basics::index::{NodeIx, ResourceIx};
 use crate::basics::role::Role;
 use crate::basics::rules::Pairs;
 use crate::basics::values;
-use crate::state::action::Book;
+use crate::state::action::ActionBook;
 use crate::state::cluster::{Cluster, Node, Ticket};
 use crate::state::ledger::{Cause, Cell, Scores};
 
@@ -17,7 +17,7 @@ use crate::state::ledger::{Cause, Cell, Scores};
 #[derive(Debug)]
 pub(crate) struct Unpacked {
     pub(crate) cluster: Cluster,
-    pub(crate) book: Book,
+    pub(crate) book: ActionBook,
     pub(crate) scores: Scores,
 }
 

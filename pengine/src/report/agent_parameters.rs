@@ -24,10 +24,10 @@ pub fn read(
     input: &Element,
     now: WallTime,
     options: &Options,
-    place: (&str, &str),
+    target: (&str, &str),
     action: (&str, u64),
 ) -> Option<BTreeMap<String, String>> {
-    let ((resource, node), (name, interval_ms)) = (place, action);
+    let ((resource, node), (name, interval_ms)) = (target, action);
     let key = Key { task: task::of_operation(name, interval_ms)?, interval_ms };
     let mut ordered = crate::decide(input, now, options, Record::new(false));
     let Placed { cluster, book, .. } = &mut ordered.planned.placed;
@@ -36,10 +36,10 @@ pub fn read(
     let index = book.action(cluster, rsc, key, key.task, Some(node), true);
     let mut tree = Tree::default();
     let _same = graph_attributes::write(&Graph::new(ordered), index, &mut tree);
-    let told = tree.finish();
+    let attributes = tree.finish();
     let mut all: BTreeMap<String, String> =
-        told.attributes().map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
-    for parameter in told.children_named("param") {
+        attributes.attributes().map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
+    for parameter in attributes.children_named("param") {
         let word = |key: &str| parameter.get(key).unwrap_or_default().to_owned();
         all.insert(word("name"), word("value"));
     }
@@ -59,14 +59,18 @@ mod tests {
             <nvpair id="l1" name="OCF_CHECK_LEVEL" value="10"/></instance_attributes></op></operations>
       </primitive></clone></resources><constraints/></configuration><status/></cib>"#;
 
-    fn told(resource: &str, node: &str, action: (&str, u64)) -> Option<BTreeMap<String, String>> {
+    fn attributes(
+        resource: &str,
+        node: &str,
+        action: (&str, u64),
+    ) -> Option<BTreeMap<String, String>> {
         let document = cib::parse(DOCUMENT).unwrap();
         read(&document, WallTime::from_secs(1), &Options::default(), (resource, node), action)
     }
 
     #[test]
     fn an_action_that_no_plan_has_is_told_what_the_cluster_would_tell_it() {
-        let start = told("web", "ser2", ("start", 0)).unwrap();
+        let start = attributes("web", "ser2", ("start", 0)).unwrap();
         for (name, value) in [
             ("port", "80"),
             ("CRM_meta_timeout", "40000"),
@@ -75,7 +79,7 @@ mod tests {
         ] {
             assert_eq!(start.get(name).map(String::as_str), Some(value), "{name} in {start:?}");
         }
-        let monitor = told("web", "ser1", ("monitor", 10_000)).unwrap();
+        let monitor = attributes("web", "ser1", ("monitor", 10_000)).unwrap();
         assert_eq!(monitor["OCF_CHECK_LEVEL"], "10");
         assert_eq!(
             (&*monitor["CRM_meta_timeout"], &*monitor["CRM_meta_interval"]),
@@ -85,8 +89,8 @@ mod tests {
 
     #[test]
     fn what_the_document_does_not_know_has_no_parameters() {
-        assert_eq!(told("mail", "ser1", ("start", 0)), None);
-        assert_eq!(told("web", "ser9", ("start", 0)), None);
-        assert_eq!(told("web", "ser1", ("dance", 0)), None);
+        assert_eq!(attributes("mail", "ser1", ("start", 0)), None);
+        assert_eq!(attributes("web", "ser9", ("start", 0)), None);
+        assert_eq!(attributes("web", "ser1", ("dance", 0)), None);
     }
 }

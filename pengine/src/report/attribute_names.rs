@@ -18,7 +18,7 @@ const KNOWN: [&str; 7] = [
 
 /// The name prefixes of attributes that the scheduler always interprets: health and fencing
 /// attributes, failure attributes, and promotion scores.
-const BEGINNINGS: [&str; 4] = ["#", "fail-count-", "last-failure-", "master-"];
+const PREFIXES: [&str; 4] = ["#", "fail-count-", "last-failure-", "master-"];
 
 /// The names of the node attributes that a configuration's rules and constraints use.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -44,10 +44,10 @@ impl AttributeNames {
     }
 
     /// Returns `true` if changing an attribute can change the plan.
-    pub fn matter(&self, name: &str) -> bool {
+    pub fn affects_plan(&self, name: &str) -> bool {
         self.is_any
             || KNOWN.contains(&name)
-            || BEGINNINGS.iter().any(|beginning| name.starts_with(beginning))
+            || PREFIXES.iter().any(|beginning| name.starts_with(beginning))
             || self.read.contains(name)
     }
 }
@@ -71,15 +71,15 @@ mod tests {
         );
         let known = ["shutdown", "#health_disk", "fail-count-r#monitor_0", "master-r"];
         for name in ["rank", "pingd", "rack"].iter().chain(&known) {
-            assert!(rule.matter(name), "{name}");
+            assert!(rule.affects_plan(name), "{name}");
         }
         for name in ["cpu_load", "e", "r", "ping"] {
-            assert!(!rule.matter(name), "{name}");
+            assert!(!rule.affects_plan(name), "{name}");
         }
         let pattern = names(
             "<rsc_location id='l' rsc-pattern='(.*)'><rule id='u' score='1'>\
              <expression id='e' attribute='has-%1' operation='defined'/></rule></rsc_location>",
         );
-        assert!(pattern.matter("has-r"));
+        assert!(pattern.affects_plan("has-r"));
     }
 }

@@ -27,10 +27,10 @@ struct Action<'a> {
 /// Returns one message for each safety violation in a plan.
 pub fn objections(status: &Status, graph: &Element) -> Vec<String> {
     let actions = read(graph);
-    let mut found = absent_nodes(&status.nodes, &actions);
+    let mut found = check_unusable_nodes(&status.nodes, &actions);
     let planned = Planned::of(&actions);
     for resource in &status.resources {
-        started_twice(resource, status, &planned, &mut found);
+        check_single_start(resource, status, &planned, &mut found);
     }
     found
 }
@@ -118,7 +118,7 @@ pub fn cycle(graph: &Element) -> Option<String> {
     (done < actions.len()).then(|| stuck.unwrap_or_else(|| "an ordering cycle".to_owned()))
 }
 
-fn absent_nodes(nodes: &[NodeStatus], actions: &BTreeMap<&str, Action<'_>>) -> Vec<String> {
+fn check_unusable_nodes(nodes: &[NodeStatus], actions: &BTreeMap<&str, Action<'_>>) -> Vec<String> {
     let unusable: BTreeMap<&str, &str> = nodes
         .iter()
         .filter(|node| node.kind == crate::report::status::NodeKind::Member)
@@ -140,7 +140,7 @@ fn absent_nodes(nodes: &[NodeStatus], actions: &BTreeMap<&str, Action<'_>>) -> V
 
 /// Reports resources that the plan could make active on two nodes. Clones are skipped, because they
 /// may run on several nodes.
-fn started_twice(
+fn check_single_start(
     resource: &ResourceStatus,
     status: &Status,
     planned: &Planned<'_>,
@@ -149,7 +149,7 @@ fn started_twice(
     match resource.kind {
         ResourceKind::Group | ResourceKind::Bundle { .. } | ResourceKind::Replica { .. } => {
             for member in &resource.children {
-                started_twice(member, status, planned, found);
+                check_single_start(member, status, planned, found);
             }
             return;
         }

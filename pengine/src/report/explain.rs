@@ -16,7 +16,7 @@ use crate::basics::task::Key;
 use crate::order::flags::Ordered;
 use crate::report::explain_cause::Origins;
 use crate::state::cluster::{Cluster, QuorumPolicy};
-use crate::state::decision::{self, Decided, Record, Shown};
+use crate::state::decision::{self, DecisionReason, Record, RecordedScore};
 
 pub use crate::report::explain_cause::{BUILT_IN, Cause};
 
@@ -50,7 +50,7 @@ pub enum Unavailable {
 
 /// The breakdown of a resource's score on one node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct NodeAccount {
+pub struct NodeScoreBreakdown {
     /// The node's name.
     pub node: String,
     /// The total score, or `None` if the resource is not allowed on the node.
@@ -61,7 +61,7 @@ pub struct NodeAccount {
     pub unavailable: Vec<Unavailable>,
 }
 
-impl NodeAccount {
+impl NodeScoreBreakdown {
     /// Returns `true` if the resource could run on this node.
     pub fn eligible(&self) -> bool {
         self.unavailable.is_empty() && self.score.is_some_and(|score| score >= Score::ZERO)
@@ -106,7 +106,7 @@ pub struct Winner {
 /// The reason why a resource has no scheduled actions or is not assigned to any node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(tag = "why", rename_all = "kebab-case")]
-pub enum Still {
+pub enum InactionReason {
     /// The resource is already in its target state.
     InPlace,
     /// The resource is no longer configured.
@@ -167,7 +167,7 @@ pub struct Explanation {
     /// The node that the resource is assigned to.
     pub target: Option<String>,
     /// The resource's score on each node, best first.
-    pub nodes: Vec<NodeAccount>,
+    pub nodes: Vec<NodeScoreBreakdown>,
     /// The chosen node, or `None` if no node was chosen by score.
     pub winner: Option<Winner>,
     /// The promotion score, if the resource is part of a promotable clone.
@@ -175,7 +175,7 @@ pub struct Explanation {
     /// The actions scheduled for the resource.
     pub actions: Vec<PlannedAction>,
     /// The reason why the resource has no scheduled actions or no node, if that is the case.
-    pub still: Option<Still>,
+    pub still: Option<InactionReason>,
 }
 
 /// A line of the scores listing, with the breakdown of its score.
@@ -196,7 +196,7 @@ pub struct Explained<Graph = Element> {
     pub resources: Vec<Explanation>,
     /// The primitives whose node was chosen by a tie-breaker, so that their placement depends on
     /// other resources.
-    pub close: Vec<String>,
+    pub tied: Vec<String>,
     /// `true` if at least one node is online. Otherwise no action can run.
     pub any_node_online: bool,
 }
@@ -221,7 +221,7 @@ fn is_or_is_instance(name: &str, id: &str) -> bool {
 
 /// The set of resources to explain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum About<'a> {
+pub enum ExplainScope<'a> {
     /// Every primitive.
     Everything,
     /// The primitives that have scheduled actions.
@@ -235,7 +235,7 @@ pub enum About<'a> {
 
 /// Computes the same plan as [`crate::schedule`] and explains every primitive.
 pub fn explain(input: &Element, now: WallTime, options: &Options) -> Explained {
-    explain_into(input, now, options, About::Everything, crate::Tree::default())
+    explain_into(input, now, options, ExplainScope::Everything, crate::Tree::default())
 }
 
 /// Like [`explain`], but explains only the resources selected by `about` and streams the transition
@@ -244,35 +244,35 @@ pub fn explain_into<M: crate::Markup>(
     input: &Element,
     now: WallTime,
     options: &Options,
-    about: About<'_>,
+    about: ExplainScope<'_>,
     graph: M,
 ) -> Explained<M::Done> {
     let ordered = crate::decide(input, now, options, Record::new(true));
-    let teller = Teller::new(&ordered, input);
-    let cluster = teller.cluster();
+    let explainer = Explainer::new(&ordered, input);
+    let cluster = explainer.cluster();
     let any_node_online = cluster.nodes.iter().any(|node| node.online && !node.ping);
-    let (resources, close) = (teller.resources(about), teller.close());
+    let (resources, tied) = (explainer.resources(about), explainer.tied());
     Explained {
         plan: crate::graph::writer::build(ordered, options, graph),
         resources,
-        close,
+        tied,
         any_node_online,
     }
 }
 
 /// Returns the scores listing, with the breakdown of each score.
 pub fn listing(input: &Element, now: WallTime, options: &Options) -> Vec<Listed> {
-    Teller::new(&crate::decide(input, now, options, Record::new(true)), input).listing()
+    Explainer::new(&crate::decide(input, now, options, Record::new(true)), input).listing()
 }
 
-struct Teller<'a> {
+struct Explainer<'a> {
     ordered: &'a Ordered,
     origins: Origins,
     /// The lines of the transition summary, by resource id or node name.
     summary: BTreeMap<String, Vec<PlannedAction>>,
 }
 
-impl<'a> Teller<'a> {
+impl<'a> Explainer<'a> {
     fn new(ordered: &'a Ordered, input: &Element) -> Self {
         let mut summary: BTreeMap<String, Vec<PlannedAction>> = BTreeMap::new();
         for line in crate::graph::summary::lines(&ordered.planned) {
@@ -285,7 +285,7 @@ impl<'a> Teller<'a> {
         &self.ordered.planned.placed.cluster
     }
 
-    fn contributions(&self, shown: &Shown) -> Vec<Contribution> {
+    fn contributions(&self, shown: &RecordedScore) -> Vec<Contribution> {
         let placed = &self.ordered.planned.placed;
         let mut all = Vec::new();
         for (cause, score) in placed.scores.ledger.contributions(shown.cell) {
@@ -301,7 +301,7 @@ impl<'a> Teller<'a> {
 
     /// Returns the contributions to a promotion score, with the instance's own promotion priority
     /// expanded into its parts.
-    fn for_promotion(&self, shown: &Shown) -> Vec<Contribution> {
+    fn for_promotion(&self, shown: &RecordedScore) -> Vec<Contribution> {
         let placed = &self.ordered.planned.placed;
         let own = placed.record.merit(shown.rsc);
         let own = own.map(|cell| (placed.scores.ledger.score(cell), cell));
@@ -309,22 +309,22 @@ impl<'a> Teller<'a> {
             matches!(&part.cause, Cause::BuiltIn { name } if name == "merit of an instance")
                 && part.score == score
         };
-        let taken_apart = |part: Contribution| match own {
+        let expand = |part: Contribution| match own {
             Some((score, cell)) if is_own(&part, score) => {
-                self.contributions(&Shown { cell, ..shown.clone() })
+                self.contributions(&RecordedScore { cell, ..shown.clone() })
             }
             _ => vec![part],
         };
-        self.contributions(shown).into_iter().flat_map(taken_apart).collect()
+        self.contributions(shown).into_iter().flat_map(expand).collect()
     }
 
     fn listing(&self) -> Vec<Listed> {
         let placed = &self.ordered.planned.placed;
         placed
             .record
-            .shown()
+            .recorded()
             .iter()
-            .filter(|shown| shown.what != decision::Listed::Decision)
+            .filter(|shown| shown.what != decision::ScoreKind::Decision)
             .map(|shown| Listed {
                 line: shown.line(&placed.cluster),
                 score: placed.scores.ledger.score(shown.cell),
@@ -334,16 +334,19 @@ impl<'a> Teller<'a> {
     }
 
     /// Returns `true` if `about` selects a primitive.
-    fn is_asked(&self, rsc: ResourceIx, about: About<'_>) -> bool {
+    fn is_selected(&self, rsc: ResourceIx, about: ExplainScope<'_>) -> bool {
         let cluster = self.cluster();
         match about {
-            About::ResourceAndStopped(id) => {
-                self.ordered.planned.home(rsc).is_none() || self.is_asked(rsc, About::Resource(id))
+            ExplainScope::ResourceAndStopped(id) => {
+                self.ordered.planned.home(rsc).is_none()
+                    || self.is_selected(rsc, ExplainScope::Resource(id))
             }
-            About::Everything => true,
-            About::Actions => self.summary.contains_key(&cluster[rsc].id),
-            About::Resource(id) => std::iter::successors(Some(rsc), |one| cluster[*one].parent)
-                .any(|one| is_or_is_instance(&cluster[one].id, id)),
+            ExplainScope::Everything => true,
+            ExplainScope::Actions => self.summary.contains_key(&cluster[rsc].id),
+            ExplainScope::Resource(id) => {
+                std::iter::successors(Some(rsc), |one| cluster[*one].parent)
+                    .any(|one| is_or_is_instance(&cluster[one].id, id))
+            }
         }
     }
 
@@ -353,42 +356,44 @@ impl<'a> Teller<'a> {
         families.filter(move |&rsc| cluster[rsc].is_primitive())
     }
 
-    fn close(&self) -> Vec<String> {
+    fn tied(&self) -> Vec<String> {
         let decided = |rsc: &ResourceIx| self.ordered.planned.placed.record.decided(*rsc);
-        let is_close = |rsc: &ResourceIx| decided(rsc).is_some_and(|(by, _)| by != Decided::Score);
-        self.primitives().filter(is_close).map(|rsc| self.cluster()[rsc].id.clone()).collect()
+        let is_tied =
+            |rsc: &ResourceIx| decided(rsc).is_some_and(|(by, _)| by != DecisionReason::Score);
+        self.primitives().filter(is_tied).map(|rsc| self.cluster()[rsc].id.clone()).collect()
     }
 
-    fn resources(&self, about: About<'_>) -> Vec<Explanation> {
+    fn resources(&self, about: ExplainScope<'_>) -> Vec<Explanation> {
         let placed = &self.ordered.planned.placed;
-        let asked: Vec<ResourceIx> =
-            self.primitives().filter(|&rsc| self.is_asked(rsc, about)).collect();
+        let selected: Vec<ResourceIx> =
+            self.primitives().filter(|&rsc| self.is_selected(rsc, about)).collect();
         // For each selected resource, collect the last set of scores recorded before its
         // assignment.
-        let mut last: BTreeMap<ResourceIx, Vec<&Shown>> =
-            asked.iter().map(|rsc| (*rsc, Vec::new())).collect();
-        let mut promotions: BTreeMap<ResourceIx, &Shown> = BTreeMap::new();
-        for shown in placed.record.shown() {
-            if shown.what == decision::Listed::Promotion {
+        let mut last: BTreeMap<ResourceIx, Vec<&RecordedScore>> =
+            selected.iter().map(|rsc| (*rsc, Vec::new())).collect();
+        let mut promotions: BTreeMap<ResourceIx, &RecordedScore> = BTreeMap::new();
+        for shown in placed.record.recorded() {
+            if shown.what == decision::ScoreKind::Promotion {
                 promotions.insert(shown.rsc, shown);
                 continue;
             }
             let Some(of) = last.get_mut(&shown.rsc) else { continue };
-            let again = |other: &&Shown| other.node == shown.node || other.what != shown.what;
+            let again =
+                |other: &&RecordedScore| other.node == shown.node || other.what != shown.what;
             if of.iter().any(again) {
                 of.clear();
             }
             of.push(shown);
         }
         let explanation = |rsc| self.explanation(rsc, &last[&rsc], &promotions);
-        asked.into_iter().map(explanation).collect()
+        selected.into_iter().map(explanation).collect()
     }
 
     fn explanation(
         &self,
         rsc: ResourceIx,
-        shown: &[&Shown],
-        promotions: &BTreeMap<ResourceIx, &Shown>,
+        shown: &[&RecordedScore],
+        promotions: &BTreeMap<ResourceIx, &RecordedScore>,
     ) -> Explanation {
         let cluster = self.cluster();
         let one = &cluster[rsc];
@@ -423,14 +428,14 @@ impl<'a> Teller<'a> {
         }
     }
 
-    fn accounts(&self, shown: &[&Shown]) -> Vec<NodeAccount> {
+    fn accounts(&self, shown: &[&RecordedScore]) -> Vec<NodeScoreBreakdown> {
         let cluster = self.cluster();
         let ledger = &self.ordered.planned.placed.scores.ledger;
-        let mut accounts: Vec<NodeAccount> = shown
+        let mut accounts: Vec<NodeScoreBreakdown> = shown
             .iter()
             .filter_map(|shown| {
                 let node = shown.node?;
-                Some(NodeAccount {
+                Some(NodeScoreBreakdown {
                     node: cluster[node].name.clone(),
                     score: Some(ledger.score(shown.cell)),
                     contributions: self.contributions(shown),
@@ -441,7 +446,7 @@ impl<'a> Teller<'a> {
         let known: BTreeSet<NodeIx> = shown.iter().filter_map(|shown| shown.node).collect();
         for &node in &cluster.node_order {
             if !known.contains(&node) && !cluster[node].ping && !cluster.is_guest(node) {
-                accounts.push(NodeAccount {
+                accounts.push(NodeScoreBreakdown {
                     node: cluster[node].name.clone(),
                     score: None,
                     contributions: Vec::new(),
@@ -455,7 +460,7 @@ impl<'a> Teller<'a> {
         accounts
     }
 
-    fn winner(&self, rsc: ResourceIx, nodes: &[NodeAccount]) -> Option<Winner> {
+    fn winner(&self, rsc: ResourceIx, nodes: &[NodeScoreBreakdown]) -> Option<Winner> {
         let home = self.ordered.planned.home(rsc)?;
         let (decided, equal) = self.ordered.planned.placed.record.decided(rsc)?;
         let node = &self.cluster()[home].name;
@@ -471,61 +476,69 @@ impl<'a> Teller<'a> {
             finite.then(|| i64::from(score.value()) - i64::from(other.value()))
         });
         let decided_by = match decided {
-            Decided::Score => DecidedBy::Score,
-            Decided::Capacity => DecidedBy::FreeCapacity,
-            Decided::Count => DecidedBy::FewestResources,
-            Decided::Current => DecidedBy::CurrentNode,
-            Decided::Name => DecidedBy::NodeName,
-            Decided::Wanted => DecidedBy::Preference,
+            DecisionReason::Score => DecidedBy::Score,
+            DecisionReason::Capacity => DecidedBy::FreeCapacity,
+            DecisionReason::Count => DecidedBy::FewestResources,
+            DecisionReason::Current => DecidedBy::CurrentNode,
+            DecisionReason::Name => DecidedBy::NodeName,
+            DecisionReason::Preferred => DecidedBy::Preference,
         };
         Some(Winner { node: node.clone(), score, decided_by, runner_up, margin })
     }
 
-    fn still(&self, rsc: ResourceIx, nodes: &[NodeAccount]) -> Still {
+    fn still(&self, rsc: ResourceIx, nodes: &[NodeScoreBreakdown]) -> InactionReason {
         let cluster = self.cluster();
         let one = &cluster[rsc];
         let home = self.ordered.planned.home(rsc);
         let on_maintained_node = || one.running_on.iter().any(|node| cluster[*node].maintenance);
         if let Some(node) = one.running_on.iter().find(|node| cluster[**node].left_running) {
-            return Still::LeftRunning { node: cluster[*node].name.clone() };
+            return InactionReason::LeftRunning { node: cluster[*node].name.clone() };
         }
         if one.removed {
-            return if one.parent.is_some() { Still::Surplus } else { Still::Removed };
+            return if one.parent.is_some() {
+                InactionReason::Surplus
+            } else {
+                InactionReason::Removed
+            };
         }
         if cluster.properties.fencing && !cluster.has_fencing_device {
-            return Still::NoFenceDevice;
+            return InactionReason::NoFenceDevice;
         }
         if one.blocked {
-            return Still::Blocked;
+            return InactionReason::Blocked;
         }
         if cluster.properties.maintenance || one.maintenance || on_maintained_node() {
-            return Still::Maintenance;
+            return InactionReason::Maintenance;
         }
         if !one.managed {
-            return Still::Unmanaged;
+            return InactionReason::Unmanaged;
         }
         if home.is_some() && cluster.current_node(rsc) == home && one.role == one.next_role {
-            return Still::InPlace;
+            return InactionReason::InPlace;
         }
         if home.is_some() {
             let book = &self.ordered.planned.placed.book;
             let start = book.matching(rsc, Key::once(task::START), home).first().copied();
             if let Some(start) = start.filter(|start| !book[*start].runnable) {
                 let reason = book[start].reason.as_deref().unwrap_or_default().to_owned();
-                return Still::Waiting { reason };
+                return InactionReason::Waiting { reason };
             }
         }
         let wanted = one.meta.get("target-role").and_then(|text| Role::parse(text));
         if wanted == Some(Role::Stopped) {
-            return Still::Disabled;
+            return InactionReason::Disabled;
         }
         if cluster.properties.stop_all && !one.fence_device {
-            return Still::StopAll;
+            return InactionReason::StopAll;
         }
         if !cluster.quorate && cluster.properties.quorum_policy != QuorumPolicy::Ignore {
-            return Still::NoQuorum;
+            return InactionReason::NoQuorum;
         }
-        if !nodes.iter().any(NodeAccount::eligible) { Still::NoNode } else { Still::InPlace }
+        if !nodes.iter().any(NodeScoreBreakdown::eligible) {
+            InactionReason::NoNode
+        } else {
+            InactionReason::InPlace
+        }
     }
 }
 

@@ -12,7 +12,9 @@ use crate::basics::rules::{Pairs, compare_versions};
 use crate::basics::task;
 use crate::basics::task::Key;
 use crate::state::cluster::Cluster;
-use crate::state::digest::{self, SECRET, SECURE_DIGESTS_OF_ALL, special};
+use crate::state::digest::{
+    self, DEFAULT_SECRET_PARAMETERS, SECURE_DIGESTS_OF_ALL, is_generic_fence_parameter,
+};
 
 /// The digests of a resource on a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -57,26 +59,26 @@ pub fn read(
     input: &Element,
     now: WallTime,
     options: &Options,
-    place: (&str, &str),
-    instead: &[(String, String)],
+    target: (&str, &str),
+    overrides: &[(String, String)],
 ) -> Option<Digests> {
-    let (resource, node) = place;
+    let (resource, node) = target;
     let mut unpacked = crate::read::configuration::unpack(input, now, options);
     let cluster = &mut unpacked.cluster;
     let node = *cluster.node_by_name.get(node)?;
     let rsc = primitive(cluster, resource, node)?;
     let history =
         crate::read::fail_count::entries(cluster, &cluster[node].name, cluster[rsc].history_id());
-    let entry = compared(&history);
+    let entry = entry_to_compare(&history);
     let (task, recorded_ms) = entry.map_or((task::START, 0), |entry| {
         let task = entry.task.unwrap_or(task::MONITOR);
         (if task == task::PROMOTE { task::START } else { task }, entry.interval_ms)
     });
-    let asked = instead.iter().rev().find(|(name, _)| name == "CRM_meta_interval");
-    let asked = asked.and_then(|(_, text)| {
+    let requested_interval = overrides.iter().rev().find(|(name, _)| name == "CRM_meta_interval");
+    let requested_interval = requested_interval.and_then(|(_, text)| {
         text.trim_end_matches(|c: char| !c.is_ascii_digit()).parse::<u64>().ok()
     });
-    let interval_ms = asked.unwrap_or(recorded_ms);
+    let interval_ms = requested_interval.unwrap_or(recorded_ms);
     let key = match (task, interval_ms) {
         // A probe is compared with the start's parameters.
         (task::MONITOR, 0) => Key::once(task::START),
@@ -88,7 +90,7 @@ pub fn read(
         rsc,
         Some(node),
         key,
-        instead,
+        overrides,
     );
     let open = without_secrets(&all, entry, cluster[rsc].fence_device);
     let fixed = entry.filter(|entry| entry.xml.get("op-restart-digest").is_some()).map(|entry| {
@@ -122,7 +124,7 @@ pub(super) fn primitive(cluster: &Cluster, id: &str, node: NodeIx) -> Option<Res
 
 /// Returns the history entry to compare with: the latest one that activated the resource, or else
 /// the latest of all.
-fn compared(history: &[Entry]) -> Option<&Entry> {
+fn entry_to_compare(history: &[Entry]) -> Option<&Entry> {
     let starts = [task::START, task::PROMOTE, task::MIGRATE_FROM];
     let begins = |entry: &&Entry| {
         entry.interval_ms == 0 && entry.task.is_some_and(|task| starts.contains(&task))
@@ -138,12 +140,13 @@ fn only(parameters: &Pairs, keep: impl Fn(&str) -> bool) -> Pairs {
 
 fn without_secrets(parameters: &Pairs, entry: Option<&Entry>, device: bool) -> Pairs {
     let secret = |name: &str| match entry {
-        None => SECRET.contains(&name),
+        None => DEFAULT_SECRET_PARAMETERS.contains(&name),
         Some(entry) => {
             let list = entry.xml.get("op-secure-params").unwrap_or_default();
             let feature_set = entry.xml.get("crm_feature_set").unwrap_or("0");
             let old = compare_versions(feature_set, SECURE_DIGESTS_OF_ALL).is_lt();
-            list.split_whitespace().any(|word| word == name) || (old && device && special(name))
+            list.split_whitespace().any(|word| word == name)
+                || (old && device && is_generic_fence_parameter(name))
         }
     };
     only(parameters, |name| !secret(name) && !name.starts_with("CRM_meta_"))
@@ -171,12 +174,13 @@ mod tests {
               op-status="0" interval="10000" transition-key="2:1:0:u"/>
           </lrm_resource></lrm_resources></lrm></node_state></status></cib>"#;
 
-    fn shown(node: &str, instead: &[(&str, &str)]) -> String {
+    fn shown(node: &str, overrides: &[(&str, &str)]) -> String {
         let cib = cib::parse(CIB).unwrap();
         let own = |(name, value): &(&str, &str)| ((*name).to_owned(), (*value).to_owned());
-        let instead: Vec<(String, String)> = instead.iter().map(own).collect();
+        let overrides: Vec<(String, String)> = overrides.iter().map(own).collect();
         let found =
-            read(&cib, WallTime::from_secs(0), &Options::default(), ("r", node), &instead).unwrap();
+            read(&cib, WallTime::from_secs(0), &Options::default(), ("r", node), &overrides)
+                .unwrap();
         let names = |digest: &super::Digest| {
             let pairs = digest.parameters.iter().map(|(name, value)| format!("{name}={value}"));
             pairs.collect::<Vec<_>>().join(" ")
@@ -214,7 +218,7 @@ mod tests {
     #[test]
     fn what_is_not_there_has_no_digests() {
         let cib = cib::parse(CIB).unwrap();
-        let ask = |place| read(&cib, WallTime::from_secs(0), &Options::default(), place, &[]);
+        let ask = |target| read(&cib, WallTime::from_secs(0), &Options::default(), target, &[]);
         assert_eq!(ask(("r", "c")), None);
         assert_eq!(ask(("s", "a")), None);
     }

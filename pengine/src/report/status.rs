@@ -163,9 +163,9 @@ impl ResourceStatus {
     }
 
     /// Clears the pending operation of the resource and its descendants.
-    pub fn forget_pending(&mut self) {
+    pub fn clear_pending(&mut self) {
         self.pending = None;
-        self.children.iter_mut().for_each(Self::forget_pending);
+        self.children.iter_mut().for_each(Self::clear_pending);
     }
 }
 
@@ -276,7 +276,7 @@ pub fn read(input: &Element, now: WallTime, options: &Options) -> Status {
             last_granted: ticket.last_granted,
         });
     }
-    status.tickets.extend(wanted_tickets(input, &status.tickets));
+    status.tickets.extend(tickets_without_state(input, &status.tickets));
     status.not_installed = status
         .failed_operations
         .iter()
@@ -305,7 +305,7 @@ pub fn read(input: &Element, now: WallTime, options: &Options) -> Status {
 
 /// The score that a location constraint gives a resource on a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Place {
+pub struct LocationScore {
     /// The id of the constraint, or of the rule that produced the score.
     pub id: String,
     /// The resource's id.
@@ -317,19 +317,19 @@ pub struct Place {
 
 /// Returns the scores of all location constraints at the time `now`, in reverse constraint order as
 /// in Pacemaker's output.
-pub fn places(input: &Element, now: WallTime, options: &Options) -> Vec<Place> {
+pub fn location_scores(input: &Element, now: WallTime, options: &Options) -> Vec<LocationScore> {
     let unpacked = crate::read::configuration::unpack(input, now, options);
     let (cluster, locations) = crate::constraints::apply::locations(unpacked);
-    let mut places = Vec::new();
+    let mut location_scores = Vec::new();
     for Location { id, resource, nodes, .. } in locations.iter().rev() {
-        places.extend(nodes.iter().map(|(node, score)| Place {
+        location_scores.extend(nodes.iter().map(|(node, score)| LocationScore {
             id: id.clone(),
             resource: cluster[*resource].id.clone(),
             node: cluster[*node].name.clone(),
             score: *score,
         }));
     }
-    places
+    location_scores
 }
 
 /// Returns all negative location scores, and hands the cluster back to the caller.
@@ -350,7 +350,7 @@ fn bans(unpacked: crate::read::unpacked::Unpacked) -> (Cluster, Vec<BanStatus>) 
 }
 
 /// Returns the tickets that constraints refer to but that have no recorded state.
-fn wanted_tickets(input: &Element, known: &[TicketStatus]) -> Vec<TicketStatus> {
+fn tickets_without_state(input: &Element, known: &[TicketStatus]) -> Vec<TicketStatus> {
     let constraints = input.at(&["configuration", "constraints"]).into_iter();
     let asked = constraints
         .flat_map(|all| all.children_named("rsc_ticket"))
@@ -426,7 +426,7 @@ fn node_status(cluster: &Cluster, index: NodeIx) -> NodeStatus {
         shutdown: node.shutdown,
         expected_up: node.expected_up && !node.shutdown,
         dc: node.dc,
-        health: crate::constraints::health::shown(cluster, index).name().to_owned(),
+        health: crate::constraints::health::display_health(cluster, index).name().to_owned(),
         running: node.running.iter().map(|resource| cluster[*resource].id.clone()).collect(),
         container: container.map(|container| cluster[container].id.clone()),
         feature_set: node.attributes.get("#feature-set").cloned(),
@@ -554,11 +554,11 @@ fn candidates(cluster: &Cluster, scores: &Scores, rsc: ResourceIx) -> Vec<String
     }
     let any_allowed = !scores.candidates(rsc).is_empty();
     let family = cluster.family(rsc);
-    let looked_for = |node| family.iter().any(|part| cluster[*part].known_on.contains(node));
+    let is_known_on = |node| family.iter().any(|part| cluster[*part].known_on.contains(node));
     let order = cluster.node_order.iter();
     let nodes = order.filter(|node| match any_allowed {
         true => scores.allowed(rsc, **node),
-        false => looked_for(node),
+        false => is_known_on(node),
     });
     nodes.map(|node| cluster[*node].name.clone()).collect()
 }

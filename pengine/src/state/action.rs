@@ -107,13 +107,13 @@ pub(crate) struct Action {
 
 /// One side of an ordering.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Point {
+pub(crate) enum OrderingSide {
     Action(ActionIx),
     /// All non-recurring actions of a resource for this task, including those created later.
     Task(ResourceIx, Task),
 }
 
-impl Point {
+impl OrderingSide {
     pub(crate) fn of(resource: ResourceIx, task: Task) -> Self {
         Self::Task(resource, task)
     }
@@ -122,28 +122,28 @@ impl Point {
 /// An ordering that has not been resolved to edges between actions yet.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Ordering {
-    pub(crate) first: Point,
-    pub(crate) then: Point,
+    pub(crate) first: OrderingSide,
+    pub(crate) then: OrderingSide,
     pub(crate) flags: u32,
 }
 
 /// The store of all actions and orderings of a scheduler run.
 #[derive(Debug, Default)]
-pub(crate) struct Book {
+pub(crate) struct ActionBook {
     pub(crate) actions: Vec<Action>,
     /// A counter that increases whenever an action in a clone or bundle may have changed.
     changes: u64,
     pub(crate) orderings: Vec<Ordering>,
-    by_resource: Vec<Own>,
+    by_resource: Vec<ResourceActions>,
     singletons: BTreeMap<Box<str>, ActionIx>,
     operations: Operations,
 }
 
 /// The actions of one resource, oldest first.
 #[derive(Clone, Debug, Default)]
-struct Own {
+struct ResourceActions {
     actions: Vec<ActionIx>,
-    on: Place,
+    on: ActionNodes,
     /// The enclosing clone or, if there is none, the enclosing bundle.
     whole: Option<ResourceIx>,
     /// For a clone or bundle, the value of the `changes` counter when an action inside it was last
@@ -154,25 +154,25 @@ struct Own {
 /// A summary of the nodes of a resource's actions. Clone instances usually have all their actions
 /// on one node, so lookups for other nodes can skip the scan.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum Place {
+enum ActionNodes {
     #[default]
     Nowhere,
     One(NodeIx),
     Any,
 }
 
-impl Own {
+impl ResourceActions {
     fn push(&mut self, action: ActionIx, node: Option<NodeIx>) {
         self.on = match (self.on, node) {
-            (Place::Nowhere, Some(node)) => Place::One(node),
-            (Place::One(before), Some(node)) if before == node => Place::One(node),
-            _ => Place::Any,
+            (ActionNodes::Nowhere, Some(node)) => ActionNodes::One(node),
+            (ActionNodes::One(before), Some(node)) if before == node => ActionNodes::One(node),
+            _ => ActionNodes::Any,
         };
         self.actions.push(action);
     }
 }
 
-impl std::ops::Index<ActionIx> for Book {
+impl std::ops::Index<ActionIx> for ActionBook {
     type Output = Action;
 
     fn index(&self, action: ActionIx) -> &Action {
@@ -180,7 +180,7 @@ impl std::ops::Index<ActionIx> for Book {
     }
 }
 
-impl std::ops::IndexMut<ActionIx> for Book {
+impl std::ops::IndexMut<ActionIx> for ActionBook {
     fn index_mut(&mut self, action: ActionIx) -> &mut Action {
         if let Some(resource) = self.actions[action.position()].resource {
             self.note_change(resource);
@@ -194,9 +194,9 @@ impl std::ops::IndexMut<ActionIx> for Book {
 const ORDERINGS_EXPECTED: usize = 16;
 const ACTIONS_EXPECTED: usize = 6;
 
-impl Book {
+impl ActionBook {
     /// Reserves capacity for the actions and orderings of `resources` resources.
-    pub(crate) fn expect(&mut self, resources: usize) {
+    pub(crate) fn reserve_for_resources(&mut self, resources: usize) {
         self.orderings.reserve(resources * ORDERINGS_EXPECTED);
         self.actions.reserve(resources * ACTIONS_EXPECTED);
     }
@@ -247,8 +247,8 @@ impl Book {
         node: Option<NodeIx>,
     ) -> impl Iterator<Item = ActionIx> {
         let own = self.by_resource.get(resource.position());
-        let may_match = |own: &&Own| match (own.on, node) {
-            (Place::One(place), Some(node)) => place == node,
+        let may_match = |own: &&ResourceActions| match (own.on, node) {
+            (ActionNodes::One(place), Some(node)) => place == node,
             _ => true,
         };
         let actions: &[ActionIx] = own.filter(may_match).map_or(&[], |own| &own.actions);
@@ -415,7 +415,7 @@ impl Book {
             let whole = cluster.clone_of(resource).or_else(|| cluster.bundle_of(resource));
             let last = whole.max(Some(resource)).map_or(0, ResourceIx::position);
             if self.by_resource.len() <= last {
-                self.by_resource.resize(last + 1, Own::default());
+                self.by_resource.resize(last + 1, ResourceActions::default());
             }
             let own = &mut self.by_resource[resource.position()];
             own.whole = whole;
@@ -521,7 +521,7 @@ impl Book {
 
     /// Updates the existing actions of a resource that will not run anywhere: stops become
     /// required, and starts and normal monitors become unrunnable.
-    pub(crate) fn stop_for_good(&mut self, resource: ResourceIx) {
+    pub(crate) fn force_stop(&mut self, resource: ResourceIx) {
         for action in self.of_resource(resource).to_vec() {
             let action = &mut self[action];
             match action.task {
@@ -550,8 +550,8 @@ impl Book {
     }
 
     /// Adds an ordering.
-    pub(crate) fn order(&mut self, first: Point, then: Point, flags: u32) {
-        if matches!(first, Point::Action(_)) && first == then {
+    pub(crate) fn order(&mut self, first: OrderingSide, then: OrderingSide, flags: u32) {
+        if matches!(first, OrderingSide::Action(_)) && first == then {
             return;
         }
         self.orderings.push(Ordering { first, then, flags });
@@ -564,30 +564,30 @@ impl Book {
         then: (ResourceIx, Task),
         flags: u32,
     ) {
-        self.order(Point::of(first.0, first.1), Point::of(then.0, then.1), flags);
+        self.order(OrderingSide::of(first.0, first.1), OrderingSide::of(then.0, then.1), flags);
     }
 
     /// Returns the resource on one side of an ordering.
-    pub(crate) fn resource_at(&self, point: Point) -> Option<ResourceIx> {
+    pub(crate) fn resource_at(&self, point: OrderingSide) -> Option<ResourceIx> {
         match point {
-            Point::Action(action) => self[action].resource,
-            Point::Task(resource, _) => Some(resource),
+            OrderingSide::Action(action) => self[action].resource,
+            OrderingSide::Task(resource, _) => Some(resource),
         }
     }
 
     /// Returns the task on one side of an ordering.
-    pub(crate) fn task_at(&self, point: Point) -> Task {
+    pub(crate) fn task_at(&self, point: OrderingSide) -> Task {
         match point {
-            Point::Action(action) => self[action].task,
-            Point::Task(_, task) => task,
+            OrderingSide::Action(action) => self[action].task,
+            OrderingSide::Task(_, task) => task,
         }
     }
 
     /// Returns the actions on one side of an ordering, newest first.
-    pub(crate) fn at(&self, point: Point) -> Few<ActionIx> {
+    pub(crate) fn at(&self, point: OrderingSide) -> Few<ActionIx> {
         match point {
-            Point::Action(action) => Few::from_buf([action]),
-            Point::Task(resource, task) => self.matching(resource, Key::once(task), None),
+            OrderingSide::Action(action) => Few::from_buf([action]),
+            OrderingSide::Task(resource, task) => self.matching(resource, Key::once(task), None),
         }
     }
 
@@ -631,7 +631,7 @@ impl Book {
             if !cluster[container].failed {
                 let container_id = cluster[container].id.clone();
                 if cluster[container].managed {
-                    cluster.say(
+                    cluster.add_message(
                         Level::Warning,
                         format!("Guest node {name} will be fenced (by recovering its guest resource {container_id}): {reason}"),
                     );
@@ -641,7 +641,7 @@ impl Book {
                     cluster[container].failed = true;
                     cluster[container].stop_if_failed = true;
                 } else {
-                    cluster.say(
+                    cluster.add_message(
                         Level::Notice,
                         format!("Not fencing guest node {name} (otherwise would because {reason}): its guest resource {container_id} is unmanaged"),
                     );
@@ -661,14 +661,14 @@ impl Book {
         if cluster[node].remote {
             let unmanaged = cluster[node].connection.is_some_and(|c| !cluster[c].managed);
             if unmanaged {
-                cluster.say(
+                cluster.add_message(
                     Level::Notice,
                     format!("Not fencing remote node {name} (otherwise would because {reason}): connection is unmanaged"),
                 );
             } else if !cluster[node].requires_reset {
                 cluster[node].requires_reset = true;
-                let how = self.how_it_ends(cluster, node);
-                cluster.say(Level::Warning, format!("Remote node {name} {how}: {reason}"));
+                let how = self.fencing_phrase(cluster, node);
+                cluster.add_message(Level::Warning, format!("Remote node {name} {how}: {reason}"));
             }
             cluster[node].unclean = true;
             self.fencing(cluster, node, None, true, Some(reason), false);
@@ -677,14 +677,14 @@ impl Book {
         if cluster[node].unclean {
             return;
         }
-        let how = self.how_it_ends(cluster, node);
-        cluster.say(Level::Warning, format!("Cluster node {name} {how}: {reason}"));
+        let how = self.fencing_phrase(cluster, node);
+        cluster.add_message(Level::Warning, format!("Cluster node {name} {how}: {reason}"));
         cluster[node].unclean = true;
         self.fencing(cluster, node, None, true, Some(reason), priority_delay);
     }
 
     #[allow(clippy::unused_self, reason = "reads as a sentence beside fence_node")]
-    fn how_it_ends(&self, cluster: &Cluster, node: NodeIx) -> &'static str {
+    fn fencing_phrase(&self, cluster: &Cluster, node: NodeIx) -> &'static str {
         if cluster.can_fence(Some(node)) { "will be fenced" } else { "is unclean" }
     }
 
@@ -767,6 +767,6 @@ pub(crate) fn key_text(resource: &str, key: Key) -> String {
 }
 
 /// Returns the indices of all existing actions, newest first.
-pub(crate) fn newest_first(book: &Book) -> Vec<ActionIx> {
+pub(crate) fn newest_first(book: &ActionBook) -> Vec<ActionIx> {
     (0..book.actions.len()).rev().map(ActionIx::at).collect()
 }

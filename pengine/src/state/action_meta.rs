@@ -97,10 +97,16 @@ impl Operations {
         let xml = &cluster[resource].xml;
         let operation = self.0.entry((Arc::as_ptr(xml).addr(), key)).or_insert_with(|| {
             let entry = operation::configured(cluster, resource, key);
-            let asked = Cell::new(false);
-            let meta =
-                operation::meta(cluster, resource, key, node, entry.as_deref(), Some(&asked));
-            let meta = (!asked.get()).then(|| Arc::new(meta));
+            let depends_on_node = Cell::new(false);
+            let meta = operation::meta(
+                cluster,
+                resource,
+                key,
+                node,
+                entry.as_deref(),
+                Some(&depends_on_node),
+            );
+            let meta = (!depends_on_node.get()).then(|| Arc::new(meta));
             Operation { _resource: Arc::clone(xml), entry, meta }
         });
         let of_operation = match &operation.meta {

@@ -43,7 +43,7 @@ pub(crate) struct Replica {
 
 impl Replica {
     /// Returns the replica's implicit resources: its IP address, container and connection.
-    pub(crate) fn shell(&self) -> impl Iterator<Item = ResourceIx> {
+    pub(crate) fn implicit_resources(&self) -> impl Iterator<Item = ResourceIx> {
         [self.ip, Some(self.container), self.remote].into_iter().flatten()
     }
 }
@@ -77,10 +77,9 @@ impl Cluster {
     /// Returns the replica that a part of a bundle belongs to.
     pub(crate) fn replica_of(&self, part: ResourceIx) -> Option<&Replica> {
         let bundle = self.bundle(self.bundle_of(part)?)?;
-        bundle
-            .replicas
-            .iter()
-            .find(|replica| replica.child == Some(part) || replica.shell().any(|own| own == part))
+        bundle.replicas.iter().find(|replica| {
+            replica.child == Some(part) || replica.implicit_resources().any(|own| own == part)
+        })
     }
 
     /// Returns `true` if a resource is the container of a bundle replica.

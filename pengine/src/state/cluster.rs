@@ -363,7 +363,7 @@ pub(crate) struct Cluster {
     /// The resource, node and history entry id of each monitor whose failure has expired. These
     /// monitors are restarted, because executors report only changes and a recovery would otherwise
     /// go unnoticed.
-    pub(crate) forgiven: Vec<(ResourceIx, NodeIx, String)>,
+    pub(crate) expired_monitors: Vec<(ResourceIx, NodeIx, String)>,
     /// The parameter checks that must wait until containers have been assigned.
     pub(crate) deferred_checks: Vec<crate::state::host_address::DeferredCheck>,
     /// The containers to stop once their current node is known.
@@ -555,16 +555,16 @@ impl Cluster {
         let of_containers = self.bundle(resource).map(|bundle| self.nodes_of_containers(bundle));
         for &node in of_containers.as_ref().unwrap_or(&rsc.running_on) {
             let mut keep = false;
-            let is_happy = self[node].online && !self[node].unclean;
+            let is_healthy = self[node].online && !self[node].unclean;
             all += 1;
-            clean += usize::from(is_happy);
+            clean += usize::from(is_healthy);
             if active.is_none() || rsc.migration_source == Some(node) {
                 keep = true;
             } else if !matches!(rsc.requires, Requires::Fencing | Requires::Unfencing)
                 && let Some(best) = active
             {
                 let best: NodeIx = best;
-                if is_happy && (!self[best].online || self[best].unclean) {
+                if is_healthy && (!self[best].online || self[best].unclean) {
                     keep = rsc.migration_source != Some(best);
                 }
             }
@@ -775,7 +775,7 @@ impl Cluster {
     }
 
     /// Adds a message to the run's report.
-    pub(crate) fn say(&mut self, level: crate::basics::plan::Level, text: String) {
+    pub(crate) fn add_message(&mut self, level: crate::basics::plan::Level, text: String) {
         self.messages.push(crate::basics::plan::Message { level, text });
     }
 }

@@ -10,7 +10,7 @@ use crate::state::ledger::{Cell, Scores};
 
 /// The kind of a recorded score.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Listed {
+pub(crate) enum ScoreKind {
     /// A resource's score on a node, recorded at the named assignment step.
     Node(&'static str),
     /// A resource's final score on a node, after utilization bans. It is used for explanations and
@@ -22,51 +22,51 @@ pub(crate) enum Listed {
 
 /// A recorded score, as a reference into the score ledger.
 #[derive(Clone, Debug)]
-pub(crate) struct Shown {
-    pub(crate) what: Listed,
+pub(crate) struct RecordedScore {
+    pub(crate) what: ScoreKind,
     pub(crate) rsc: ResourceIx,
     /// The node, or `None` for the promotion score of an unassigned instance.
     pub(crate) node: Option<NodeIx>,
     pub(crate) cell: Cell,
 }
 
-impl Shown {
+impl RecordedScore {
     /// Returns `true` if this score appears in the scores listing.
     fn is_listed(&self) -> bool {
-        self.what != Listed::Decision
+        self.what != ScoreKind::Decision
     }
 
     /// Returns the text that precedes the score in the listing.
     pub(crate) fn line(&self, cluster: &Cluster) -> String {
         let id = &cluster[self.rsc].id;
         match (self.what, self.node) {
-            (Listed::Node(step), node) => {
+            (ScoreKind::Node(step), node) => {
                 let node = node.map_or("", |node| cluster[node].name.as_str());
                 format!("{step}: {id} allocation score on {node}")
             }
-            (Listed::Decision, _) => id.clone(),
-            (Listed::Promotion, Some(node)) => {
+            (ScoreKind::Decision, _) => id.clone(),
+            (ScoreKind::Promotion, Some(node)) => {
                 format!("{id} promotion score on {}", cluster[node].name)
             }
-            (Listed::Promotion, None) => format!("{id} promotion score (inactive)"),
+            (ScoreKind::Promotion, None) => format!("{id} promotion score (inactive)"),
         }
     }
 }
 
 /// Returns the lines of the scores listing.
 pub(crate) fn listing(record: &Record, scores: &Scores, cluster: &Cluster) -> Vec<String> {
-    let listed = record.shown().iter().filter(|shown| shown.is_listed());
+    let listed = record.recorded().iter().filter(|recorded| recorded.is_listed());
     listed
-        .map(|shown| {
-            let score = scores.ledger.score(shown.cell);
-            format!("{}: {score}", shown.line(cluster))
+        .map(|recorded| {
+            let score = scores.ledger.score(recorded.cell);
+            format!("{}: {score}", recorded.line(cluster))
         })
         .collect()
 }
 
 /// The criterion that selected a resource's node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Decided {
+pub(crate) enum DecisionReason {
     /// The node had the highest score.
     Score,
     /// The scores were tied, and the node had more free capacity.
@@ -79,7 +79,7 @@ pub(crate) enum Decided {
     Name,
     /// The scores were tied, and the scheduler preferred the node, for example to leave room for
     /// colocated resources.
-    Wanted,
+    Preferred,
 }
 
 /// The recorded scores and decisions of a scheduler run. Recording is optional, because it takes
@@ -88,10 +88,10 @@ pub(crate) enum Decided {
 pub(crate) struct Record {
     wanted: bool,
     /// The recorded scores, in order.
-    shown: Vec<Shown>,
+    recorded: Vec<RecordedScore>,
     /// The number of recorded scores that appear in the scores listing.
     listed: usize,
-    decided: Vec<Option<(Decided, Option<NodeIx>)>>,
+    decided: Vec<Option<(DecisionReason, Option<NodeIx>)>>,
     /// Each instance's own promotion priority.
     merits: BTreeMap<ResourceIx, Cell>,
     /// The utilization listing, or `None` if it was not requested.
@@ -101,8 +101,8 @@ pub(crate) struct Record {
 impl Record {
     /// Creates an empty record. Scores are recorded only if `wanted` is set.
     pub(crate) fn new(wanted: bool) -> Self {
-        let (shown, decided, merits) = (Vec::new(), Vec::new(), BTreeMap::new());
-        Self { wanted, shown, listed: 0, decided, merits, utilization: None }
+        let (recorded, decided, merits) = (Vec::new(), Vec::new(), BTreeMap::new());
+        Self { wanted, recorded, listed: 0, decided, merits, utilization: None }
     }
 
     /// Enables the utilization listing if `wanted` is set.
@@ -116,10 +116,10 @@ impl Record {
     }
 
     /// Records a score if recording is enabled.
-    pub(crate) fn show(&mut self, shown: Shown) {
+    pub(crate) fn add_score(&mut self, recorded: RecordedScore) {
         if self.wanted {
-            self.listed += usize::from(shown.is_listed());
-            self.shown.push(shown);
+            self.listed += usize::from(recorded.is_listed());
+            self.recorded.push(recorded);
         }
     }
 
@@ -136,7 +136,7 @@ impl Record {
     }
 
     /// Adds a line to the utilization listing if that listing is enabled.
-    pub(crate) fn note(&mut self, line: impl FnOnce() -> String) {
+    pub(crate) fn add_utilization_line(&mut self, line: impl FnOnce() -> String) {
         if let Some(lines) = &mut self.utilization {
             lines.push(UtilizationLine { after: self.listed, text: line() });
         }
@@ -148,13 +148,13 @@ impl Record {
     }
 
     /// Returns all recorded scores, in order.
-    pub(crate) fn shown(&self) -> &[Shown] {
-        &self.shown
+    pub(crate) fn recorded(&self) -> &[RecordedScore] {
+        &self.recorded
     }
 
     /// Records the criterion that selected a resource's node, and the tied runner-up if there was
     /// one. Replaces any earlier decision.
-    pub(crate) fn decide(&mut self, rsc: ResourceIx, decided: (Decided, Option<NodeIx>)) {
+    pub(crate) fn decide(&mut self, rsc: ResourceIx, decided: (DecisionReason, Option<NodeIx>)) {
         if self.decided.len() <= rsc.position() {
             self.decided.resize(rsc.position() + 1, None);
         }
@@ -163,7 +163,7 @@ impl Record {
 
     /// Returns the criterion that selected a resource's node and the tied runner-up, or `None` if
     /// no node was chosen by score.
-    pub(crate) fn decided(&self, rsc: ResourceIx) -> Option<(Decided, Option<NodeIx>)> {
+    pub(crate) fn decided(&self, rsc: ResourceIx) -> Option<(DecisionReason, Option<NodeIx>)> {
         self.decided.get(rsc.position()).copied().flatten()
     }
 }

@@ -9,7 +9,7 @@ use crate::basics::pairs;
 use crate::basics::rules::{Context, Pairs, compare_versions};
 use crate::basics::task;
 use crate::basics::task::Key;
-use crate::state::action::Book;
+use crate::state::action::ActionBook;
 use crate::state::action_meta::Operations;
 use crate::state::cluster::Cluster;
 
@@ -57,9 +57,9 @@ pub(crate) fn digested_as(entry: &Entry) -> Key {
 }
 
 /// Returns the current values of the parameters that a history entry's digest covers.
-fn digested(
+fn digested_parameters(
     cluster: &mut Cluster,
-    book: &mut Book,
+    book: &mut ActionBook,
     rsc: ResourceIx,
     node: Option<NodeIx>,
     entry: &Entry,
@@ -75,10 +75,10 @@ pub(crate) fn parameters_of(
     rsc: ResourceIx,
     node: Option<NodeIx>,
     key: Key,
-    instead: &[(String, String)],
+    overrides: &[(String, String)],
 ) -> Pairs {
     let config = operations.entry(cluster, rsc, key);
-    let mut out: Pairs = instead.iter().cloned().collect();
+    let mut out: Pairs = overrides.iter().cloned().collect();
     if let Some(config) = &config {
         let context = Context { node: node.map(|n| &cluster[n].attributes), ..cluster.context() };
         pairs::collect(config, "instance_attributes", &context, None, &mut out, &mut None);
@@ -87,7 +87,7 @@ pub(crate) fn parameters_of(
         out.set_default(name, value);
     }
     crate::state::host_address::fill_address(cluster, rsc, &mut out);
-    out.retain(|name, _| counts(name) && !name.starts_with("CRM_meta_"));
+    out.retain(|name, _| is_digested(name) && !name.starts_with("CRM_meta_"));
     if key.interval_ms > 0 {
         let meta = operations.meta(cluster, rsc, key, node);
         let timeout = meta.get("timeout").map(str::to_owned);
@@ -100,7 +100,7 @@ pub(crate) fn parameters_of(
 /// differences in them are ignored.
 pub(crate) fn compare(
     cluster: &mut Cluster,
-    book: &mut Book,
+    book: &mut ActionBook,
     rsc: ResourceIx,
     node: NodeIx,
     entry: &Entry,
@@ -116,12 +116,12 @@ pub(crate) fn compare(
 /// Compares a history entry's digests with all current parameters, including secrets.
 fn compare_all(
     cluster: &mut Cluster,
-    book: &mut Book,
+    book: &mut ActionBook,
     rsc: ResourceIx,
     node: NodeIx,
     entry: &Entry,
 ) -> Comparison {
-    let parameters = digested(cluster, book, rsc, Some(node), entry);
+    let parameters = digested_parameters(cluster, book, rsc, Some(node), entry);
     let recorded = entry.xml.get("op-digest");
     if let Some(recorded) = entry.xml.get("op-restart-digest") {
         // Without an `op-force-restart` list, every parameter requires a restart.
@@ -153,7 +153,7 @@ fn compare_all(
 /// Returns `true` if an operation has its own `instance_attributes`.
 fn has_own_parameters(
     cluster: &Cluster,
-    book: &mut Book,
+    book: &mut ActionBook,
     rsc: ResourceIx,
     node: NodeIx,
     key: Key,
@@ -169,7 +169,7 @@ fn has_own_parameters(
 /// digest.
 fn secure_match(
     cluster: &mut Cluster,
-    book: &mut Book,
+    book: &mut ActionBook,
     rsc: ResourceIx,
     node: NodeIx,
     entry: &Entry,
@@ -185,7 +185,7 @@ fn secure_match(
     let parameters = if old {
         cluster.parameters(rsc, Some(node))
     } else {
-        digested(cluster, book, rsc, Some(node), entry)
+        digested_parameters(cluster, book, rsc, Some(node), entry)
     };
     let masked = |(name, value): (&String, &String)| secret(name) && value.contains("****");
     if !cluster.secrets_are_masked && !parameters.iter().any(masked) {
@@ -194,8 +194,8 @@ fn secure_match(
     let device = cluster[rsc].fence_device;
     let open: Pairs = parameters
         .into_iter()
-        .filter(|(name, _)| !secret(name) && counts(name) && !name.starts_with("CRM_meta_"))
-        .filter(|(name, _)| !(old && device && special(name)))
+        .filter(|(name, _)| !secret(name) && is_digested(name) && !name.starts_with("CRM_meta_"))
+        .filter(|(name, _)| !(old && device && is_generic_fence_parameter(name)))
         .collect();
     of_parameters(&open) == recorded
 }
@@ -205,15 +205,15 @@ fn secure_match(
 pub(crate) const SECURE_DIGESTS_OF_ALL: &str = "3.16.0";
 
 /// The parameters that count as secret if the agent's list of secrets is not available.
-pub(crate) const SECRET: [&str; 3] = ["passwd", "password", "user"];
+pub(crate) const DEFAULT_SECRET_PARAMETERS: [&str; 3] = ["passwd", "password", "user"];
 
 /// Returns `true` for a parameter that all fence devices have, regardless of their agent.
-pub(crate) fn special(name: &str) -> bool {
+pub(crate) fn is_generic_fence_parameter(name: &str) -> bool {
     name.starts_with("pcmk_") || matches!(name, "provides" | "stonith-timeout")
 }
 
 /// Returns `true` if digests cover the parameter.
-fn counts(name: &str) -> bool {
+fn is_digested(name: &str) -> bool {
     !matches!(name, "id" | "crm_feature_set" | "op-digest" | "pcmk_external_ip")
 }
 
@@ -221,7 +221,7 @@ fn counts(name: &str) -> bool {
 /// in Pacemaker, a masked secret counts as a difference here.
 pub(crate) fn failed_with_other_parameters(
     cluster: &mut Cluster,
-    book: &mut Book,
+    book: &mut ActionBook,
     rsc: ResourceIx,
     node: NodeIx,
     entry: &Entry,
@@ -242,11 +242,13 @@ pub(crate) fn of_device(cluster: &mut Cluster, device: ResourceIx, node: NodeIx)
     let parameters: Pairs = cluster
         .parameters(device, Some(node))
         .into_iter()
-        .filter(|(name, _)| counts(name))
+        .filter(|(name, _)| is_digested(name))
         .collect();
     let open = parameters
         .iter()
-        .filter(|(name, _)| !SECRET.contains(&name.as_str()) && !special(name))
+        .filter(|(name, _)| {
+            !DEFAULT_SECRET_PARAMETERS.contains(&name.as_str()) && !is_generic_fence_parameter(name)
+        })
         .map(|(name, value)| (name.clone(), value.clone()))
         .collect();
     let name = format!("{}:{}", cluster[device].id, cluster[device].kind());
@@ -268,7 +270,7 @@ pub(crate) fn is_unfenced_with(cluster: &Cluster, node: NodeIx, device: &DeviceD
 /// device has changed since the node was unfenced.
 pub(crate) fn add_device_digests(
     cluster: &mut Cluster,
-    book: &mut Book,
+    book: &mut ActionBook,
     action: ActionIx,
     node: NodeIx,
 ) -> bool {

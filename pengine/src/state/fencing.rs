@@ -3,11 +3,16 @@
 
 use crate::basics::index::{ActionIx, NodeIx, ResourceIx};
 use crate::basics::role::Role;
-use crate::state::action::{Book, Point, relation};
+use crate::state::action::{ActionBook, OrderingSide, relation};
 use crate::state::cluster::Cluster;
 
 /// Adds a resource's priority to its node, and to the host if that node is a guest.
-pub(crate) fn note_priority(cluster: &mut Cluster, rsc: ResourceIx, node: NodeIx, failed: bool) {
+pub(crate) fn add_node_priority(
+    cluster: &mut Cluster,
+    rsc: ResourceIx,
+    node: NodeIx,
+    failed: bool,
+) {
     let priority = cluster[rsc].priority;
     if priority == 0 || cluster.properties.priority_fencing_delay_ms == 0 || failed {
         return;
@@ -55,13 +60,17 @@ pub(crate) fn priority_delay(cluster: &Cluster, node: NodeIx) -> String {
 /// Orders an action after the fencing of the remote node whose connection is `rsc`.
 pub(crate) fn order_after_remote_fencing(
     cluster: &mut Cluster,
-    book: &mut Book,
+    book: &mut ActionBook,
     action: ActionIx,
     rsc: ResourceIx,
 ) {
     let id = cluster[rsc].id.clone();
     if let Some(node) = cluster.find_node(Some(&id), Some(&id)) {
         let fence = book.fencing(cluster, node, None, true, None, false);
-        book.order(Point::Action(fence), Point::Action(action), relation::FIRST_IMPLIES_THEN);
+        book.order(
+            OrderingSide::Action(fence),
+            OrderingSide::Action(action),
+            relation::FIRST_IMPLIES_THEN,
+        );
     }
 }

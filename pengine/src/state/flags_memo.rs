@@ -16,10 +16,10 @@ pub(crate) struct Flags {
 /// The cached flags by action and node, tagged with the version (`edition`) of the instances'
 /// actions.
 #[derive(Debug, Default)]
-pub(crate) struct FlagsMemo(Vec<Known>);
+pub(crate) struct FlagsMemo(Vec<CachedFlags>);
 
 #[derive(Clone, Debug, Default)]
-struct Known {
+struct CachedFlags {
     edition: u64,
     flags: Vec<(Option<NodeIx>, Flags)>,
 }
@@ -37,7 +37,7 @@ impl FlagsMemo {
     }
 
     /// Caches the flags of an action on a node.
-    pub(crate) fn note(
+    pub(crate) fn insert(
         &mut self,
         action: ActionIx,
         node: Option<NodeIx>,
@@ -45,7 +45,7 @@ impl FlagsMemo {
         flags: Flags,
     ) {
         if self.0.len() <= action.position() {
-            self.0.resize(action.position() + 1, Known::default());
+            self.0.resize(action.position() + 1, CachedFlags::default());
         }
         let known = &mut self.0[action.position()];
         if known.edition != edition {

@@ -9,7 +9,7 @@ use crate::basics::rules::Pairs;
 use crate::state::cluster::Cluster;
 
 /// The placeholder for the host's name in a connection's `addr` parameter.
-pub(crate) const HOST_MARK: &str = "#uname";
+pub(crate) const HOST_PLACEHOLDER: &str = "#uname";
 
 /// A parameter check that is deferred until the container has been assigned.
 #[derive(Clone, Debug)]
@@ -17,12 +17,12 @@ pub(crate) struct DeferredCheck {
     pub(crate) rsc: ResourceIx,
     pub(crate) node: NodeIx,
     pub(crate) entry: Entry,
-    pub(crate) about: CheckAbout,
+    pub(crate) about: CheckKind,
 }
 
 /// The purpose of a deferred parameter check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum CheckAbout {
+pub(crate) enum CheckKind {
     /// Detect whether an active resource has been reconfigured.
     Active,
     /// Detect whether the parameters have changed since the last failure.
@@ -31,16 +31,16 @@ pub(crate) enum CheckAbout {
 
 /// Returns `true` if a resource is a bundle connection that uses the address of its container's
 /// host.
-pub(crate) fn found_at_host(cluster: &mut Cluster, rsc: ResourceIx) -> bool {
+pub(crate) fn uses_host_address(cluster: &mut Cluster, rsc: ResourceIx) -> bool {
     cluster[rsc].is_remote
         && cluster.bundle_of(rsc).is_some()
-        && cluster.parameters(rsc, None).get("addr").is_some_and(|addr| addr == HOST_MARK)
+        && cluster.parameters(rsc, None).get("addr").is_some_and(|addr| addr == HOST_PLACEHOLDER)
 }
 
 /// Replaces the address placeholder with the name of the container's assigned host or, if there is
 /// none, its current host.
 pub(crate) fn fill_address(cluster: &Cluster, rsc: ResourceIx, parameters: &mut Pairs) {
-    if parameters.get("addr").is_none_or(|addr| addr != HOST_MARK) {
+    if parameters.get("addr").is_none_or(|addr| addr != HOST_PLACEHOLDER) {
         return;
     }
     let one = &cluster[rsc];

@@ -67,11 +67,11 @@ pub(crate) struct Ledger {
     /// cause, so they have this faster index.
     by_colocation: Vec<Vec<(ResourceIx, u32)>>,
     /// A direct-mapped cache of recent entries, used to share identical entries.
-    lately: Box<[u32; LATELY]>,
+    recent: Box<[u32; RECENT_SLOTS]>,
 }
 
 /// The number of slots in the cache of recent entries.
-const LATELY: usize = 1024;
+const RECENT_SLOTS: usize = 1024;
 
 impl Ledger {
     pub(crate) fn new() -> Self {
@@ -80,7 +80,7 @@ impl Ledger {
             causes: vec![Cause::Start],
             by_cause: std::collections::BTreeMap::new(),
             by_colocation: Vec::new(),
-            lately: Box::new([0; LATELY]),
+            recent: Box::new([0; RECENT_SLOTS]),
         }
     }
 
@@ -124,14 +124,14 @@ impl Ledger {
         }
         let before = if cell.present() { cell.0 } else { 0 };
         let slot = slot(cause, delta, before);
-        let alike = self.lately[slot];
+        let alike = self.recent[slot];
         let known = self.entries[alike as usize];
         if alike != 0 && (known.cause, known.delta, known.before) == (cause, delta, before) {
             return Cell(alike);
         }
         let place = u32::try_from(self.entries.len()).unwrap_or(u32::MAX - 1);
         self.entries.push(Entry { cause, delta, total, before });
-        self.lately[slot] = place;
+        self.recent[slot] = place;
         Cell(place)
     }
 
@@ -159,7 +159,7 @@ fn slot(cause: u32, delta: Score, before: u32) -> usize {
     let mixed = before.wrapping_mul(0x9e37_79b1)
         ^ cause.wrapping_mul(0x85eb_ca6b)
         ^ delta.value().cast_unsigned().wrapping_mul(0xc2b2_ae35);
-    (mixed >> 16) as usize % LATELY
+    (mixed >> 16) as usize % RECENT_SLOTS
 }
 
 /// The node scores of all resources.
@@ -208,7 +208,7 @@ impl Scores {
     pub(crate) fn set(&mut self, resource: ResourceIx, node: NodeIx, cell: Cell) {
         self.ensure(resource, node.position());
         if self.tables[resource.position()][node.position()] != cell {
-            self.tell(resource);
+            self.mark_changed(resource);
         }
         self.tables[resource.position()][node.position()] = cell;
     }
@@ -231,13 +231,13 @@ impl Scores {
     }
 
     /// Returns a resource's score table as a slice.
-    pub(crate) fn places(&self, resource: ResourceIx) -> &[Cell] {
+    pub(crate) fn cells(&self, resource: ResourceIx) -> &[Cell] {
         self.tables.get(resource.position()).map_or(&[], Vec::as_slice)
     }
 
     /// Returns a copy of a resource's score table.
     pub(crate) fn table(&self, resource: ResourceIx) -> Table {
-        self.places(resource).to_vec()
+        self.cells(resource).to_vec()
     }
 
     /// Replaces a resource's score table.
@@ -246,7 +246,7 @@ impl Scores {
             self.tables.resize(resource.position() + 1, Vec::new());
         }
         if self.tables[resource.position()] != table {
-            self.tell(resource);
+            self.mark_changed(resource);
         }
         self.tables[resource.position()] = table;
     }
@@ -259,7 +259,7 @@ impl Scores {
         self.watched[resource.position()] = true;
     }
 
-    fn tell(&mut self, resource: ResourceIx) {
+    fn mark_changed(&mut self, resource: ResourceIx) {
         if let Some(watched @ true) = self.watched.get_mut(resource.position()) {
             *watched = false;
             self.changed.push(resource);
@@ -273,7 +273,7 @@ impl Scores {
 
     /// Returns a resource's allowed nodes.
     pub(crate) fn candidates(&self, resource: ResourceIx) -> Vec<NodeIx> {
-        present(self.places(resource))
+        present(self.cells(resource))
     }
 }
 

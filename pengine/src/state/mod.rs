@@ -14,6 +14,6 @@ pub(crate) mod flags_memo;
 pub(crate) mod host_address;
 pub(crate) mod ledger;
 pub(crate) mod operation;
+pub(crate) mod placement_view;
 pub(crate) mod propagation;
 pub(crate) mod properties;
-pub(crate) mod scene;

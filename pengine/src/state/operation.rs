@@ -126,14 +126,14 @@ pub(crate) fn meta(
     key: Key,
     node: Option<NodeIx>,
     op: Option<&Element>,
-    asked_node: Option<&Cell<bool>>,
+    depends_on_node: Option<&Cell<bool>>,
 ) -> Pairs {
     let rsc = &cluster[resource];
     let context = Context {
         node: node.map(|n| &cluster[n].attributes),
         resource: Some(&rsc.xml),
         operation: Some((key.task.name(), key.interval_ms)),
-        asked_node,
+        depends_on_node,
         ..cluster.context()
     };
     let mut out = Pairs::new();

@@ -10,9 +10,9 @@ pub(crate) struct Propagation {
     pub(crate) depth: usize,
     /// The number of updates left in the current propagation. The limit guarantees termination,
     /// because orderings do not always converge.
-    pub(crate) left: usize,
+    pub(crate) updates_left: usize,
     /// The number of times that the budget has been exhausted. Each time reduces later budgets.
-    pub(crate) used_up: u32,
+    pub(crate) times_exhausted: u32,
     /// The actions whose update was deferred because the recursion was too deep.
-    pub(crate) later: VecDeque<ActionIx>,
+    pub(crate) deferred: VecDeque<ActionIx>,
 }

@@ -16,7 +16,7 @@ use crate::settings::{Ending, TimeoutAction};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ClusterState {
     /// The node has quorum, and no fencing of it is pending.
-    Whole,
+    Healthy,
     /// The node has no quorum, or a fencing of it is pending. Contains the reason.
     Lost(String),
     /// The node has left the cluster cleanly and runs no resources.
@@ -33,7 +33,7 @@ pub enum Event {
     /// A disk cannot be used.
     DiskLost { disk: usize, why: String },
     /// This node's mailbox on a disk contains a message.
-    Told { message: Message, sender: String },
+    MessageReceived { message: Message, sender: String },
     /// The node daemon reported `state` at time `at`.
     Cluster { at: Monotonic, state: ClusterState },
     /// The sbd daemon received a request to exit.
@@ -65,15 +65,15 @@ pub enum Effect {
 struct Disk {
     /// The time of the last read that found no fencing message in this node's mailbox.
     read: Option<Monotonic>,
-    trouble: Option<String>,
+    error: Option<String>,
 }
 
 #[derive(Clone, Debug, Default)]
 struct Cluster {
     /// `true` if the node daemon has reported `Healthy` and has not left the cluster since.
     is_seen: bool,
-    whole: Option<Monotonic>,
-    trouble: Option<String>,
+    last_healthy: Option<Monotonic>,
+    error: Option<String>,
 }
 
 /// The state machine that decides when to feed the watchdog and when to fence this host.
@@ -152,8 +152,10 @@ impl Guard {
         match event {
             Event::DiskRead { disk, at, timeouts } => self.disk_read(disk, at, timeouts, out),
             Event::DiskLost { disk, why } => self.disk_lost(disk, why, out),
-            Event::Told { message, sender } => self.told(message, &sender, out),
-            Event::Cluster { at, state } => self.cluster_said(at, state, out),
+            Event::MessageReceived { message, sender } => {
+                self.handle_message(message, &sender, out)
+            }
+            Event::Cluster { at, state } => self.handle_cluster_state(at, state, out),
             Event::Terminate => self.is_terminating = true,
             Event::Tick => {}
         }
@@ -170,18 +172,18 @@ impl Guard {
         }
         let Some(disk) = self.disks.get_mut(disk) else { return };
         disk.read = disk.read.max(Some(at));
-        disk.trouble = None;
+        disk.error = None;
     }
 
     fn disk_lost(&mut self, disk: usize, why: String, out: &mut Vec<Effect>) {
         let Some(found) = self.disks.get_mut(disk) else { return };
-        if found.trouble.as_ref() != Some(&why) {
+        if found.error.as_ref() != Some(&why) {
             out.push(Effect::Warn(format!("disk {} is lost: {why}", disk + 1)));
-            found.trouble = Some(why);
+            found.error = Some(why);
         }
     }
 
-    fn told(&mut self, message: Message, sender: &str, out: &mut Vec<Effect>) {
+    fn handle_message(&mut self, message: Message, sender: &str, out: &mut Vec<Effect>) {
         let why = format!("{sender} has told this node '{message}'");
         match message {
             Message::Reset => self.end(Ending::Reboot, false, why, out),
@@ -196,16 +198,19 @@ impl Guard {
         }
     }
 
-    fn cluster_said(&mut self, at: Monotonic, state: ClusterState, out: &mut Vec<Effect>) {
+    fn handle_cluster_state(&mut self, at: Monotonic, state: ClusterState, out: &mut Vec<Effect>) {
         let seconds = self.watchdog_ms() / 1_000;
         let cluster = &mut self.cluster;
         match state {
-            ClusterState::Whole => {
-                *cluster =
-                    Cluster { is_seen: true, whole: cluster.whole.max(Some(at)), trouble: None };
+            ClusterState::Healthy => {
+                *cluster = Cluster {
+                    is_seen: true,
+                    last_healthy: cluster.last_healthy.max(Some(at)),
+                    error: None,
+                };
             }
             ClusterState::Lost(why) => {
-                if cluster.is_seen && cluster.trouble.as_ref() != Some(&why) {
+                if cluster.is_seen && cluster.error.as_ref() != Some(&why) {
                     out.push(Effect::Warn(if self.disks.is_empty() {
                         format!("{why}: this host will be reset in {seconds} s unless that changes")
                     } else {
@@ -213,7 +218,7 @@ impl Guard {
                             "{why}: this host keeps running only while it can read its sbd disks"
                         )
                     }));
-                    cluster.trouble = Some(why);
+                    cluster.error = Some(why);
                 }
             }
             ClusterState::Left => {
@@ -247,7 +252,7 @@ impl Guard {
     /// Returns the last time at which this node was known to be allowed to run.
     fn proof(&self, now: Monotonic) -> Option<Monotonic> {
         if self.disks.is_empty() {
-            return if self.cluster.is_seen { self.cluster.whole } else { Some(now) };
+            return if self.cluster.is_seen { self.cluster.last_healthy } else { Some(now) };
         }
         // Fencing must write to a majority of the disks, so reading this many disks cannot miss a
         // message.
@@ -255,7 +260,7 @@ impl Guard {
         let mut read: Vec<Option<Monotonic>> = self.disks.iter().map(|disk| disk.read).collect();
         read.sort();
         let of_disks = read.iter().rev().nth(needed - 1).copied().flatten();
-        of_disks.max(self.cluster.whole.filter(|_| self.survives_with_quorum))
+        of_disks.max(self.cluster.last_healthy.filter(|_| self.survives_with_quorum))
     }
 
     fn check(&mut self, now: Monotonic, out: &mut Vec<Effect>) {
@@ -268,8 +273,8 @@ impl Guard {
         let Some(last) = proof.or(resumed) else { return };
         let is_armed = self.fed.is_some() || proof.is_none();
         if is_armed && now.since(last) >= self.watchdog_ms() {
-            let troubles = self.disks.iter().filter_map(|disk| disk.trouble.as_deref());
-            let all: Vec<&str> = troubles.chain(self.cluster.trouble.as_deref()).collect();
+            let errors = self.disks.iter().filter_map(|disk| disk.error.as_deref());
+            let all: Vec<&str> = errors.chain(self.cluster.error.as_deref()).collect();
             let silent = "neither a disk nor the node daemon has answered";
             let why = if all.is_empty() { silent.to_owned() } else { all.join("; ") };
             let TimeoutAction { ending, flush } = self.timeout_action;

@@ -15,7 +15,7 @@ impl Clients {
     }
 
     /// Sends the result of a finished fencing to the clients that wait for it.
-    pub(super) fn answer(&mut self, record: &Record, out: &mut Outbox<'_>) {
+    pub(super) fn respond(&mut self, record: &Record, out: &mut Outbox<'_>) {
         let Request { target, action: done, .. } = &record.request;
         let waits = |(_, other, action): &mut (ClientId, Target, Action)| {
             other.is_same(target) && action.ends_boot() == done.ends_boot()

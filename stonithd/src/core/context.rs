@@ -17,7 +17,7 @@ use super::self_fencing::SelfFencing;
 pub(super) struct Context {
     pub(super) now: Now,
     /// The time until which the membership view may be stale. See [`super::Event::Listen`].
-    pub(super) listens_until: Monotonic,
+    pub(super) view_stale_until: Monotonic,
     pub(super) cluster: Cluster,
     pub(super) catalog: Catalog,
     pub(super) history: History,
@@ -46,8 +46,8 @@ impl Context {
     }
 
     /// Returns `true` while the membership view may be stale because this node was stalled.
-    pub(super) fn is_listening(&self) -> bool {
-        self.now.monotonic < self.listens_until
+    pub(super) fn is_view_stale(&self) -> bool {
+        self.now.monotonic < self.view_stale_until
     }
 
     /// Returns `true` if any member is fencing the node called `name`.

@@ -83,7 +83,7 @@ fn get<'a>(device: &'a FenceDevice, name: &str) -> Option<&'a str> {
     device.parameters.get(name).map(String::as_str).filter(|value| !value.is_empty())
 }
 
-pub(super) fn span(text: &str) -> Option<u64> {
+pub(super) fn parse_duration_ms(text: &str) -> Option<u64> {
     text.trim().parse().ok().map(|Interval(ms)| ms)
 }
 
@@ -191,22 +191,22 @@ pub(crate) fn named(device: &FenceDevice) -> Vec<String> {
 
 /// Returns the device's name for a node, according to `pcmk_host_map`.
 pub(crate) fn plug(device: &FenceDevice, target: &str) -> String {
-    mapped(get(device, "pcmk_host_map"), target).unwrap_or_else(|| target.to_owned())
+    lookup(get(device, "pcmk_host_map"), target).unwrap_or_else(|| target.to_owned())
 }
 
 /// Looks up `target` in a map such as `pcmk_host_map`.
-fn mapped(map: Option<&str>, target: &str) -> Option<String> {
+fn lookup(map: Option<&str>, target: &str) -> Option<String> {
     let own = |(name, _): &(String, String)| name.eq_ignore_ascii_case(target);
     entries(map?).into_iter().find(own).map(|(_, value)| value)
 }
 
 /// Parses a map such as `node1:1;node2:2,3`.
 fn entries(map: &str) -> Vec<(String, String)> {
-    map_entries(map).iter().filter_map(|entry| pair(entry)).collect()
+    map_entries(map).iter().filter_map(|entry| parse_entry(entry)).collect()
 }
 
 /// Parses an entry of the form `NAME:VALUE` or `NAME=VALUE`.
-pub(super) fn pair(entry: &str) -> Option<(String, String)> {
+pub(super) fn parse_entry(entry: &str) -> Option<(String, String)> {
     let (name, value) = entry.split_once([':', '='])?;
     (!value.is_empty()).then(|| (name.to_owned(), value.to_owned()))
 }
@@ -265,7 +265,7 @@ pub(crate) fn timeout_ms(
     action: &str,
     default_ms: u64,
 ) -> u64 {
-    let own = setting(device, traits, action, "timeout").and_then(span);
+    let own = setting(device, traits, action, "timeout").and_then(parse_duration_ms);
     own.filter(|ms| *ms > 0).unwrap_or(default_ms)
 }
 
@@ -288,9 +288,9 @@ pub(super) fn action_limit(device: &FenceDevice) -> Option<usize> {
 /// range keeps two nodes from fencing each other at the same moment.
 pub(super) fn delay_ms(device: &FenceDevice, target: &str) -> (u64, u64) {
     let base = get(device, "pcmk_delay_base");
-    let own = mapped(base, target).and_then(|text| span(&text));
-    let base = own.or_else(|| base.and_then(span)).unwrap_or(0);
-    match get(device, "pcmk_delay_max").and_then(span).filter(|ms| *ms > 0) {
+    let own = lookup(base, target).and_then(|text| parse_duration_ms(&text));
+    let base = own.or_else(|| base.and_then(parse_duration_ms)).unwrap_or(0);
+    match get(device, "pcmk_delay_max").and_then(parse_duration_ms).filter(|ms| *ms > 0) {
         Some(most) => (base.min(most), most),
         None => (base, base),
     }
@@ -335,7 +335,7 @@ pub fn agent_parameters(
     action: &str,
     target: Option<&str>,
 ) -> Result<Vec<(String, String)>, String> {
-    let mut parameters = model::fence_agent::own_parameters(&device.parameters);
+    let mut parameters = model::fence_agent::agent_parameters(&device.parameters);
     if let Some(target) = target {
         let argument = match get(device, "pcmk_host_argument") {
             Some("none") => None,
@@ -352,7 +352,7 @@ pub fn agent_parameters(
         let is_same = |name: &str, argument: &str| {
             name == argument || [name, argument].iter().all(|one| HOST_ARGUMENTS.contains(one))
         };
-        let is_mapped = mapped(get(device, "pcmk_host_map"), target).is_some();
+        let is_mapped = lookup(get(device, "pcmk_host_map"), target).is_some();
         let is_chosen = |argument: &str| {
             let by_other_name =
                 HOST_ARGUMENTS.iter().any(|name| is_same(name, argument) && is_given(name));

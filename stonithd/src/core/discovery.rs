@@ -22,17 +22,17 @@ const LIST_MAX_AGE_MS: u64 = 60_000;
 /// The pending queries and the cached output of `list`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Discovery {
-    questions: Vec<Question>,
+    queries: Vec<DeviceQuery>,
     lists: BTreeMap<String, TargetList>,
 }
 
 /// A query whose final response has not been sent yet.
 #[derive(Clone, Debug)]
-struct Question {
+struct DeviceQuery {
     fencing: FencingId,
     target: String,
     action: Action,
-    asked: Monotonic,
+    received_at: Monotonic,
     /// The result of `status` for the target, by device.
     statuses: BTreeMap<String, Result<(), String>>,
     last_response: Option<Offers>,
@@ -50,20 +50,20 @@ struct TargetList {
 
 impl Discovery {
     /// Registers a query. A repeated query replaces the earlier one, because the response was lost.
-    pub(super) fn ask(
+    pub(super) fn add_query(
         &mut self,
         context: &Context,
         fencing: FencingId,
         (target, action): (String, Action),
         out: &mut Outbox<'_>,
     ) {
-        self.questions.retain(|known| known.fencing != fencing);
-        let (asked, statuses) = (context.now.monotonic, BTreeMap::new());
-        self.questions.push(Question {
+        self.queries.retain(|known| known.fencing != fencing);
+        let (received_at, statuses) = (context.now.monotonic, BTreeMap::new());
+        self.queries.push(DeviceQuery {
             fencing,
             target,
             action,
-            asked,
+            received_at,
             statuses,
             last_response: None,
         });
@@ -76,7 +76,7 @@ impl Discovery {
 
     /// Drops the queries of coordinators that have left the cluster.
     pub(super) fn retain_coordinators(&mut self, is_present: impl Fn(NodeId) -> bool) {
-        self.questions.retain(|question| is_present(question.fencing.by));
+        self.queries.retain(|query| is_present(query.fencing.by));
     }
 
     /// Drops stale lists and runs `list` in advance, so that a fencing does not have to wait for
@@ -109,8 +109,8 @@ impl Discovery {
                 }
             }
             Check::Status { target } => {
-                for question in self.questions.iter_mut().filter(|one| one.target == target) {
-                    question.statuses.insert(device.clone(), output.clone().map(drop));
+                for query in self.queries.iter_mut().filter(|one| one.target == target) {
+                    query.statuses.insert(device.clone(), output.clone().map(drop));
                 }
             }
         }
@@ -119,22 +119,19 @@ impl Discovery {
     /// Sends each coordinator the offers that have changed, and starts the checks that are missing.
     pub(super) fn respond(&mut self, context: &Context, jobs: &mut Jobs, out: &mut Outbox<'_>) {
         let lists = &self.lists;
-        self.questions.retain_mut(|question| {
-            let offers = question.offers(context, lists, jobs);
+        self.queries.retain_mut(|query| {
+            let offers = query.offers(context, lists, jobs);
             let is_open = offers.unknown > 0;
-            if question.last_response.as_ref() != Some(&offers) {
-                question.last_response = Some(offers.clone());
-                out.send(
-                    question.fencing.by,
-                    Message::Offers { fencing: question.fencing, offers },
-                );
+            if query.last_response.as_ref() != Some(&offers) {
+                query.last_response = Some(offers.clone());
+                out.send(query.fencing.by, Message::Offers { fencing: query.fencing, offers });
             }
             is_open
         });
     }
 }
 
-impl Question {
+impl DeviceQuery {
     fn offers(
         &self,
         context: &Context,
@@ -195,7 +192,8 @@ impl Question {
             context.now.monotonic.since(*at) < LIST_MAX_AGE_MS
                 || device::is_listed(device, names, &self.target)
         });
-        let failure = list.failure.as_ref().filter(|(at, _)| *at >= self.asked || tries_status);
+        let failure =
+            list.failure.as_ref().filter(|(at, _)| *at >= self.received_at || tries_status);
         success.map(|(_, names)| Ok(names)).or(failure.map(|(_, why)| Err(why.as_str())))
     }
 

@@ -21,7 +21,7 @@ use super::jobs::Jobs;
 use super::outbox::Outbox;
 use super::recent_returns::RecentReturns;
 use super::request::{FencingId, Request, Target};
-use super::self_fencing::{self, Guard, SelfFencing};
+use super::self_fencing::{self, SelfFencing, WatchdogGuarantee};
 
 mod records;
 mod requests;
@@ -50,7 +50,7 @@ impl Fencer {
         Self {
             context: Context {
                 now: Now::default(),
-                listens_until: Monotonic(0),
+                view_stale_until: Monotonic(0),
                 cluster: Cluster::new(me),
                 catalog: Catalog::default(),
                 history: History::default(),
@@ -87,13 +87,15 @@ impl Fencer {
             Event::View(view) => self.install_view(view, out),
             Event::Fence { client, request } => self.fence(client, request, out),
             Event::Guarded(guard) => {
-                if self.context.self_fencing.take(guard) {
+                if self.context.self_fencing.record_announcement(guard) {
                     out.send_to_all(self.context.cluster.others(), &Message::Guards(vec![guard]));
                 }
             }
-            Event::Promises(promises) => self.context.self_fencing.take_promises(promises),
+            Event::WatchdogGuarantees(promises) => {
+                self.context.self_fencing.set_logged_guarantees(promises)
+            }
             Event::Readmissions(counts) => self.context.history.set_readmissions(counts),
-            Event::Wanted(nodes) => self.keep_wanted(&nodes, out),
+            Event::Wanted(nodes) => self.cancel_unwanted(&nodes, out),
             Event::Confirm { target, client } => self.confirm(target, client, false, out),
             Event::ConfirmStopped { target, client } => self.confirm(target, client, true, out),
             Event::Forget { target } => {
@@ -113,7 +115,7 @@ impl Fencer {
             Event::AgentEnded { run, result } => {
                 self.jobs.agent_ended(&self.context, run, result, out);
             }
-            Event::Listen { until } => self.context.listens_until = until,
+            Event::Listen { until } => self.context.view_stale_until = until,
             Event::Token(token_ms) => self.context.cluster.set_token(token_ms),
             Event::Tick => {}
         }
@@ -154,7 +156,7 @@ impl Fencer {
     /// Returns the unarchived fencings, oldest first. The `on` steps of a reboot appear only if
     /// they failed.
     pub fn records(&self) -> Vec<&Record> {
-        displayed(self.context.history.all())
+        sort_for_display(self.context.history.all())
     }
 
     /// Returns the fencings for display: [`Self::records`] and the archived ones.
@@ -163,7 +165,7 @@ impl Fencer {
         let is_current =
             |old: &Record| history.get(old.id).is_some_and(|new| new.began == old.began);
         let archived = history.archive().records().iter().filter(|old| !is_current(old));
-        displayed(archived.chain(history.all()))
+        sort_for_display(archived.chain(history.all()))
     }
 
     /// Returns all finished fencings, for the caller to persist.
@@ -179,7 +181,7 @@ impl Fencer {
     }
 
     /// Merges an archive that was loaded from disk or received from another member.
-    pub fn recall(&mut self, archive: Archive) {
+    pub fn merge_archive(&mut self, archive: Archive) {
         self.context.history.merge_archive(archive);
     }
 
@@ -206,7 +208,7 @@ impl Fencer {
     }
 
     /// Returns the watchdogs that members have announced since their node daemons last started.
-    pub fn guards(&self) -> Vec<Guard> {
+    pub fn guards(&self) -> Vec<WatchdogGuarantee> {
         let members = self.context.cluster.view().members.keys();
         members.filter_map(|node| self.context.self_fencing.guard(*node)).collect()
     }
@@ -234,10 +236,10 @@ impl Fencer {
     /// Returns the fencing that has cut this boot of a node off from its storage or network, unless that was undone.
     pub fn storage_fencing(&self, target: &Target) -> Option<&Record> {
         let Context { history, catalog, .. } = &self.context;
-        let is_meant = |record: &&Record| {
+        let is_match = |record: &&Record| {
             (record.request.target.node, record.request.target.boot) == (target.node, target.boot)
         };
-        let returned = history.returned().filter(is_meant);
+        let returned = history.returned().filter(is_match);
         history
             .proof_of(target)
             .into_iter()
@@ -291,7 +293,7 @@ impl Fencer {
         let context = &self.context;
         match message {
             Message::Ask { fencing, target, action } => {
-                self.discovery.ask(context, fencing, (target, action), out);
+                self.discovery.add_query(context, fencing, (target, action), out);
             }
             Message::Run(call) => self.jobs.accept(context, call, out),
             Message::Withdraw { fencing, step } => {
@@ -314,7 +316,7 @@ impl Fencer {
             }
             Message::Ran { fencing, step, result } => {
                 if let Some(fencing) = self.fencings.get_mut(&fencing) {
-                    fencing.call_ran(from, step, result);
+                    fencing.call_finished(from, step, result);
                 }
             }
             Message::Needless { fencing } => {
@@ -334,14 +336,14 @@ impl Fencer {
                 let me = self.me();
                 for guard in guards.into_iter().filter(|guard| guard.node != me) {
                     if guard.node == from {
-                        self.context.self_fencing.take(guard);
+                        self.context.self_fencing.record_announcement(guard);
                     } else {
-                        self.context.self_fencing.take_from_another(guard);
+                        self.context.self_fencing.record_relayed(guard);
                     }
                 }
             }
             Message::Forget { target } => self.forget(target.as_deref(), out),
-            Message::Archive(archive) => self.recall(archive),
+            Message::Archive(archive) => self.merge_archive(archive),
         }
     }
 
@@ -362,9 +364,9 @@ impl Fencer {
             out.send(node, Message::Guards(guards));
         }
         for fencing in self.fencings.values_mut() {
-            fencing.repeat(node, out);
+            fencing.resend(node, out);
         }
-        self.handovers.repeat(node, out);
+        self.handovers.resend(node, out);
     }
 
     fn cancel_where(&mut self, is_selected: impl Fn(&Fencing) -> bool, why: Cancellation) {
@@ -380,7 +382,7 @@ impl Fencer {
 }
 
 /// Sorts records by age, and leaves out the `on` steps of a reboot that did not fail.
-fn displayed<'a>(records: impl Iterator<Item = &'a Record>) -> Vec<&'a Record> {
+fn sort_for_display<'a>(records: impl Iterator<Item = &'a Record>) -> Vec<&'a Record> {
     let is_shown =
         |record: &&Record| record.completes.is_none() || matches!(record.state, State::Failed(_));
     let mut all: Vec<&Record> = records.filter(is_shown).collect();

@@ -14,7 +14,7 @@
 
 use model::{BootId, Monotonic, NodeId, Safeguard};
 
-use self::call::{CallEnd, OpenCall};
+use self::call::{CallOutcome, OpenCall};
 use self::offer_table::OfferTable;
 use self::selection::{Choice, Selection};
 use self::sequence::{Sequence, Step, StepEffect};
@@ -92,7 +92,7 @@ enum Phase {
 enum Transition {
     Wait(Phase),
     Continue(Phase),
-    End(Ending),
+    End(FencingOutcome),
 }
 
 /// A reason to end a fencing as soon as none of its agents is running.
@@ -121,13 +121,13 @@ struct Evidence {
 }
 
 /// The outcome of a fencing.
-pub(super) struct Ending {
+pub(super) struct FencingOutcome {
     state: State,
     /// The devices that must be switched on to complete a reboot.
     power_on: Vec<String>,
 }
 
-impl Ending {
+impl FencingOutcome {
     fn with(state: State) -> Transition {
         Transition::End(Self { state, power_on: Vec::new() })
     }
@@ -244,7 +244,7 @@ impl Fencing {
     /// Records that a member has started the agent for a call.
     pub(super) fn call_began(&mut self, now: Monotonic, from: NodeId, step: u64, timeout_ms: u64) {
         if let Some(call) = self.open_call().filter(|call| call.is(from, step)) {
-            call.began(now, timeout_ms);
+            call.mark_started(now, timeout_ms);
         }
     }
 
@@ -256,15 +256,20 @@ impl Fencing {
     }
 
     /// Records the result of a call.
-    pub(super) fn call_ran(&mut self, from: NodeId, step: u64, result: Result<String, String>) {
+    pub(super) fn call_finished(
+        &mut self,
+        from: NodeId,
+        step: u64,
+        result: Result<String, String>,
+    ) {
         if let Some(call) = self.open_call().filter(|call| call.is(from, step)) {
-            call.ran(result);
+            call.set_result(result);
         }
     }
 
     /// Resends pending messages to a member that has reconnected.
-    pub(super) fn repeat(&mut self, node: NodeId, out: &mut Outbox<'_>) {
-        self.offers.ask_again(node, (self.id, &self.request), out);
+    pub(super) fn resend(&mut self, node: NodeId, out: &mut Outbox<'_>) {
+        self.offers.resend_query(node, (self.id, &self.request), out);
         if let Some(call) = self.open_call().filter(|call| call.member() == node) {
             call.send(out);
         }
@@ -280,9 +285,13 @@ impl Fencing {
     }
 
     /// Advances the fencing until it has to wait or has ended.
-    pub(super) fn advance(&mut self, context: &Context, out: &mut Outbox<'_>) -> Option<Ending> {
+    pub(super) fn advance(
+        &mut self,
+        context: &Context,
+        out: &mut Outbox<'_>,
+    ) -> Option<FencingOutcome> {
         if !self.is_held() && !matches!(self.role, Role::Adoption { .. }) {
-            self.offers.ask_members(context, (self.id, &self.request), out);
+            self.offers.query_members(context, (self.id, &self.request), out);
         }
         loop {
             let transition = match std::mem::replace(&mut self.phase, Phase::Selecting) {
@@ -318,7 +327,7 @@ impl Fencing {
     pub(super) fn finish(
         self,
         context: &Context,
-        ending: Ending,
+        ending: FencingOutcome,
         record: Record,
     ) -> (Record, Vec<String>) {
         let Evidence { devices, proof, delegate, disproved, digests } = self.evidence;
@@ -343,13 +352,17 @@ impl Fencing {
         match self.role {
             Role::Request => {}
             Role::PowerOn => {
-                return Ending::with(self.selection.failures().map_or(State::Done, State::Failed));
+                return FencingOutcome::with(
+                    self.selection.failures().map_or(State::Done, State::Failed),
+                );
             }
             Role::Adoption { .. } => {
                 let lost = || {
                     "the node that coordinated it was lost before its level was complete".to_owned()
                 };
-                return Ending::with(State::Failed(self.selection.failures().unwrap_or_else(lost)));
+                return FencingOutcome::with(State::Failed(
+                    self.selection.failures().unwrap_or_else(lost),
+                ));
             }
         }
         if self.has_rival(context) {
@@ -382,11 +395,13 @@ impl Fencing {
         let is_late = now.monotonic.since(self.offers.since()) >= *timeout_ms;
         let remark = match verdict {
             _ if !action.ends_boot() => None,
-            Verdict::Off(_) if context.is_listening() => return Transition::Wait(Phase::Selecting),
+            Verdict::Off(_) if context.is_view_stale() => {
+                return Transition::Wait(Phase::Selecting);
+            }
             Verdict::Off(proof) => {
                 self.evidence.proof.push(proof);
                 self.evidence.devices.push(self_fencing::DEVICE.to_owned());
-                return Ending::with(State::Done);
+                return FencingOutcome::with(State::Done);
             }
             Verdict::Unknown(why) => watchdogs.is_used().then_some(why),
             Verdict::Wait if is_late && cluster.is_member(target) => {
@@ -395,7 +410,9 @@ impl Fencing {
             Verdict::Wait => return Transition::Wait(Phase::Selecting),
         };
         let why = self.selection.explain(context, &self.request, &self.offers);
-        Ending::with(State::Failed([why].into_iter().chain(remark).collect::<Vec<_>>().join("; ")))
+        FencingOutcome::with(State::Failed(
+            [why].into_iter().chain(remark).collect::<Vec<_>>().join("; "),
+        ))
     }
 
     /// Sends the current step to the next member, or leaves the level if it is complete, has failed
@@ -504,7 +521,7 @@ impl Fencing {
         if !still_answers {
             let mut power_on = std::mem::take(&mut self.interrupted);
             power_on.retain(|_| self.request.action == Action::Reboot);
-            return Transition::End(Ending { state: State::Done, power_on });
+            return Transition::End(FencingOutcome { state: State::Done, power_on });
         }
         let why = format!(
             "{}, but {} still answers; another host may have been switched off, see pcmk_host_map",
@@ -597,7 +614,7 @@ impl Fencing {
         Some(call)
     }
 
-    fn take_call_end(&mut self, context: &Context, level: &mut Sequence, end: CallEnd) {
+    fn take_call_end(&mut self, context: &Context, level: &mut Sequence, end: CallOutcome) {
         let Some(Step { device, action, effect }) = level.current().cloned() else { return };
         let may_be_off = end.result.is_ok() || end.is_unknown;
         if may_be_off
@@ -609,11 +626,11 @@ impl Fencing {
         let member = context.cluster.name_of(end.member);
         self.has_run_agent |= end.may_have_run;
         match end.result {
-            Ok(said) => {
-                let said = if said.is_empty() { said } else { format!(": {said}") };
+            Ok(output) => {
+                let output = if output.is_empty() { output } else { format!(": {output}") };
                 let digest = context.catalog.device(&device).map(device::digest);
                 let evidence = &mut self.evidence;
-                evidence.proof.push(format!("{device} on {member} confirms '{action}'{said}"));
+                evidence.proof.push(format!("{device} on {member} confirms '{action}'{output}"));
                 evidence.digests.extend(digest.map(|digest| (device.clone(), digest)));
                 evidence.devices.push(device);
                 evidence.delegate.get_or_insert(end.member);
@@ -636,7 +653,7 @@ impl Fencing {
     /// Ends the fencing if it is no longer needed. Must only be called while none of its agents is
     /// running.
     fn end_early(&mut self, context: &Context) -> Option<Transition> {
-        Some(Ending::with(match self.early_result(context, None)? {
+        Some(FencingOutcome::with(match self.early_result(context, None)? {
             Ok((proof, devices)) => {
                 (self.evidence.proof, self.evidence.devices) = (vec![proof], devices);
                 State::Done

@@ -62,7 +62,7 @@ impl Handovers {
     }
 
     /// Resends the pending requests to a member that has reconnected.
-    pub(super) fn repeat(&self, node: NodeId, out: &mut Outbox<'_>) {
+    pub(super) fn resend(&self, node: NodeId, out: &mut Outbox<'_>) {
         for handover in self.0.iter().filter(|one| one.current.is_some_and(|(to, _)| to == node)) {
             out.send(node, Message::TakeOver(handover.request.clone()));
         }

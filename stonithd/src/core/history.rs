@@ -131,7 +131,7 @@ impl Record {
 /// The fencing records of all members.
 #[derive(Clone, Debug, Default)]
 pub(super) struct History {
-    records: BTreeMap<FencingId, Known>,
+    records: BTreeMap<FencingId, HistoryEntry>,
     /// An index of the unfinished records, which are read on every event.
     open: BTreeSet<FencingId>,
     /// An index of the finished records that left a power supply off.
@@ -146,7 +146,7 @@ pub(super) struct History {
 }
 
 #[derive(Clone, Debug)]
-struct Known {
+struct HistoryEntry {
     record: Record,
     /// `true` if the record came from its coordinator. Other members can only presume that a
     /// fencing has failed.
@@ -227,7 +227,7 @@ impl History {
     ///
     /// A finished fencing is not reopened, unless its failure was only presumed and its coordinator
     /// reports otherwise.
-    pub(super) fn take(&mut self, record: Record, first_hand: bool) -> bool {
+    pub(super) fn update(&mut self, record: Record, first_hand: bool) -> bool {
         if let Some(known) = self.records.get_mut(&record.id) {
             self.revision += u64::from(record.refuted && !known.record.refuted);
             known.record.refuted |= record.refuted;
@@ -258,7 +258,7 @@ impl History {
         if let Some(completed) = record.completes {
             self.interrupted.remove(&completed);
         }
-        self.records.insert(record.id, Known { record, first_hand });
+        self.records.insert(record.id, HistoryEntry { record, first_hand });
         while self.records.len() > RECORDS_MAX {
             let ended = self.all().filter(|record| record.has_ended());
             let Some(oldest) = ended.min_by_key(|record| record.ended).map(|r| r.id) else { break };
@@ -309,7 +309,7 @@ impl History {
     pub(super) fn forget(&mut self, target: Option<&str>) {
         self.archive.delete(target, self.records.values().map(|known| &known.record));
         self.revision += 1;
-        self.records.retain(|_, Known { record, .. }| {
+        self.records.retain(|_, HistoryEntry { record, .. }| {
             !record.has_ended() || target.is_some_and(|name| record.request.target.name != name)
         });
     }

@@ -12,7 +12,7 @@ use super::device::AgentTraits;
 use super::history::{Readmissions, Record};
 use super::offers::Offers;
 use super::request::{Action, ClientId, FencingId, Request, Target};
-use super::self_fencing::Guard;
+use super::self_fencing::WatchdogGuarantee;
 
 /// An input to the fencer.
 #[derive(Clone, Debug)]
@@ -26,9 +26,9 @@ pub enum Event {
     /// A request to fence a node. `client` receives a response when the fencing ends.
     Fence { client: Option<ClientId>, request: Request },
     /// This host's watchdog will reset it if it loses the cluster.
-    Guarded(Guard),
+    Guarded(WatchdogGuarantee),
     /// The watchdog self-fencing guarantees of all hosts, as stored in the replicated log.
-    Promises(Vec<Guard>),
+    WatchdogGuarantees(Vec<WatchdogGuarantee>),
     /// The current readmission counts from the replicated log.
     Readmissions(Readmissions),
     /// The complete set of nodes that the cluster's current plan fences.
@@ -146,7 +146,7 @@ pub enum Message {
     /// New or updated fencing records.
     Records(Vec<Record>),
     /// The self-fencing guarantees of hosts that have a watchdog.
-    Guards(Vec<Guard>),
+    Guards(Vec<WatchdogGuarantee>),
     /// A request to delete the finished fencings of one target or of all targets.
     Forget { target: Option<String> },
     /// A notice to the coordinator that the cluster no longer needs this fencing.

@@ -65,7 +65,7 @@ struct Job {
 enum Consent {
     /// The coordinator's call arrived at this time.
     Given(Monotonic),
-    Asked,
+    Requested,
 }
 
 #[allow(clippy::large_enum_variant, reason = "the queue has a few entries")]
@@ -123,7 +123,7 @@ impl Job {
 
     /// Returns `true` if an attempt may start now. Otherwise requests confirmation from the
     /// coordinator, unless a request is already pending.
-    fn has_consent(&mut self, now: Monotonic, out: &mut Outbox<'_>) -> bool {
+    fn check_consent(&mut self, now: Monotonic, out: &mut Outbox<'_>) -> bool {
         let Work::Call { origin: CallOrigin { call, .. }, .. } = &self.work else { return true };
         if !call.confirms_attempts || !call.action.ends_boot() {
             return true;
@@ -135,9 +135,9 @@ impl Job {
                     call.fencing.by,
                     Message::Ready { fencing: call.fencing, step: call.step },
                 );
-                self.consent = Consent::Asked;
+                self.consent = Consent::Requested;
             }
-            Consent::Asked => {}
+            Consent::Requested => {}
         }
         false
     }
@@ -188,7 +188,7 @@ impl Jobs {
             }
             return;
         }
-        if self.repeat_result(fencing, step, out) {
+        if self.resend_result(fencing, step, out) {
             return;
         }
         if context.is_unfencing(&call) && context.is_being_fenced(&call.target) {
@@ -250,7 +250,7 @@ impl Jobs {
                 send_began(context, call, deadline, out);
             }
             self.withdraw(context, |call| (call.fencing, call.step) == (fencing, step), out);
-        } else if !self.repeat_result(fencing, step, out) {
+        } else if !self.resend_result(fencing, step, out) {
             self.report(fencing, step, Err(WITHDRAWN.to_owned()), out);
         }
     }
@@ -303,10 +303,10 @@ impl Jobs {
 
     /// Attaches `successor` to the job of `orphan`, so that both calls receive its result. Returns
     /// the agent's deadline.
-    pub(super) fn adopt(&mut self, orphan: &Call, heir: Call) -> Option<Monotonic> {
+    pub(super) fn adopt(&mut self, orphan: &Call, successor: Call) -> Option<Monotonic> {
         let job = self.queue.iter_mut().find(|job| job.calls().any(|call| call == orphan))?;
         if let Work::Call { adopted, .. } = &mut job.work {
-            *adopted = Some(heir);
+            *adopted = Some(successor);
         }
         job.deadline
     }
@@ -339,7 +339,7 @@ impl Jobs {
         let is_due =
             |job: &&Job| matches!(job.state, JobState::Queued { not_before } if not_before <= now);
         let Some(job) = self.queue.get(index).filter(is_due) else { return Ok(()) };
-        if context.is_listening() && job.calls().any(|call| call.action.ends_boot()) {
+        if context.is_view_stale() && job.calls().any(|call| call.action.ends_boot()) {
             return Ok(());
         }
         let missing = || format!("there is no device {}", job.device);
@@ -366,7 +366,7 @@ impl Jobs {
         let timeout_ms = device::timeout_ms(&device, traits, action, default_ms);
         let action = action.to_owned();
         let Some(job) = self.queue.get_mut(index) else { return Ok(()) };
-        if !job.has_consent(now, out) {
+        if !job.check_consent(now, out) {
             return Ok(());
         }
         let deadline = job.deadline.unwrap_or(now + timeout_ms);
@@ -455,7 +455,7 @@ impl Jobs {
     }
 
     /// Resends the stored result of a call. Returns `false` if there is none.
-    fn repeat_result(&self, fencing: FencingId, step: u64, out: &mut Outbox<'_>) -> bool {
+    fn resend_result(&self, fencing: FencingId, step: u64, out: &mut Outbox<'_>) -> bool {
         let known = self.call_results.iter().find(|known| (known.0, known.1) == (fencing, step));
         let Some((.., result)) = known else { return false };
         out.send(fencing.by, Message::Ran { fencing, step, result: result.clone() });
@@ -463,8 +463,8 @@ impl Jobs {
     }
 
     fn job_of(&mut self, fencing: FencingId, step: u64) -> Option<&mut Job> {
-        let is_it = |call: &Call| (call.fencing, call.step) == (fencing, step);
-        self.queue.iter_mut().find(|job| job.calls().any(is_it))
+        let is_match = |call: &Call| (call.fencing, call.step) == (fencing, step);
+        self.queue.iter_mut().find(|job| job.calls().any(is_match))
     }
 
     /// Returns the delay of the request plus the delay of the device, with its random part.

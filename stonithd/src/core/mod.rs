@@ -53,5 +53,5 @@ pub use fencer::Fencer;
 pub use history::{Readmissions, Record, State};
 pub use interface::{AgentCall, CallOrigin, Effect, Event, Message, Now};
 pub use request::{Action, ClientId, FencingId, Request, Target};
-pub use self_fencing::Guard;
+pub use self_fencing::WatchdogGuarantee;
 pub use trusted_watchdogs::TrustedWatchdogs;

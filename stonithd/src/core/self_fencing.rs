@@ -20,7 +20,7 @@ pub(super) const DEVICE: &str = "watchdog";
 
 /// A host's guarantee to fence itself, valid for one boot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Guard {
+pub struct WatchdogGuarantee {
     pub node: NodeId,
     /// The boot to which the guarantee applies.
     pub boot: BootId,
@@ -33,7 +33,7 @@ pub struct Guard {
     pub ends_after_ms: u64,
 }
 
-impl Guard {
+impl WatchdogGuarantee {
     /// The value of `ends_after_ms` for a host that only fences itself on a message from an sbd
     /// disk.
     pub const NEVER: u64 = u64::MAX;
@@ -57,10 +57,10 @@ pub(super) struct SelfFencing {
     /// disables watchdog fencing.
     timeout_ms: Option<u64>,
     /// The guarantees that members have announced.
-    guards: BTreeMap<NodeId, Guard>,
+    guards: BTreeMap<NodeId, WatchdogGuarantee>,
     /// The guarantees in the replicated log. No resource was started on these nodes without an
     /// armed watchdog.
-    promised: BTreeMap<(NodeId, BootId), Guard>,
+    logged: BTreeMap<(NodeId, BootId), WatchdogGuarantee>,
     /// The boot and incarnation with which each node was last a member.
     seen: BTreeMap<NodeId, (BootId, Incarnation)>,
     /// The time since which this node has had quorum continuously. Nodes outside this partition
@@ -79,11 +79,11 @@ impl SelfFencing {
 
     /// Stores a host's announcement. Returns `false` if it is a duplicate or stale. Incarnations
     /// are only compared within the same boot.
-    pub(super) fn take(&mut self, mut guard: Guard) -> bool {
+    pub(super) fn record_announcement(&mut self, mut guard: WatchdogGuarantee) -> bool {
         if let Some(seen) = self.seen.get(&guard.node) {
-            name_life(&mut guard, *seen);
+            fill_incarnation(&mut guard, *seen);
         }
-        let is_known = |known: &Guard| {
+        let is_known = |known: &WatchdogGuarantee| {
             *known == guard || (known.boot == guard.boot && known.life > guard.life)
         };
         let is_new = !self.guards.get(&guard.node).is_some_and(is_known);
@@ -95,21 +95,21 @@ impl SelfFencing {
 
     /// Stores an announcement relayed by another node, unless it is for a different boot or names
     /// no incarnation.
-    pub(super) fn take_from_another(&mut self, guard: Guard) {
+    pub(super) fn record_relayed(&mut self, guard: WatchdogGuarantee) {
         let may_hold = self.guards.get(&guard.node).is_none_or(|known| known.boot == guard.boot);
         if may_hold && guard.life != Incarnation::default() {
-            self.take(guard);
+            self.record_announcement(guard);
         }
     }
 
     /// Replaces the stored guarantees with those in the replicated log.
-    pub(super) fn take_promises(&mut self, promises: Vec<Guard>) {
-        self.promised = promises.into_iter().map(|one| ((one.node, one.boot), one)).collect();
+    pub(super) fn set_logged_guarantees(&mut self, promises: Vec<WatchdogGuarantee>) {
+        self.logged = promises.into_iter().map(|one| ((one.node, one.boot), one)).collect();
     }
 
     /// Returns the guarantee that a node announced for the boot and incarnation with which it was
     /// last a member.
-    pub(super) fn guard(&self, node: NodeId) -> Option<Guard> {
+    pub(super) fn guard(&self, node: NodeId) -> Option<WatchdogGuarantee> {
         let (guard, seen) = self.guards.get(&node).zip(self.seen.get(&node))?;
         ((guard.boot, guard.life) == *seen).then_some(*guard)
     }
@@ -125,13 +125,13 @@ impl SelfFencing {
     }
 
     /// Returns all announced guarantees.
-    pub(super) fn all(&self) -> Vec<Guard> {
+    pub(super) fn all(&self) -> Vec<WatchdogGuarantee> {
         self.guards.values().copied().collect()
     }
 
     /// Returns `true` if any node has a watchdog.
     pub(super) fn is_used(&self) -> bool {
-        !self.guards.is_empty() || !self.promised.is_empty()
+        !self.guards.is_empty() || !self.logged.is_empty()
     }
 
     /// Handles a change of the membership view from `former` to `view`.
@@ -149,7 +149,7 @@ impl SelfFencing {
         self.seen.extend(lives.map(|member| (member.id, (member.boot, member.incarnation))));
         for guard in self.guards.values_mut() {
             if let Some(seen) = self.seen.get(&guard.node) {
-                name_life(guard, *seen);
+                fill_incarnation(guard, *seen);
             }
         }
     }
@@ -157,7 +157,7 @@ impl SelfFencing {
     /// Checks whether the target must have fenced itself by now.
     pub(super) fn verdict(&self, now: Monotonic, view: &View, target: &Target) -> Verdict {
         let name = &target.name;
-        let guard = target.node.zip(target.boot).and_then(|key| self.promised.get(&key));
+        let guard = target.node.zip(target.boot).and_then(|key| self.logged.get(&key));
         let (Some(guard), Some(node)) = (guard, target.node) else {
             return Verdict::Unknown(format!("{name} has no watchdog that would have reset it"));
         };
@@ -191,7 +191,7 @@ impl SelfFencing {
 
 /// Fills in the incarnation that older versions omit from their announcements, using the one with
 /// which the node is a member.
-fn name_life(guard: &mut Guard, (boot, life): (BootId, Incarnation)) {
+fn fill_incarnation(guard: &mut WatchdogGuarantee, (boot, life): (BootId, Incarnation)) {
     if guard.life == Incarnation::default() && guard.boot == boot {
         guard.life = life;
     }
@@ -201,7 +201,7 @@ fn name_life(guard: &mut Guard, (boot, life): (BootId, Incarnation)) {
 mod tests {
     use model::{BootId, Incarnation, Member, Monotonic, NodeId, View};
 
-    use super::{Guard, SelfFencing, Verdict};
+    use super::{SelfFencing, Verdict, WatchdogGuarantee};
     use crate::core::request::Target;
 
     const LOST: NodeId = NodeId(3);
@@ -216,9 +216,9 @@ mod tests {
         View { quorate, members: members.iter().map(member).collect(), ..View::default() }
     }
 
-    fn guard(node: NodeId, life: u64) -> Guard {
+    fn guard(node: NodeId, life: u64) -> WatchdogGuarantee {
         let life = Incarnation(life);
-        Guard { node, boot: BOOT, life, watchdog_ms: 5_000, ends_after_ms: 8_000 }
+        WatchdogGuarantee { node, boot: BOOT, life, watchdog_ms: 5_000, ends_after_ms: 8_000 }
     }
 
     fn target() -> Target {
@@ -229,7 +229,7 @@ mod tests {
     fn after_loss(timeout: Option<&str>) -> SelfFencing {
         let mut all = SelfFencing::default();
         all.configure(timeout);
-        all.take_promises(vec![guard(LOST, 1)]);
+        all.set_logged_guarantees(vec![guard(LOST, 1)]);
         all.view_changed(Monotonic(1_000), &View::default(), &view(&[1, 2, 3], true));
         all.view_changed(Monotonic(10_000), &view(&[1, 2, 3], true), &view(&[1, 2], true));
         all
@@ -259,13 +259,13 @@ mod tests {
     #[test]
     fn a_node_that_has_promised_nothing_in_this_boot_is_never_off() {
         let mut all = after_loss(None);
-        all.take_promises(Vec::new());
+        all.set_logged_guarantees(Vec::new());
         assert_eq!(off_after(&all), None);
         // The node's own announcement is not enough, because it may be from an earlier incarnation.
-        assert!(all.take(guard(LOST, 1)));
+        assert!(all.record_announcement(guard(LOST, 1)));
         assert_eq!(off_after(&all), None);
-        let earlier = Guard { boot: BootId(0), ..guard(LOST, 1) };
-        all.take_promises(vec![earlier]);
+        let earlier = WatchdogGuarantee { boot: BootId(0), ..guard(LOST, 1) };
+        all.set_logged_guarantees(vec![earlier]);
         assert_eq!(off_after(&all), None);
     }
 
@@ -273,39 +273,43 @@ mod tests {
     fn a_node_is_guarded_in_the_life_in_which_it_says_so() {
         let mut all = after_loss(None);
         assert_eq!(all.unguarded().count(), 3);
-        assert!(all.take(guard(LOST, 1)) && !all.take(guard(LOST, 1)));
+        assert!(
+            all.record_announcement(guard(LOST, 1)) && !all.record_announcement(guard(LOST, 1))
+        );
         assert_eq!(all.unguarded().collect::<Vec<_>>(), [NodeId(1), NodeId(2)]);
         // The node daemon restarts, possibly without sbd.
         let mut again = view(&[1, 2, 3], true);
         again.members.get_mut(&LOST).unwrap().incarnation = Incarnation(2);
         all.view_changed(Monotonic(20_000), &view(&[1, 2], true), &again);
         assert_eq!(all.unguarded().count(), 3);
-        assert!(all.take(guard(LOST, 2)) && !all.take(guard(LOST, 1)));
+        assert!(
+            all.record_announcement(guard(LOST, 2)) && !all.record_announcement(guard(LOST, 1))
+        );
         assert_eq!(all.unguarded().count(), 2);
     }
 
     #[test]
     fn a_promise_of_an_earlier_version_holds_for_the_life_in_which_it_was_made() {
         let mut all = SelfFencing::default();
-        assert!(all.take(guard(LOST, 0)));
+        assert!(all.record_announcement(guard(LOST, 0)));
         let mut members = view(&[1, 2, 3], true);
         all.view_changed(Monotonic(1_000), &View::default(), &members);
         assert_eq!(all.guard(LOST), Some(guard(LOST, 1)));
         members.members.get_mut(&LOST).unwrap().incarnation = Incarnation(2);
         all.view_changed(Monotonic(2_000), &view(&[1, 2, 3], true), &members);
-        all.take_from_another(guard(LOST, 0));
+        all.record_relayed(guard(LOST, 0));
         assert_eq!(all.guard(LOST), None, "its node daemon was started again, perhaps without sbd");
-        assert!(all.take(guard(LOST, 0)));
+        assert!(all.record_announcement(guard(LOST, 0)));
         assert_eq!(all.guard(LOST), Some(guard(LOST, 2)));
     }
 
     #[test]
     fn a_host_that_was_installed_anew_counts_the_lives_of_its_node_daemon_anew() {
         let mut all = after_loss(None);
-        assert!(all.take(guard(LOST, 9)));
-        let anew = Guard { boot: BootId(2), ..guard(LOST, 1) };
-        assert!(all.take(anew));
-        all.take_from_another(guard(LOST, 9));
+        assert!(all.record_announcement(guard(LOST, 9)));
+        let anew = WatchdogGuarantee { boot: BootId(2), ..guard(LOST, 1) };
+        assert!(all.record_announcement(anew));
+        all.record_relayed(guard(LOST, 9));
         let mut again = view(&[1, 2, 3], true);
         again.members.get_mut(&LOST).unwrap().boot = BootId(2);
         all.view_changed(Monotonic(20_000), &view(&[1, 2], true), &again);
@@ -316,7 +320,7 @@ mod tests {
     fn who_starts_after_the_loss_waits_the_whole_time_from_its_own_quorum() {
         let mut all = SelfFencing::default();
         all.configure(None);
-        all.take_promises(vec![guard(LOST, 1)]);
+        all.set_logged_guarantees(vec![guard(LOST, 1)]);
         let (alone, both) = (view(&[1], false), view(&[1, 2], true));
         all.view_changed(Monotonic(9_000), &View::default(), &alone);
         assert_eq!(off_after(&all), None, "the lost node may be with the others");

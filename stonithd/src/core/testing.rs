@@ -10,11 +10,11 @@ use super::interface::{Message, Now};
 use super::{Action, AgentCall, ClientId, Effect, Event, Fencer, Record, Request, State, Target};
 
 /// A function that returns the result of a simulated device action.
-pub(super) type Answer = fn(&Device) -> Result<String, String>;
+pub(super) type DeviceScript = fn(&DeviceRun) -> Result<String, String>;
 
 /// One simulated run of a fence agent.
 #[derive(Clone, Debug)]
-pub(super) struct Device {
+pub(super) struct DeviceRun {
     pub(super) on: u32,
     pub(super) id: String,
     pub(super) action: String,
@@ -23,12 +23,12 @@ pub(super) struct Device {
     pub(super) is_stopped: bool,
 }
 
-pub(super) struct World {
+pub(super) struct TestCluster {
     pub(super) now: u64,
     pub(super) fencers: BTreeMap<NodeId, Fencer>,
-    pub(super) answer: Answer,
+    pub(super) answer: DeviceScript,
     /// The running agents, each with its end time, node and run number.
-    pub(super) running: Vec<(u64, NodeId, u64, Device)>,
+    pub(super) running: Vec<(u64, NodeId, u64, DeviceRun)>,
     pub(super) takes_ms: u64,
     /// The agent runs in the order in which they started, formatted as
     /// `DEVICE ACTION TARGET on NODE`.
@@ -36,7 +36,7 @@ pub(super) struct World {
     pub(super) ended: BTreeMap<NodeId, Vec<Record>>,
     pub(super) answers: BTreeMap<ClientId, Result<String, String>>,
     pub(super) warnings: Vec<String>,
-    pub(super) loses: bool,
+    pub(super) drops_messages: bool,
     pub(super) messages: u64,
     /// The nodes that can neither send nor receive messages.
     pub(super) cut_off: BTreeSet<NodeId>,
@@ -54,7 +54,7 @@ pub(super) struct World {
     pub(super) withholds_metadata: bool,
 }
 
-pub(super) fn works(_: &Device) -> Result<String, String> {
+pub(super) fn works(_: &DeviceRun) -> Result<String, String> {
     Ok("Success".to_owned())
 }
 
@@ -104,7 +104,7 @@ fn fencer(id: NodeId, incarnation: u64) -> Fencer {
     Fencer::new(id, Incarnation(incarnation), u64::from(id.0) * 77)
 }
 
-impl World {
+impl TestCluster {
     pub(super) fn new(nodes: u32, config: &Arc<cib::Element>) -> Self {
         let ids: Vec<NodeId> = (1..=nodes).map(NodeId).collect();
         let fencer = |id: &NodeId| (*id, fencer(*id, 1));
@@ -123,31 +123,31 @@ impl World {
             withholds_metadata: false,
             wrong: BTreeSet::new(),
             cuts_storage: false,
-            loses: false,
+            drops_messages: false,
             messages: 0,
             cut_off: BTreeSet::new(),
             old: BTreeSet::new(),
         };
         for id in &ids {
-            world.introduce(*id, config);
+            world.initialize(*id, config);
         }
         world.view(&ids);
         world
     }
 
     /// Sends a fencer the node list and configuration, as its node daemon does at startup.
-    fn introduce(&mut self, id: NodeId, config: &Arc<cib::Element>) {
+    fn initialize(&mut self, id: NodeId, config: &Arc<cib::Element>) {
         let names = self.fencers.keys().map(|id| (*id, format!("n{id}").into())).collect();
-        self.tell(id, Event::Nodes(names));
-        self.tell(id, Event::Config(Arc::clone(config)));
+        self.send_event(id, Event::Nodes(names));
+        self.send_event(id, Event::Config(Arc::clone(config)));
     }
 
     /// Restarts a node daemon without changing the membership view.
     pub(super) fn restart(&mut self, node: u32, config: &Arc<cib::Element>) {
         let (id, view) = (NodeId(node), self.fencers[&NodeId(node)].view().clone());
         self.fencers.insert(id, fencer(id, 2));
-        self.introduce(id, config);
-        self.tell(id, Event::View(view));
+        self.initialize(id, config);
+        self.send_event(id, Event::View(view));
     }
 
     /// Installs a quorate membership view on `members`. Agents on all other nodes are killed.
@@ -173,7 +173,7 @@ impl World {
         let members_by_id = members.iter().map(member).collect();
         let view = View { number: self.now + 1, members: members_by_id, quorate };
         for id in members {
-            self.tell(*id, Event::View(view.clone()));
+            self.send_event(*id, Event::View(view.clone()));
         }
     }
 
@@ -194,11 +194,11 @@ impl World {
         for (id, mut view) in views {
             view.number += 1;
             view.members.remove(&lost);
-            self.tell(id, Event::View(view));
+            self.send_event(id, Event::View(view));
         }
     }
 
-    pub(super) fn tell(&mut self, id: NodeId, event: Event) {
+    pub(super) fn send_event(&mut self, id: NodeId, event: Event) {
         let clock = Now { monotonic: Monotonic(self.now), wall: WallTime(1_000_000) + self.now };
         let mut events = vec![(id, event)];
         while let Some((id, event)) = events.pop() {
@@ -208,7 +208,7 @@ impl World {
                 match effect {
                     Effect::Send { to, message } => {
                         self.messages += 1;
-                        if self.loses
+                        if self.drops_messages
                             && self.messages.wrapping_mul(0x9E37_79B9_7F4A_7C15) >> 40 & 1 == 0
                         {
                             continue;
@@ -216,7 +216,9 @@ impl World {
                         if [id, to].iter().any(|node| self.cut_off.contains(node)) {
                             continue;
                         }
-                        let Some(message) = self.translated(id, to, message) else { continue };
+                        let Some(message) = self.downgrade_message(id, to, message) else {
+                            continue;
+                        };
                         events.insert(0, (to, Event::Message { from: id, message }));
                     }
                     Effect::Describe { .. } if self.withholds_metadata => {}
@@ -236,7 +238,7 @@ impl World {
                             let found = call.parameters.iter().find(|(key, _)| key == name);
                             found.map(|(_, value)| value.clone()).unwrap_or_default()
                         };
-                        let device = Device {
+                        let device = DeviceRun {
                             on: id.0,
                             id: call.device.clone(),
                             action: get("action"),
@@ -244,7 +246,7 @@ impl World {
                             is_stopped: false,
                         };
                         if !matches!(device.action.as_str(), "list" | "status") {
-                            let Device { on, id, action, target, .. } = &device;
+                            let DeviceRun { on, id, action, target, .. } = &device;
                             self.used.push(format!("{id} {action} {target} on n{on}"));
                         }
                         self.running.push((self.now + self.takes_ms, id, run, device));
@@ -252,7 +254,7 @@ impl World {
                     }
                     Effect::Stop { run } => {
                         let now = self.now;
-                        let is_it = |(_, on, number, _): &&mut (u64, NodeId, u64, Device)| {
+                        let is_it = |(_, on, number, _): &&mut (u64, NodeId, u64, DeviceRun)| {
                             (*on, *number) == (id, run)
                         };
                         if let Some((until, .., device)) = self.running.iter_mut().find(is_it) {
@@ -270,7 +272,7 @@ impl World {
 
     /// Converts a message to the old protocol if either node runs an old version. Returns `None` if
     /// that version lacks the message.
-    fn translated(&self, from: NodeId, to: NodeId, message: Message) -> Option<Message> {
+    fn downgrade_message(&self, from: NodeId, to: NodeId, message: Message) -> Option<Message> {
         if ![from, to].iter().any(|node| self.old.contains(node)) {
             return Some(message);
         }
@@ -306,14 +308,14 @@ impl World {
         let ids: Vec<NodeId> = self.fencers.keys().copied().collect();
         for id in ids {
             let (agent, traits) = ("fence_x".to_owned(), Ok(traits.clone()));
-            self.tell(id, Event::Described { agent, traits });
+            self.send_event(id, Event::Described { agent, traits });
         }
     }
 
     /// Simulates a reconnection between two nodes.
     pub(super) fn connect(&mut self, one: u32, other: u32) {
         for (at, node) in [(one, other), (other, one)] {
-            self.tell(NodeId(at), Event::Connected { node: NodeId(node) });
+            self.send_event(NodeId(at), Event::Connected { node: NodeId(node) });
         }
     }
 
@@ -332,20 +334,20 @@ impl World {
                     && matches!(device.action.as_str(), "off" | "reboot")
                     && !self.cuts_storage
                     && !self.wrong.contains(&device.id);
-                self.tell(id, Event::AgentEnded { run, result });
+                self.send_event(id, Event::AgentEnded { run, result });
                 if is_off {
                     self.lose(&device.target);
                 }
             }
             let ids: Vec<NodeId> = self.fencers.keys().copied().collect();
             for id in ids {
-                self.tell(id, Event::Tick);
+                self.send_event(id, Event::Tick);
             }
         }
     }
 
     pub(super) fn fence(&mut self, at: u32, request: Request) {
-        self.tell(NodeId(at), Event::Fence { client: None, request });
+        self.send_event(NodeId(at), Event::Fence { client: None, request });
     }
 
     /// Returns `true` if member `at` knows that `node` is being fenced.
@@ -364,7 +366,7 @@ impl World {
     }
 
     /// Returns the outcomes of the fencings as seen by member `at`.
-    pub(super) fn ends(&self, at: u32) -> Vec<String> {
+    pub(super) fn outcomes(&self, at: u32) -> Vec<String> {
         let own = self.ended.get(&NodeId(at)).into_iter().flatten();
         own.map(|record| match &record.state {
             State::Done => format!("{} off: {}", record.request.target.name, record.proof),

@@ -8,14 +8,14 @@ use regex::RegexBuilder;
 /// A `<fencing-level>`.
 #[derive(Clone, Debug)]
 pub(super) struct Level {
-    target: For,
+    target: LevelTarget,
     index: u32,
     /// The device IDs, in order.
     devices: Vec<String>,
 }
 
 #[derive(Clone, Debug)]
-enum For {
+enum LevelTarget {
     Node(String),
     /// Nodes whose names match a regular expression.
     Pattern(regex::Regex),
@@ -37,12 +37,12 @@ pub(super) fn read(config: &Element) -> Vec<Level> {
 
 fn level(element: &Element) -> Option<Level> {
     let target = if let Some(name) = element.get("target") {
-        For::Node(name.to_owned())
+        LevelTarget::Node(name.to_owned())
     } else if let Some(pattern) = element.get("target-pattern") {
-        For::Pattern(RegexBuilder::new(pattern).size_limit(1 << 20).build().ok()?)
+        LevelTarget::Pattern(RegexBuilder::new(pattern).size_limit(1 << 20).build().ok()?)
     } else {
         let value = element.get("target-value")?;
-        For::Attribute(element.get("target-attribute")?.to_owned(), value.to_owned())
+        LevelTarget::Attribute(element.get("target-attribute")?.to_owned(), value.to_owned())
     };
     let devices = element.get("devices")?.split(',').map(|id| id.trim().to_owned());
     Some(Level {
@@ -62,9 +62,10 @@ pub(super) fn levels_of(
     node: &str,
     attributes: &BTreeMap<String, String>,
 ) -> Option<Vec<Vec<String>>> {
-    let by_name = |level: &&Level| matches!(&level.target, For::Node(name) if name.eq_ignore_ascii_case(node));
-    let by_pattern = |level: &&Level| matches!(&level.target, For::Pattern(p) if p.is_match(node));
-    let by_attribute = |level: &&Level| matches!(&level.target, For::Attribute(name, value) if attributes.get(name) == Some(value));
+    let by_name = |level: &&Level| matches!(&level.target, LevelTarget::Node(name) if name.eq_ignore_ascii_case(node));
+    let by_pattern =
+        |level: &&Level| matches!(&level.target, LevelTarget::Pattern(p) if p.is_match(node));
+    let by_attribute = |level: &&Level| matches!(&level.target, LevelTarget::Attribute(name, value) if attributes.get(name) == Some(value));
     let kinds: [&dyn Fn(&&Level) -> bool; 3] = [&by_name, &by_pattern, &by_attribute];
     kinds.into_iter().find_map(|fits| {
         let mut own: Vec<&Level> = levels.iter().filter(|level| fits(level)).collect();

@@ -14,7 +14,7 @@ use libtest_mimic::Completion;
 use crate::dice::Dice;
 use crate::lines::Line;
 use crate::outcome::{self, Outcome};
-use crate::purpose::Purpose;
+use crate::purpose::IntentionalDifference;
 use crate::tally::Tally;
 use crate::{chosen, lines, number, starts};
 
@@ -29,7 +29,7 @@ pub(crate) const AREAS: &[(&str, &str)] = &[
 ];
 
 /// The intentional differences and their reasons.
-const PURPOSE: &str = include_str!("clustertools.txt");
+const INTENTIONAL_DIFFERENCES: &str = include_str!("clustertools.txt");
 
 /// Pairs of Pacemaker 2.1.5 wording and its 3.0 replacement, as seen in the recorded pcs status.
 const REWORDED: &[(&str, &str)] = &[
@@ -136,29 +136,29 @@ pub(crate) fn compare(area: &str, text: &str) -> Result<Completion, String> {
     std::fs::create_dir_all(&folder).map_err(|error| error.to_string())?;
     let wanted = usize::try_from(number("SYSTOLE_COMMANDS", 1)).unwrap_or(1);
     let mut dice = Dice::new(number("SYSTOLE_SEED", 1));
-    let purposes = Purpose::all(PURPOSE);
+    let purposes = IntentionalDifference::all(INTENTIONAL_DIFFERENCES);
     let mut tally = Tally::default();
     for line in text.lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {
         for command in chosen(line, wanted, &mut dice) {
             let Some(tool) = command.words.first().cloned() else { continue };
             tally.count += 1;
-            let shown = lines::shown(&command.words);
+            let shown = lines::shell_join(&command.words);
             let ours = run(&[env!("CARGO_BIN_EXE_systole"), &tool], &command, &folder)?;
             let other = run(&[&format!("{ORACLES}/{tool}")], &command, &folder)?;
             match difference(&ours, &other, &tool) {
                 None => {}
                 // The reference tool was killed by a signal.
-                Some(_) if other.code < 0 => tally.explained(&ours, &other),
+                Some(_) if other.code < 0 => tally.add_known(&ours, &other),
                 // The help texts are expected to differ.
                 Some(_) if command.words.iter().any(|word| word == "--help") => {
-                    tally.explained(&ours, &other)
+                    tally.add_known(&ours, &other)
                 }
                 Some((mine, theirs))
                     if purposes
                         .iter()
                         .any(|one| one.fits(&command.start, &shown, &mine, &theirs)) =>
                 {
-                    tally.explained(&ours, &other)
+                    tally.add_known(&ours, &other)
                 }
                 Some((mine, theirs)) => {
                     tally.add(&command, (&ours, &mine), (&other, &theirs));
@@ -167,5 +167,5 @@ pub(crate) fn compare(area: &str, text: &str) -> Result<Completion, String> {
         }
     }
     std::fs::remove_dir_all(&folder).map_err(|error| error.to_string())?;
-    tally.told(area)
+    tally.report(area)
 }

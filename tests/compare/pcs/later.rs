@@ -4,10 +4,14 @@
 use crate::newer::Known;
 
 /// The known differences from pcs 0.12.0.
-pub(crate) const TWELVE: Known =
-    Known { unsaid: UNSAID, reworded: REWORDED, otherwise: ELSE, is_older: false };
+pub(crate) const PCS_0_12: Known = Known {
+    ignored_lines: IGNORED_LINES,
+    reworded: REWORDED,
+    allowed_mismatches: ALLOWED_MISMATCHES,
+    is_older: false,
+};
 
-const UNSAID: &[(&str, &str)] = &[
+const IGNORED_LINES: &[(&str, &str)] = &[
     ("Error: Errors have occurred, therefore", "later ones close errors of other commands with it"),
     ("Warning: Meta attribute", "later ones check meta attributes"),
     ("Warning: Resource meta attribute", "later ones check meta attributes"),
@@ -45,7 +49,7 @@ const REWORDED: &[(&str, &str)] = &[
     ),
 ];
 
-const ELSE: &[(&str, &str, &str)] = &[
+const ALLOWED_MISMATCHES: &[(&str, &str, &str)] = &[
     (
         "does not provide valid metadata",
         "does not provide valid metadata",

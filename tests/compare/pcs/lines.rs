@@ -16,9 +16,9 @@ pub(crate) struct Line {
 fn parts(line: &str) -> Vec<Vec<&str>> {
     let mut parts = Vec::new();
     let mut rest = line;
-    while let Some((fast, more)) = rest.split_once('{') {
+    while let Some((fixed, more)) = rest.split_once('{') {
         let (choices, more) = more.split_once('}').unwrap_or((more, ""));
-        parts.push(vec![fast]);
+        parts.push(vec![fixed]);
         parts.push(choices.split('|').collect());
         rest = more;
     }
@@ -66,7 +66,7 @@ fn words(text: &str) -> Option<Vec<String>> {
 }
 
 /// Joins words with shell quoting.
-pub(crate) fn shown(words: &[String]) -> String {
+pub(crate) fn shell_join(words: &[String]) -> String {
     let plain = |word: &&String| {
         !word.is_empty() && word.chars().all(|c| c.is_alphanumeric() || "-_=.:/,%+@".contains(c))
     };

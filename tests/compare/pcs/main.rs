@@ -38,7 +38,7 @@ use libtest_mimic::{Arguments, Completion, Failed, Trial};
 use dice::Dice;
 use lines::Line;
 use newer::{Difference, Known};
-use purpose::Purpose;
+use purpose::IntentionalDifference;
 use tally::Tally;
 
 /// The commands, grouped by area. The flag is `true` if pcs 0.12 changed the area's output format,
@@ -64,7 +64,7 @@ const AREAS: &[(&str, &str, bool)] = &[
 ];
 
 /// The intentional differences and their reasons.
-const PURPOSE: &str = include_str!("purpose.txt");
+const INTENTIONAL_DIFFERENCES: &str = include_str!("purpose.txt");
 
 /// The input files by short name. Each is a CIB, a `corosync.conf`, or no file.
 const STARTS: &[(&str, &str)] = &[
@@ -116,14 +116,14 @@ fn missing(oracle: &str) -> Option<String> {
 }
 
 /// Returns the known differences for the version of the reference pcs.
-fn known_of(program: &[&str]) -> &'static Known {
+fn known_differences(program: &[&str]) -> &'static Known {
     let (first, others) = program.split_first().unwrap_or((&"", &[]));
-    let said = std::process::Command::new(first).args(others).arg("--version").output();
-    let version = said.map(|said| String::from_utf8_lossy(&said.stdout).into_owned());
+    let output = std::process::Command::new(first).args(others).arg("--version").output();
+    let version = output.map(|output| String::from_utf8_lossy(&output.stdout).into_owned());
     if version.is_ok_and(|version| version.starts_with("0.12")) {
-        &later::TWELVE
+        &later::PCS_0_12
     } else {
-        &newer::ELEVEN
+        &newer::PCS_0_11
     }
 }
 
@@ -185,14 +185,14 @@ fn run(program: &[&str], line: &Line, folder: &Path) -> Result<outcome::Outcome,
 
 /// Checks that the reference pcs works. Otherwise its failures, such as tracebacks, would be
 /// accepted as known differences.
-fn works(oracle: &[&str], folder: &Path) -> Result<(), String> {
+fn check_oracle(oracle: &[&str], folder: &Path) -> Result<(), String> {
     let words = ["property", "config"].map(str::to_owned).to_vec();
     let line = Line { start: "empty".to_owned(), words };
-    let said = run(oracle, &line, folder)?;
-    if said.code == 0 {
+    let output = run(oracle, &line, folder)?;
+    if output.code == 0 {
         Ok(())
     } else {
-        Err(format!("{} does not work: {}", oracle.join(" "), said.stderr.join(" ")))
+        Err(format!("{} does not work: {}", oracle.join(" "), output.stderr.join(" ")))
     }
 }
 
@@ -201,27 +201,27 @@ fn compare(area: &str, text: &str, newer_text: bool, oracle: &str) -> Result<Com
     std::fs::create_dir_all(&folder).map_err(|error| error.to_string())?;
     let wanted = usize::try_from(number("SYSTOLE_COMMANDS", 1)).unwrap_or(1);
     let mut dice = Dice::new(number("SYSTOLE_SEED", 1));
-    let purposes = Purpose::all(PURPOSE);
+    let purposes = IntentionalDifference::all(INTENTIONAL_DIFFERENCES);
     let oracle: Vec<&str> = oracle.split_whitespace().collect();
-    works(&oracle, &folder)?;
-    let known = known_of(&oracle);
+    check_oracle(&oracle, &folder)?;
+    let known = known_differences(&oracle);
     let ours = [env!("CARGO_BIN_EXE_systole"), "pcs"];
     let mut tally = Tally::default();
     for line in text.lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {
         for command in chosen(line, wanted, &mut dice) {
             tally.count += 1;
-            let shown = lines::shown(&command.words);
+            let shown = lines::shell_join(&command.words);
             let (one, other) = (run(&ours, &command, &folder)?, run(&oracle, &command, &folder)?);
             let newer_text = newer_text && known.is_older;
             match newer::difference(known, &one, &other, newer_text) {
                 Difference::None => {}
-                Difference::Known(_) => tally.explained(&one, &other),
+                Difference::Known(_) => tally.add_known(&one, &other),
                 Difference::New(mine, theirs)
                     if purposes
                         .iter()
                         .any(|one| one.fits(&command.start, &shown, &mine, &theirs)) =>
                 {
-                    tally.explained(&one, &other);
+                    tally.add_known(&one, &other);
                 }
                 Difference::New(mine, theirs) => {
                     tally.add(&command, (&one, &mine), (&other, &theirs));
@@ -230,5 +230,5 @@ fn compare(area: &str, text: &str, newer_text: bool, oracle: &str) -> Result<Com
         }
     }
     std::fs::remove_dir_all(&folder).map_err(|error| error.to_string())?;
-    tally.told(area)
+    tally.report(area)
 }

@@ -7,22 +7,26 @@ use crate::outcome::Outcome;
 #[derive(Debug)]
 pub(crate) struct Known {
     /// The prefixes of lines that only one program prints, each with the reason.
-    pub(crate) unsaid: &'static [(&'static str, &'static str)],
+    pub(crate) ignored_lines: &'static [(&'static str, &'static str)],
     /// Pairs of the reference wording and our wording.
     pub(crate) reworded: &'static [(&'static str, &'static str)],
     /// The allowed mismatches: a fragment of our first differing line, a fragment of the
     /// reference's, and the reason.
-    pub(crate) otherwise: &'static [(&'static str, &'static str, &'static str)],
+    pub(crate) allowed_mismatches: &'static [(&'static str, &'static str, &'static str)],
     /// `true` if this version uses older formats for its output and for rules.
     pub(crate) is_older: bool,
 }
 
 /// The known differences from pcs 0.11.
-pub(crate) const ELEVEN: Known =
-    Known { unsaid: UNSAID, reworded: REWORDED, otherwise: ELSE, is_older: true };
+pub(crate) const PCS_0_11: Known = Known {
+    ignored_lines: IGNORED_LINES,
+    reworded: REWORDED,
+    allowed_mismatches: ALLOWED_MISMATCHES,
+    is_older: true,
+};
 
 /// The prefixes of lines that only one program prints, each with the reason.
-const UNSAID: &[(&str, &str)] = &[
+const IGNORED_LINES: &[(&str, &str)] = &[
     ("Deprecation Warning: ", "what is deprecated differs from version to version"),
     ("Error: Errors have occurred, therefore", "0.12 closes errors of more commands with it"),
     ("Warning: Unable to read the known-hosts file", "about this host, not about the command"),
@@ -86,7 +90,7 @@ const REWORDED: &[(&str, &str)] = &[
 
 /// The allowed mismatches: a fragment of our first differing line, a fragment of the reference's,
 /// and the reason. An empty fragment matches anything.
-const ELSE: &[(&str, &str, &str)] = &[
+const ALLOWED_MISMATCHES: &[(&str, &str, &str)] = &[
     ("Error: This command does not accept", "", "0.12 keeps fence devices and resources apart"),
     ("Error: This command cannot remove", "", "0.12 keeps fence devices and resources apart"),
     ("is not a valid permission value", "Usage: pcs acl", "0.12 judges permissions with the rest"),
@@ -251,8 +255,9 @@ const ELSE: &[(&str, &str, &str)] = &[
 ];
 
 fn plain(known: &Known, lines: &[String]) -> Vec<String> {
-    let said =
-        |line: &&String| !known.unsaid.iter().any(|(beginning, _)| line.starts_with(beginning));
+    let said = |line: &&String| {
+        !known.ignored_lines.iter().any(|(beginning, _)| line.starts_with(beginning))
+    };
     lines
         .iter()
         .filter(said)
@@ -265,7 +270,7 @@ fn plain(known: &Known, lines: &[String]) -> Vec<String> {
 }
 
 /// Returns `true` if both have the same lines, in any order.
-fn is_said_alike(one: &[String], other: &[String]) -> bool {
+fn have_same_lines(one: &[String], other: &[String]) -> bool {
     let sorted = |lines: &[String]| {
         let mut lines = lines.to_vec();
         lines.sort();
@@ -326,7 +331,7 @@ pub(crate) fn difference(
     };
     let same_end = ours.code == other.code;
     let same_data = newer_text || ours.stdout == other.stdout;
-    if same_end && is_said_alike(&one, &two) && my_file == their_file && same_data {
+    if same_end && have_same_lines(&one, &two) && my_file == their_file && same_data {
         return Difference::None;
     }
     let only = |here: &[String], there: &[String]| {
@@ -338,8 +343,10 @@ pub(crate) fn difference(
             || text.starts_with(pattern)
             || (pattern.starts_with(char::is_lowercase) && text.contains(pattern))
     };
-    let known =
-        known.otherwise.iter().find(|(here, there, _)| fits(here, &mine) && fits(there, &theirs));
+    let known = known
+        .allowed_mismatches
+        .iter()
+        .find(|(here, there, _)| fits(here, &mine) && fits(there, &theirs));
     if let Some((.., reason)) = known.filter(|_| mine != theirs) {
         return Difference::Known(reason);
     }

@@ -5,14 +5,14 @@
 //! contain the text, and ` < TEXT` requires the reference's output to contain it.
 
 /// One intentional difference.
-pub(crate) struct Purpose {
+pub(crate) struct IntentionalDifference {
     start: Option<&'static str>,
     words: &'static str,
     ours: Option<&'static str>,
     other: Option<&'static str>,
 }
 
-impl Purpose {
+impl IntentionalDifference {
     /// Reads all lines.
     pub(crate) fn all(text: &'static str) -> Vec<Self> {
         let lines = text.lines().filter_map(|line| line.split('#').next().map(str::trim));
@@ -21,7 +21,7 @@ impl Purpose {
 
     fn read(line: &'static str) -> Self {
         let split = |text: &'static str, mark: &str| match text.split_once(mark) {
-            Some((before, said)) => (before.trim_end(), Some(said.trim())),
+            Some((before, fragment)) => (before.trim_end(), Some(fragment.trim())),
             None => (text, None),
         };
         let (line, other) = split(line, " < ");
@@ -37,7 +37,7 @@ impl Purpose {
     pub(crate) fn fits(&self, start: &str, shown: &str, mine: &str, theirs: &str) -> bool {
         self.start.is_none_or(|only| only == start)
             && (self.words == "*" || shown.starts_with(self.words))
-            && self.ours.is_none_or(|said| mine.contains(said))
-            && self.other.is_none_or(|said| theirs.contains(said))
+            && self.ours.is_none_or(|fragment| mine.contains(fragment))
+            && self.other.is_none_or(|fragment| theirs.contains(fragment))
     }
 }

@@ -23,7 +23,7 @@ pub(crate) struct Tally {
 
 impl Tally {
     /// Records a command with a known difference.
-    pub(crate) fn explained(&mut self, ours: &Outcome, other: &Outcome) {
+    pub(crate) fn add_known(&mut self, ours: &Outcome, other: &Outcome) {
         self.known += 1;
         self.known_results += usize::from(!ours.has_result_of(other));
     }
@@ -36,14 +36,14 @@ impl Tally {
         (other, theirs): (&Outcome, &str),
     ) {
         self.new_results += usize::from(!ours.has_result_of(other));
-        let words = lines::shown(&command.words);
+        let words = lines::shell_join(&command.words);
         let shown = format!("{}: {words}\n      {mine}\n      {theirs}", command.start);
         self.found.entry((kind(mine), kind(theirs))).or_default().push(shown);
     }
 
     /// Prints a summary. Returns an error that lists the unexplained differences, most frequent
     /// first, if there are any.
-    pub(crate) fn told(self, area: &str) -> Result<Completion, String> {
+    pub(crate) fn report(self, area: &str) -> Result<Completion, String> {
         let Self { count, known, known_results, new_results, found } = self;
         let new: usize = found.values().map(Vec::len).sum();
         println!(
@@ -56,9 +56,9 @@ impl Tally {
         }
         let mut kinds: Vec<Vec<String>> = found.into_values().collect();
         kinds.sort_by_key(|commands| std::cmp::Reverse(commands.len()));
-        let told: Vec<String> =
+        let report: Vec<String> =
             kinds.iter().map(|commands| format!("{} × {}", commands.len(), commands[0])).collect();
-        Err(format!("ours, then the other's:\n  {}", told.join("\n  ")))
+        Err(format!("ours, then the other's:\n  {}", report.join("\n  ")))
     }
 }
 

@@ -44,8 +44,8 @@ const CHANGES: &[Change] = &[
     altered_configuration::group_cloned,
     altered_configuration::with_ticket,
     altered_configuration::with_utilization,
-    altered_configuration::guest_made,
-    altered_configuration::remote_made,
+    altered_configuration::guest_node_added,
+    altered_configuration::remote_node_added,
     altered_configuration::operation_added,
     altered_configuration::node_removed,
     altered_configuration::primitive_removed,
@@ -56,7 +56,7 @@ const CHANGES: &[Change] = &[
     altered_configuration::member_option,
     altered_status::active_elsewhere,
     altered_status::has_moved,
-    altered_status::node_between,
+    altered_status::node_in_transition,
     altered_status::node_unseen,
     altered_status::odd_result,
     altered_status::result_repeated,
@@ -459,14 +459,15 @@ fn node_leaves(document: &mut Element, dice: &mut Dice) -> bool {
 }
 
 /// Returns the IDs of the top-level resources.
-pub(crate) fn tops(document: &Element) -> Vec<String> {
+pub(crate) fn top_level_ids(document: &Element) -> Vec<String> {
     let resources = document.at(RESOURCES);
-    let tops = resources.into_iter().flat_map(Element::children).filter(|one| is_resource(one));
-    tops.filter_map(Element::id).map(str::to_owned).collect()
+    let top_level_ids =
+        resources.into_iter().flat_map(Element::children).filter(|one| is_resource(one));
+    top_level_ids.filter_map(Element::id).map(str::to_owned).collect()
 }
 
 pub(crate) fn two(document: &Element, dice: &mut Dice) -> Option<(String, String)> {
-    let names = tops(document);
+    let names = top_level_ids(document);
     if names.len() < 2 {
         return None;
     }
@@ -484,7 +485,7 @@ pub(crate) fn constrain(document: &mut Element, constraint: Element) -> bool {
 }
 
 fn another_location(document: &mut Element, dice: &mut Dice) -> bool {
-    let names = tops(document);
+    let names = top_level_ids(document);
     let nodes = node_names(document);
     if names.is_empty() || nodes.is_empty() {
         return false;

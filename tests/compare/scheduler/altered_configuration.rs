@@ -4,13 +4,13 @@ use cib::Element;
 
 use crate::altered::{
     CONSTRAINTS, RESOURCES, STATUS, TAGS, change_one, constrain, node_names, primitives,
-    remove_one, renamed, set_pair, tops, two,
+    remove_one, renamed, set_pair, top_level_ids, two,
 };
 use crate::dice::Dice;
 
 /// Converts an order or colocation constraint to resource sets, possibly adding a third resource.
 pub(crate) fn constraint_of_sets(document: &mut Element, dice: &mut Dice) -> bool {
-    let names = tops(document);
+    let names = top_level_ids(document);
     let pair = |one: &Element| {
         let keys = if one.name() == "rsc_order" { ["first", "then"] } else { ["rsc", "with-rsc"] };
         let listed = matches!(one.name(), "rsc_order" | "rsc_colocation");
@@ -161,7 +161,7 @@ fn wrap(
 
 /// Adds a ticket constraint.
 pub(crate) fn with_ticket(document: &mut Element, dice: &mut Dice) -> bool {
-    let names = tops(document);
+    let names = top_level_ids(document);
     if names.is_empty() {
         return false;
     }
@@ -213,7 +213,7 @@ pub(crate) fn with_utilization(document: &mut Element, dice: &mut Dice) -> bool 
 }
 
 /// Turns a primitive into a guest node.
-pub(crate) fn guest_made(document: &mut Element, dice: &mut Dice) -> bool {
+pub(crate) fn guest_node_added(document: &mut Element, dice: &mut Dice) -> bool {
     let plain = |one: &Element| {
         one.name() == "primitive"
             && one.get("class") == Some("ocf")
@@ -236,7 +236,7 @@ pub(crate) fn guest_made(document: &mut Element, dice: &mut Dice) -> bool {
 }
 
 /// Adds a remote node.
-pub(crate) fn remote_made(document: &mut Element, dice: &mut Dice) -> bool {
+pub(crate) fn remote_node_added(document: &mut Element, dice: &mut Dice) -> bool {
     let Some(resources) = document.at_mut(RESOURCES) else { return false };
     if resources.children().any(|one| one.id() == Some("faraway")) {
         return false;
@@ -356,7 +356,7 @@ pub(crate) fn primitive_removed(document: &mut Element, dice: &mut Dice) -> bool
 
 /// Adds a location constraint with a rule.
 pub(crate) fn location_by_rule(document: &mut Element, dice: &mut Dice) -> bool {
-    let (names, nodes) = (tops(document), node_names(document));
+    let (names, nodes) = (top_level_ids(document), node_names(document));
     if names.is_empty() || nodes.is_empty() {
         return false;
     }
@@ -463,7 +463,7 @@ pub(crate) fn member_option(document: &mut Element, dice: &mut Dice) -> bool {
         ("resource-stickiness", "10"),
         ("migration-threshold", "1"),
     ]);
-    let tops = tops(document);
+    let tops = top_level_ids(document);
     let inner: Vec<&String> = all.iter().filter(|id| !tops.contains(id)).collect();
     if inner.is_empty() {
         return false;

@@ -53,7 +53,7 @@ fn put_history(document: &mut Element, dice: &mut Dice, history: Element) -> boo
 }
 
 /// Puts a node into a joining or leaving state.
-pub(crate) fn node_between(document: &mut Element, dice: &mut Dice) -> bool {
+pub(crate) fn node_in_transition(document: &mut Element, dice: &mut Dice) -> bool {
     change_one(document, STATUS, is_state, dice, |state, dice| {
         let (ccm, daemon, join, expected) = *dice.pick(&[
             ("true", "online", "pending", "member"),

@@ -12,31 +12,31 @@ use cib::Element;
 use crate::{Verdict, changed_since_3_0, shrink};
 
 /// A known kind of difference.
-pub(crate) struct Kind {
+pub(crate) struct DifferenceKind {
     /// Removes the triggering pattern from a CIB. Returns `true` if it was present.
     pub(crate) without: fn(&mut Element) -> bool,
 }
 
-const KINDS: &[Kind] = &[
-    Kind { without: without_optional_beside_mandatory },
-    Kind { without: without_dependents_of_groups },
-    Kind { without: without_avoidance },
-    Kind { without: without_hash_order },
-    Kind { without: without_hash_order_of_room },
-    Kind { without: without_nodes_in_maintenance },
-    Kind { without: without_gaps_in_groups },
-    Kind { without: without_results_of_no_key },
-    Kind { without: without_or_in_front },
-    Kind { without: without_serialized_orders },
-    Kind { without: without_nodes_in_results },
-    Kind { without: without_score_attributes },
-    Kind { without: without_mixed_sets },
-    Kind { without: without_nobody_in_colocations },
-    Kind { without: without_bundles_that_depend },
-    Kind { without: without_degraded_results },
-    Kind { without: without_cancelled_results },
-    Kind { without: without_other_results },
-    Kind { without: without_promotion_by_attribute },
+const KINDS: &[DifferenceKind] = &[
+    DifferenceKind { without: without_optional_beside_mandatory },
+    DifferenceKind { without: without_dependents_of_groups },
+    DifferenceKind { without: without_anti_colocations },
+    DifferenceKind { without: without_hash_order },
+    DifferenceKind { without: without_reverse_hash_order },
+    DifferenceKind { without: without_nodes_in_maintenance },
+    DifferenceKind { without: without_gaps_in_groups },
+    DifferenceKind { without: without_results_of_no_key },
+    DifferenceKind { without: without_top_level_or },
+    DifferenceKind { without: without_serialized_orders },
+    DifferenceKind { without: without_nodes_in_results },
+    DifferenceKind { without: without_score_attributes },
+    DifferenceKind { without: without_mixed_sets },
+    DifferenceKind { without: without_unknown_references },
+    DifferenceKind { without: without_bundles_that_depend },
+    DifferenceKind { without: without_degraded_results },
+    DifferenceKind { without: without_cancelled_results },
+    DifferenceKind { without: without_other_results },
+    DifferenceKind { without: without_promotion_by_attribute },
 ];
 
 /// Returns a minimized CIB with an unexplained difference, or `None` if all differences are
@@ -60,7 +60,7 @@ pub(crate) fn unexplained(
             matches!(compare(candidate), Verdict::Different(what)
                 if lines.is_empty() || what.lines().any(|line| lines.contains(&line)))
         });
-        let explains = |kind: &&Kind| {
+        let explains = |kind: &&DifferenceKind| {
             let mut cured = small.clone();
             (kind.without)(&mut cured) && !matches!(compare(&cured), Verdict::Different(_))
         };
@@ -162,9 +162,9 @@ fn without_mixed_sets(document: &mut Element) -> bool {
 
 /// Removes references to nonexistent resources from tags and colocation sets. 3.0.0 skips them,
 /// whereas 2.1.5 stops reading at the first one.
-fn without_nobody_in_colocations(document: &mut Element) -> bool {
-    let homes = homes(document);
-    let is_known = |part: &Element| part.id().is_some_and(|id| homes.contains_key(id));
+fn without_unknown_references(document: &mut Element) -> bool {
+    let top_level_of = top_level_of(document);
+    let is_known = |part: &Element| part.id().is_some_and(|id| top_level_of.contains_key(id));
     let tags: BTreeSet<String> = document
         .descendants()
         .filter(|element| element.name() == "tag")
@@ -211,22 +211,22 @@ fn without_score_attributes(document: &mut Element) -> bool {
 /// We apply mandatory colocations first (`pipeline.md`, stage 15), whereas 2.1.5 applies all
 /// colocations in the order given.
 fn without_optional_beside_mandatory(document: &mut Element) -> bool {
-    let homes = homes(document);
+    let top_level_of = top_level_of(document);
     let mandatory: BTreeSet<String> = colocations(document)
         .filter(|colocation| is_mandatory(colocation))
-        .flat_map(|colocation| participants(colocation, &homes))
-        .chain(several_members(document))
+        .flat_map(|colocation| participants(colocation, &top_level_of))
+        .chain(multi_member_groups(document))
         .collect();
     remove_colocations(document, |colocation| {
         !is_mandatory(colocation)
-            && participants(colocation, &homes).iter().any(|name| mandatory.contains(name))
+            && participants(colocation, &top_level_of).iter().any(|name| mandatory.contains(name))
     })
 }
 
 /// Removes mandatory colocations that involve groups. If a group cannot start, its dependents must
 /// not run either (see Pacemaker Explained), but 2.1.5 ignores this for groups.
 fn without_dependents_of_groups(document: &mut Element) -> bool {
-    let homes = homes(document);
+    let top_level_of = top_level_of(document);
     let groups: BTreeSet<String> = document
         .descendants()
         .filter(|element| element.name() == "group")
@@ -235,14 +235,14 @@ fn without_dependents_of_groups(document: &mut Element) -> bool {
         .collect();
     remove_colocations(document, |colocation| {
         is_mandatory(colocation)
-            && participants(colocation, &homes).iter().any(|name| groups.contains(name))
+            && participants(colocation, &top_level_of).iter().any(|name| groups.contains(name))
     })
 }
 
 /// Removes colocations with negative scores. We let a dependent push its primary off the
 /// dependent's only possible node (`coloc-negative-group`, `group-anticolocation`), whereas 2.1.5
 /// never moves the primary.
-fn without_avoidance(document: &mut Element) -> bool {
+fn without_anti_colocations(document: &mut Element) -> bool {
     remove_colocations(document, |colocation| {
         colocation.get("score").is_some_and(|score| score.starts_with('-'))
     })
@@ -341,7 +341,7 @@ fn without_results_of_no_key(document: &mut Element) -> bool {
 
 /// Wraps each top-level rule with `boolean-op=or` in an equivalent outer rule. For such a top-level
 /// rule, 2.1.5 adds the node's own score, which is `-INFINITY` for offline and bundle nodes.
-fn without_or_in_front(document: &mut Element) -> bool {
+fn without_top_level_or(document: &mut Element) -> bool {
     let constraints = document.at_mut(&["configuration", "constraints"]);
     let locations = constraints.into_iter().flat_map(Element::children_mut);
     let mut changed = false;
@@ -412,7 +412,7 @@ pub(crate) fn without_hash_order(document: &mut Element) -> bool {
 
 /// Renumbers the nodes in reverse hash table order. If no node can hold all colocated resources,
 /// Pacemaker picks the last in hash order among the nodes with the most free capacity.
-pub(crate) fn without_hash_order_of_room(document: &mut Element) -> bool {
+pub(crate) fn without_reverse_hash_order(document: &mut Element) -> bool {
     with_ids(document, ["1", "3", "2", "4"])
 }
 
@@ -497,31 +497,34 @@ fn is_mandatory(colocation: &Element) -> bool {
 }
 
 /// Maps the ID of each resource to the ID of its top-level resource.
-pub(crate) fn homes(document: &Element) -> BTreeMap<String, String> {
-    let mut homes = BTreeMap::new();
+pub(crate) fn top_level_of(document: &Element) -> BTreeMap<String, String> {
+    let mut top_level_of = BTreeMap::new();
     let tops = document.at(&["configuration", "resources"]).into_iter().flat_map(Element::children);
     for top in tops {
         for part in top.descendants() {
             if let (Some(id), Some(home)) = (part.id(), top.id()) {
-                homes.insert(id.to_owned(), home.to_owned());
+                top_level_of.insert(id.to_owned(), home.to_owned());
             }
         }
     }
-    homes
+    top_level_of
 }
 
 /// Returns the top-level resources that a colocation involves.
-fn participants(colocation: &Element, homes: &BTreeMap<String, String>) -> Vec<String> {
+fn participants(colocation: &Element, top_level_of: &BTreeMap<String, String>) -> Vec<String> {
     let named = [colocation.get("rsc"), colocation.get("with-rsc")].into_iter().flatten();
     let listed = colocation
         .descendants()
         .filter(|element| element.name() == "resource_ref")
         .filter_map(Element::id);
-    named.chain(listed).map(|id| homes.get(id).map_or(id, String::as_str).to_owned()).collect()
+    named
+        .chain(listed)
+        .map(|id| top_level_of.get(id).map_or(id, String::as_str).to_owned())
+        .collect()
 }
 
 /// Returns the IDs of the groups that have more than one member.
-fn several_members(document: &Element) -> Vec<String> {
+fn multi_member_groups(document: &Element) -> Vec<String> {
     document
         .descendants()
         .filter(|element| element.name() == "group")

@@ -6,25 +6,25 @@ use std::collections::{BTreeMap, BTreeSet};
 use cib::Element;
 
 use crate::changed_since_2_1::{
-    Kind, colocations, homes, remove_colocations, remove_results, without_hash_order,
-    without_hash_order_of_room, without_promotion_by_attribute,
+    DifferenceKind, colocations, remove_colocations, remove_results, top_level_of,
+    without_hash_order, without_promotion_by_attribute, without_reverse_hash_order,
 };
 
 /// The known kinds of differences from 3.0.0.
-pub(crate) const KINDS: &[Kind] = &[
-    Kind { without: without_results_of_no_node },
-    Kind { without: without_degraded_stops },
-    Kind { without: without_negative_results },
-    Kind { without: without_forgotten_colocations },
-    Kind { without: without_circles_of_bundles },
-    Kind { without: without_promotion_by_attribute },
+pub(crate) const KINDS: &[DifferenceKind] = &[
+    DifferenceKind { without: without_results_of_no_node },
+    DifferenceKind { without: without_degraded_stops },
+    DifferenceKind { without: without_negative_results },
+    DifferenceKind { without: without_forgotten_colocations },
+    DifferenceKind { without: without_circles_of_bundles },
+    DifferenceKind { without: without_promotion_by_attribute },
     // These must come last, because they change node IDs that rules may refer to.
-    Kind { without: without_hash_order },
-    Kind { without: without_hash_order_of_room },
+    DifferenceKind { without: without_hash_order },
+    DifferenceKind { without: without_reverse_hash_order },
 ];
 
 /// Rewrites a CIB to avoid the features that 3.0.0 has dropped according to its release notes.
-pub(crate) fn renew(document: &mut Element) {
+pub(crate) fn upgrade_for_3_0(document: &mut Element) {
     without_masters(document);
     without_second_rules(document);
     without_dropped_options(document);
@@ -107,7 +107,7 @@ fn without_negative_results(document: &mut Element) -> bool {
 /// in place of all the others, even mandatory ones. A resource in a bundle always has its own
 /// colocations. With `-VVVVVV`, the bug affects every resource.
 fn without_forgotten_colocations(document: &mut Element) -> bool {
-    let by_name = users_of_names(document);
+    let by_name = template_and_tag_members(document);
     let named = |colocation: &Element, side: &str| -> Vec<String> {
         // A resource in a set may be on either side of the colocation.
         let parts = colocation.descendants().filter(|part| part.name() == "resource_ref");
@@ -144,7 +144,7 @@ fn without_forgotten_colocations(document: &mut Element) -> bool {
 }
 
 /// Maps each template and tag to the resources that it stands for.
-fn users_of_names(document: &Element) -> BTreeMap<String, Vec<String>> {
+fn template_and_tag_members(document: &Element) -> BTreeMap<String, Vec<String>> {
     let mut users: BTreeMap<String, Vec<String>> = BTreeMap::new();
     let mut add = |name: Option<&str>, user: Option<&str>| {
         if let (Some(name), Some(user)) = (name, user) {
@@ -182,7 +182,7 @@ fn without_results_of_no_node(document: &mut Element) -> bool {
 /// Removes colocation cycles that involve bundles. We place such bundles like other resources.
 /// 3.0.0 starts none of them, or too many replicas on one host (`bundle-colocated-in-a-circle`).
 fn without_circles_of_bundles(document: &mut Element) -> bool {
-    let homes = homes(document);
+    let homes = top_level_of(document);
     let home = |id: &str| homes.get(id).cloned().unwrap_or_else(|| id.to_owned());
     let ends = |one: &Element| Some((home(one.get("rsc")?), home(one.get("with-rsc")?)));
     let follows: Vec<(String, String)> = colocations(document).filter_map(ends).collect();

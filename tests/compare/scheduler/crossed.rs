@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
 
-use crate::altered::{CONSTRAINTS, RESOURCES, STATUS, TAGS, constrain, tops};
+use crate::altered::{CONSTRAINTS, RESOURCES, STATUS, TAGS, constrain, top_level_ids};
 use crate::dice::Dice;
 
 /// Moves the resources, constraints and history of `guest` onto the nodes of `host`.
@@ -24,7 +24,7 @@ pub(crate) fn cross(mut host: Element, mut guest: Element, dice: &mut Dice) -> O
     let moved: BTreeMap<&str, &str> =
         there.iter().zip(&here).map(|(old, new)| (old.as_str(), new.as_str())).collect();
     rename_nodes(&mut guest, &moved);
-    let (mine, others) = (tops(&host), tops(&guest));
+    let (mine, others) = (top_level_ids(&host), top_level_ids(&guest));
     if mine.is_empty() || others.is_empty() {
         return None;
     }
@@ -45,10 +45,10 @@ pub(crate) fn cross(mut host: Element, mut guest: Element, dice: &mut Dice) -> O
         }
     }
     for node in guest.at(&["configuration", "nodes"])?.children() {
-        bring_node(&mut host, node);
+        merge_node(&mut host, node);
     }
     for state in guest.at(STATUS)?.children() {
-        bring_state(&mut host, state);
+        merge_state(&mut host, state);
     }
     for _ in 0..dice.between(0, 2) {
         let mut ends = [dice.pick(&mine).clone(), dice.pick(&others).clone()];
@@ -116,7 +116,7 @@ fn rename_nodes(element: &mut Element, moved: &BTreeMap<&str, &str>) {
 
 /// Copies the attributes and utilization of `node` to the node of the same name in `host`. An
 /// unknown remote node is added.
-fn bring_node(host: &mut Element, node: &Element) {
+fn merge_node(host: &mut Element, node: &Element) {
     let Some(nodes) = host.at_mut(&["configuration", "nodes"]) else { return };
     let known = nodes.children_mut().find(|known| known.get("uname") == node.get("uname"));
     match known {
@@ -137,7 +137,7 @@ fn bring_node(host: &mut Element, node: &Element) {
 }
 
 /// Copies the history in `state` to the node of the same name in `host`.
-fn bring_state(host: &mut Element, state: &Element) {
+fn merge_state(host: &mut Element, state: &Element) {
     let Some(status) = host.at_mut(STATUS) else { return };
     if state.name() == "tickets" {
         let holder = status.child_or_insert("tickets");

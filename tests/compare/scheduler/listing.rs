@@ -46,7 +46,7 @@ fn sections(report: &[String]) -> Vec<Section> {
         } else if !is_inside(line) {
             inside = false;
         } else if !inside {
-            on.extend(nodes_on(line));
+            on.extend(online_nodes(line));
         } else if let Some(section) = sections.last_mut() {
             match section.blocks.last_mut().filter(|_| line.starts_with("      ")) {
                 Some(block) => block.push(line.clone()),
@@ -128,10 +128,10 @@ fn is_left_behind(block: &[String], on: &BTreeSet<String>) -> bool {
     let active = |line: &&String| {
         let roles = [" Started", " Promoted", " Unpromoted"];
         let runs = state(line).is_some_and(|state| roles.iter().any(|role| state.contains(role)));
-        runs || place(line).is_some() || lists.iter().any(|list| line.contains(list))
+        runs || node_of(line).is_some() || lists.iter().any(|list| line.contains(list))
     };
     // A resource in a container with an unknown host has no node.
-    let nowhere = |line: &str| stays(line) && place(line).is_none();
+    let nowhere = |line: &str| is_immovable(line) && node_of(line).is_none();
     let mut lines = block.iter().skip(1).filter(active).peekable();
     lines.peek().is_some() && lines.all(|line| left_behind(line, on).is_some() || nowhere(line))
 }
@@ -142,13 +142,13 @@ fn state(line: &str) -> Option<&str> {
 }
 
 /// Returns `true` if the line describes an unmanaged or blocked resource.
-fn stays(line: &str) -> bool {
+fn is_immovable(line: &str) -> bool {
     let flags = line.rsplit_once(" (").map_or("", |(_, flags)| flags);
     ["unmanaged", "blocked"].iter().any(|flag| flags.contains(flag))
 }
 
 /// Returns the node named in a primitive's line.
-fn place(line: &str) -> Option<&str> {
+fn node_of(line: &str) -> Option<&str> {
     let words = state(line)?.trim_start().split(" (").next()?;
     let (_, last) = words.rsplit_once(' ')?;
     (!matches!(last, "Stopped" | "Started" | "Promoted" | "Unpromoted")).then_some(last)
@@ -156,12 +156,12 @@ fn place(line: &str) -> Option<&str> {
 
 /// Returns the offline node on which an unmanaged or blocked instance remains.
 fn left_behind(line: &str, on: &BTreeSet<String>) -> Option<String> {
-    let node = place(line).filter(|_| stays(line))?;
+    let node = node_of(line).filter(|_| is_immovable(line))?;
     (!on.contains(node)).then(|| node.to_owned())
 }
 
 /// Returns the online nodes in a line of the node list.
-fn nodes_on(line: &str) -> Vec<String> {
+fn online_nodes(line: &str) -> Vec<String> {
     if line.contains("OFFLINE") || line.contains("(offline)") {
         return Vec::new();
     }

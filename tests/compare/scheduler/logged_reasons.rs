@@ -16,18 +16,18 @@ pub(crate) fn changed_since(
     std::fs::write(&input, document).ok()?;
     let mut command = Command::new(oracle);
     command.arg("-x").arg(&input).args(["-S", "-VVVVVV"]);
-    let output = crate::outcome::apart(&mut command, directory).output().ok()?;
+    let output = crate::outcome::isolate(&mut command, directory).output().ok()?;
     let text = String::from_utf8_lossy(&[output.stderr, output.stdout].concat()).into_owned();
-    if keeps_spoiled_scores(&text) {
+    if keeps_stale_scores(&text) {
         return Some("an instance that can't stay is asked again with its scores as they were");
     }
     if optional_first(&text) {
         return Some("of a resource's colocations the mandatory ones are looked at first");
     }
-    if heeds_some(&text) {
+    if uses_partial_colocations(&text) {
         return Some("all colocations of a clone, and with it, bear on its instances");
     }
-    if minds_other_roles(&text, document) {
+    if anti_colocates_other_roles(&text, document) {
         return Some("keeping apart from a role is about the instances that have it");
     }
     if with_this_late(&text) {
@@ -36,7 +36,7 @@ pub(crate) fn changed_since(
     if attenuates_once(&text) {
         return Some("along a chain of colocations every link attenuates the scores");
     }
-    if stands_in_the_way(&text) {
+    if primary_blocks_dependent(&text) {
         return Some("what is avoided makes room for what can be on one node only");
     }
     None
@@ -47,9 +47,9 @@ pub(crate) fn changed_since(
 /// Before 2.1.6, if there was an instance for every node, instances got only negative colocations
 /// and mandatory ones in which the clone is the dependent (`bug-lf-2153`,
 /// `clone-fail-block-colocation`).
-fn heeds_some(text: &str) -> bool {
+fn uses_partial_colocations(text: &str) -> bool {
     let mut left_out: BTreeSet<&str> = BTreeSet::new();
-    for line in text.lines().filter_map(|line| told(line, "pcmk__new_colocation")) {
+    for line in text.lines().filter_map(|line| trace_message(line, "pcmk__new_colocation")) {
         let Some((dependent, rest)) = line.split_once(" ==> ") else { continue };
         let Some((primary, rest)) = rest.split_once(" (") else { continue };
         let score = rest.trim_end_matches(')').rsplit(' ').next();
@@ -63,29 +63,32 @@ fn heeds_some(text: &str) -> bool {
     }
     let mut clone = "";
     text.lines().any(|line| {
-        if let Some(spread) = told(line, "distribute_children") {
+        if let Some(spread) = trace_message(line, "distribute_children") {
             // The line has the form "Allocating up to 2 k instances to …".
             if spread.starts_with("Allocating up to ") {
                 clone = spread.split(' ').nth(4).unwrap_or_default();
             }
         }
-        told(line, "allocate_instance").is_some_and(|line| line.contains("using some parent"))
+        trace_message(line, "allocate_instance")
+            .is_some_and(|line| line.contains("using some parent"))
             && left_out.contains(clone)
     })
 }
 
 /// Detects an anti-colocation with a role. Older versions also applied it to instances without that
 /// role (`bundle-promoted-anticolocation-1`).
-fn minds_other_roles(text: &str, document: &str) -> bool {
-    text.lines().filter_map(|line| told(line, "pcmk__primitive_apply_coloc_score")).any(|line| {
-        let Some((_, rest)) = line.split_once(" (") else { return false };
-        let constraint = rest.split(',').next().unwrap_or_default();
-        line.starts_with("Anti-colocating ")
-            && document.lines().any(|line| {
-                line.contains(&format!("<rsc_colocation id=\"{constraint}\""))
-                    && line.contains("rsc-role=")
-            })
-    })
+fn anti_colocates_other_roles(text: &str, document: &str) -> bool {
+    text.lines().filter_map(|line| trace_message(line, "pcmk__primitive_apply_coloc_score")).any(
+        |line| {
+            let Some((_, rest)) = line.split_once(" (") else { return false };
+            let constraint = rest.split(',').next().unwrap_or_default();
+            line.starts_with("Anti-colocating ")
+                && document.lines().any(|line| {
+                    line.contains(&format!("<rsc_colocation id=\"{constraint}\""))
+                        && line.contains("rsc-role=")
+                })
+        },
+    )
 }
 
 /// Detects an optional "this with" colocation that was applied before a mandatory "with this" one.
@@ -94,19 +97,19 @@ fn with_this_late(text: &str) -> bool {
     let mut optional: BTreeSet<&str> = BTreeSet::new();
     let mut target = "";
     text.lines().any(|line| {
-        if let Some((resource, rest)) =
-            told(line, "apply_this_with").and_then(|words| words.split_once(": Assigning "))
+        if let Some((resource, rest)) = trace_message(line, "apply_this_with")
+            .and_then(|words| words.split_once(": Assigning "))
         {
             let mandatory = rest.contains("(score=1000000 ") || rest.contains("(score=-1000000 ");
             if !mandatory {
                 optional.insert(resource);
             }
         }
-        if let Some(words) = told(line, "apply_with_this") {
+        if let Some(words) = trace_message(line, "apply_with_this") {
             target = words.split_once(": Incorporating ").map_or("", |(resource, _)| resource);
         }
         // Only the first entry of a chain is the colocation itself.
-        merged(line).is_some_and(|factor| {
+        merge_factor(line).is_some_and(|factor| {
             let late = factor.abs() >= 1.0 && optional.contains(target);
             target = "";
             late
@@ -119,10 +122,10 @@ fn with_this_late(text: &str) -> bool {
 fn attenuates_once(text: &str) -> bool {
     let (mut linked, mut attenuated) = (false, false);
     text.lines().any(|line| {
-        if let Some(words) = told(line, "pcmk__add_colocated_node_scores") {
+        if let Some(words) = trace_message(line, "pcmk__add_colocated_node_scores") {
             linked |= words.starts_with("Optionally merging ");
         }
-        let Some(factor) = merged(line) else { return false };
+        let Some(factor) = merge_factor(line) else { return false };
         if linked && attenuated {
             return true;
         }
@@ -133,20 +136,20 @@ fn attenuates_once(text: &str) -> bool {
 }
 
 /// Returns the attenuation factor from a trace line about merging colocated scores.
-fn merged(line: &str) -> Option<f64> {
-    let words = told(line, "init_nongroup_colocated_nodes")?;
+fn merge_factor(line: &str) -> Option<f64> {
+    let words = trace_message(line, "init_nongroup_colocated_nodes")?;
     words.rsplit_once(" (at ")?.1.strip_suffix(')')?.parse().ok()
 }
 
 /// Detects a primary that kept its node although an anti-colocated dependent had no other node
 /// (`group-anticolocation`).
-fn stands_in_the_way(text: &str) -> bool {
+fn primary_blocks_dependent(text: &str) -> bool {
     let places = text.lines().filter_map(|line| line.split_once(" allocation score on "));
     let nodes: BTreeSet<&str> =
         places.filter_map(|(_, rest)| rest.split_once(':')).map(|(node, _)| node).collect();
     let mut filtered = 0;
     text.lines().any(|line| {
-        if told(line, "init_nongroup_colocated_nodes").is_some() {
+        if trace_message(line, "init_nongroup_colocated_nodes").is_some() {
             filtered = 0;
         }
         if line.contains("(double negative disallowed)") {
@@ -157,7 +160,7 @@ fn stands_in_the_way(text: &str) -> bool {
 }
 
 /// Returns the message of a trace line if `function` logged it.
-fn told<'a>(line: &'a str, function: &str) -> Option<&'a str> {
+fn trace_message<'a>(line: &'a str, function: &str) -> Option<&'a str> {
     let rest = line.strip_prefix('(')?.strip_prefix(function)?.strip_prefix(") \t")?;
     rest.split_once(": ").map(|(_level, words)| words)
 }
@@ -165,7 +168,7 @@ fn told<'a>(line: &'a str, function: &str) -> Option<&'a str> {
 /// Detects an instance that was reassigned with the scores left over from a failed attempt to keep
 /// its node. Since 2.1.7, Pacemaker restores the scores and reserves the preferred node for another
 /// instance (`clone-recover-no-shuffle-*`).
-fn keeps_spoiled_scores(text: &str) -> bool {
+fn keeps_stale_scores(text: &str) -> bool {
     text.lines().any(|line| line.contains(" Not pre-allocating "))
 }
 

@@ -6,7 +6,7 @@ use crate::dice::Dice;
 use crate::draft::{Draft, Leaf};
 use crate::made_constraints;
 use crate::made_resources::{self, primitive};
-use crate::made_status::Book;
+use crate::made_status::NodeHistory;
 
 /// The properties of a bundle that are needed to generate its history.
 #[derive(Clone, Debug)]
@@ -144,7 +144,7 @@ fn bundle(draft: &mut Draft, dice: &mut Dice, id: &str, first: usize) {
 }
 
 /// Randomly adds primitives and clones alongside the bundles.
-pub(crate) fn company(draft: &mut Draft, dice: &mut Dice) {
+pub(crate) fn other_resources(draft: &mut Draft, dice: &mut Dice) {
     if dice.percent(60) {
         made_resources::primitives(draft, dice);
     }
@@ -168,7 +168,7 @@ pub(crate) fn constraints(draft: &mut Draft, dice: &mut Dice) {
 
 /// Removes colocations that could form a cycle through a bundle, because placement within such a
 /// cycle depends on the recursion depth.
-pub(crate) fn no_circles(draft: &mut Draft, _dice: &mut Dice) {
+pub(crate) fn remove_cycles(draft: &mut Draft, _dice: &mut Dice) {
     let names = draft.names();
     let place = |id: Option<&str>| names.iter().position(|name| Some(name.as_str()) == id);
     let bundled = |id: Option<&str>| draft.bundles.iter().any(|b| Some(b.id.as_str()) == id);
@@ -183,7 +183,12 @@ pub(crate) fn no_circles(draft: &mut Draft, _dice: &mut Dice) {
 
 /// Generates the history of a bundle's replicas. In `books`, the cluster members come first and the
 /// bundle's guest nodes follow later.
-pub(crate) fn replicas(bundle: &Bundle, members: usize, books: &mut [Book], dice: &mut Dice) {
+pub(crate) fn replicas(
+    bundle: &Bundle,
+    members: usize,
+    books: &mut [NodeHistory],
+    dice: &mut Dice,
+) {
     let first = dice.below(members);
     for number in 0..bundle.replicas {
         let host = (first + number / bundle.per_host) % members;
@@ -241,7 +246,7 @@ pub(crate) fn replicas(bundle: &Bundle, members: usize, books: &mut [Book], dice
             }
         }
         if leaf.promotable && dice.percent(60) {
-            book.promotion(&leaf.id, dice.word(&["5", "10", "100"]));
+            book.set_promotion_score(&leaf.id, dice.word(&["5", "10", "100"]));
         }
     }
 }

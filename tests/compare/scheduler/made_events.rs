@@ -7,8 +7,8 @@ use crate::draft::NOW;
 
 /// Returns the options for one to three random events.
 pub(crate) fn events(document: &Element, dice: &mut Dice) -> Vec<String> {
-    let scene = Scene::of(document);
-    (0..dice.between(1, 3)).flat_map(|_| one(&scene, dice)).collect()
+    let targets = EventTargets::of(document);
+    (0..dice.between(1, 3)).flat_map(|_| one(&targets, dice)).collect()
 }
 
 /// Removes injected starts and stops. 2.1.5 adds one to the fail count for their failure, whereas
@@ -23,7 +23,7 @@ pub(crate) fn drop_fatal(events: &mut Vec<String>) {
 }
 
 /// The objects in a CIB to which events can refer.
-struct Scene {
+struct EventTargets {
     nodes: Vec<String>,
     /// Remote nodes and guests.
     remotes: Vec<String>,
@@ -33,7 +33,7 @@ struct Scene {
     remote: bool,
 }
 
-impl Scene {
+impl EventTargets {
     fn of(document: &Element) -> Self {
         let ids = |name: &'static str, key: &'static str| {
             document
@@ -75,17 +75,17 @@ impl Scene {
     }
 }
 
-fn one(scene: &Scene, dice: &mut Dice) -> Vec<String> {
+fn one(targets: &EventTargets, dice: &mut Dice) -> Vec<String> {
     let option = |name: &str, value: &str| vec![name.to_owned(), value.to_owned()];
     match dice.below(100) {
-        0..15 => option("--node-fail", dice.pick(&scene.nodes).as_str()),
-        15..25 => option("--node-down", dice.pick(&scene.nodes).as_str()),
+        0..15 => option("--node-fail", dice.pick(&targets.nodes).as_str()),
+        15..25 => option("--node-down", dice.pick(&targets.nodes).as_str()),
         // Skip `--node-up`, because 2.1.5 then turns every remote node with an action into a
         // member.
-        25..35 if scene.remote => Vec::new(),
-        25..35 => option("--node-up", dice.pick(&scene.nodes).as_str()),
-        35..60 => option("--op-inject", &operation(scene, dice)),
-        60..85 => option("--op-fail", &operation(scene, dice)),
+        25..35 if targets.remote => Vec::new(),
+        25..35 => option("--node-up", dice.pick(&targets.nodes).as_str()),
+        35..60 => option("--op-inject", &operation(targets, dice)),
+        60..85 => option("--op-fail", &operation(targets, dice)),
         // 2.1.5 ignores `--quorum` on its own, so add a second event.
         85..89 => [
             option("--quorum", dice.word(&["true", "false", "1", "0"])),
@@ -95,7 +95,7 @@ fn one(scene: &Scene, dice: &mut Dice) -> Vec<String> {
         89..91 => option("--watchdog", dice.word(&["true", "false"])),
         91..94 => option("--set-datetime", &moment(dice)),
         _ => {
-            let ticket = if scene.tickets && dice.percent(80) { "site" } else { "new" };
+            let ticket = if targets.tickets && dice.percent(80) { "site" } else { "new" };
             let change =
                 ["--ticket-grant", "--ticket-revoke", "--ticket-standby", "--ticket-activate"];
             option(dice.word(&change), ticket)
@@ -104,8 +104,8 @@ fn one(scene: &Scene, dice: &mut Dice) -> Vec<String> {
 }
 
 /// Returns a random operation in the form `RESOURCE_TASK_INTERVAL@NODE=RC`.
-fn operation(scene: &Scene, dice: &mut Dice) -> String {
-    let resource = dice.pick(&scene.primitives);
+fn operation(targets: &EventTargets, dice: &mut Dice) -> String {
+    let resource = dice.pick(&targets.primitives);
     let task = dice.word(&["start", "start", "stop", "monitor", "monitor", "promote", "demote"]);
     let interval = if task == "monitor" { *dice.pick(&[0, 10_000, 10_000, 20_000]) } else { 0 };
     let rc = match *dice.pick(&[0, 1, 1, 5, 7, 7, 8, 9]) {
@@ -114,7 +114,7 @@ fn operation(scene: &Scene, dice: &mut Dice) -> String {
         5 if task == "monitor" && interval == 0 => 1,
         rc => rc,
     };
-    format!("{resource}_{task}_{interval}@{}={rc}", scene.node(dice))
+    format!("{resource}_{task}_{interval}@{}={rc}", targets.node(dice))
 }
 
 /// Returns a random time within a day of `NOW`.

@@ -148,7 +148,7 @@ pub(crate) fn ruled_attributes(draft: &mut Draft, dice: &mut Dice) {
 }
 
 /// Returns a random time near `NOW`, in one of the formats that a CIB allows.
-fn moment(dice: &mut Dice) -> &'static str {
+fn random_time(dice: &mut Dice) -> &'static str {
     const {
         // `NOW` is 365 days after 2025-01-01.
         assert!(NOW == 1_735_689_600 + 365 * 86_400);
@@ -177,12 +177,12 @@ fn date_expression(dice: &mut Dice, id: &str) -> Element {
     let mut element =
         Element::new("date_expression").with("id", id).with("operation", operation.as_str());
     match operation.as_str() {
-        "gt" => element.set("start", moment(dice)),
-        "lt" => element.set("end", moment(dice)),
+        "gt" => element.set("start", random_time(dice)),
+        "lt" => element.set("end", random_time(dice)),
         "in_range" => {
-            element.set("start", moment(dice));
+            element.set("start", random_time(dice));
             if dice.percent(50) {
-                element.set("end", moment(dice));
+                element.set("end", random_time(dice));
             } else {
                 let unit = dice.word(&["hours", "days", "months", "weeks"]).to_owned();
                 let duration = Element::new("duration")

@@ -14,8 +14,9 @@ pub(crate) fn histories(draft: &mut Draft, dice: &mut Dice) {
     let seen: Vec<(usize, String)> = names.cloned().enumerate().collect();
     let members = draft.nodes.len();
     let reachable = members + draft.remotes.len();
-    let book = |(_, name): &(usize, String)| Book { name: name.clone(), ..Book::default() };
-    let mut books: Vec<Book> = seen.iter().map(book).collect();
+    let book =
+        |(_, name): &(usize, String)| NodeHistory { name: name.clone(), ..NodeHistory::default() };
+    let mut books: Vec<NodeHistory> = seen.iter().map(book).collect();
     // Most clusters have a history. The others have just started.
     if dice.percent(85) {
         for leaf in draft.leaves.clone() {
@@ -72,7 +73,7 @@ fn push_transient(state: &mut Element, id: &str, values: &BTreeMap<String, Strin
     }
 }
 
-fn with_history(state: Element, id: &str, book: &Book) -> Element {
+fn with_history(state: Element, id: &str, book: &NodeHistory) -> Element {
     let mut resources = Element::new("lrm_resources");
     for (resource, (kind, operations)) in &book.resources {
         let mut entry = Element::new("lrm_resource").with("id", resource.as_str());
@@ -107,7 +108,7 @@ pub(crate) fn promotion_scores(draft: &mut Draft, dice: &mut Dice) {
 
 /// The operation history and attributes generated so far for one node.
 #[derive(Debug, Default)]
-pub(crate) struct Book {
+pub(crate) struct NodeHistory {
     name: String,
     attributes: BTreeMap<String, String>,
     resources: BTreeMap<String, (&'static str, Vec<Element>)>,
@@ -118,7 +119,7 @@ pub(crate) struct Book {
 
 /// The result of one operation.
 #[derive(Clone, Copy, Debug)]
-struct Result {
+struct OperationResult {
     task: &'static str,
     interval: u64,
     rc: i32,
@@ -126,17 +127,17 @@ struct Result {
     status: i32,
 }
 
-impl Book {
+impl NodeHistory {
     pub(crate) fn is_of(&self, node: &str) -> bool {
         self.name == node
     }
 
     /// Records the promotion score of `resource` on this node.
-    pub(crate) fn promotion(&mut self, resource: &str, score: &str) {
+    pub(crate) fn set_promotion_score(&mut self, resource: &str, score: &str) {
         self.attributes.insert(format!("master-{resource}"), score.to_owned());
     }
 
-    fn enter(&mut self, leaf: &Leaf, name: &str, result: Result) {
+    fn record_result(&mut self, leaf: &Leaf, name: &str, result: OperationResult) {
         self.calls += 1;
         let interval = result.interval * 1000;
         let call = if result.status == -1 { -1 } else { i64::try_from(self.calls).unwrap_or(0) };
@@ -145,7 +146,7 @@ impl Book {
             self.calls, self.calls, result.expected
         );
         let failed = result.rc != result.expected && result.status != -1;
-        let Result { task, rc, status, .. } = result;
+        let OperationResult { task, rc, status, .. } = result;
         let id = match (failed, interval) {
             (true, _) => format!("{name}_last_failure_0"),
             (false, 0) => format!("{name}_last_0"),
@@ -189,7 +190,11 @@ impl Book {
         interval: u64,
         rc: i32,
     ) {
-        self.enter(leaf, name, Result { task, interval, rc, expected: rc, status: 0 });
+        self.record_result(
+            leaf,
+            name,
+            OperationResult { task, interval, rc, expected: rc, status: 0 },
+        );
     }
 
     pub(crate) fn failed(
@@ -200,7 +205,11 @@ impl Book {
         interval: u64,
         rc: i32,
     ) {
-        self.enter(leaf, name, Result { task, interval, rc, expected: 0, status: 0 });
+        self.record_result(
+            leaf,
+            name,
+            OperationResult { task, interval, rc, expected: 0, status: 0 },
+        );
     }
 
     pub(crate) fn active(&mut self, leaf: &Leaf, name: &str, promoted: bool, dice: &mut Dice) {
@@ -208,8 +217,9 @@ impl Book {
         if dice.percent(10) {
             // The probe found the resource already running.
             let rc = if promoted { 8 } else { 0 };
-            let found = Result { task: "monitor", interval: 0, rc, expected: 7, status: 0 };
-            self.enter(leaf, name, found);
+            let found =
+                OperationResult { task: "monitor", interval: 0, rc, expected: 7, status: 0 };
+            self.record_result(leaf, name, found);
         } else {
             self.done(leaf, name, "start", 0, 0);
             if promoted {
@@ -234,7 +244,7 @@ impl Book {
 }
 
 /// Records a live migration that has reached a random stage.
-fn migrating(leaf: &Leaf, books: &mut [Book], dice: &mut Dice) {
+fn migrating(leaf: &Leaf, books: &mut [NodeHistory], dice: &mut Dice) {
     let source = dice.below(books.len());
     let target = (source + 1 + dice.below(books.len() - 1)) % books.len();
     let ends = (books[source].name.clone(), books[target].name.clone());
@@ -245,8 +255,8 @@ fn migrating(leaf: &Leaf, books: &mut [Book], dice: &mut Dice) {
     }
     books[source].active(leaf, &leaf.id, false, dice);
     let mut step = |at: usize, task: &'static str, rc: i32, status: i32| {
-        let result = Result { task, interval: 0, rc, expected: 0, status };
-        books[at].enter(leaf, &leaf.id, result);
+        let result = OperationResult { task, interval: 0, rc, expected: 0, status };
+        books[at].record_result(leaf, &leaf.id, result);
         let entry = books[at].resources.get_mut(&leaf.id).and_then(|entry| entry.1.last_mut());
         if let Some(entry) = entry {
             entry.set("migrate_source", ends.0.as_str());
@@ -277,7 +287,7 @@ fn migrating(leaf: &Leaf, books: &mut [Book], dice: &mut Dice) {
     }
 }
 
-fn of_leaf(leaf: &Leaf, books: &mut [Book], dice: &mut Dice) {
+fn of_leaf(leaf: &Leaf, books: &mut [NodeHistory], dice: &mut Dice) {
     let nodes = books.len();
     let first = dice.below(nodes);
     let mut left = match dice.below(10) {
@@ -310,8 +320,9 @@ fn of_leaf(leaf: &Leaf, books: &mut [Book], dice: &mut Dice) {
                         book.active(leaf, &name, false, dice);
                     }
                     let task = if task == "stop" { "stop" } else { "start" };
-                    let pending = Result { task, interval: 0, rc: 193, expected: 0, status: -1 };
-                    book.enter(leaf, &name, pending);
+                    let pending =
+                        OperationResult { task, interval: 0, rc: 193, expected: 0, status: -1 };
+                    book.record_result(leaf, &name, pending);
                     // The pending stop replaces the rest of the resource's history.
                     book.active.remove(&leaf.id);
                 }

@@ -6,7 +6,7 @@ use crate::dice::Dice;
 use crate::draft::Draft;
 
 /// The attributes that a resource inherits from its template, followed by the `template` reference.
-const OF_TEMPLATE: [&str; 4] = ["class", "provider", "type", "template"];
+const TEMPLATE_ATTRIBUTES: [&str; 4] = ["class", "provider", "type", "template"];
 
 /// Makes some resources inherit their agent and operations from a template.
 pub(crate) fn templates(draft: &mut Draft, dice: &mut Dice) {
@@ -25,7 +25,7 @@ pub(crate) fn templates(draft: &mut Draft, dice: &mut Dice) {
             }
             if template.is_none() {
                 let mut made = Element::new("template").with("id", id);
-                for attribute in &OF_TEMPLATE[..3] {
+                for attribute in &TEMPLATE_ATTRIBUTES[..3] {
                     if let Some(value) = resource.get(attribute) {
                         made.set(attribute, value);
                     }
@@ -44,7 +44,7 @@ pub(crate) fn templates(draft: &mut Draft, dice: &mut Dice) {
                 }
                 template = Some(made);
             }
-            for attribute in &OF_TEMPLATE[..3] {
+            for attribute in &TEMPLATE_ATTRIBUTES[..3] {
                 resource.unset(attribute);
             }
             resource.set("template", id);

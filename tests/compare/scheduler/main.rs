@@ -85,7 +85,7 @@ const KNOWN: &str = include_str!("known.txt");
 const SHOWN_MAX: usize = 10;
 
 /// The seeds to run if `SYSTOLE_SEEDS` is not set.
-const USUAL: Range<u64> = 0..25;
+const DEFAULT_SEEDS: Range<u64> = 0..25;
 
 fn main() -> ExitCode {
     let arguments = Arguments::from_args();
@@ -107,8 +107,11 @@ fn main() -> ExitCode {
             })
         })
         .chain(
-            [("altered", altered::Cases::document as Made), ("crossed", altered::Cases::crossed)]
-                .map(|(name, make)| altered(name, make, oracle.clone(), seeds.clone())),
+            [
+                ("altered", altered::Cases::document as CaseGenerator),
+                ("crossed", altered::Cases::crossed),
+            ]
+            .map(|(name, make)| altered(name, make, oracle.clone(), seeds.clone())),
         )
         .chain([Trial::test("shrinking", || shrink::check().map_err(Failed::from))])
         .collect();
@@ -117,7 +120,7 @@ fn main() -> ExitCode {
 
 /// Returns the seeds to run. `SYSTOLE_SEEDS` is either `FROM..TO` or a single number.
 fn seeds() -> Range<u64> {
-    let Ok(text) = std::env::var("SYSTOLE_SEEDS") else { return USUAL };
+    let Ok(text) = std::env::var("SYSTOLE_SEEDS") else { return DEFAULT_SEEDS };
     let number = |text: &str| text.parse::<u64>().ok();
     let range = match text.split_once("..") {
         Some((from, to)) => number(from).zip(number(to)).map(|(from, to)| from..to),
@@ -154,13 +157,13 @@ fn run(
             *refusals.entry("there is no document to plan".to_owned()).or_default() += 1;
             continue;
         };
-        if oracle.newer {
-            changed_since_3_0::renew(&mut document);
+        if oracle.is_3_0_or_later {
+            changed_since_3_0::upgrade_for_3_0(&mut document);
         }
         let events = match compared {
             Compared::Simulation => {
                 let mut events = made_events::events(&document, &mut Dice::new(seed));
-                if !oracle.newer {
+                if !oracle.is_3_0_or_later {
                     made_events::drop_fatal(&mut events);
                 }
                 events
@@ -187,7 +190,7 @@ fn run(
             Verdict::Different(_) => {
                 std::fs::write(directory.join(format!("{seed}.whole.xml")), document.to_xml())?;
                 let Some(small) =
-                    changed_since_2_1::unexplained(document, oracle.newer, &mut compare)
+                    changed_since_2_1::unexplained(document, oracle.is_3_0_or_later, &mut compare)
                 else {
                     continue;
                 };
@@ -210,7 +213,7 @@ fn run(
     if refused > 0 {
         println!("{profile}: {refused} of {total} documents could not be compared:{reasons}");
     }
-    let share = if compared == Compared::Simulation && !oracle.newer { 3 } else { 5 };
+    let share = if compared == Compared::Simulation && !oracle.is_3_0_or_later { 3 } else { 5 };
     if refused as u64 * share > total {
         failures.push(format!(
             "{} could not plan {refused}, as Pacemaker does now, of {total} documents:{reasons}",
@@ -233,12 +236,13 @@ fn run(
 }
 
 /// A function that builds the CIB for a seed from corpus cases on which both programs agree.
-type Made = fn(&mut altered::Cases, u64, &dyn Fn(&cib::Element) -> bool) -> Option<cib::Element>;
+type CaseGenerator =
+    fn(&mut altered::Cases, u64, &dyn Fn(&cib::Element) -> bool) -> Option<cib::Element>;
 
 /// Creates the test for a profile that mutates cases from the corpus.
 fn altered(
     profile: &'static str,
-    made: Made,
+    made: CaseGenerator,
     oracle: Result<Oracle, String>,
     seeds: Range<u64>,
 ) -> Trial {
@@ -303,13 +307,13 @@ fn simulated_difference(
         Err(why) => return Verdict::Refused(why),
     };
     // First compare the plans for the CIB with the events injected, as for any other CIB.
-    let planned = match simulated::stored(&theirs.input) {
+    let planned = match simulated::parse_saved_cib(&theirs.input) {
         Ok(input) => difference(oracle, Compared::Plan, directory, &input),
         Err(error) => Verdict::Refused(error.to_string()),
     };
     match planned {
         Verdict::Same => {}
-        Verdict::Different(_) if !oracle.newer => {
+        Verdict::Different(_) if !oracle.is_3_0_or_later => {
             return Verdict::Refused("the plans differ".to_owned());
         }
         Verdict::Different(_) | Verdict::Refused(_) => return planned,
@@ -317,17 +321,17 @@ fn simulated_difference(
     let different =
         match simulated::of(&[ours(), "crm_simulate".to_owned()], directory, &text, events) {
             Ok(mut ours) => {
-                theirs.remove_fail_counts(oracle.newer);
-                ours.remove_fail_counts(oracle.newer);
+                theirs.remove_fail_counts(oracle.is_3_0_or_later);
+                ours.remove_fail_counts(oracle.is_3_0_or_later);
                 theirs.difference(&mut ours)
             }
             Err(why) => Some(why),
         };
-    let mut after = match simulated::stored(&theirs.output) {
+    let mut after = match simulated::parse_saved_cib(&theirs.output) {
         Ok(after) => after,
         Err(error) => return Verdict::Refused(error.to_string()),
     };
-    let misread = !oracle.newer && changed_since_2_1::without_other_results(&mut after);
+    let misread = !oracle.is_3_0_or_later && changed_since_2_1::without_other_results(&mut after);
     match different {
         Some(_) if misread => {
             Verdict::Refused("it takes what had a monitor cancelled for active".to_owned())
@@ -346,7 +350,7 @@ fn difference(
     let text = document.to_xml();
     let seen = |outcome: outcome::Outcome| match compared {
         Compared::All => outcome.without_details(),
-        _ if oracle.newer => outcome.without_details(),
+        _ if oracle.is_3_0_or_later => outcome.without_details(),
         Compared::Plan | Compared::Simulation => outcome.without_scores().without_details(),
         Compared::PlanAndDetails => outcome.without_scores(),
     };
@@ -357,20 +361,20 @@ fn difference(
     let different =
         match outcome::of(&[ours(), "crm_simulate".to_owned()], directory, &text).map(seen) {
             Ok(mut ours) => {
-                if !oracle.newer {
+                if !oracle.is_3_0_or_later {
                     allowed::remove(document, &mut theirs, &mut ours);
                 }
                 if ours == theirs {
                     return Verdict::Same;
                 }
-                if oracle.newer && theirs.stuck && !ours.stuck {
+                if oracle.is_3_0_or_later && theirs.stuck && !ours.stuck {
                     return Verdict::Refused("its plan can't be carried out".to_owned());
                 }
                 theirs.difference(&ours)
             }
             Err(why) => why,
         };
-    if oracle.newer {
+    if oracle.is_3_0_or_later {
         return Verdict::Different(different);
     }
     match logged_reasons::changed_since(&oracle.name, directory, &text) {

@@ -12,7 +12,7 @@ pub(crate) struct Oracle {
     /// The `chroot` directory, or `None` if the program runs directly.
     root: Option<PathBuf>,
     /// `true` for Pacemaker 3.0 or later. Behavior that changed after 2.1.5 must then match too.
-    pub(crate) newer: bool,
+    pub(crate) is_3_0_or_later: bool,
 }
 
 impl Oracle {
@@ -24,7 +24,7 @@ impl Oracle {
         let named = std::env::var("SYSTOLE_ORACLE").ok();
         let name = named.clone().unwrap_or_else(|| "crm_simulate".to_owned());
         let root = Some(PathBuf::from(&name)).filter(|path| path.is_dir());
-        let mut oracle = Self { name, root, newer: false };
+        let mut oracle = Self { name, root, is_3_0_or_later: false };
         let words = oracle.words(Path::new("/"));
         let output = Command::new(&words[0]).args(&words[1..]).arg("--version").output();
         let output = output.map_err(|error| format!("`{}`: {error}", oracle.name))?;
@@ -33,8 +33,8 @@ impl Oracle {
         let Some(major) = version.and_then(|major| major.parse::<u32>().ok()) else {
             return Err(format!("`{}` does not tell its version", oracle.name));
         };
-        oracle.newer = major >= 3;
-        if named.is_none() && !oracle.newer && !text.contains("Pacemaker 2.1.5") {
+        oracle.is_3_0_or_later = major >= 3;
+        if named.is_none() && !oracle.is_3_0_or_later && !text.contains("Pacemaker 2.1.5") {
             return Err(format!("`{}` is neither Pacemaker 2.1.5 nor 3.0 or later", oracle.name));
         }
         Ok(oracle)

@@ -32,11 +32,11 @@ pub(crate) struct Edge {
 const CPU_SECONDS: &str = "--cpu=5";
 
 /// The message printed for a transition that cannot run to completion.
-const STUCK: &str = "An invalid transition was produced";
+const INVALID_TRANSITION_MESSAGE: &str = "An invalid transition was produced";
 
 /// Sets the working directory and environment of `command` so that the host's settings do not
 /// affect it.
-pub(crate) fn apart<'a>(command: &'a mut Command, directory: &Path) -> &'a mut Command {
+pub(crate) fn isolate<'a>(command: &'a mut Command, directory: &Path) -> &'a mut Command {
     command
         .current_dir(directory)
         .env_remove("CIB_file")
@@ -58,13 +58,14 @@ pub(crate) fn of(program: &[String], directory: &Path, document: &str) -> Result
         .args(program)
         // Use relative paths, because the directory has a different path inside a `chroot`.
         .args(["-x", "cib.xml", "-D", "dot", "-G", "graph.xml", "-S", "-s"]);
-    let output = apart(&mut command, directory)
+    let output = isolate(&mut command, directory)
         .output()
         .map_err(|error| format!("{}: {error}", program[0]))?;
     let text = String::from_utf8_lossy(&output.stdout);
     let errors = String::from_utf8_lossy(&output.stderr);
     // An ordering cycle prevents the transition from completing, which is a valid outcome here.
-    let stuck = text.contains(STUCK) || errors.contains(STUCK);
+    let stuck =
+        text.contains(INVALID_TRANSITION_MESSAGE) || errors.contains(INVALID_TRANSITION_MESSAGE);
     if !output.status.success() && !stuck {
         let last = errors.lines().last().unwrap_or_default();
         return Err(format!("{} ends with {}: {last}", program[0], output.status));
@@ -73,7 +74,7 @@ pub(crate) fn of(program: &[String], directory: &Path, document: &str) -> Result
     let (dot, graph) = (read(&dot)?, read(&graph)?);
     let graph = cib::parse(&graph).map_err(|error| error.to_string())?;
     Ok(Outcome {
-        dot: dot.lines().map(plain).filter(|line| !line.is_empty()).collect(),
+        dot: dot.lines().map(normalize_whitespace).filter(|line| !line.is_empty()).collect(),
         scores: text.lines().filter(|line| line.contains(" score on ")).filter_map(score).collect(),
         steps: steps(&text),
         stuck,
@@ -110,7 +111,7 @@ fn details(graph: &cib::Element) -> BTreeSet<String> {
 }
 
 /// Trims `line` and collapses each run of whitespace to one space.
-fn plain(line: &str) -> String {
+fn normalize_whitespace(line: &str) -> String {
     line.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
@@ -120,11 +121,11 @@ fn plain(line: &str) -> String {
 /// differently.
 fn score(line: &str) -> Option<String> {
     if line.contains(" promotion score ") {
-        let line = plain(line.trim_start().trim_start_matches("* "));
+        let line = normalize_whitespace(line.trim_start().trim_start_matches("* "));
         return Some(line).filter(|line| !line.contains(" on none:"));
     }
     let (_, rest) = line.split_once(": ")?;
-    Some(plain(rest).replace(" allocation score", " score"))
+    Some(normalize_whitespace(rest).replace(" allocation score", " score"))
 }
 
 /// Returns the executed steps, sorted. Headings and bullets are optional, because Pacemaker 2.1.5
@@ -133,7 +134,7 @@ fn steps(text: &str) -> Vec<String> {
     let kinds = ["Resource action: ", "Pseudo action: ", "Cluster action: ", "Fencing "];
     let mut steps: Vec<String> = text
         .lines()
-        .map(|line| plain(line).trim_start_matches("* ").to_owned())
+        .map(|line| normalize_whitespace(line).trim_start_matches("* ").to_owned())
         .filter(|line| kinds.iter().any(|kind| line.starts_with(kind)))
         // A resource may also be named `Fencing`.
         .filter(|line| {

@@ -8,7 +8,7 @@ use crate::altered::is_state;
 const TRIES_MAX: usize = 800;
 
 /// The structural elements that are never removed.
-const FRAME: [&str; 8] = [
+const REQUIRED_ELEMENTS: [&str; 8] = [
     "cib",
     "configuration",
     "crm_config",
@@ -23,7 +23,7 @@ const FRAME: [&str; 8] = [
 pub(crate) fn smallest(document: Element, shows: &mut dyn FnMut(&Element) -> bool) -> Element {
     let mut best = document;
     // A CIB that was not generated may be inconsistent from the start.
-    let stays_sound = sound(&best);
+    let keep_consistent = is_consistent(&best);
     let mut tries = 0;
     loop {
         let mut smaller = false;
@@ -33,7 +33,9 @@ pub(crate) fn smallest(document: Element, shows: &mut dyn FnMut(&Element) -> boo
             if tries > TRIES_MAX {
                 return best;
             }
-            match without(&best, at).filter(|one| (!stays_sound || sound(one)) && shows(one)) {
+            match without(&best, at)
+                .filter(|one| (!keep_consistent || is_consistent(one)) && shows(one))
+            {
                 Some(candidate) => {
                     best = candidate;
                     smaller = true;
@@ -51,7 +53,7 @@ pub(crate) fn smallest(document: Element, shows: &mut dyn FnMut(&Element) -> boo
 /// element must stay.
 fn without(document: &Element, at: usize) -> Option<Element> {
     let element = document.descendants().nth(at)?;
-    if FRAME.contains(&element.name()) || element.descendants().any(is_fixed) {
+    if REQUIRED_ELEMENTS.contains(&element.name()) || element.descendants().any(is_fixed) {
         return None;
     }
     let mut copy = document.clone();
@@ -68,7 +70,7 @@ fn is_fixed(element: &Element) -> bool {
 
 /// Returns `true` if the CIB has no empty collective resources, and no constraint or status entry
 /// that refers to a missing resource or node.
-fn sound(document: &Element) -> bool {
+fn is_consistent(document: &Element) -> bool {
     let Some(resources) = document.at(&["configuration", "resources"]) else { return true };
     let filled = resources
         .descendants()

@@ -12,7 +12,7 @@ const CPU_SECONDS: &str = "--cpu=5";
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Simulated {
     /// The output lines, without the transition summary, whose wording depends on the version.
-    said: Vec<String>,
+    output_lines: Vec<String>,
     /// The saved status section, one element per line.
     status: Vec<String>,
     /// The CIB that the scheduler received. `output` is the CIB after the simulation.
@@ -36,7 +36,7 @@ pub(crate) fn of(
         .args(program)
         .args(["-x", "before.xml", "-I", "input.xml", "-O", "after.xml", "-S"])
         .args(events);
-    let ran = crate::outcome::apart(&mut command, directory)
+    let ran = crate::outcome::isolate(&mut command, directory)
         .output()
         .map_err(|error| format!("{}: {error}", program[0]))?;
     if !ran.status.success() {
@@ -46,19 +46,24 @@ pub(crate) fn of(
     }
     let read = |path: &Path| std::fs::read_to_string(path).map_err(|error| error.to_string());
     let (input, output) = (read(&input)?, read(&output)?);
-    let stored = cib::parse(&output).map_err(|error| error.to_string())?;
+    let parse_saved_cib = cib::parse(&output).map_err(|error| error.to_string())?;
     let mut status = Vec::new();
-    if let Some(element) = stored.child("status") {
+    if let Some(element) = parse_saved_cib.child("status") {
         flatten(element, "", &mut status);
     }
-    Ok(Simulated { said: said(&String::from_utf8_lossy(&ran.stdout)), status, input, output })
+    Ok(Simulated {
+        output_lines: output_lines(&String::from_utf8_lossy(&ran.stdout)),
+        status,
+        input,
+        output,
+    })
 }
 
 /// Parses a CIB saved by a simulation and removes Pacemaker's internal additions.
 ///
 /// These are the markers of expired failures, and the implicit connection resources of guest nodes,
 /// which would be duplicated on the next run.
-pub(crate) fn stored(text: &str) -> Result<Element, cib::ParseError> {
+pub(crate) fn parse_saved_cib(text: &str) -> Result<Element, cib::ParseError> {
     fn unmark(element: &mut Element) {
         if element.get("op-restart-digest") == Some("calculated-failure-timeout") {
             element.unset("op-restart-digest");
@@ -75,7 +80,7 @@ pub(crate) fn stored(text: &str) -> Result<Element, cib::ParseError> {
 }
 
 /// Returns the output lines without the transition summary, action numbers and timestamps.
-fn said(text: &str) -> Vec<String> {
+fn output_lines(text: &str) -> Vec<String> {
     let mut planned = false;
     let mut all = Vec::new();
     for line in text.lines() {
@@ -111,17 +116,19 @@ fn said(text: &str) -> Vec<String> {
 
 /// The history attributes that depend on the time or the version. Pacemaker 2.1.5 does not write
 /// `on_node`.
-const FLEETING: [&str; 5] =
+const VOLATILE_ATTRIBUTES: [&str; 5] =
     ["crm_feature_set", "transition-key", "transition-magic", "last-rc-change", "on_node"];
 
 /// Internal attributes that Pacemaker 3.0.0 leaves in an injected history entry.
-const LEFT_OVER: [&str; 2] = ["uname", "rsc-id"];
+const INTERNAL_ATTRIBUTES: [&str; 2] = ["uname", "rsc-id"];
 
 fn flatten(element: &Element, path: &str, out: &mut Vec<String>) {
     let result = element.name() == "lrm_rsc_op";
     let mut attributes: Vec<String> = element
         .attributes()
-        .filter(|(name, _)| !(FLEETING.contains(name) || result && LEFT_OVER.contains(name)))
+        .filter(|(name, _)| {
+            !(VOLATILE_ATTRIBUTES.contains(name) || result && INTERNAL_ATTRIBUTES.contains(name))
+        })
         .map(|(name, value)| format!("{name}={value}"))
         .collect();
     attributes.sort();
@@ -146,7 +153,8 @@ impl Simulated {
         let counts =
             |line: &String| ["fail-count-", "last-failure-"].iter().any(|it| line.contains(it));
         if !newer {
-            self.said.retain(|line| !line.contains("Injecting attribute ") || !counts(line));
+            self.output_lines
+                .retain(|line| !line.contains("Injecting attribute ") || !counts(line));
             self.status.retain(|line| !line.contains("/nvpair ") || !counts(line));
             return;
         }
@@ -160,11 +168,12 @@ impl Simulated {
     /// Returns a diff of two simulations, or `None` if they match. `-` marks the oracle's lines and
     /// `+` marks Systole's.
     pub(crate) fn difference(&mut self, ours: &mut Self) -> Option<String> {
-        crate::listing::remove_allowed(&mut self.said, &mut ours.said);
+        crate::listing::remove_allowed(&mut self.output_lines, &mut ours.output_lines);
         let mut out = String::new();
-        for (what, theirs, ours) in
-            [("said", &self.said, &ours.said), ("stored", &self.status, &ours.status)]
-        {
+        for (what, theirs, ours) in [
+            ("said", &self.output_lines, &ours.output_lines),
+            ("stored", &self.status, &ours.status),
+        ] {
             if theirs == ours {
                 continue;
             }

@@ -18,7 +18,7 @@ use event::Event;
 use observation::{Observation, Observations};
 use table::Row;
 
-use crate::world::{Told, World, pause, want};
+use crate::world::{TestResult, World, ensure, pause};
 
 const SELECTION: &str = "SYSTOLE_KEEPALIVED";
 const DEFAULT_SEED: &str = "1";
@@ -40,12 +40,12 @@ const SHORT_TIMEOUT: Duration = Duration::from_secs(15);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-const SELECTED: &[(&str, fn() -> Told)] =
+const SELECTED: &[(&str, fn() -> TestResult)] =
     &[("an_import_behaves_like_keepalived", || compare(&selected()?))];
 
 /// The tests that together cover all rows. One test with all rows would exceed the file size and
 /// time limits.
-const PARTS: &[(&str, fn() -> Told)] = &[
+const PARTS: &[(&str, fn() -> TestResult)] = &[
     ("an_import_behaves_like_keepalived_part_1", || compare(&part(0)?)),
     ("an_import_behaves_like_keepalived_part_2", || compare(&part(1)?)),
     ("an_import_behaves_like_keepalived_part_3", || compare(&part(2)?)),
@@ -54,7 +54,7 @@ const PARTS: &[(&str, fn() -> Told)] = &[
     ("an_import_behaves_like_keepalived_part_6", || compare(&part(5)?)),
 ];
 
-pub(crate) fn stories() -> &'static [(&'static str, fn() -> Told)] {
+pub(crate) fn stories() -> &'static [(&'static str, fn() -> TestResult)] {
     if selection() == "all" { PARTS } else { SELECTED }
 }
 
@@ -66,7 +66,7 @@ pub(crate) fn missing(story: &str) -> Option<String> {
 }
 
 /// Checks that `docs/old-keys.md` describes every intentional difference listed in `rows.txt`.
-pub(crate) fn check_documentation() -> Told {
+pub(crate) fn check_documentation() -> TestResult {
     let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/old-keys.md"))?;
     let mut absent = Vec::new();
     for row in table::read()? {
@@ -74,14 +74,14 @@ pub(crate) fn check_documentation() -> Told {
         let quotes = quotes.filter(|quote| !page.contains(*quote));
         absent.extend(quotes.map(|quote| format!("{}: {quote}", row.name)));
     }
-    want(absent.is_empty(), || format!("docs/old-keys.md does not say:\n{}", absent.join("\n")))
+    ensure(absent.is_empty(), || format!("docs/old-keys.md does not say:\n{}", absent.join("\n")))
 }
 
 fn selection() -> String {
     std::env::var(SELECTION).unwrap_or_else(|_| DEFAULT_SEED.to_owned())
 }
 
-fn selected() -> Told<Vec<Row>> {
+fn selected() -> TestResult<Vec<Row>> {
     let (mut rows, selection) = (table::read()?, selection());
     if let Ok(seed) = selection.parse() {
         fastrand::Rng::with_seed(seed).shuffle(&mut rows);
@@ -97,7 +97,7 @@ fn selected() -> Told<Vec<Row>> {
 
 /// Returns the rows of one part. Rows with delays are sorted last, so that only the last part is
 /// slow.
-fn part(number: usize) -> Told<Vec<Row>> {
+fn part(number: usize) -> TestResult<Vec<Row>> {
     let mut rows = table::read()?;
     rows.sort_by_key(|row| row.delay);
     Ok(rows.chunks(rows.len().div_ceil(PARTS.len())).nth(number).unwrap_or_default().to_vec())
@@ -111,8 +111,8 @@ struct Difference<'a> {
     systole: [Observation; 2],
 }
 
-fn compare(rows: &[Row]) -> Told {
-    World::tell(pairs::HOSTS, pairs::LINKS, |world| {
+fn compare(rows: &[Row]) -> TestResult {
+    World::with_hosts(pairs::HOSTS, pairs::LINKS, |world| {
         pairs::prepare(world, rows)?;
         let mut differences = Vec::new();
         let completed = Event::SEQUENCE.into_iter().try_for_each(|event| {
@@ -121,10 +121,10 @@ fn compare(rows: &[Row]) -> Told {
             differences.extend(settle(world, rows, event, timeout)?);
             // Log the differences now, because a test that times out shows only the logs.
             let log = lab::enter::directory().join("differences.log");
-            Told::Ok(std::fs::write(log, report(&mut differences))?)
+            TestResult::Ok(std::fs::write(log, report(&mut differences))?)
         });
         let error = completed.err().map(|error| error.0).unwrap_or_default();
-        want(differences.is_empty() && error.is_empty(), || report(&mut differences) + &error)
+        ensure(differences.is_empty() && error.is_empty(), || report(&mut differences) + &error)
     })
 }
 
@@ -138,8 +138,8 @@ fn settle<'a>(
     rows: &'a [Row],
     event: Event,
     timeout: Duration,
-) -> Told<Vec<Difference<'a>>> {
-    let observe = || -> Told<_> {
+) -> TestResult<Vec<Difference<'a>>> {
+    let observe = || -> TestResult<_> {
         let keepalived = pairs::observe(world, pairs::KEEPALIVED, rows, event)?;
         Ok((keepalived, pairs::observe(world, pairs::SYSTOLE, rows, event)?))
     };
@@ -185,7 +185,7 @@ fn differences<'a>(
 
 /// Appends keepalived's observations to a file that is kept with the hosts' disks if the test
 /// fails.
-fn log(rows: &[Row], event: Event, keepalived: &Observations) -> Told {
+fn log(rows: &[Row], event: Event, keepalived: &Observations) -> TestResult {
     let path = lab::enter::directory().join("keepalived.txt");
     let mut file = std::fs::OpenOptions::new().create(true).append(true).open(path)?;
     for (number, row) in table::numbered(rows) {

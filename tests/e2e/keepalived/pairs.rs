@@ -8,7 +8,7 @@ use lab::hosts::ip;
 use super::event::Event;
 use super::observation::{self, Observations};
 use super::table::{self, Row};
-use crate::world::{Told, World, pause};
+use crate::world::{TestResult, World, pause};
 
 /// The host numbers of node 1 and node 2.
 pub(super) type Pair = [usize; 2];
@@ -21,7 +21,7 @@ pub(super) const LINKS: u8 = 2;
 const SCRIPTS: [&str; 4] = ["check", "record", "notify", "control"];
 
 /// Installs the scripts and the configuration files.
-pub(super) fn prepare(world: &World, rows: &[Row]) -> Told {
+pub(super) fn prepare(world: &World, rows: &[Row]) -> TestResult {
     for link in 0..LINKS {
         ip(&format!("link add vrrp{link} up type bridge forward_delay 0"))?;
     }
@@ -42,7 +42,7 @@ pub(super) fn prepare(world: &World, rows: &[Row]) -> Told {
     Ok(())
 }
 
-fn after_boot(world: &World, host: usize) -> Told {
+fn after_boot(world: &World, host: usize) -> TestResult {
     if KEEPALIVED.contains(&host) {
         // The lab names its bridge ports `pHOST-BOOT-LINK`.
         let prefix = format!("p{}-", host + 1);
@@ -57,13 +57,13 @@ fn after_boot(world: &World, host: usize) -> Told {
     control(world, host, "boot").map(drop)
 }
 
-fn control(world: &World, host: usize, arguments: &str) -> Told<String> {
+fn control(world: &World, host: usize, arguments: &str) -> TestResult<String> {
     Ok(world.cluster.must(host, &format!("sh /etc/keepalived/control {arguments}"))?.stdout)
 }
 
 /// Applies an event to both pairs. `transition` is the maximum time that a lone keepalived needs to
 /// become master.
-pub(super) fn apply(world: &mut World, event: Event, transition: Duration) -> Told {
+pub(super) fn apply(world: &mut World, event: Event, transition: Duration) -> TestResult {
     for host in [SYSTOLE, KEEPALIVED].concat() {
         if world.host(host).is_up() {
             control(world, host, "clear-calls")?;
@@ -76,18 +76,18 @@ pub(super) fn apply(world: &mut World, event: Event, transition: Duration) -> To
             let started = Instant::now();
             let import = "cd /etc/keepalived && echo laboratory | \
                           pcs import --apply --force ser1=1.conf ser2=2.conf >/var/log/import.log";
-            world.does(SYSTOLE[0], import)?;
+            world.run_ok(SYSTOLE[0], import)?;
             pause(transition.saturating_sub(started.elapsed()));
             control(world, KEEPALIVED[1], "start-keepalived")?;
         }
         Event::Stop => {
             control(world, KEEPALIVED[0], "stop-keepalived")?;
-            world.does(SYSTOLE[0], "pcs cluster stop")?;
+            world.run_ok(SYSTOLE[0], "pcs cluster stop")?;
         }
         Event::Start => {
             control(world, KEEPALIVED[0], "start-keepalived")?;
-            world.does(SYSTOLE[0], "pcs cluster start")?;
-            world.online(SYSTOLE[1], 2)?;
+            world.run_ok(SYSTOLE[0], "pcs cluster start")?;
+            world.wait_online(SYSTOLE[1], 2)?;
         }
         Event::PowerOn => {
             for host in [KEEPALIVED[0], SYSTOLE[0]] {
@@ -97,27 +97,32 @@ pub(super) fn apply(world: &mut World, event: Event, transition: Duration) -> To
             }
             control(world, KEEPALIVED[0], "start-keepalived")?;
             world.cluster.start_daemon(SYSTOLE[0])?;
-            world.online(SYSTOLE[1], 2)?;
+            world.wait_online(SYSTOLE[1], 2)?;
         }
         Event::Fail(node) => on_both(|pair| control(world, pair[node], "fail").map(drop))?,
         Event::Recover(node) => on_both(|pair| control(world, pair[node], "recover").map(drop))?,
         Event::LinkDown(link) => on_both(|pair| Ok(world.host(pair[0]).cut(link)?))?,
         Event::LinkUp(link) => {
-            on_both(|pair| Ok(world.host(pair[0]).mend(link)?))?;
-            world.online(SYSTOLE[1], 2)?;
+            on_both(|pair| Ok(world.host(pair[0]).reconnect(link)?))?;
+            world.wait_online(SYSTOLE[1], 2)?;
         }
         Event::PowerOff => on_both(|pair| world.crash(pair[0]))?,
     }
     Ok(())
 }
 
-fn on_both(action: impl FnMut(Pair) -> Told) -> Told {
+fn on_both(action: impl FnMut(Pair) -> TestResult) -> TestResult {
     [KEEPALIVED, SYSTOLE].into_iter().try_for_each(action)
 }
 
 /// Reads the state of all test cases on a pair of hosts. A powered-off host has no addresses and no
 /// calls.
-pub(super) fn observe(world: &World, pair: Pair, rows: &[Row], event: Event) -> Told<Observations> {
+pub(super) fn observe(
+    world: &World,
+    pair: Pair,
+    rows: &[Row],
+    event: Event,
+) -> TestResult<Observations> {
     let mut observations: Observations =
         table::numbered(rows).map(|(number, _)| (number, Default::default())).collect();
     for (node, host) in pair.into_iter().enumerate() {

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use super::event::Event;
-use crate::world::{Told, want, wrong};
+use crate::world::{TestResult, ensure, fail_test};
 
 /// The number of the first row of a batch. All numbers have two digits.
 const FIRST_NUMBER: usize = 10;
@@ -34,16 +34,18 @@ pub(super) fn path(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/e2e/keepalived").join(name)
 }
 
-pub(super) fn read() -> Told<Vec<Row>> {
+pub(super) fn read() -> TestResult<Vec<Row>> {
     let text = std::fs::read_to_string(path("rows.txt"))?;
     let mut rows: Vec<Row> = Vec::new();
     for line in text.lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {
         if let Some(name) = line.strip_prefix('[').and_then(|line| line.strip_suffix(']')) {
-            want(rows.iter().all(|row| row.name != name), || format!("two rows are named {name}"))?;
+            ensure(rows.iter().all(|row| row.name != name), || {
+                format!("two rows are named {name}")
+            })?;
             rows.push(Row { name: name.to_owned(), ..Row::default() });
             continue;
         }
-        let Some(row) = rows.last_mut() else { return wrong(format!("`{line}` is in no row")) };
+        let Some(row) = rows.last_mut() else { return fail_test(format!("`{line}` is in no row")) };
         if let Some(seconds) = line.strip_prefix("delay ") {
             let seconds = seconds.parse().map_err(|error| format!("`{line}`: {error}"))?;
             row.delay = Duration::from_secs(seconds);
@@ -58,9 +60,9 @@ pub(super) fn read() -> Told<Vec<Row>> {
     Ok(rows)
 }
 
-fn exception(text: &str, only_calls: bool) -> Told<Exception> {
+fn exception(text: &str, only_calls: bool) -> TestResult<Exception> {
     let Some((names, documentation)) = text.split_once(": ") else {
-        return wrong(format!("`{text}` does not quote the documentation"));
+        return fail_test(format!("`{text}` does not quote the documentation"));
     };
     let position = |name: &str| {
         let found = Event::SEQUENCE.iter().position(|event| event.name() == name);

@@ -1,7 +1,7 @@
 //! Benchmarks the scheduler for each cluster shape and state, on a typical and on a large cluster.
 
 use criterion::{BenchmarkId, Criterion, criterion_group, criterion_main};
-use ladder::{Shape, State, Wish};
+use ladder::{ClusterSpec, Shape, State};
 
 fn plans(criterion: &mut Criterion) {
     let mut group = criterion.benchmark_group("schedule");
@@ -9,7 +9,7 @@ fn plans(criterion: &mut Criterion) {
     for (nodes, resources) in [(3, 100), (16, 500)] {
         for shape in [Shape::Plain, Shape::Mixed, Shape::Clones, Shape::Promotable, Shape::Chains] {
             for state in [State::Running, State::Failover, State::Stopped] {
-                let text = ladder::document(&Wish { shape, state, nodes, resources });
+                let text = ladder::document(&ClusterSpec { shape, state, nodes, resources });
                 let document = cib::parse(&text).expect("the ladder writes XML");
                 let name = format!("{nodes}x{resources}/{shape:?}/{state:?}");
                 let options = pengine::Options::default();

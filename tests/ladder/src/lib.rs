@@ -30,7 +30,7 @@ pub enum State {
 
 /// The specification of a cluster to generate.
 #[derive(Clone, Copy, Debug, serde::Serialize)]
-pub struct Wish {
+pub struct ClusterSpec {
     /// The kinds of resources and constraints.
     pub shape: Shape,
     /// The state of the nodes and resources.
@@ -42,12 +42,12 @@ pub struct Wish {
 }
 
 /// Generates the CIB of a cluster. It has `validate-with="none"`, so no schema is loaded for it.
-pub fn document(wish: &Wish) -> String {
+pub fn document(spec: &ClusterSpec) -> String {
     let mut writer = Writer {
-        wish: *wish,
+        spec: *spec,
         resources: String::new(),
         constraints: String::new(),
-        history: vec![String::new(); wish.nodes],
+        history: vec![String::new(); spec.nodes],
         homes: 0,
         calls: 0,
     };
@@ -56,7 +56,7 @@ pub fn document(wish: &Wish) -> String {
 }
 
 struct Writer {
-    wish: Wish,
+    spec: ClusterSpec,
     resources: String,
     constraints: String,
     /// The operation history XML of each node.
@@ -68,7 +68,7 @@ struct Writer {
 
 impl Writer {
     fn resources(&mut self) {
-        let Wish { shape, nodes, resources, .. } = self.wish;
+        let ClusterSpec { shape, nodes, resources, .. } = self.spec;
         match shape {
             Shape::Plain => (0..resources).for_each(|n| {
                 let home = self.home();
@@ -82,7 +82,7 @@ impl Writer {
     }
 
     fn mixed(&mut self, resources: usize) {
-        let nodes = self.wish.nodes;
+        let nodes = self.spec.nodes;
         let mut made = 0;
         for block in 0.. {
             if made >= resources {
@@ -154,12 +154,12 @@ impl Writer {
 
     fn home(&mut self) -> usize {
         self.homes += 1;
-        (self.homes - 1) % self.wish.nodes
+        (self.homes - 1) % self.spec.nodes
     }
 
     fn primitive(&mut self, id: &str, home: usize) {
         self.definition(id, "");
-        for node in 0..self.wish.nodes {
+        for node in 0..self.spec.nodes {
             self.operations(id, node, if node == home { Role::Started } else { Role::Stopped });
         }
     }
@@ -176,7 +176,7 @@ impl Writer {
         self.definition(id, if promotable { &promoted_monitor } else { "" });
         self.resources.push_str("</clone>");
         let promoted = self.home();
-        for node in 0..self.wish.nodes {
+        for node in 0..self.spec.nodes {
             let role = if promotable && node == promoted { Role::Promoted } else { Role::Started };
             self.operations(id, node, role);
         }
@@ -192,7 +192,7 @@ impl Writer {
 
     /// Writes the operation history of a resource on a node.
     fn operations(&mut self, id: &str, node: usize, role: Role) {
-        if self.wish.state == State::Stopped {
+        if self.spec.state == State::Stopped {
             return;
         }
         let mut text = format!(
@@ -240,7 +240,7 @@ impl Writer {
         for (number, history) in self.history.iter().enumerate() {
             let number = number + 1;
             nodes.push_str(&format!("<node id=\"{number}\" uname=\"node{number}\"/>"));
-            let online = match (self.wish.state, number) {
+            let online = match (self.spec.state, number) {
                 (State::Failover, 1) => {
                     "in_ccm=\"false\" crmd=\"offline\" join=\"down\" expected=\"down\""
                 }
@@ -250,7 +250,7 @@ impl Writer {
                 "<node_state id=\"{number}\" uname=\"node{number}\" {online}>\
                  <lrm id=\"{number}\"><lrm_resources>{history}</lrm_resources></lrm>"
             ));
-            if self.wish.shape == Shape::Promotable {
+            if self.spec.shape == Shape::Promotable {
                 status.push_str(&self.promotion_scores(number));
             }
             status.push_str("</node_state>");
@@ -266,18 +266,18 @@ impl Writer {
              <rsc_defaults><meta_attributes id=\"defaults\">\
              <nvpair id=\"d1\" name=\"resource-stickiness\" value=\"100\"/></meta_attributes>\
              </rsc_defaults></configuration><status>{status}</status></cib>",
-            dc = self.wish.nodes,
+            dc = self.spec.nodes,
             resources = self.resources,
             constraints = self.constraints,
         )
     }
 
     fn promotion_scores(&self, node: usize) -> String {
-        let clones = self.wish.resources.div_ceil(self.wish.nodes);
+        let clones = self.spec.resources.div_ceil(self.spec.nodes);
         let scores: String = (0..clones)
             .map(|n| {
                 // Give the highest score to the node on which the clone is promoted.
-                let score = if n % self.wish.nodes + 1 == node { 10 } else { 5 };
+                let score = if n % self.spec.nodes + 1 == node { 10 } else { 5 };
                 format!("<nvpair id=\"s{node}-c{n}\" name=\"master-c{n}\" value=\"{score}\"/>")
             })
             .collect();

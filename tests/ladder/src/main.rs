@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Stdio};
 
 use clap::Parser;
-use ladder::{Shape, State, Wish};
+use ladder::{ClusterSpec, Shape, State};
 use nix::sys::resource::{UsageWho, getrusage};
 use nix::sys::time::TimeValLike as _;
 
@@ -14,7 +14,7 @@ use nix::sys::time::TimeValLike as _;
 /// same documents in the same run.
 #[derive(Debug, Parser)]
 #[command(name = "ladder")]
-struct Wishes {
+struct Arguments {
     /// Our program, called as `PROGRAM crm_simulate`.
     #[arg(long, default_value = "target/release/systole")]
     ours: PathBuf,
@@ -48,7 +48,7 @@ struct Wishes {
 }
 
 #[derive(Debug, thiserror::Error)]
-enum Wrong {
+enum LadderError {
     #[error("{0}: {1}")]
     File(PathBuf, std::io::Error),
     #[error("{program} on {case}: {why}")]
@@ -59,19 +59,19 @@ enum Wrong {
 
 /// The CPU time and peak memory of one run.
 #[derive(Clone, Copy, Debug, serde::Serialize, serde::Deserialize)]
-struct Effort {
+struct ResourceUsage {
     cpu_ms: f64,
     peak_kib: i64,
 }
 
 /// The measurements for one generated CIB.
 #[derive(Debug, serde::Serialize)]
-struct Rung {
+struct Measurement {
     #[serde(flatten)]
-    wish: Wish,
+    wish: ClusterSpec,
     input_kib: usize,
-    ours: Effort,
-    peer: Option<Effort>,
+    ours: ResourceUsage,
+    peer: Option<ResourceUsage>,
 }
 
 fn size(text: &str) -> Result<(usize, usize), String> {
@@ -80,10 +80,10 @@ fn size(text: &str) -> Result<(usize, usize), String> {
 }
 
 fn main() -> ExitCode {
-    let wishes = Wishes::parse();
-    let done = match &wishes.measure {
+    let options = Arguments::parse();
+    let done = match &options.measure {
         Some(words) => measure(words),
-        None => climb(&wishes),
+        None => measure_all(&options),
     };
     match done {
         Ok(()) => ExitCode::SUCCESS,
@@ -96,10 +96,10 @@ fn main() -> ExitCode {
 }
 
 /// Runs one program and prints its resource usage as JSON.
-fn measure(words: &[String]) -> Result<(), Wrong> {
+fn measure(words: &[String]) -> Result<(), LadderError> {
     let [program, arguments @ ..] = words else { return Ok(()) };
     let wrong =
-        |why: String| Wrong::Run { program: program.clone(), case: arguments.join(" "), why };
+        |why: String| LadderError::Run { program: program.clone(), case: arguments.join(" "), why };
     let status = Command::new(program)
         .args(arguments)
         .stdout(Stdio::null())
@@ -112,61 +112,68 @@ fn measure(words: &[String]) -> Result<(), Wrong> {
     let usage = getrusage(UsageWho::RUSAGE_CHILDREN).map_err(|error| wrong(error.to_string()))?;
     let micros = usage.user_time().num_microseconds() + usage.system_time().num_microseconds();
     #[allow(clippy::cast_precision_loss, reason = "far below 2^52")]
-    let effort = Effort { cpu_ms: micros as f64 / 1000.0, peak_kib: usage.max_rss() };
+    let effort = ResourceUsage { cpu_ms: micros as f64 / 1000.0, peak_kib: usage.max_rss() };
     writeln!(std::io::stdout(), "{}", serde_json::to_string(&effort).unwrap_or_default())?;
     Ok(())
 }
 
 /// Measures every generated CIB, or only writes the CIBs to files if `--write` is given.
-fn climb(wishes: &Wishes) -> Result<(), Wrong> {
+fn measure_all(options: &Arguments) -> Result<(), LadderError> {
     let scratch = tempfile::tempdir()?;
-    let directory = wishes.write.as_deref().unwrap_or(scratch.path());
-    std::fs::create_dir_all(directory).map_err(|error| Wrong::File(directory.into(), error))?;
+    let directory = options.write.as_deref().unwrap_or(scratch.path());
+    std::fs::create_dir_all(directory)
+        .map_err(|error| LadderError::File(directory.into(), error))?;
     let mut out = std::io::stdout().lock();
-    if wishes.write.is_none() && !wishes.json {
+    if options.write.is_none() && !options.json {
         writeln!(
             out,
             "| nodes x resources | shape | state | input MiB | CPU ms | peer's | ratio | MiB | peer's | ratio |\n\
              |---|---|---|---:|---:|---:|---:|---:|---:|---:|"
         )?;
     }
-    for &(nodes, resources) in &wishes.sizes {
-        for &shape in &wishes.shapes {
-            for &state in &wishes.states {
-                let wish = Wish { shape, state, nodes, resources };
+    for &(nodes, resources) in &options.sizes {
+        for &shape in &options.shapes {
+            for &state in &options.states {
+                let wish = ClusterSpec { shape, state, nodes, resources };
                 let path = directory.join(format!(
                     "{nodes}x{resources}-{}.xml",
                     format!("{shape:?}-{state:?}").to_lowercase()
                 ));
                 let text = ladder::document(&wish);
-                std::fs::write(&path, &text).map_err(|error| Wrong::File(path.clone(), error))?;
-                if wishes.write.is_some() {
+                std::fs::write(&path, &text)
+                    .map_err(|error| LadderError::File(path.clone(), error))?;
+                if options.write.is_some() {
                     continue;
                 }
-                let rung = step(wishes, wish, text.len() / 1024, &path)?;
-                let line = if wishes.json {
+                let rung = step(options, wish, text.len() / 1024, &path)?;
+                let line = if options.json {
                     serde_json::to_string(&rung).unwrap_or_default()
                 } else {
                     row(&rung)
                 };
                 writeln!(out, "{line}")?;
                 out.flush()?;
-                std::fs::remove_file(&path).map_err(|error| Wrong::File(path, error))?;
+                std::fs::remove_file(&path).map_err(|error| LadderError::File(path, error))?;
             }
         }
     }
     Ok(())
 }
 
-fn step(wishes: &Wishes, wish: Wish, input_kib: usize, path: &Path) -> Result<Rung, Wrong> {
+fn step(
+    options: &Arguments,
+    wish: ClusterSpec,
+    input_kib: usize,
+    path: &Path,
+) -> Result<Measurement, LadderError> {
     let (mut ours, mut peers) = (Vec::new(), Vec::new());
-    for _ in 0..wishes.runs.max(1) {
-        ours.push(effort(&wishes.ours, &["crm_simulate"], path)?);
-        if wishes.peer.as_os_str() != "none" {
-            peers.push(effort(&wishes.peer, &[], path)?);
+    for _ in 0..options.runs.max(1) {
+        ours.push(effort(&options.ours, &["crm_simulate"], path)?);
+        if options.peer.as_os_str() != "none" {
+            peers.push(effort(&options.peer, &[], path)?);
         }
     }
-    Ok(Rung {
+    Ok(Measurement {
         wish,
         input_kib,
         ours: median(ours),
@@ -175,8 +182,8 @@ fn step(wishes: &Wishes, wish: Wish, input_kib: usize, path: &Path) -> Result<Ru
 }
 
 /// Measures one scheduler run on `input` in a separate process.
-fn effort(program: &Path, first: &[&str], input: &Path) -> Result<Effort, Wrong> {
-    let wrong = |why: String| Wrong::Run {
+fn effort(program: &Path, first: &[&str], input: &Path) -> Result<ResourceUsage, LadderError> {
+    let wrong = |why: String| LadderError::Run {
         program: program.display().to_string(),
         case: input.display().to_string(),
         why,
@@ -196,15 +203,15 @@ fn effort(program: &Path, first: &[&str], input: &Path) -> Result<Effort, Wrong>
 }
 
 /// Returns the median CPU time and the highest peak memory of the runs.
-fn median(mut efforts: Vec<Effort>) -> Effort {
+fn median(mut efforts: Vec<ResourceUsage>) -> ResourceUsage {
     efforts.sort_by(|a, b| a.cpu_ms.total_cmp(&b.cpu_ms));
     let peak_kib = efforts.iter().map(|effort| effort.peak_kib).max().unwrap_or_default();
-    Effort { cpu_ms: efforts[efforts.len() / 2].cpu_ms, peak_kib }
+    ResourceUsage { cpu_ms: efforts[efforts.len() / 2].cpu_ms, peak_kib }
 }
 
 #[allow(clippy::cast_precision_loss, reason = "sizes of files and processes")]
-fn row(rung: &Rung) -> String {
-    let Rung { wish, input_kib, ours, peer } = rung;
+fn row(rung: &Measurement) -> String {
+    let Measurement { wish, input_kib, ours, peer } = rung;
     let mib = |kib: i64| kib as f64 / 1024.0;
     let (peer_cpu, ratio, peer_mib, peak_ratio) = match peer {
         Some(peer) => (

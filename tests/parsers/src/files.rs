@@ -73,7 +73,7 @@ uid: hacluster
 /// same text.
 fn read_corosync_conf(input: &[u8]) -> bool {
     const FILE: &str = "corosync.conf";
-    std::hint::black_box(corosync_conf::admitted(&String::from_utf8_lossy(input)));
+    std::hint::black_box(corosync_conf::parse_uidgid(&String::from_utf8_lossy(input)));
     let Ok(document) = Document::parse(input, FILE) else { return false };
     let written = document.to_string();
     let again = Document::parse(&written, FILE).expect("a written file can be parsed");

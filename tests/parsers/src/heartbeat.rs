@@ -18,7 +18,7 @@ pub const HEARTBEAT: Target = Target {
         Parser { name: "heartbeat", run: open_payload, seeds: recorded_heartbeats },
         Parser {
             name: "heartbeat-series",
-            run: hear_series,
+            run: receive_heartbeats,
             seeds: || vec![recorded_heartbeats().join(SEPARATOR)],
         },
         Parser {
@@ -103,11 +103,11 @@ impl Listener {
     }
 
     /// Advances one step and returns the last heartbeat sent, or an empty vector if there was none.
-    fn step(&mut self, heard: &[u8]) -> Vec<u8> {
+    fn step(&mut self, received: &[u8]) -> Vec<u8> {
         let mut effects = Vec::new();
         self.now = self.now + 100;
-        if let Ok(heartbeat) = Heartbeat::decode(heard) {
-            let event = Event::Heard { link: LINK, heartbeat: Box::new(heartbeat) };
+        if let Ok(heartbeat) = Heartbeat::decode(received) {
+            let event = Event::HeartbeatReceived { link: LINK, heartbeat: Box::new(heartbeat) };
             self.group.handle(self.now, event, &mut effects);
         }
         self.group.handle(self.now, Event::Tick { late_ms: 0 }, &mut effects);
@@ -134,7 +134,7 @@ fn recorded_heartbeats() -> Vec<Vec<u8>> {
 }
 
 /// Returns `true` if the heartbeats make node 1 add their sender to its membership view.
-fn hear_series(input: &[u8]) -> bool {
+fn receive_heartbeats(input: &[u8]) -> bool {
     let mut listener = Listener::new(1);
     for heartbeat in split(input) {
         listener.step(heartbeat);

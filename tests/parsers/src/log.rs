@@ -117,6 +117,6 @@ fn read_event(input: &[u8]) -> bool {
 pub(crate) fn show_event(event: &Event) {
     let ids = ["web".to_owned()];
     let shown =
-        event.told().map(|told| (told.line(), told.is_about(&ids[0]), told.text_about(&ids)));
-    std::hint::black_box((shown, event.comes_or_goes(), event.operation()));
+        event.summary().map(|told| (told.line(), told.is_about(&ids[0]), told.text_about(&ids)));
+    std::hint::black_box((shown, event.membership_change(), event.operation()));
 }

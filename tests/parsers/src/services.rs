@@ -9,7 +9,7 @@ use std::task::{Context, Poll, Waker};
 use director::core::Status;
 use director::{HttpRequest, replies};
 use pcs::cluster::protocol::{
-    BoothFiles, DisksToOpen, FileRequest, FilesAnswer, HostFacts, HostState, JoinState,
+    BoothFiles, DisksToOpen, FileRequest, FilesResponse, HostFacts, HostState, JoinState,
     KnownHostsChange, NodesToRemove, QuorumState, SavedInput, TOKEN_COOKIE,
 };
 use pcsd::form::{Form, cookie};
@@ -35,7 +35,7 @@ pub const SERVICES: Target = Target {
         },
         Parser {
             name: "smtp",
-            run: |reply| complete(replies::smtp(server(reply), None)).is_ok(),
+            run: |reply| poll_once(replies::smtp(server(reply), None)).is_ok(),
             seeds: || texts(&["220-mail\r\n220 ready\r\n250-mail\r\n250 SIZE\r\n"]),
         },
         Parser {
@@ -104,7 +104,7 @@ fn read_json(input: &[u8]) -> bool {
         is_json_of::<JoinState>,
         is_json_of::<QuorumState>,
         is_json_of::<SavedInput>,
-        is_json_of::<FilesAnswer>,
+        is_json_of::<FilesResponse>,
     ];
     readers.iter().filter(|read| read(input)).count() > 0
 }
@@ -113,7 +113,7 @@ fn check_http(response: &[u8]) -> bool {
     let check = |status: &Status, digest| {
         let request =
             HttpRequest { path: "/", host: None, status, expect: None, digest, follows: true };
-        complete(request.send(server(response), (ADDRESS, 80).into())) == Ok(None)
+        poll_once(request.send(server(response), (ADDRESS, 80).into())) == Ok(None)
     };
     assert!(!check(&Status::Within(vec![(200, 200)]), Some("no digest")));
     check(&Status::Good, None)
@@ -131,7 +131,7 @@ fn server(reply: &[u8]) -> impl AsyncRead + AsyncWrite + Unpin {
 }
 
 /// Polls a future once and returns its output. The future must not wait for I/O.
-fn complete<T>(future: impl Future<Output = T>) -> T {
+fn poll_once<T>(future: impl Future<Output = T>) -> T {
     match pin!(future).poll(&mut Context::from_waker(Waker::noop())) {
         Poll::Ready(output) => output,
         Poll::Pending => panic!("the check waits although the server has closed the connection"),

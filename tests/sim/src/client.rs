@@ -8,14 +8,14 @@ use node::core::message::{Action, Caller, Change, Outcome, Target, ToolId, ToolR
 
 use crate::configuration::{self, nvpair};
 use crate::invariants::kept_writes;
-use crate::world::{Happening, World};
+use crate::world::{SimEvent, World};
 
 /// The interval between retries of a request that must succeed.
 const RETRY_MS: u64 = 400;
 
 /// A request of the simulated administrator.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Wish {
+pub(crate) enum AdminRequest {
     /// Writes the initial configuration of a new cluster.
     Configure,
     /// Makes a numbered change that must not be lost once it is acknowledged.
@@ -32,7 +32,7 @@ pub(crate) enum Wish {
     Leave,
 }
 
-impl Wish {
+impl AdminRequest {
     /// Returns the request that undoes this one, or `None` if this one does not disturb the
     /// cluster.
     fn reversal(&self) -> Option<Self> {
@@ -48,15 +48,15 @@ impl Wish {
 /// The simulated administrator's requests.
 #[derive(Debug, Default)]
 pub(crate) struct Client {
-    asked: u64,
-    open: BTreeMap<ToolId, (NodeId, Wish)>,
+    request_count: u64,
+    open: BTreeMap<ToolId, (NodeId, AdminRequest)>,
     pub(crate) configured: bool,
     pub(crate) acknowledged: BTreeSet<u64>,
     writes: u64,
     /// The requests that must succeed, in order, before the cluster can be healthy.
-    todo: VecDeque<Wish>,
+    todo: VecDeque<AdminRequest>,
     /// The distinct undo requests queued so far. They are all repeated when the faults end.
-    reversals: VecDeque<Wish>,
+    reversals: VecDeque<AdminRequest>,
     retry_at: u64,
 }
 
@@ -67,30 +67,30 @@ impl Client {
     }
 
     /// Queues a request that is retried until it succeeds.
-    pub(crate) fn insist_on(&mut self, wish: Wish) {
-        if !self.reversals.contains(&wish) {
-            self.reversals.push_back(wish.clone());
+    pub(crate) fn enqueue(&mut self, admin_request: AdminRequest) {
+        if !self.reversals.contains(&admin_request) {
+            self.reversals.push_back(admin_request.clone());
         }
-        self.todo.push_back(wish);
+        self.todo.push_back(admin_request);
     }
 
     /// Returns `true` if the cluster is configured and no request is queued.
-    pub(crate) fn is_content(&self) -> bool {
+    pub(crate) fn is_done(&self) -> bool {
         self.configured && self.todo.is_empty()
     }
 }
 
 impl World {
     /// Sends a request to a node daemon, if it is running.
-    pub(crate) fn ask(&mut self, node: NodeId, wish: Wish) {
+    pub(crate) fn send_request(&mut self, node: NodeId, admin_request: AdminRequest) {
         let Some(life) = self.host(node).core.as_ref().map(|daemon| daemon.life) else { return };
-        self.client.asked += 1;
-        let id = ToolId(self.client.asked);
-        let request = self.request(&wish);
-        self.note(|| format!("n{node} is asked: {wish:?}"));
-        self.client.open.insert(id, (node, wish));
+        self.client.request_count += 1;
+        let id = ToolId(self.client.request_count);
+        let request = self.request(&admin_request);
+        self.note(|| format!("n{node} is asked: {admin_request:?}"));
+        self.client.open.insert(id, (node, admin_request));
         let input = Box::new(Input::Tool { id, request });
-        self.after(0, Happening::Input { node, life, input });
+        self.after(0, SimEvent::Input { node, life, input });
     }
 
     /// Sends a new, unique configuration change to `node`.
@@ -98,11 +98,11 @@ impl World {
         if self.client.configured {
             self.client.writes += 1;
             let write = self.client.writes;
-            self.ask(node, Wish::Write(write));
+            self.send_request(node, AdminRequest::Write(write));
         }
     }
 
-    fn request(&self, wish: &Wish) -> ToolRequest {
+    fn request(&self, admin_request: &AdminRequest) -> ToolRequest {
         let caller =
             Caller { user: "root".to_owned(), client: "sim".to_owned(), groups: Vec::new() };
         let modify = |xml: String| {
@@ -114,16 +114,16 @@ impl World {
                 ..Change::default()
             })
         };
-        match wish {
-            Wish::Configure => modify(configuration::to_xml(&self.setting, self.removed)),
-            Wish::Write(write) => {
+        match admin_request {
+            AdminRequest::Configure => modify(configuration::to_xml(&self.setting, self.removed)),
+            AdminRequest::Write(write) => {
                 let id = kept_writes::id(*write);
                 modify(format!(
                     "<cluster_property_set id=\"cib-bootstrap-options\"><nvpair id=\"{id}\" \
                      name=\"{id}\" value=\"{write}\"/></cluster_property_set>"
                 ))
             }
-            Wish::Standby(node, on) => {
+            AdminRequest::Standby(node, on) => {
                 let value = if *on { "on" } else { "off" };
                 modify(format!(
                     "<node id=\"{node}\"><instance_attributes id=\"nodes-{node}\"><nvpair \
@@ -131,7 +131,7 @@ impl World {
                      </instance_attributes></node>"
                 ))
             }
-            Wish::Enabled(name, on) => {
+            AdminRequest::Enabled(name, on) => {
                 let value = if *on { "Started" } else { "Stopped" };
                 modify(format!(
                     "<primitive id=\"{name}\"><meta_attributes id=\"{name}-meta\"><nvpair \
@@ -139,22 +139,26 @@ impl World {
                      </meta_attributes></primitive>"
                 ))
             }
-            Wish::Maintenance(on) => modify(format!(
+            AdminRequest::Maintenance(on) => modify(format!(
                 "<cluster_property_set id='cib-bootstrap-options'>{}</cluster_property_set>",
                 nvpair("cib-bootstrap-options", "maintenance-mode", &on.to_string())
             )),
-            Wish::Leave => ToolRequest::Act { caller, action: Action::Leave { all: false } },
-            Wish::Cleanup => {
+            AdminRequest::Leave => {
+                ToolRequest::Act { caller, action: Action::Leave { all: false } }
+            }
+            AdminRequest::Cleanup => {
                 ToolRequest::Act { caller, action: Action::Cleanup(Target::default()) }
             }
         }
     }
 
     /// Handles a node daemon's response.
-    pub(crate) fn replied(&mut self, node: NodeId, id: ToolId, outcome: &Outcome) {
-        let Some((_, wish)) = self.client.open.remove(&id) else { return };
-        self.note(|| format!("n{node} answers {wish:?}: {:?} {}", outcome.code, outcome.message));
-        if let Some(reversal) = wish.reversal().filter(|_| self.calm) {
+    pub(crate) fn handle_response(&mut self, node: NodeId, id: ToolId, outcome: &Outcome) {
+        let Some((_, admin_request)) = self.client.open.remove(&id) else { return };
+        self.note(|| {
+            format!("n{node} answers {admin_request:?}: {:?} {}", outcome.code, outcome.message)
+        });
+        if let Some(reversal) = admin_request.reversal().filter(|_| self.calm) {
             // The request was delayed and may take effect after its reversal, so reverse it again.
             self.client.todo.push_back(reversal);
             self.client.retry_at = self.now + RETRY_MS;
@@ -162,53 +166,53 @@ impl World {
         if outcome.code != ExitCode::Ok {
             return;
         }
-        match &wish {
-            Wish::Configure => self.client.configured = true,
-            Wish::Write(write) => {
+        match &admin_request {
+            AdminRequest::Configure => self.client.configured = true,
+            AdminRequest::Write(write) => {
                 self.client.acknowledged.insert(*write);
             }
             _ => {}
         }
-        if self.client.todo.front() == Some(&wish) {
+        if self.client.todo.front() == Some(&admin_request) {
             self.client.todo.pop_front();
             self.client.retry_at = self.now;
         }
     }
 
     /// Queues requests that undo all disturbing changes, followed by a cleanup.
-    pub(crate) fn wish_all_well(&mut self) {
+    pub(crate) fn undo_disturbances(&mut self) {
         // Repeat every reversal, because one may have overtaken a change with an unknown outcome.
         self.client.todo = std::mem::take(&mut self.client.reversals);
-        self.client.todo.push_back(Wish::Cleanup);
+        self.client.todo.push_back(AdminRequest::Cleanup);
     }
 
     /// Queues another cleanup for a failure that is reported after the fault phase, if fencing
     /// cannot resolve it.
     pub(crate) fn clean_up_late_failure(&mut self) {
         if self.calm && !self.setting.fencing.works() {
-            self.client.todo.push_back(Wish::Cleanup);
+            self.client.todo.push_back(AdminRequest::Cleanup);
         }
     }
 
     /// Sends or retries the next request that must succeed.
-    pub(crate) fn pursue(&mut self) {
+    pub(crate) fn send_next_request(&mut self) {
         if self.client.retry_at > self.now {
             return;
         }
-        let wish = if self.client.configured {
+        let admin_request = if self.client.configured {
             self.client.todo.front().cloned()
         } else {
-            Some(Wish::Configure)
+            Some(AdminRequest::Configure)
         };
-        let Some(wish) = wish else { return };
+        let Some(admin_request) = admin_request else { return };
         let cores: Vec<NodeId> = self
             .hosts
             .iter()
             .filter(|(_, host)| host.core.as_ref().is_some_and(|b| b.core.dc().is_some()))
             .map(|(id, _)| *id)
             .collect();
-        let Some(node) = self.chance.pick(&cores).copied() else { return };
+        let Some(node) = self.random.pick(&cores).copied() else { return };
         self.client.retry_at = self.now + RETRY_MS;
-        self.ask(node, wish);
+        self.send_request(node, admin_request);
     }
 }

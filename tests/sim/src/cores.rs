@@ -1,25 +1,25 @@
 //! Simulates the node daemons: drives their heartbeat and main-loop cores and applies the outputs.
 
 use crmd::core::interface::Duty;
-use crmd::core::journal::What;
+use crmd::core::journal::JournalEvent;
 use membership::core::beat::Heartbeat;
 use membership::core::{Effect, Event, Group, Identity};
 use model::group::LinkId;
 use model::{ExecutorCommand, Incarnation, Monotonic, NodeId, View};
 use node::core::message::PeerMessage;
-use node::core::vouching::Voucher;
+use node::core::sbd_report::SbdReporter;
 use node::core::work::AT_ONCE_BYTES;
 use node::core::{Input, NodeCore, Output, Settings};
 use stonithd::core::device::AgentTraits;
 use stonithd::core::{Message, Record, State};
 
 use crate::disk::Batch;
-use crate::host::{DaemonLife, Hang, STUCK_MS};
+use crate::host::{DaemonInstance, Hang, STUCK_MS};
 use crate::invariants::{one_dc, safe_start};
 use crate::protection::Protection;
 use crate::setting::TOKEN_MS;
 use crate::step::Step;
-use crate::world::{Happening, World};
+use crate::world::{SimEvent, World};
 
 /// The tick interval of the main loop during the [`BUSY_MS`] after any work.
 const BUSY_TICK_MS: u64 = 25;
@@ -39,11 +39,11 @@ const PLAN_RETRY_MS: u64 = 15_000;
 const RESTART_EXECUTOR_MS: u64 = 100;
 
 /// The interval between attempts to connect to the executor.
-const DIAL_HANDS_MS: u64 = 20;
+const DIAL_EXECUTOR_MS: u64 = 20;
 
 impl World {
     pub(crate) fn start_daemon(&mut self, node: NodeId, boots: u64) {
-        let (seed, salt, uuid) = (self.chance.number(), self.chance.number(), self.chance.id());
+        let (seed, salt, uuid) = (self.random.number(), self.random.number(), self.random.id());
         let now = self.now;
         let host = self.host(node);
         if !host.is_in_boot(boots) || host.core.is_some() {
@@ -65,9 +65,9 @@ impl World {
             version: "sim".to_owned(),
             salt,
             token_ms: TOKEN_MS,
-            marked,
+            has_setup_marker: marked,
             seed: None,
-            found: None,
+            existing_cib_version: None,
             decisions: String::new(),
             attributes: self.host(node).kept_attributes.clone(),
             may_go_alone: false,
@@ -79,14 +79,14 @@ impl World {
         let core = NodeCore::open(settings, durable, clocks, &mut first);
         let group = Group::new(identity, self.conf.clone(), Monotonic(0));
         let (life, first_connection) = (incarnation.0, self.number());
-        self.host(node).core = Some(DaemonLife {
+        self.host(node).core = Some(DaemonInstance {
             life,
             began: now,
             group,
             core,
-            voucher: Voucher::default(),
+            voucher: SbdReporter::default(),
             view_at: now,
-            met: Default::default(),
+            known_members: Default::default(),
             worked_at: now,
             left_in_order: None,
             is_withdrawn: false,
@@ -105,25 +105,25 @@ impl World {
             self.group_event(node, Event::WaitForAllSatisfied);
         }
         self.group_event(node, Event::Tick { late_ms: 0 });
-        self.after(BUSY_TICK_MS, Happening::DaemonTick { node, life });
-        self.after(1, Happening::DialExecutor { node, life });
+        self.after(BUSY_TICK_MS, SimEvent::DaemonTick { node, life });
+        self.after(1, SimEvent::DialExecutor { node, life });
         for other in self.ids().into_iter().filter(|other| *other != node) {
-            let after = self.chance.between(5, 60);
+            let after = self.random.between(5, 60);
             self.dial_later(node, other, after);
         }
     }
 
     /// Terminates a node daemon and closes its connections.
     pub(crate) fn end_daemon(&mut self, node: NodeId) {
-        let mut chance = self.chance.clone();
+        let mut chance = self.random.clone();
         let host = self.host(node);
         let Some(core) = host.core.take() else { return };
         host.disk.daemon_died(&mut chance);
-        self.chance = chance;
+        self.random = chance;
         self.note(|| format!("n{node} node daemon {} ends", core.life));
         self.client.forget(node);
         self.break_wires_of(node);
-        self.executor_lose_daemon(node);
+        self.executor_daemon_disconnected(node);
     }
 
     pub(crate) fn kill_daemon(&mut self, node: NodeId, back_after: u64) {
@@ -132,10 +132,10 @@ impl World {
         }
         let boots = self.host(node).boots;
         self.end_daemon(node);
-        self.after(back_after, Happening::StartDaemon { node, boots });
+        self.after(back_after, SimEvent::StartDaemon { node, boots });
     }
 
-    pub(crate) fn daemon_of(&mut self, node: NodeId, life: u64) -> Option<&mut DaemonLife> {
+    pub(crate) fn daemon_of(&mut self, node: NodeId, life: u64) -> Option<&mut DaemonInstance> {
         self.hosts.get_mut(&node)?.core.as_mut().filter(|core| core.life == life)
     }
 
@@ -154,7 +154,7 @@ impl World {
     }
 
     pub(crate) fn hear(&mut self, to: NodeId, link: LinkId, heartbeat: Box<Heartbeat>) {
-        self.group_event(to, Event::Heard { link, heartbeat });
+        self.group_event(to, Event::HeartbeatReceived { link, heartbeat });
     }
 
     /// Passes an event to a node's membership core. If the core's timer is overdue, a tick is
@@ -180,16 +180,16 @@ impl World {
                     if heartbeat.installed.as_ref().is_some_and(|view| view.digest != wish.digest) {
                         self.note(|| {
                             let members: Vec<u32> = wish.members.iter().map(|id| id.0).collect();
-                            format!("n{node} proposes {} {members:?} {:?}", wish.number, wish.worth)
+                            format!("n{node} proposes {} {members:?} {:?}", wish.number, wish.score)
                         });
                     }
                     self.send_heartbeat(node, link, &to, &heartbeat);
                 }
                 Effect::View(view) => self.install_view(node, life, view),
-                Effect::Left => self.after(0, Happening::Left { node, life }),
+                Effect::Left => self.after(0, SimEvent::Left { node, life }),
                 Effect::Listen { ms } => {
                     let input = Box::new(Input::Listen { ms });
-                    self.after(1, Happening::Input { node, life, input });
+                    self.after(1, SimEvent::Input { node, life, input });
                 }
                 Effect::MemberRestarted { node: other, .. } => self.break_wire(node, other),
                 Effect::Peer { node: peer, change } => {
@@ -217,7 +217,7 @@ impl World {
                 host.lost_with.clear();
             }
         }
-        self.after(1, Happening::Input { node, life, input: Box::new(Input::View(view)) });
+        self.after(1, SimEvent::Input { node, life, input: Box::new(Input::View(view)) });
     }
 
     /// Records the nodes that a new membership view loses and gains, before the main loop receives
@@ -231,22 +231,22 @@ impl World {
         let had_witness = before.len() > 2;
         let joined: Vec<_> =
             view.members.values().filter(|m| !before.contains_key(&m.id)).collect();
-        let merges = joined.iter().any(|m| daemon.met.get(&m.id) == Some(&m.incarnation));
-        let rejoined = joined.iter().map(|m| m.id).find(|id| daemon.met.contains_key(id));
-        daemon.met.extend(joined.iter().map(|m| (m.id, m.incarnation)));
+        let merges = joined.iter().any(|m| daemon.known_members.get(&m.id) == Some(&m.incarnation));
+        let rejoined = joined.iter().map(|m| m.id).find(|id| daemon.known_members.contains_key(id));
+        daemon.known_members.extend(joined.iter().map(|m| (m.id, m.incarnation)));
         daemon.view_at = now;
         let is_current = daemon.group.view() == Some(view);
         self.counts.merges += u64::from(merges && view.lowest() == Some(node));
         if let Some(other) = rejoined {
-            self.reach(Step::Rejoin, node, other);
+            self.reach_step(Step::Rejoin, node, other);
         }
         for other in lost {
             self.break_wire(node, other);
-            self.reach(Step::LossSeen, node, other);
+            self.reach_step(Step::LossSeen, node, other);
             let accused = self.host(other).core.as_ref().and_then(|daemon| daemon.group.view());
             if is_current && had_witness && accused.is_some_and(|view| view.quorate) {
                 let outcome = self.causes.check_view(node, view, other);
-                self.hold(outcome);
+                self.record_check(outcome);
             }
         }
     }
@@ -256,7 +256,7 @@ impl World {
         self.note(|| format!("n{node} suspends its heartbeats: {is_withdrawn}"));
         let Some(daemon) = self.daemon_of(node, life) else { return };
         daemon.is_withdrawn = is_withdrawn;
-        self.after(if is_withdrawn { STUCK_MS } else { 0 }, Happening::LoopChecked { node, life });
+        self.after(if is_withdrawn { STUCK_MS } else { 0 }, SimEvent::LoopChecked { node, life });
     }
 
     /// Stops the heartbeats while the loop is stuck.
@@ -266,7 +266,7 @@ impl World {
             let (stalled_until, is_withdrawn) = (daemon.stalled_until, daemon.is_withdrawn);
             if stalled_until > now {
                 // Check again later, because another hang may have extended the stall.
-                self.at(stalled_until, Happening::LoopChecked { node, life });
+                self.at(stalled_until, SimEvent::LoopChecked { node, life });
             }
             let is_stuck = stalled_until > now || is_withdrawn;
             self.group_event(node, Event::Stuck(is_stuck));
@@ -276,7 +276,7 @@ impl World {
     /// Schedules the next timer of the membership core. During the fault phase, timers sometimes
     /// fire late.
     fn arm_group(&mut self, node: NodeId) {
-        let late = if !self.calm && self.chance.permille(30) { self.chance.below(80) } else { 0 };
+        let late = if !self.calm && self.random.permille(30) { self.random.below(80) } else { 0 };
         let now = self.now;
         let Some(core) = self.hosts.get_mut(&node).and_then(|host| host.core.as_mut()) else {
             return;
@@ -285,12 +285,12 @@ impl World {
         if core.group_wake > due {
             core.group_wake = due + late;
             let life = core.life;
-            self.at(due + late, Happening::GroupWake { node, life });
+            self.at(due + late, SimEvent::GroupWake { node, life });
         }
     }
 
     pub(crate) fn daemon_ticks(&mut self, node: NodeId, life: u64) {
-        let late = if !self.calm && self.chance.permille(20) { self.chance.below(100) } else { 0 };
+        let late = if !self.calm && self.random.permille(20) { self.random.below(100) } else { 0 };
         let now = self.now;
         let Some(daemon) = self.daemon_of(node, life) else { return };
         if daemon.left_in_order.is_some() {
@@ -303,10 +303,10 @@ impl World {
             let host = self.host(node);
             host.had_quorum = quorate.then_some((host.boot, now));
         }
-        self.after(pause + late, Happening::DaemonTick { node, life });
+        self.after(pause + late, SimEvent::DaemonTick { node, life });
         self.input(node, life, Input::Tick);
         if self.setting.fencing.has_sbd() {
-            self.vouch(node, life);
+            self.send_sbd_report(node, life);
         }
     }
 
@@ -328,7 +328,7 @@ impl World {
         }
         let clocks = crmd::core::Now { monotonic: Monotonic(now - core.began), wall };
         // A command from the DC is relayed by the daemon of the target node.
-        let passes = matches!(&input, Input::Peer { message: PeerMessage::Command(_), .. });
+        let is_relayed = matches!(&input, Input::Peer { message: PeerMessage::Command(_), .. });
         let (role, mut out) = (core.core.controller().duty(), Vec::new());
         let had_quorum = core.core.view().quorate;
         core.core.handle(clocks, input, &mut out);
@@ -341,13 +341,13 @@ impl World {
             self.note(|| format!("n{node} is {role_now:?} now"));
             if role_now == Duty::Dc && self.client.configured {
                 self.counts.elections += 1;
-                self.reach(Step::Election, node, node);
+                self.reach_step(Step::Election, node, node);
             }
         }
-        self.carry_out(node, life, passes, out);
+        self.carry_out(node, life, is_relayed, out);
     }
 
-    fn carry_out(&mut self, node: NodeId, life: u64, passes: bool, outputs: Vec<Output>) {
+    fn carry_out(&mut self, node: NodeId, life: u64, is_relayed: bool, outputs: Vec<Output>) {
         let mut snapshots = Vec::new();
         for output in outputs {
             match output {
@@ -364,30 +364,34 @@ impl World {
                     }
                 }
                 Output::Persist { seq, records, sync } => {
-                    self.persist(node, life, Batch { seq, records, sync, took_ms: 0, told: false });
+                    self.persist(
+                        node,
+                        life,
+                        Batch { seq, records, sync, took_ms: 0, acknowledged_early: false },
+                    );
                 }
                 Output::Work(job) => {
-                    let took = if self.calm { 1 } else { self.chance.below(LONG_WORK_MS) };
-                    let input = Box::new(Input::Worked(Box::new(job.run())));
-                    self.after(took, Happening::Input { node, life, input });
+                    let took = if self.calm { 1 } else { self.random.below(LONG_WORK_MS) };
+                    let input = Box::new(Input::JobFinished(Box::new(job.run())));
+                    self.after(took, SimEvent::Input { node, life, input });
                 }
                 Output::KeepAttributes(text) => self.host(node).kept_attributes = text,
-                Output::Born => self.host(node).marked = false,
+                Output::LogCreated => self.host(node).marked = false,
                 Output::Executor(command) => {
-                    if !passes {
+                    if !is_relayed {
                         self.judge_command(node, node, &command);
                     }
                     self.command_executor(node, command);
                 }
-                Output::PingExecutor => self.after(1, Happening::ExecutorPinged { node, life }),
+                Output::PingExecutor => self.after(1, SimEvent::ExecutorPinged { node, life }),
                 Output::RestartExecutor => self.kill_executor(node, RESTART_EXECUTOR_MS),
                 Output::TestOwnPort => {
                     let is_open = !matches!(self.host(node).hang, Some((Hang::Messages, _)));
                     let input = Box::new(Input::OwnPortTested { is_open });
-                    self.after(1, Happening::Input { node, life, input });
+                    self.after(1, SimEvent::Input { node, life, input });
                 }
                 Output::SuspendHeartbeats(suspends) => self.withdraw(node, life, suspends),
-                Output::Reply { id, outcome } => self.replied(node, id, &outcome),
+                Output::Reply { id, outcome } => self.handle_response(node, id, &outcome),
                 Output::Plan { plan, document, now } => {
                     self.plan(node, life, plan, &document, now);
                 }
@@ -395,21 +399,22 @@ impl World {
                     let host_argument = Some("plug".to_owned());
                     let traits = Ok(AgentTraits { host_argument, ..AgentTraits::default() });
                     let input = Box::new(Input::FenceAgentDescribed { agent, traits });
-                    let after = self.chance.between(1, 300);
-                    self.after(after, Happening::Input { node, life, input });
+                    let after = self.random.between(1, 300);
+                    self.after(after, SimEvent::Input { node, life, input });
                 }
                 Output::RunFenceAgent { run, call } => self.run_fence_agent(node, run, &call),
                 Output::StopFenceAgent { run } => self.stop_fence_agent(node, run),
                 Output::Journal(entry) => {
                     self.note(|| format!("n{node} journal: {:?}", entry.what));
-                    if matches!(&entry.what, What::FailCount { count, .. } if count == "INFINITY") {
+                    if matches!(&entry.what, JournalEvent::FailCount { count, .. } if count == "INFINITY")
+                    {
                         self.clean_up_late_failure();
                     }
-                    if let What::Fenced { node: name, .. } = &entry.what {
+                    if let JournalEvent::Fenced { node: name, .. } = &entry.what {
                         let fenced = self.setting.nodelist().into_iter().find(|(_, n)| n == name);
                         let fenced = fenced.map_or(node, |(id, _)| id);
                         self.host(fenced).is_cut_off_unnoticed = false;
-                        self.reach(Step::Confirmed, node, fenced);
+                        self.reach_step(Step::Confirmed, node, fenced);
                     }
                 }
                 Output::Leave { in_order } => self.leave(node, life, in_order),
@@ -466,7 +471,7 @@ impl World {
         let pending = records.iter().filter(|record| record.state == State::Pending);
         let mut requests = pending.map(|record| &record.request);
         if let Some(target) = requests.find(|r| r.action.ends_boot()).and_then(|r| r.target.node) {
-            self.reach(Step::FencingRequested, from, target);
+            self.reach_step(Step::FencingRequested, from, target);
         }
     }
 
@@ -487,19 +492,19 @@ impl World {
             self.note(|| {
                 format!("n{node} to executor of n{target}: {} under {authority}", operation.key())
             });
-            self.hold(outcome);
+            self.record_check(outcome);
             if operation.action == model::AgentAction::Start {
-                self.reach(Step::StartSent, node, target);
+                self.reach_step(Step::StartSent, node, target);
             }
         }
         if leads {
             let outcome = self.terms.note(node, authority);
-            self.hold(outcome);
+            self.record_check(outcome);
         }
     }
 
     fn persist(&mut self, node: NodeId, life: u64, mut batch: Batch) {
-        let mut took = self.chance.between(0, if self.calm { 2 } else { self.setting.write_ms });
+        let mut took = self.random.between(0, if self.calm { 2 } else { self.setting.write_ms });
         let now = self.now;
         let skips = self.removed == Some(Protection::Persistence) && !self.calm;
         let host = self.host(node);
@@ -508,7 +513,7 @@ impl World {
             took += slow_ms;
         }
         batch.took_ms = took;
-        batch.told = skips;
+        batch.acknowledged_early = skips;
         let seq = batch.seq;
         host.disk.push(batch);
         if skips {
@@ -517,10 +522,10 @@ impl World {
         let host = self.host(node);
         host.disk.free_at = host.disk.free_at.max(now) + took;
         let at = host.disk.free_at;
-        self.at(at, Happening::DiskDone { node, life });
+        self.at(at, SimEvent::DiskDone { node, life });
         if skips {
             let input = Box::new(Input::Persisted { seq, took_ms: 1 });
-            self.after(1, Happening::Input { node, life, input });
+            self.after(1, SimEvent::Input { node, life, input });
         }
     }
 
@@ -529,9 +534,9 @@ impl World {
             return;
         }
         let Some(batch) = self.host(node).disk.finish() else { return };
-        if !batch.told {
+        if !batch.acknowledged_early {
             let input = Box::new(Input::Persisted { seq: batch.seq, took_ms: batch.took_ms });
-            self.after(0, Happening::Input { node, life, input });
+            self.after(0, SimEvent::Input { node, life, input });
         }
     }
 
@@ -544,7 +549,7 @@ impl World {
         now: model::WallTime,
     ) {
         self.plans += 1;
-        let dies = self.has_random_failures() && self.chance.permille(5);
+        let dies = self.has_random_failures() && self.random.permille(5);
         if dies {
             self.causes.note_fault();
             self.host(node).changed_at = self.now + PLAN_RETRY_MS;
@@ -554,7 +559,7 @@ impl World {
         } else {
             crate::scheduler::plan(document, now)
         };
-        let took = if self.calm { 2 } else { self.chance.between(1, 40) };
+        let took = if self.calm { 2 } else { self.random.between(1, 40) };
         let input = match answer {
             Ok(answer) => Input::Planned { plan, graph: answer.graph, severity: answer.severity },
             Err(reason) => {
@@ -565,13 +570,13 @@ impl World {
                 Input::PlanFailed { plan, reason }
             }
         };
-        self.after(took, Happening::Input { node, life, input: Box::new(input) });
+        self.after(took, SimEvent::Input { node, life, input: Box::new(input) });
     }
 
     pub(crate) fn dial_executor_later(&mut self, node: NodeId) {
         if let Some(core) = self.hosts.get(&node).and_then(|host| host.core.as_ref()) {
             let life = core.life;
-            self.after(DIAL_HANDS_MS, Happening::DialExecutor { node, life });
+            self.after(DIAL_EXECUTOR_MS, SimEvent::DialExecutor { node, life });
         }
     }
 
@@ -590,7 +595,7 @@ impl World {
         if let Some(core) = self.daemon_of(node, life) {
             core.executor_link = Some(link);
         }
-        self.after(0, Happening::Input { node, life, input: Box::new(Input::ExecutorUp) });
-        self.executor_get_daemon(node, link);
+        self.after(0, SimEvent::Input { node, life, input: Box::new(Input::ExecutorUp) });
+        self.executor_daemon_connected(node, link);
     }
 }

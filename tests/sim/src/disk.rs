@@ -6,7 +6,7 @@ use std::collections::VecDeque;
 use membership::raft::durable;
 use membership::raft::record::{Base, Record};
 
-use crate::chance::Chance;
+use crate::random::Random;
 
 /// One write to the replicated log.
 #[derive(Debug)]
@@ -16,7 +16,7 @@ pub(crate) struct Batch {
     pub(crate) sync: bool,
     pub(crate) took_ms: u64,
     /// `true` if the write was acknowledged prematurely, to simulate a missing protection.
-    pub(crate) told: bool,
+    pub(crate) acknowledged_early: bool,
 }
 
 /// The synced, unsynced and queued writes of one host's replicated log.
@@ -61,7 +61,7 @@ impl Disk {
 
     /// Simulates a crash of the node daemon. Completed writes and a random prefix of the queued
     /// writes survive.
-    pub(crate) fn daemon_died(&mut self, chance: &mut Chance) {
+    pub(crate) fn daemon_died(&mut self, chance: &mut Random) {
         for _ in 0..chance.below(self.queue.len() as u64 + 1) {
             self.finish();
         }
@@ -69,7 +69,7 @@ impl Disk {
     }
 
     /// Simulates a power loss. A random prefix of the unsynced writes survives.
-    pub(crate) fn power_lost(&mut self, chance: &mut Chance) {
+    pub(crate) fn power_lost(&mut self, chance: &mut Random) {
         self.daemon_died(chance);
         let kept = usize::try_from(chance.below(self.written.len() as u64 + 1)).unwrap_or(0);
         self.sync(kept);

@@ -10,28 +10,28 @@ use model::{
 };
 use node::core::Input;
 
-use crate::host::{Call, ExecutorLife, Hang, Process};
+use crate::host::{Call, ExecutorInstance, Hang, Process};
 use crate::invariants::{one_dc, one_place, restarts};
 use crate::protection::Protection;
 use crate::setting::SLOW_RESOURCE;
-use crate::world::{Happening, World};
+use crate::world::{SimEvent, World};
 
 /// The run time of a hung agent that is not killed.
 const HANG_MS: u64 = 60_000;
 
 impl World {
     pub(crate) fn start_executor(&mut self, node: NodeId, boots: u64) {
-        let id = ExecutorId(self.chance.id());
+        let id = ExecutorId(self.random.id());
         let forgets = self.removed == Some(Protection::TakingUp);
         let now = self.now;
         let host = self.host(node);
         if !host.is_in_boot(boots) || host.executor.is_some() {
             return;
         }
-        host.executor_lives += 1;
+        host.executor_incarnations += 1;
         // A new executor must remember the term, but not the sequence number within it.
         host.highest.sequence = 0;
-        let life = host.executor_lives;
+        let life = host.executor_incarnations;
         let settings = Settings {
             boot: host.boot,
             executor: id,
@@ -40,7 +40,7 @@ impl World {
             next_call: 1,
             repeat_failures: false,
         };
-        host.executor = Some(ExecutorLife {
+        host.executor = Some(ExecutorInstance {
             life,
             executor: Executor::new(settings),
             wake: u64::MAX,
@@ -62,7 +62,7 @@ impl World {
                 },
                 Call::Finished { operation, began, .. } => (operation, began),
             };
-            took_up.push(Event::TakenUp { call_id, operation, ran_ms: now - began });
+            took_up.push(Event::Recovered { call_id, operation, ran_ms: now - began });
         }
         self.note(|| format!("n{node} executor starts"));
         if let Some(authority) = self.host(node).stored_authority {
@@ -98,12 +98,12 @@ impl World {
             self.note(|| format!("n{node} executor killed, back after {back_after} ms"));
             self.end_executor(node);
             let boots = self.host(node).boots;
-            self.after(back_after, Happening::StartExecutor { node, boots });
+            self.after(back_after, SimEvent::StartExecutor { node, boots });
         }
     }
 
     /// Notifies the executor that its node daemon has connected.
-    pub(crate) fn executor_get_daemon(&mut self, node: NodeId, link: u64) {
+    pub(crate) fn executor_daemon_connected(&mut self, node: NodeId, link: u64) {
         if let Some(executor) = &mut self.host(node).executor {
             executor.link = Some(link);
         }
@@ -111,7 +111,7 @@ impl World {
     }
 
     /// Notifies the executor that its node daemon has disconnected.
-    pub(crate) fn executor_lose_daemon(&mut self, node: NodeId) {
+    pub(crate) fn executor_daemon_disconnected(&mut self, node: NodeId) {
         if let Some(executor) = &mut self.host(node).executor
             && executor.link.take().is_some()
         {
@@ -123,7 +123,7 @@ impl World {
     pub(crate) fn command_executor(&mut self, node: NodeId, command: ExecutorCommand) {
         let link = self.host(node).core.as_ref().and_then(|core| core.executor_link);
         if let Some(link) = link {
-            self.after(1, Happening::ToExecutor { node, link, command: Box::new(command) });
+            self.after(1, SimEvent::ToExecutor { node, link, command: Box::new(command) });
         }
     }
 
@@ -136,7 +136,7 @@ impl World {
         let late = one_dc::is_late(&command, host.highest);
         let authority = one_dc::authority(&command);
         if late && removed == Some(Protection::Authority) {
-            raise(&mut command, life.executor.highest());
+            set_authority(&mut command, life.executor.highest());
         }
         if matches!(command, ExecutorCommand::GiveWay { keeps_authority: false, .. }) {
             host.highest = Authority::default();
@@ -151,7 +151,7 @@ impl World {
             self.note(|| format!("n{node} executor refuses a command under {authority:?}"));
         }
         if late && !refused {
-            self.hold(Err(format!(
+            self.record_check(Err(format!(
                 "invariant 4: the executor of n{node} took a late command: {}",
                 what.chars().take(200).collect::<String>()
             )));
@@ -196,7 +196,7 @@ impl World {
                 Effect::Report(report) => {
                     if let Some(link) = link {
                         let report = Box::new(report.clone());
-                        self.after(1, Happening::FromExecutor { node, link, report });
+                        self.after(1, SimEvent::FromExecutor { node, link, report });
                     }
                     reports.push(report);
                 }
@@ -222,14 +222,14 @@ impl World {
 
     fn arm_executor(&mut self, node: NodeId) {
         let now = self.now;
-        let late = if !self.calm && self.chance.permille(50) { self.chance.below(100) } else { 0 };
+        let late = if !self.calm && self.random.permille(50) { self.random.below(100) } else { 0 };
         let Some(life) = &mut self.host(node).executor else { return };
         let Some(Monotonic(due)) = life.executor.next_wake() else { return };
         let at = due.max(now + 1) + late;
         if life.wake > at {
             life.wake = at;
             let life = life.life;
-            self.at(at, Happening::ExecutorWake { node, life });
+            self.at(at, SimEvent::ExecutorWake { node, life });
         }
     }
 
@@ -266,11 +266,11 @@ impl World {
         operation: Arc<Operation>,
     ) {
         let outcome = restarts::check(&self.causes, node, &operation);
-        self.hold(outcome);
+        self.record_check(outcome);
         let is_stop = operation.action == AgentAction::Stop;
         // Stops may fail only if fencing works, because nothing else recovers from a failed stop.
         let may_fail = self.has_random_failures() && (!is_stop || self.setting.fencing.works());
-        let hangs = may_fail && self.chance.permille(15);
+        let hangs = may_fail && self.random.permille(15);
         let (longest_ms, failures) = match operation.action {
             AgentAction::Monitor => (60, 4),
             AgentAction::Stop if operation.resource.as_str() == SLOW_RESOURCE => {
@@ -278,17 +278,17 @@ impl World {
             }
             _ => (700, 12),
         };
-        let takes = self.chance.between(5, if self.calm { 40 } else { longest_ms });
+        let takes = self.random.between(5, if self.calm { 40 } else { longest_ms });
         let takes = if hangs { HANG_MS } else { takes };
-        let acts = self.chance.below(takes + 1);
+        let acts = self.random.below(takes + 1);
         let fails =
-            (may_fail && self.chance.permille(failures)) || (is_stop && self.host(node).stops_fail);
+            (may_fail && self.random.permille(failures)) || (is_stop && self.host(node).stops_fail);
         let is_faulty = hangs || fails;
         if is_faulty {
             self.causes.note_fault();
         }
         if is_faulty && is_stop {
-            self.causes.touch(node);
+            self.causes.mark_affected(node);
             self.host(node).failed_stops.insert(operation.resource.clone());
         }
         let outcome = Outcome {
@@ -314,8 +314,8 @@ impl World {
             host.calls.insert(call_id, Call::Running(process));
         }
         host.processes.insert(process, made);
-        self.after(acts, Happening::Acts { node, process });
-        self.after(takes, Happening::Ends { node, process });
+        self.after(acts, SimEvent::AgentActs { node, process });
+        self.after(takes, SimEvent::AgentExits { node, process });
     }
 
     fn watch(&mut self, node: NodeId, watcher: (u64, Token), call_id: i64) {
@@ -338,7 +338,7 @@ impl World {
                     outcome,
                 };
                 self.host(node).processes.insert(process, made);
-                self.after(0, Happening::Ends { node, process });
+                self.after(0, SimEvent::AgentExits { node, process });
             }
             None => {}
         }
@@ -356,13 +356,13 @@ impl World {
             killed.outcome.status = ExecStatus::Timeout;
             killed.outcome.rc = 1;
         }
-        let after = self.chance.between(1, if self.calm { 20 } else { 2_000 });
-        self.after(after, Happening::Ends { node, process });
+        let after = self.random.between(1, if self.calm { 20 } else { 2_000 });
+        self.after(after, SimEvent::AgentExits { node, process });
     }
 
     /// Applies an agent's effect to the host's set of active resources.
     pub(crate) fn agent_acts(&mut self, node: NodeId, number: u64) {
-        let coin = self.chance.permille(500);
+        let coin = self.random.permille(500);
         let host = self.host(node);
         let Some(process) = host.processes.get_mut(&number) else { return };
         if process.acted {
@@ -378,7 +378,7 @@ impl World {
                 self.note(|| format!("n{node} {resource} IS ACTIVE"));
                 if counts {
                     let outcome = one_place::check(&self.hosts, &resource, node);
-                    self.hold(outcome);
+                    self.record_check(outcome);
                 }
             }
             AgentAction::Stop if !fails => {
@@ -410,7 +410,7 @@ impl World {
             host.calls.insert(process.call_id, call);
         }
         let Some((life, token)) = process.watcher else { return };
-        self.after(0, Happening::Exited { node, life, token, outcome: Box::new(process.outcome) });
+        self.after(0, SimEvent::Exited { node, life, token, outcome: Box::new(process.outcome) });
     }
 
     pub(crate) fn agent_exited(&mut self, node: NodeId, life: u64, token: Token, outcome: Outcome) {
@@ -421,7 +421,7 @@ impl World {
 }
 
 /// Sets the authority of a command to `to`.
-fn raise(command: &mut ExecutorCommand, to: Authority) {
+fn set_authority(command: &mut ExecutorCommand, to: Authority) {
     match command {
         ExecutorCommand::Join { authority }
         | ExecutorCommand::Execute { authority, .. }

@@ -2,11 +2,11 @@
 
 use model::{NodeId, ResourceId};
 
-use crate::client::Wish;
+use crate::client::AdminRequest;
 use crate::host::{Hang, STUCK_MS};
 use crate::invariants::healthy_node::Harm;
 use crate::setting::{Fencing, RESOURCES, TOKEN_MS};
-use crate::world::{Happening, World};
+use crate::world::{SimEvent, World};
 
 /// A fault or an operator action that affects one node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -150,33 +150,33 @@ impl Fault {
 
 impl World {
     pub(crate) fn any_node(&mut self) -> NodeId {
-        NodeId(self.chance.node_number(self.setting.nodes))
+        NodeId(self.random.node_number(self.setting.nodes))
     }
 
     fn any_other_node(&mut self, node: NodeId) -> NodeId {
         let nodes = self.setting.nodes;
-        NodeId((node.0 - 1 + self.chance.node_number(nodes - 1)) % nodes + 1)
+        NodeId((node.0 - 1 + self.random.node_number(nodes - 1)) % nodes + 1)
     }
 
     /// Injects a random fault.
     pub(crate) fn inject_any(&mut self, node: NodeId) {
         let fault = loop {
-            let fault = self.chance.weighted(&FAULTS);
+            let fault = self.random.weighted(&FAULTS);
             if fault.suits(self.setting.fencing) {
                 break fault;
             }
         };
         self.note(|| format!("FAULT n{node} {fault:?}"));
         self.causes.note(self.now, node, fault.harm());
-        self.lasts(0);
+        self.record_fault_duration(0);
         self.inject(node, fault);
     }
 
     /// Picks a random duration for a fault and returns its end time.
     fn draw_end(&mut self, shortest_ms: u64, longest_ms: u64) -> u64 {
-        let ms = self.chance.between(shortest_ms, longest_ms);
+        let ms = self.random.between(shortest_ms, longest_ms);
         self.note(|| format!("  for {ms} ms"));
-        self.lasts(ms)
+        self.record_fault_duration(ms)
     }
 
     fn inject(&mut self, node: NodeId, fault: Fault) {
@@ -184,7 +184,7 @@ impl World {
             Fault::PowerLoss => {
                 self.power_off(node, "its power went");
                 let end = self.draw_end(500, 6_000);
-                self.at(end, Happening::PowerOn { node });
+                self.at(end, SimEvent::PowerOn { node });
             }
             Fault::DaemonRestart | Fault::DaemonOutage => {
                 let longest = if fault == Fault::DaemonRestart { TOKEN_MS / 4 } else { 3_000 };
@@ -200,11 +200,11 @@ impl World {
                 self.host(node).stops_fail = true;
                 self.crash_resource(node);
                 let end = self.draw_end(3_000, 5_000);
-                self.at(end, Happening::StopsWork { node });
+                self.at(end, SimEvent::StopsWork { node });
             }
             Fault::SlowDisk => {
                 self.host(node).disk.slow =
-                    (self.draw_end(200, 3_000), self.chance.between(20, 700));
+                    (self.draw_end(200, 3_000), self.random.between(20, 700));
             }
             Fault::BrokenConnection => {
                 let other = self.any_other_node(node);
@@ -222,28 +222,42 @@ impl World {
             Fault::SbdRestart => self.kill_sbd(node),
             Fault::SbdHang => self.host(node).sbd.frozen_until = self.draw_end(500, 6_000),
             Fault::SbdDiskLoss => self.host(node).sbd.disk_lost_until = self.draw_end(500, 8_000),
-            Fault::OrderlyStop => self.ask(node, Wish::Leave),
+            Fault::OrderlyStop => self.send_request(node, AdminRequest::Leave),
             Fault::Maintenance => {
-                self.change(node, Wish::Maintenance(true), Wish::Maintenance(false));
+                self.change(
+                    node,
+                    AdminRequest::Maintenance(true),
+                    AdminRequest::Maintenance(false),
+                );
             }
             Fault::Standby => {
-                self.change(node, Wish::Standby(node, true), Wish::Standby(node, false));
+                self.change(
+                    node,
+                    AdminRequest::Standby(node, true),
+                    AdminRequest::Standby(node, false),
+                );
             }
             Fault::Disable => {
-                let name = self.chance.pick(&RESOURCES).copied().unwrap_or("a");
-                self.change(node, Wish::Enabled(name, false), Wish::Enabled(name, true));
+                let name = self.random.pick(&RESOURCES).copied().unwrap_or("a");
+                self.change(
+                    node,
+                    AdminRequest::Enabled(name, false),
+                    AdminRequest::Enabled(name, true),
+                );
             }
-            Fault::Cleanup if self.client.configured => self.ask(node, Wish::Cleanup),
+            Fault::Cleanup if self.client.configured => {
+                self.send_request(node, AdminRequest::Cleanup)
+            }
             Fault::Cleanup => {}
         }
     }
 
     /// Requests a configuration change and schedules its reversal.
-    fn change(&mut self, node: NodeId, wish: Wish, reversal: Wish) {
+    fn change(&mut self, node: NodeId, request: AdminRequest, reversal: AdminRequest) {
         if self.client.configured {
-            self.ask(node, wish);
+            self.send_request(node, request);
             let end = self.draw_end(500, 6_000);
-            self.at(end, Happening::Wished(reversal));
+            self.at(end, SimEvent::RequestQueued(reversal));
         }
     }
 
@@ -253,15 +267,15 @@ impl World {
         let active = &self.host(node).active;
         let all = RESOURCES.map(ResourceId::from);
         let here: Vec<ResourceId> = all.into_iter().filter(|id| active.contains(id)).collect();
-        let Some(resource) = self.chance.pick(&here) else { return };
+        let Some(resource) = self.random.pick(&here) else { return };
         self.host(node).active.remove(resource);
         self.note(|| format!("n{node} {resource} crashed"));
-        self.lasts(self.setting.monitor_ms);
+        self.record_fault_duration(self.setting.monitor_ms);
     }
 
     fn step_clock(&mut self, node: NodeId) {
-        let longest = self.chance.weighted(&[(1, 3_000), (1, 7_200_000)]);
-        let step_ms = self.chance.below(2 * longest).cast_signed() - longest.cast_signed();
+        let longest = self.random.weighted(&[(1, 3_000), (1, 7_200_000)]);
+        let step_ms = self.random.below(2 * longest).cast_signed() - longest.cast_signed();
         self.note(|| format!("n{node} clock steps by {step_ms} ms"));
         self.host(node).clock_offset_ms += step_ms;
     }
@@ -278,11 +292,11 @@ impl World {
         // If both sides have the same size, either may be blamed for the fault.
         let harmed = if side.len() == rest.len() { &rest[..] } else { &[] };
         for node in side.iter().chain(harmed) {
-            self.causes.touch(*node);
+            self.causes.mark_affected(*node);
         }
         let mut cuts: Vec<_> =
             side.iter().flat_map(|a| rest.iter().map(move |b| (*a, *b))).collect();
-        if fault != Fault::Cut || self.chance.permille(400) {
+        if fault != Fault::Cut || self.random.permille(400) {
             cuts.extend(cuts.clone().into_iter().map(|(from, to)| (to, from)));
         }
         for (from, to) in &cuts {
@@ -295,14 +309,14 @@ impl World {
             let reached =
                 ids.iter().filter(|to| !self.is_cut(node, **to) && !self.is_cut(**to, node));
             if 2 * reached.count() <= ids.len() {
-                self.causes.touch(node);
+                self.causes.mark_affected(node);
             }
         }
         let end = match fault {
             Fault::CableOutForToken => self.draw_end(TOKEN_MS - 200, TOKEN_MS + 150),
             _ => self.draw_end(200, 9_000),
         };
-        self.at(end, Happening::Mend(cuts));
+        self.at(end, SimEvent::CutEnds(cuts));
     }
 
     /// Returns `true` if a permanent hang may be injected. This requires working fencing and no
@@ -313,11 +327,11 @@ impl World {
 
     fn drop_messages(&mut self, node: NodeId) {
         let cuts = self.mute(node);
-        if self.may_hang_for_ever() && self.host(node).powered && self.chance.permille(400) {
+        if self.may_hang_for_ever() && self.host(node).powered && self.random.permille(400) {
             self.host(node).hang = Some((Hang::Messages, self.now));
         } else {
             let end = self.draw_end(500, 9_000);
-            self.at(end, Happening::Unmute(cuts));
+            self.at(end, SimEvent::Unmute(cuts));
         }
     }
 
@@ -336,13 +350,13 @@ impl World {
     }
 
     fn hang_loop(&mut self, node: NodeId) {
-        let longest = self.chance.weighted(&[(2, 2_500), (1, 10_000)]);
+        let longest = self.random.weighted(&[(2, 2_500), (1, 10_000)]);
         let (now, end) = (self.now, self.draw_end(50, longest));
         let Some(daemon) = &mut self.host(node).core else { return };
         daemon.stalled_until = daemon.stalled_until.max(end);
         let life = daemon.life;
         if end > now + STUCK_MS {
-            self.after(STUCK_MS, Happening::LoopChecked { node, life });
+            self.after(STUCK_MS, SimEvent::LoopChecked { node, life });
         }
     }
 
@@ -350,7 +364,7 @@ impl World {
         if !self.may_hang_for_ever() {
             return self.pause(node, Fault::ExecutorPause);
         }
-        let hang = self.chance.weighted(&[(1, Hang::Executor), (1, Hang::EveryExecutor)]);
+        let hang = self.random.weighted(&[(1, Hang::Executor), (1, Hang::EveryExecutor)]);
         let now = self.now;
         let host = self.host(node);
         if let Some(executor) = &mut host.executor {

@@ -13,7 +13,7 @@ use crate::invariants::unfencing;
 use crate::protection::Protection;
 use crate::step::Step;
 use crate::watchdog::MSGWAIT_MS;
-use crate::world::{Happening, World};
+use crate::world::{SimEvent, World};
 
 /// The maximum time that a device needs to restore storage access.
 ///
@@ -33,7 +33,9 @@ impl World {
         let device = devices.iter().copied().find(|device| device.id() == call.device);
         let target = parameter("plug").and_then(|plug| plug.strip_prefix('n')?.parse().ok());
         let (Some(device), Some(target)) = (device, target.map(NodeId)) else {
-            return self.hold(Err(format!("n{by} runs a fence agent without an outlet: {call:?}")));
+            return self.record_check(Err(format!(
+                "n{by} runs a fence agent without an outlet: {call:?}"
+            )));
         };
         self.note(|| format!("n{by} runs {} '{}' for n{target}", call.device, call.action));
         let switches_on = call.action == "on";
@@ -50,14 +52,14 @@ impl World {
         self.agents
             .insert(agent, AgentRun { by, boots, run, device, target, switches_on, deadline });
         let longest = if unfences { UNFENCE_MS } else { self.setting.device_ms };
-        let after = self.chance.between(50, longest).min(call.timeout_ms);
-        self.after(after, Happening::DeviceActs { agent });
+        let after = self.random.between(50, longest).min(call.timeout_ms);
+        self.after(after, SimEvent::DeviceActs { agent });
         if unfences {
-            self.reach(Step::Unfencing, by, target);
+            self.reach_step(Step::Unfencing, by, target);
         } else if !switches_on {
-            self.reach(Step::AgentRunning, by, target);
+            self.reach_step(Step::AgentRunning, by, target);
             let outcome = self.causes.check_judge(by, target, "has a device fence");
-            self.hold(outcome);
+            self.record_check(outcome);
         }
     }
 
@@ -76,14 +78,14 @@ impl World {
         let may_fail = self.has_random_failures();
         let fails = match agent.device {
             Device::Broken => true,
-            Device::Unreliable => self.chance.permille(600),
+            Device::Unreliable => self.random.permille(600),
             Device::SbdDisk if !self.reaches_sbd_disk(agent.by) => true,
             // As with SCSI reservations, a fenced node cannot fence another node. Otherwise both
             // nodes of a two-node cluster could fence each other and keep running.
             Device::Storage if !agent.switches_on && self.host(agent.by).cut_off_at.is_some() => {
                 true
             }
-            _ => (may_fail && self.chance.permille(150)) || self.devices_fail_until > self.now,
+            _ => (may_fail && self.random.permille(150)) || self.devices_fail_until > self.now,
         };
         if fails {
             self.causes.note_fault();
@@ -99,16 +101,16 @@ impl World {
         } else {
             self.switch_off(agent);
         }
-        let late_ms = if self.chance.permille(200) { LATE_REPORT_MS } else { 20 };
+        let late_ms = if self.random.permille(200) { LATE_REPORT_MS } else { 20 };
         let wait_ms = if agent.device == Device::SbdDisk { MSGWAIT_MS } else { 0 };
-        let ends = (self.now + self.chance.below(late_ms)).min(agent.deadline);
+        let ends = (self.now + self.random.below(late_ms)).min(agent.deadline);
         let ends = ends.max(self.now + wait_ms);
         // An agent can fail after its device has acted.
-        let succeeds = ends <= agent.deadline && !(may_fail && self.chance.permille(30));
+        let succeeds = ends <= agent.deadline && !(may_fail && self.random.permille(30));
         if !succeeds {
             self.causes.note_fault();
         }
-        self.at(ends.min(agent.deadline), Happening::FenceAgentEnds { agent: number, succeeds });
+        self.at(ends.min(agent.deadline), SimEvent::FenceAgentEnds { agent: number, succeeds });
     }
 
     fn switch_off(&mut self, AgentRun { device, target, .. }: AgentRun) {
@@ -149,7 +151,7 @@ impl World {
     fn switch_on(&mut self, AgentRun { device, target, .. }: AgentRun) {
         if device == Device::Storage {
             let outcome = unfencing::check(target, self.host(target));
-            self.hold(outcome);
+            self.record_check(outcome);
             self.note(|| format!("n{target} has the storage"));
             let host = self.host(target);
             host.has_storage = true;
@@ -163,7 +165,7 @@ impl World {
     pub(crate) fn count_fencing(&mut self, node: NodeId) {
         self.counts.fencings += 1;
         let outcome = self.causes.check_fencing(node);
-        self.hold(outcome);
+        self.record_check(outcome);
     }
 
     /// Reports a fence agent's result to the node daemon on the agent's host.
@@ -186,7 +188,7 @@ impl World {
         }
         let Some(life) = host.core.as_ref().map(|daemon| daemon.life) else { return };
         let input = Box::new(Input::FenceAgentEnded { run, result });
-        self.after(0, Happening::Input { node: by, life, input });
+        self.after(0, SimEvent::Input { node: by, life, input });
     }
 
     /// Passes the fence agents that previous incarnations started to a new node daemon.
@@ -197,7 +199,7 @@ impl World {
             for input in
                 [Input::FenceAgentInherited { run, origin, timeout_ms }].into_iter().chain(ended)
             {
-                self.after(0, Happening::Input { node, life, input: Box::new(input) });
+                self.after(0, SimEvent::Input { node, life, input: Box::new(input) });
             }
         }
     }

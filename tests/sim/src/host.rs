@@ -7,7 +7,7 @@ use lrmd::core::{Executor, Outcome, Started, Token};
 use membership::core::Group;
 use model::{AgentAction, Authority, BootId, Incarnation, NodeId, Operation, ResourceId};
 use node::core::NodeCore;
-use node::core::vouching::Voucher;
+use node::core::sbd_report::SbdReporter;
 use sbd::core::Guard;
 use stonithd::core::CallOrigin;
 
@@ -62,10 +62,10 @@ pub(crate) struct Host {
     pub(crate) had_quorum: Option<(model::BootId, u64)>,
     pub(crate) incarnation: u64,
     pub(crate) last_view: u64,
-    pub(crate) core: Option<DaemonLife>,
-    pub(crate) executor: Option<ExecutorLife>,
+    pub(crate) core: Option<DaemonInstance>,
+    pub(crate) executor: Option<ExecutorInstance>,
     /// The number of executor incarnations so far.
-    pub(crate) executor_lives: u64,
+    pub(crate) executor_incarnations: u64,
     /// The resources that are really active on this host.
     pub(crate) active: BTreeSet<ResourceId>,
     /// The resources that were active or starting at a power loss, until the cluster can know that
@@ -123,16 +123,16 @@ pub(crate) enum Hang {
 
 /// One incarnation of a node daemon, with its heartbeat thread and main loop.
 #[derive(Debug)]
-pub(crate) struct DaemonLife {
+pub(crate) struct DaemonInstance {
     pub(crate) life: u64,
     pub(crate) began: u64,
     pub(crate) group: Group,
     pub(crate) core: NodeCore,
-    pub(crate) voucher: Voucher,
+    pub(crate) voucher: SbdReporter,
     /// The time of the last membership change.
     pub(crate) view_at: u64,
     /// The members of all membership views so far.
-    pub(crate) met: BTreeMap<NodeId, Incarnation>,
+    pub(crate) known_members: BTreeMap<NodeId, Incarnation>,
     /// The time of the last input or output, other than a tick or a raft message.
     pub(crate) worked_at: u64,
     /// `Some` once the main loop has ended because the node is leaving. The value is `true` for a
@@ -157,7 +157,7 @@ pub(crate) struct DaemonLife {
 
 /// One incarnation of the executor.
 #[derive(Debug)]
-pub(crate) struct ExecutorLife {
+pub(crate) struct ExecutorInstance {
     pub(crate) life: u64,
     pub(crate) executor: Executor,
     pub(crate) wake: u64,
@@ -234,7 +234,7 @@ impl Host {
             last_view: 0,
             core: None,
             executor: None,
-            executor_lives: 0,
+            executor_incarnations: 0,
             active: BTreeSet::new(),
             lost_with: BTreeSet::new(),
             processes: BTreeMap::new(),
@@ -280,7 +280,7 @@ impl Host {
     }
 
     /// Returns `true` if `resource` is active or starting on this host.
-    pub(crate) fn may_have(&self, resource: &ResourceId) -> bool {
+    pub(crate) fn may_be_active(&self, resource: &ResourceId) -> bool {
         self.active.contains(resource)
             || self.processes.values().any(|process| {
                 process.operation.resource == *resource

@@ -14,7 +14,6 @@
     reason = "a library of one program and its tests, whose names say from whom and to whom"
 )]
 
-mod chance;
 mod client;
 mod configuration;
 mod cores;
@@ -29,6 +28,7 @@ mod invariants;
 mod network;
 mod power;
 pub mod protection;
+mod random;
 pub mod run;
 mod schedule;
 mod scheduler;
@@ -39,4 +39,4 @@ mod world;
 
 pub use counts::Counts;
 pub use protection::Protection;
-pub use run::{Order, Report, run};
+pub use run::{Report, RunOptions, run};

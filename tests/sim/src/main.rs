@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
 use clap::Parser;
-use sim::{Counts, Order, Protection, run};
+use sim::{Counts, Protection, RunOptions, run};
 
 /// The minimum numbers of seeds and steps at which every coverage counter must be nonzero.
 const COVERING: (u64, u64) = (100, 400);
@@ -83,7 +83,8 @@ fn main() -> ExitCode {
             if removed.is_some_and(|protection| !protection.matters_to(seed)) {
                 continue;
             }
-            let order = Order { seed, steps: arguments.steps, removed, trace: arguments.trace };
+            let order =
+                RunOptions { seed, steps: arguments.steps, removed, trace: arguments.trace };
             let report = run(order);
             for line in &report.trace {
                 println!("{line}");
@@ -94,7 +95,7 @@ fn main() -> ExitCode {
                 totals.events += report.events;
                 totals.plans += report.plans;
                 totals.writes += report.writes;
-                totals.slowest_ms = totals.slowest_ms.max(report.whole_after_ms);
+                totals.slowest_ms = totals.slowest_ms.max(report.recovery_ms);
                 totals.counts += report.counts;
             }
             let Some(why) = report.failure else { continue };

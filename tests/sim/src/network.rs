@@ -10,7 +10,7 @@ use node::core::Input;
 use node::core::message::PeerMessage;
 
 use crate::host::Hang;
-use crate::world::{Happening, World};
+use crate::world::{SimEvent, World};
 
 /// The interval between connection attempts.
 const DIAL_PAUSE_MS: u64 = 60;
@@ -20,7 +20,7 @@ pub(crate) type Directions = Vec<(NodeId, NodeId)>;
 
 /// A node daemon's outgoing connection to a peer.
 #[derive(Debug, Default)]
-pub(crate) struct Wire {
+pub(crate) struct PeerConnection {
     /// The id of the established connection, if any.
     up: Option<u64>,
     /// The id of the newest connection that the receiver has accepted. Messages from older
@@ -57,15 +57,15 @@ impl World {
             } else {
                 (self.setting.loss, self.setting.doubled, self.setting.delay_ms)
             };
-            if self.is_cut(from, to) || self.chance.permille(loss) {
+            if self.is_cut(from, to) || self.random.permille(loss) {
                 continue;
             }
-            for _ in 0..=u64::from(self.chance.permille(doubled)) {
+            for _ in 0..=u64::from(self.random.permille(doubled)) {
                 // Most heartbeats are fast, but one in ten may take up to the maximum delay.
-                let longest = if self.chance.permille(100) { delay } else { delay.min(3) };
-                let after = self.chance.between(0, longest);
+                let longest = if self.random.permille(100) { delay } else { delay.min(3) };
+                let after = self.random.between(0, longest);
                 let heartbeat = Box::new(heartbeat.clone());
-                self.after(after, Happening::Heard { to, link, heartbeat });
+                self.after(after, SimEvent::HeartbeatArrives { to, link, heartbeat });
             }
         }
     }
@@ -78,7 +78,7 @@ impl World {
         };
         let stalls = self.is_blocked(from, to);
         let latency = if self.calm { 1 } else { self.setting.delay_ms / 10 + 1 };
-        let after = self.chance.between(0, latency);
+        let after = self.random.between(0, latency);
         let at = self.now + after;
         let Some(wire) = self.wires.get_mut(&(from, to)) else { return };
         let Some(connection) = wire.up else { return };
@@ -88,12 +88,12 @@ impl World {
         }
         wire.last_at = wire.last_at.max(at);
         let (at, message) = (wire.last_at, Box::new(message));
-        self.at(at, Happening::Said { from, to, connection, incarnation, message });
+        self.at(at, SimEvent::MessageArrives { from, to, connection, incarnation, message });
     }
 
     /// Delivers a message to its receiver, unless its connection or its sender's incarnation is
     /// stale.
-    pub(crate) fn said(
+    pub(crate) fn deliver_message(
         &mut self,
         from: NodeId,
         to: NodeId,
@@ -124,11 +124,11 @@ impl World {
             }
             return;
         };
-        let frozen = |core: &crate::host::DaemonLife| core.frozen_until > self.now;
+        let frozen = |core: &crate::host::DaemonInstance| core.frozen_until > self.now;
         let there = self.hosts.get(&to).and_then(|host| host.core.as_ref());
         let answers = there.is_some_and(|core| !frozen(core)) && !here.is_some_and(frozen);
         if !reachable || !answers {
-            self.after(DIAL_PAUSE_MS, Happening::Dial { from, to });
+            self.after(DIAL_PAUSE_MS, SimEvent::Dial { from, to });
             return;
         }
         let connection = self.number();
@@ -140,7 +140,7 @@ impl World {
         wire.last_at = now;
         wire.stalled.clear();
         self.note(|| format!("n{from} link to n{to} is up"));
-        self.after(0, Happening::Input { node: from, life, input: Box::new(Input::PeerUp(to)) });
+        self.after(0, SimEvent::Input { node: from, life, input: Box::new(Input::PeerUp(to)) });
     }
 
     /// Schedules a connection attempt, unless one is already pending.
@@ -149,14 +149,14 @@ impl World {
             && !wire.dialling
         {
             wire.dialling = true;
-            self.after(after, Happening::Dial { from, to });
+            self.after(after, SimEvent::Dial { from, to });
         }
     }
 
     /// Breaks a connection at the sender's end. Messages in flight may or may not arrive.
     pub(crate) fn break_wire(&mut self, from: NodeId, to: NodeId) {
         let connection = self.number();
-        let arrives = self.chance.permille(500);
+        let arrives = self.random.permille(500);
         let Some(wire) = self.wires.get_mut(&(from, to)) else { return };
         wire.stalled.clear();
         if !arrives {
@@ -169,7 +169,7 @@ impl World {
         if let Some(core) = self.hosts.get(&from).and_then(|host| host.core.as_ref()) {
             let life = core.life;
             let input = Box::new(Input::PeerDown(to));
-            self.after(0, Happening::Input { node: from, life, input });
+            self.after(0, SimEvent::Input { node: from, life, input });
         }
         self.dial_later(from, to, DIAL_PAUSE_MS);
     }
@@ -191,7 +191,7 @@ impl World {
             return;
         }
         self.note(|| format!("cut: n{from} to n{to}"));
-        self.give_up_later(from, to);
+        self.schedule_connection_timeout(from, to);
     }
 
     /// Returns all directions from and to a node.
@@ -204,17 +204,17 @@ impl World {
         let directions = self.connections_of(node);
         for (from, to) in directions.iter().copied() {
             if self.muted.insert((from, to)) && from == node {
-                self.give_up_later(from, to);
+                self.schedule_connection_timeout(from, to);
             }
         }
         directions
     }
 
-    fn give_up_later(&mut self, from: NodeId, to: NodeId) {
+    fn schedule_connection_timeout(&mut self, from: NodeId, to: NodeId) {
         for (from, to) in [(from, to), (to, from)] {
             if let Some(connection) = self.wires.get(&(from, to)).and_then(|wire| wire.up) {
-                let after = self.chance.between(800, 5_000);
-                self.after(after, Happening::GiveUp { from, to, connection });
+                let after = self.random.between(800, 5_000);
+                self.after(after, SimEvent::ConnectionTimeout { from, to, connection });
             }
         }
     }
@@ -227,7 +227,7 @@ impl World {
     }
 
     /// Removes one cut from each direction. A direction works again when it has no cuts left.
-    pub(crate) fn mend(&mut self, directions: &[(NodeId, NodeId)]) {
+    pub(crate) fn restore_directions(&mut self, directions: &[(NodeId, NodeId)]) {
         for (from, to) in directions.iter().copied() {
             let Some(faults) = self.cut.get_mut(&(from, to)) else { continue };
             *faults -= 1;
@@ -255,13 +255,13 @@ impl World {
         if self.is_blocked(from, to) {
             return;
         }
-        let at = self.now + self.chance.between(0, 200);
+        let at = self.now + self.random.between(0, 200);
         let Some(wire) = self.wires.get_mut(&(from, to)) else { return };
         wire.last_at = wire.last_at.max(at);
         let at = wire.last_at;
         for (connection, incarnation, message) in std::mem::take(&mut wire.stalled) {
             let message = Box::new(message);
-            self.at(at, Happening::Said { from, to, connection, incarnation, message });
+            self.at(at, SimEvent::MessageArrives { from, to, connection, incarnation, message });
         }
     }
 }

@@ -7,13 +7,13 @@ use sbd::core::ClusterState;
 
 use crate::host::Hang;
 use crate::protection::Protection;
-use crate::world::{Happening, World};
+use crate::world::{SimEvent, World};
 
 /// The time that a leaving node daemon waits for its peers to notice.
 const LEAVE_MS: u64 = 1_000;
 
 /// The retry interval for notifying sbd that the node has left.
-const TELL_SBD_MS: u64 = 50;
+const SBD_REPORT_RETRY_MS: u64 = 50;
 
 impl World {
     /// Boots a host, unless it is already running or both its power supplies are off.
@@ -22,7 +22,7 @@ impl World {
             return;
         }
         let keeps_id = self.removed == Some(Protection::BootId) && self.host(node).boots > 0;
-        let (boot, now) = (BootId(self.chance.id()), self.now);
+        let (boot, now) = (BootId(self.random.id()), self.now);
         let host = self.host(node);
         host.powered = true;
         host.switched_at = now;
@@ -33,7 +33,7 @@ impl World {
         let boots = host.boots;
         self.note(|| format!("n{node} power on"));
         if self.setting.fencing.has_sbd() {
-            self.after(10, Happening::SbdTick { node, boots });
+            self.after(10, SimEvent::SbdTick { node, boots });
         } else {
             self.start_cluster(node, 0);
         }
@@ -42,14 +42,14 @@ impl World {
     /// Starts the executor and the node daemon after `delay_ms`.
     pub(crate) fn start_cluster(&mut self, node: NodeId, delay_ms: u64) {
         let boots = self.host(node).boots;
-        let (executor, daemon) = (self.chance.between(20, 100), self.chance.between(30, 300));
-        self.after(delay_ms + executor, Happening::StartExecutor { node, boots });
-        self.after(delay_ms + daemon, Happening::StartDaemon { node, boots });
+        let (executor, daemon) = (self.random.between(20, 100), self.random.between(30, 300));
+        self.after(delay_ms + executor, SimEvent::StartExecutor { node, boots });
+        self.after(delay_ms + daemon, SimEvent::StartDaemon { node, boots });
     }
 
     pub(crate) fn boot_later(&mut self, node: NodeId) {
-        let after = self.chance.between(800, 3_000);
-        self.after(after, Happening::PowerOn { node });
+        let after = self.random.between(800, 3_000);
+        self.after(after, SimEvent::PowerOn { node });
     }
 
     /// Switches a host off and on again.
@@ -67,7 +67,7 @@ impl World {
         // Remove the executor first, so that it does not react to the node daemon's exit.
         self.host(node).executor = None;
         self.end_daemon(node);
-        let (now, mut chance) = (self.now, self.chance.clone());
+        let (now, mut chance) = (self.now, self.random.clone());
         let host = self.host(node);
         host.powered = false;
         host.switched_at = now;
@@ -90,22 +90,22 @@ impl World {
         if let Some((Hang::Messages, _)) = host.hang.take() {
             self.unmute(&self.connections_of(node));
         }
-        self.chance = chance;
+        self.random = chance;
     }
 
     /// Ends the main loop of a leaving node daemon and schedules the notification of its peers.
     pub(crate) fn leave(&mut self, node: NodeId, life: u64, in_order: bool) {
         self.note(|| format!("n{node} leaves, in order: {in_order}"));
         if !in_order {
-            self.causes.touch(node);
+            self.causes.mark_affected(node);
         }
         let Some(daemon) = self.daemon_of(node, life) else { return };
         daemon.left_in_order = Some(in_order);
         self.host(node).kept_attributes.clear();
         self.host(node).had_quorum = None;
         // Let the daemon's last messages go out first.
-        self.after(20, Happening::LeaveGroup { node, life });
-        self.after(LEAVE_MS, Happening::Left { node, life });
+        self.after(20, SimEvent::LeaveGroup { node, life });
+        self.after(LEAVE_MS, SimEvent::Left { node, life });
     }
 
     pub(crate) fn leave_group(&mut self, node: NodeId, life: u64) {
@@ -119,11 +119,11 @@ impl World {
         let Some(daemon) = self.daemon_of(node, life) else { return };
         let must_tell_sbd = daemon.left_in_order == Some(true) && self.setting.fencing.has_sbd();
         if must_tell_sbd && !self.report_to_sbd(node, ClusterState::Left) {
-            return self.after(TELL_SBD_MS, Happening::Left { node, life });
+            return self.after(SBD_REPORT_RETRY_MS, SimEvent::Left { node, life });
         }
         self.end_daemon(node);
         self.end_executor(node);
-        let delay_ms = self.chance.between(500, 8_000);
+        let delay_ms = self.random.between(500, 8_000);
         self.start_cluster(node, delay_ms);
     }
 }

@@ -6,7 +6,7 @@
 
 use model::Safeguard;
 
-use crate::chance::Chance;
+use crate::random::Random;
 use crate::setting::{Fencing, Setting};
 
 /// A safety mechanism that the simulator can disable.
@@ -62,7 +62,7 @@ impl Protection {
     /// protection prevents.
     pub fn matters_to(self, seed: u64) -> bool {
         self != Self::Silence
-            || Setting::draw(&mut Chance::new(seed)).fencing == Fencing::WrongOutlet
+            || Setting::draw(&mut Random::new(seed)).fencing == Fencing::WrongOutlet
     }
 
     /// Returns the safeguard that must be disabled to remove this protection.

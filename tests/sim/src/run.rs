@@ -6,7 +6,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use model::Safeguard;
 
 use crate::counts::Counts;
-use crate::invariants::{afterwards, kept_writes};
+use crate::invariants::{convergence, kept_writes};
 use crate::protection::Protection;
 use crate::world::World;
 
@@ -15,17 +15,17 @@ const STEP_MS: u64 = 40;
 
 /// The time in which a cluster must become healthy after the last fault. The slowest recovery is
 /// from a hung member, which invariant 10 limits.
-const WHOLE_WITHIN_MS: u64 = 180_000;
+const RECOVERY_TIMEOUT_MS: u64 = 180_000;
 
 /// The time for which the cluster must stay healthy.
 const STEADY_MS: u64 = 1_000;
 
 /// The interval between health checks.
-const LOOK_MS: u64 = 250;
+const CHECK_INTERVAL_MS: u64 = 250;
 
 /// The parameters of a simulation run.
 #[derive(Clone, Copy, Debug)]
-pub struct Order {
+pub struct RunOptions {
     /// The seed that determines the cluster and all random events.
     pub seed: u64,
     /// The number of steps in the fault phase.
@@ -52,19 +52,19 @@ pub struct Report {
     /// The number of acknowledged configuration writes.
     pub writes: usize,
     /// The simulated time from the end of the faults until the cluster was healthy.
-    pub whole_after_ms: u64,
+    pub recovery_ms: u64,
 }
 
 /// Runs the simulation for one seed. A panic in a core is reported as a failure.
-pub fn run(order: Order) -> Report {
+pub fn run(order: RunOptions) -> Report {
     Safeguard::disable_only(order.removed.and_then(Protection::safeguard));
     let mut world = World::new(order.seed, order.removed, order.trace);
-    let ran = catch_unwind(AssertUnwindSafe(|| carry_out(&mut world, order.steps)));
+    let ran = catch_unwind(AssertUnwindSafe(|| run_phases(&mut world, order.steps)));
     Safeguard::disable_only(None);
-    let whole_after_ms = ran.unwrap_or_else(|panic| {
+    let recovery_ms = ran.unwrap_or_else(|panic| {
         let text = panic.downcast_ref::<String>().map(String::as_str);
         let text = text.or_else(|| panic.downcast_ref::<&str>().copied()).unwrap_or("?");
-        world.hold(Err(format!("invariant 8: a core panicked: {text}")));
+        world.record_check(Err(format!("invariant 8: a core panicked: {text}")));
         0
     });
     Report {
@@ -74,12 +74,12 @@ pub fn run(order: Order) -> Report {
         counts: world.counts,
         plans: world.plans,
         writes: world.client.acknowledged.len(),
-        whole_after_ms,
+        recovery_ms,
     }
 }
 
 /// Runs the fault phase and the calm phase, and returns the duration of the calm phase.
-fn carry_out(world: &mut World, steps: u64) -> u64 {
+fn run_phases(world: &mut World, steps: u64) -> u64 {
     for _ in 0..steps {
         world.run_until(world.now + STEP_MS);
         if world.failure.is_some() {
@@ -89,17 +89,17 @@ fn carry_out(world: &mut World, steps: u64) -> u64 {
         world.disturb();
     }
     let calm_at = world.now;
-    world.calm_down();
-    until_whole(world);
+    world.end_faults();
+    run_until_healthy(world);
     world.now - calm_at
 }
 
-fn until_whole(world: &mut World) {
-    let end = world.now + WHOLE_WITHIN_MS;
-    let mut whole_since = None;
+fn run_until_healthy(world: &mut World) {
+    let end = world.now + RECOVERY_TIMEOUT_MS;
+    let mut healthy_since = None;
     let mut why = "nothing was looked at".to_owned();
     while world.now < end {
-        let next = world.now + LOOK_MS;
+        let next = world.now + CHECK_INTERVAL_MS;
         world.run_until(next);
         if world.failure.is_some() {
             return;
@@ -108,28 +108,28 @@ fn until_whole(world: &mut World) {
         let look = whole(world);
         match look {
             Ok(()) => {
-                let since = *whole_since.get_or_insert(world.now);
+                let since = *healthy_since.get_or_insert(world.now);
                 if world.now - since >= STEADY_MS {
                     break;
                 }
             }
             Err(reason) => {
-                whole_since = None;
+                healthy_since = None;
                 why = reason;
             }
         }
     }
-    if whole_since.is_none() {
+    if healthy_since.is_none() {
         let plan = world.plan_failure.as_ref().map(|reason| format!(" (last plan: {reason})"));
         let plan = plan.unwrap_or_default();
-        world.hold(Err(format!(
+        world.record_check(Err(format!(
             "invariant 6: not whole {} s after the last fault: {why}{plan}",
-            WHOLE_WITHIN_MS / 1000
+            RECOVERY_TIMEOUT_MS / 1000
         )));
         return;
     }
-    let policy = afterwards::check_policy(&world.hosts, |node| world.wall(node));
-    world.hold(policy.map_err(|why| format!("invariant 6: {why}")));
+    let policy = convergence::check_policy(&world.hosts, |node| world.wall(node));
+    world.record_check(policy.map_err(|why| format!("invariant 6: {why}")));
     for (node, host) in &world.hosts {
         let Some(life) = &host.core else { continue };
         let document = life.core.store().committed();
@@ -141,11 +141,11 @@ fn until_whole(world: &mut World) {
 }
 
 fn whole(world: &World) -> Result<(), String> {
-    if !world.client.is_content() {
+    if !world.client.is_done() {
         return Err("what was asked of the cluster is not done".to_owned());
     }
     if world.schedule.faults_end_at > world.now || !world.agents.is_empty() {
         return Err("a fault or a fence agent has not ended".to_owned());
     }
-    afterwards::check(&world.hosts, |node| world.daemon_clocks(node))
+    convergence::check(&world.hosts, |node| world.daemon_clocks(node))
 }

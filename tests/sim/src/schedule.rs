@@ -3,10 +3,10 @@
 use model::NodeId;
 
 use crate::host::Hang;
-use crate::invariants::{afterwards, deadlines, no_quorum};
+use crate::invariants::{convergence, deadlines, no_quorum};
 use crate::setting::{Fencing, Pace};
 use crate::step::{STEPS, Step};
-use crate::world::{Happening, World};
+use crate::world::{SimEvent, World};
 
 /// The time for which the cluster must be idle and complete to count as settled.
 const SETTLED_MS: u64 = 400;
@@ -19,35 +19,35 @@ impl World {
     /// Injects a fault if one is due, and occasionally sends a configuration write.
     pub(crate) fn disturb(&mut self) {
         let node = self.any_node();
-        let has_settled = self.look_for_settling();
-        if self.chance.permille(8) {
+        let has_settled = self.update_settled();
+        if self.random.permille(8) {
             self.write(node);
         }
         let is_due = match self.setting.pace {
-            Pace::Random { permille } => self.chance.permille(permille),
+            Pace::Random { permille } => self.random.permille(permille),
             Pace::Episodes => has_settled,
         };
         if !is_due {
             return;
         }
-        if self.chance.permille(600) {
+        if self.random.permille(600) {
             let count = STEPS.len() - usize::from(self.setting.fencing != Fencing::Storage);
-            self.schedule.trigger = self.chance.pick(&STEPS[..count]).copied();
+            self.schedule.trigger = self.random.pick(&STEPS[..count]).copied();
         }
         self.inject_any(node);
     }
 
     /// Records that `actor` has reached a step in the recovery of `subject`. This may trigger a
     /// second fault on either node or on a random one.
-    pub(crate) fn reach(&mut self, step: Step, actor: NodeId, subject: NodeId) {
+    pub(crate) fn reach_step(&mut self, step: Step, actor: NodeId, subject: NodeId) {
         if self.calm || self.schedule.trigger.take_if(|trigger| *trigger == step).is_none() {
             return;
         }
         let any = self.any_node();
-        let node = self.chance.weighted(&[(2, actor), (2, subject), (1, any)]);
-        let longest = self.chance.weighted(&[(1, 1), (1, 30), (1, 300)]);
-        let after = self.chance.below(longest);
-        self.after(after, Happening::SecondFault { node, step });
+        let node = self.random.weighted(&[(2, actor), (2, subject), (1, any)]);
+        let longest = self.random.weighted(&[(1, 1), (1, 30), (1, 300)]);
+        let after = self.random.below(longest);
+        self.after(after, SimEvent::SecondFault { node, step });
     }
 
     pub(crate) fn second_fault(&mut self, node: NodeId, step: Step) {
@@ -60,13 +60,13 @@ impl World {
 
     /// Returns `true` if the cluster has recovered from all faults, and then clears the faults so
     /// that they no longer justify a fencing.
-    fn look_for_settling(&mut self) -> bool {
+    fn update_settled(&mut self) -> bool {
         let is_idle = self.schedule.faults_end_at <= self.now
-            && self.client.is_content()
+            && self.client.is_done()
             && self.agents.is_empty()
             && self.are_watchdogs_fed()
             && self.hosts.values().all(|host| host.is_undisturbed(self.setting.fencing))
-            && afterwards::is_idle(&self.hosts, |node| self.daemon_clocks(node));
+            && convergence::is_idle(&self.hosts, |node| self.daemon_clocks(node));
         if !is_idle {
             self.schedule.idle_since = None;
             return false;
@@ -75,7 +75,7 @@ impl World {
             return false;
         }
         self.schedule.trigger = None;
-        let all_run = afterwards::check_resources(&self.hosts).is_ok();
+        let all_run = convergence::check_resources(&self.hosts).is_ok();
         if self.causes.settle(all_run && !self.setting.random_failures) {
             self.note(|| "the cluster has settled".to_owned());
         }
@@ -83,7 +83,7 @@ impl World {
     }
 
     /// Records a fault that lasts `ms`, and returns its end time.
-    pub(crate) fn lasts(&mut self, ms: u64) -> u64 {
+    pub(crate) fn record_fault_duration(&mut self, ms: u64) -> u64 {
         self.schedule.idle_since = None;
         self.schedule.faults_end_at = self.schedule.faults_end_at.max(self.now + ms);
         self.now + ms
@@ -91,12 +91,12 @@ impl World {
 
     /// Checks the time-limited invariants and performs the operator's pending actions.
     pub(crate) fn supervise(&mut self) {
-        self.pursue();
+        self.send_next_request();
         let outcome = deadlines::check(&self.hosts, self.now, self.schedule.faults_end_at);
-        self.hold(outcome);
+        self.record_check(outcome);
         if self.setting.no_quorum_policy == "stop" && self.causes.lets_resources_stop() {
             let outcome = no_quorum::check(&self.hosts, self.now, self.causes.last_fault_at());
-            self.hold(outcome);
+            self.record_check(outcome);
         }
         if self.agents.is_empty() {
             for node in self.ids() {
@@ -136,7 +136,7 @@ impl World {
         let hangs_empty = host.active.is_empty()
             && host.hang.is_some_and(|(_, since)| now - since >= deadlines::EMPTY_NODE_MS);
         if hangs_empty || (host.powered && host.cut_off_at.is_some_and(is_overdue)) {
-            self.causes.touch(node);
+            self.causes.mark_affected(node);
             self.reset(node, "the operator reboots it");
         } else if !host.powered && is_overdue(0) {
             host.supplies_off.clear();
@@ -145,12 +145,12 @@ impl World {
     }
 
     /// Ends the fault phase. Permanent hangs remain, because the cluster must resolve them.
-    pub(crate) fn calm_down(&mut self) {
+    pub(crate) fn end_faults(&mut self) {
         self.note(|| "calm".to_owned());
         self.calm = true;
         self.cut.values_mut().for_each(|faults| *faults = 1);
         let cuts: Vec<_> = self.cut.keys().copied().collect();
-        self.mend(&cuts);
+        self.restore_directions(&cuts);
         for node in self.ids() {
             let host = self.host(node);
             host.disk.slow = (0, 0);
@@ -158,6 +158,6 @@ impl World {
         }
         // Count the operator's cleanup as a fault, because it may move resources.
         self.causes.note_fault();
-        self.wish_all_well();
+        self.undo_disturbances();
     }
 }

@@ -8,13 +8,13 @@ use model::WallTime;
 
 /// A transition graph and the highest severity of the scheduler's messages.
 #[derive(Debug)]
-pub(crate) struct Answer {
+pub(crate) struct PlanResult {
     pub(crate) graph: Arc<Element>,
     pub(crate) severity: Severity,
 }
 
 /// Runs the scheduler on a CIB. Returns an error if the plan fails its consistency checks.
-pub(crate) fn plan(document: &Element, now: WallTime) -> Result<Answer, String> {
+pub(crate) fn plan(document: &Element, now: WallTime) -> Result<PlanResult, String> {
     let options = pengine::Options::default();
     let plan = pengine::schedule(document, now, &options);
     let status = pengine::status::read(document, now, &options);
@@ -37,5 +37,5 @@ pub(crate) fn plan(document: &Element, now: WallTime) -> Result<Answer, String> 
         };
         severity = severity.max(level);
     }
-    Ok(Answer { graph: Arc::new(plan.graph), severity })
+    Ok(PlanResult { graph: Arc::new(plan.graph), severity })
 }

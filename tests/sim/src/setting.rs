@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use membership::core::GroupConf;
 use model::{NodeId, NodeName};
 
-use crate::chance::Chance;
+use crate::random::Random;
 
 /// The resource ids. `first` and `second` form a group.
 pub const RESOURCES: [&str; 4] = ["a", "b", "first", "second"];
@@ -98,7 +98,7 @@ pub struct Setting {
 
 impl Setting {
     /// Generates random cluster parameters.
-    pub fn draw(chance: &mut Chance) -> Self {
+    pub fn draw(chance: &mut Random) -> Self {
         let nodes = chance.weighted(&[(6, 2), (9, 3), (2, 4), (3, 5)]);
         let fencing = chance.weighted(&[
             (2, Fencing::Disabled),

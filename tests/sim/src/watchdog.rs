@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use membership::heartbeat::Silence;
 use model::{Monotonic, NodeId};
-use node::core::vouching;
+use node::core::sbd_report;
 use sbd::core::{ClusterState, Effect, Event, Guard};
 use sbd::layout::{Message, Timeouts};
 use sbd::report;
@@ -14,7 +14,7 @@ use sbd::settings::{Ending, TimeoutAction};
 
 use crate::host::Sbd;
 use crate::setting::{Fencing, TOKEN_MS};
-use crate::world::{Happening, World};
+use crate::world::{SimEvent, World};
 
 const TIMEOUTS: Timeouts = Timeouts { watchdog: 3, allocate: 2, interval: 1, msgwait: 6 };
 
@@ -54,7 +54,7 @@ impl World {
         if !self.host(node).is_in_boot(boots) {
             return;
         }
-        self.after(TICK_MS, Happening::SbdTick { node, boots });
+        self.after(TICK_MS, SimEvent::SbdTick { node, boots });
         let (now, has_disk) = (self.now, self.setting.fencing == Fencing::SbdDisk);
         let sbd = &mut self.host(node).sbd;
         if sbd.frozen_until > now {
@@ -66,7 +66,7 @@ impl World {
             sbd.guard = Some(Guard::new(has_disk.into(), TIMEOUTS.watchdog, action, resumed));
         }
         let event = if has_disk { read_mailbox(sbd, now) } else { Event::Tick };
-        self.tell_sbd(node, event);
+        self.sbd_event(node, event);
     }
 
     /// Resets the host if its watchdog was not fed in time.
@@ -78,7 +78,7 @@ impl World {
 
     /// Sends the node daemon's state to sbd and announces the watchdog to the core, as the real I/O
     /// layer does.
-    pub(crate) fn vouch(&mut self, node: NodeId, life: u64) {
+    pub(crate) fn send_sbd_report(&mut self, node: NodeId, life: u64) {
         let (now, two_node) = (self.now, self.setting.is_two_node());
         let Some(daemon) = self.daemon_of(node, life) else { return };
         let uptime = Duration::from_millis(now - daemon.began);
@@ -94,10 +94,10 @@ impl World {
         }
         if must_promise && self.host(node).sbd.is_relied_on {
             let guard = match self.setting.fencing {
-                Fencing::SbdDisk => report::Guard::Disks,
-                _ => report::Guard::Watchdog { seconds: TIMEOUTS.watchdog, delay_seconds: 0 },
+                Fencing::SbdDisk => report::Protection::Disks,
+                _ => report::Protection::Watchdog { seconds: TIMEOUTS.watchdog, delay_seconds: 0 },
             };
-            self.input(node, life, vouching::promise(guard, TOKEN_MS));
+            self.input(node, life, sbd_report::watchdog_guarantee(guard, TOKEN_MS));
         }
     }
 
@@ -107,12 +107,12 @@ impl World {
         let sbd = &self.host(node).sbd;
         let listens = sbd.guard.is_some() && sbd.frozen_until <= now;
         if listens {
-            self.tell_sbd(node, Event::Cluster { at: Monotonic(now), state });
+            self.sbd_event(node, Event::Cluster { at: Monotonic(now), state });
         }
         listens
     }
 
-    fn tell_sbd(&mut self, node: NodeId, event: Event) {
+    fn sbd_event(&mut self, node: NodeId, event: Event) {
         let (now, mut effects) = (self.now, Vec::new());
         let Some(guard) = &mut self.host(node).sbd.guard else { return };
         guard.handle(Monotonic(now), event, &mut effects);
@@ -136,7 +136,7 @@ impl World {
 
     fn feed_watchdog(&mut self, node: NodeId) {
         self.host(node).sbd.expires_at = Some(self.now + WATCHDOG_MS);
-        self.after(WATCHDOG_MS, Happening::WatchdogExpires { node });
+        self.after(WATCHDOG_MS, SimEvent::WatchdogExpires { node });
     }
 
     fn reset_by_sbd(&mut self, node: NodeId, why: &str) {
@@ -161,7 +161,10 @@ fn read_mailbox(sbd: &mut Sbd, now: u64) -> Event {
         sbd.has_mail = false;
     }
     if sbd.has_mail {
-        return Event::Told { message: Message::Reset, sender: "a fence agent".to_owned() };
+        return Event::MessageReceived {
+            message: Message::Reset,
+            sender: "a fence agent".to_owned(),
+        };
     }
     Event::DiskRead { disk: 0, at: Monotonic(now), timeouts: TIMEOUTS }
 }

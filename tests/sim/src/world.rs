@@ -11,15 +11,15 @@ use model::{ExecutorCommand, ExecutorReport, Incarnation, Monotonic, NodeId, Wal
 use node::core::Input;
 use node::core::message::PeerMessage;
 
-use crate::chance::Chance;
-use crate::client::{Client, Wish};
+use crate::client::{AdminRequest, Client};
 use crate::counts::Counts;
 use crate::devices::AgentRun;
 use crate::host::{Call, Host};
 use crate::invariants::healthy_node::Causes;
 use crate::invariants::one_dc::Terms;
-use crate::network::{Directions, Wire};
+use crate::network::{Directions, PeerConnection};
 use crate::protection::Protection;
+use crate::random::Random;
 use crate::setting::{Fencing, Setting};
 use crate::step::Step;
 
@@ -31,7 +31,7 @@ const AT_ONCE_MAX: u64 = 100_000;
 
 /// A scheduled simulation event.
 #[derive(Debug)]
-pub(crate) enum Happening {
+pub(crate) enum SimEvent {
     PowerOn {
         node: NodeId,
     },
@@ -49,7 +49,7 @@ pub(crate) enum Happening {
         life: u64,
     },
     /// A heartbeat arrives.
-    Heard {
+    HeartbeatArrives {
         to: NodeId,
         link: LinkId,
         heartbeat: Box<Heartbeat>,
@@ -76,7 +76,7 @@ pub(crate) enum Happening {
         to: NodeId,
     },
     /// A peer message arrives.
-    Said {
+    MessageArrives {
         from: NodeId,
         to: NodeId,
         connection: u64,
@@ -84,7 +84,7 @@ pub(crate) enum Happening {
         message: Box<PeerMessage>,
     },
     /// A peer connection times out if it is still blocked.
-    GiveUp {
+    ConnectionTimeout {
         from: NodeId,
         to: NodeId,
         connection: u64,
@@ -109,12 +109,12 @@ pub(crate) enum Happening {
         life: u64,
     },
     /// A resource agent's action takes effect.
-    Acts {
+    AgentActs {
         node: NodeId,
         process: u64,
     },
     /// A resource agent's process exits.
-    Ends {
+    AgentExits {
         node: NodeId,
         process: u64,
     },
@@ -166,14 +166,14 @@ pub(crate) enum Happening {
         step: Step,
     },
     /// A network cut ends.
-    Mend(Directions),
+    CutEnds(Directions),
     /// Messages get through again.
     Unmute(Directions),
     StopsWork {
         node: NodeId,
     },
     /// The operator queues a request that is retried until it succeeds.
-    Wished(Wish),
+    RequestQueued(AdminRequest),
 }
 
 /// The state that determines when the next fault is injected.
@@ -193,15 +193,15 @@ pub struct World {
     pub(crate) setting: Setting,
     pub(crate) conf: GroupConf,
     pub(crate) now: u64,
-    pub(crate) chance: Chance,
+    pub(crate) random: Random,
     pub(crate) calm: bool,
     pub(crate) removed: Option<Protection>,
     /// The pending events, keyed by delivery time, original due time and a sequence number. The due
     /// time keeps the backlog of a paused process in order.
-    queue: BTreeMap<(u64, u64, u64), Happening>,
+    queue: BTreeMap<(u64, u64, u64), SimEvent>,
     numbers: u64,
     pub(crate) hosts: BTreeMap<NodeId, Host>,
-    pub(crate) wires: BTreeMap<(NodeId, NodeId), Wire>,
+    pub(crate) wires: BTreeMap<(NodeId, NodeId), PeerConnection>,
     /// The cut network directions, each with the number of active faults that cut it.
     pub(crate) cut: BTreeMap<(NodeId, NodeId), u32>,
     /// The directions that carry only heartbeats.
@@ -226,14 +226,14 @@ pub struct World {
 impl World {
     /// Creates the simulation for a seed. The hosts power on during the first simulated second.
     pub fn new(seed: u64, removed: Option<Protection>, trace: bool) -> Self {
-        let mut chance = Chance::new(seed);
-        let setting = Setting::draw(&mut chance);
+        let mut random = Random::new(seed);
+        let setting = Setting::draw(&mut random);
         let host = || Host::new(setting.fencing != Fencing::Storage);
         let ids: Vec<NodeId> = (1..=setting.nodes).map(NodeId).collect();
         let mut world = Self {
             conf: setting.group_conf(),
             now: 0,
-            chance,
+            random,
             calm: false,
             removed,
             queue: BTreeMap::new(),
@@ -261,10 +261,10 @@ impl World {
         world.note(|| setting);
         for from in &ids {
             for to in ids.iter().filter(|to| *to != from) {
-                world.wires.insert((*from, *to), Wire::default());
+                world.wires.insert((*from, *to), PeerConnection::default());
             }
-            let after = world.chance.below(1_000);
-            world.after(after, Happening::PowerOn { node: *from });
+            let after = world.random.below(1_000);
+            world.after(after, SimEvent::PowerOn { node: *from });
         }
         world
     }
@@ -284,21 +284,21 @@ impl World {
     }
 
     /// Records the result of an invariant check. Only the first violation is kept.
-    pub(crate) fn hold(&mut self, outcome: Result<(), String>) {
+    pub(crate) fn record_check(&mut self, outcome: Result<(), String>) {
         if let Err(why) = outcome {
             self.note(|| format!("VIOLATED {why}"));
             self.failure.get_or_insert(why);
         }
     }
 
-    pub(crate) fn after(&mut self, ms: u64, happening: Happening) {
-        self.at(self.now + ms, happening);
+    pub(crate) fn after(&mut self, ms: u64, event: SimEvent) {
+        self.at(self.now + ms, event);
     }
 
-    pub(crate) fn at(&mut self, at: u64, happening: Happening) {
+    pub(crate) fn at(&mut self, at: u64, event: SimEvent) {
         let number = self.number();
         let at = at.max(self.now);
-        self.queue.insert((at, at, number), happening);
+        self.queue.insert((at, at, number), event);
     }
 
     /// Reads the wall clock of a host.
@@ -338,97 +338,101 @@ impl World {
                 Some(((at, ..), _)) if *at <= end => {}
                 Some(_) | None => break,
             }
-            let Some(((at, due, number), happening)) = self.queue.pop_first() else { break };
+            let Some(((at, due, number), event)) = self.queue.pop_first() else { break };
             self.at_once = if self.now == at { self.at_once + 1 } else { 0 };
             if self.at_once > AT_ONCE_MAX {
-                let what = format!("{happening:?}").chars().take(300).collect::<String>();
-                self.hold(Err(format!("events without end at one instant, such as {what}")));
+                let what = format!("{event:?}").chars().take(300).collect::<String>();
+                self.record_check(Err(format!(
+                    "events without end at one instant, such as {what}"
+                )));
             }
             self.now = at;
             self.events += 1;
-            self.happen(due, number, happening);
+            self.dispatch(due, number, event);
         }
         self.now = self.now.max(end);
     }
 
-    fn happen(&mut self, due: u64, number: u64, happening: Happening) {
-        let Some(happening) = self.put_off(due, number, happening) else { return };
-        match happening {
-            Happening::PowerOn { node } => self.power_on(node),
-            Happening::StartDaemon { node, boots } => self.start_daemon(node, boots),
-            Happening::StartExecutor { node, boots } => self.start_executor(node, boots),
-            Happening::GroupWake { node, life } => self.group_wakes(node, life),
-            Happening::Heard { to, link, heartbeat } => self.hear(to, link, heartbeat),
-            Happening::DaemonTick { node, life } => self.daemon_ticks(node, life),
-            Happening::Input { node, life, input } => self.input(node, life, *input),
-            Happening::DiskDone { node, life } => self.disk_done(node, life),
-            Happening::Dial { from, to } => self.dial(from, to),
-            Happening::Said { from, to, connection, incarnation, message } => {
-                self.said(from, to, connection, incarnation, *message);
+    fn dispatch(&mut self, due: u64, number: u64, event: SimEvent) {
+        let Some(event) = self.defer_if_paused(due, number, event) else { return };
+        match event {
+            SimEvent::PowerOn { node } => self.power_on(node),
+            SimEvent::StartDaemon { node, boots } => self.start_daemon(node, boots),
+            SimEvent::StartExecutor { node, boots } => self.start_executor(node, boots),
+            SimEvent::GroupWake { node, life } => self.group_wakes(node, life),
+            SimEvent::HeartbeatArrives { to, link, heartbeat } => self.hear(to, link, heartbeat),
+            SimEvent::DaemonTick { node, life } => self.daemon_ticks(node, life),
+            SimEvent::Input { node, life, input } => self.input(node, life, *input),
+            SimEvent::DiskDone { node, life } => self.disk_done(node, life),
+            SimEvent::Dial { from, to } => self.dial(from, to),
+            SimEvent::MessageArrives { from, to, connection, incarnation, message } => {
+                self.deliver_message(from, to, connection, incarnation, *message);
             }
-            Happening::GiveUp { from, to, connection } => self.give_up(from, to, connection),
-            Happening::DialExecutor { node, life } => self.dial_executor(node, life),
-            Happening::ToExecutor { node, link, command } => self.to_executor(node, link, *command),
-            Happening::FromExecutor { node, link, report } => {
+            SimEvent::ConnectionTimeout { from, to, connection } => {
+                self.give_up(from, to, connection)
+            }
+            SimEvent::DialExecutor { node, life } => self.dial_executor(node, life),
+            SimEvent::ToExecutor { node, link, command } => self.to_executor(node, link, *command),
+            SimEvent::FromExecutor { node, link, report } => {
                 self.from_executor(node, link, *report)
             }
-            Happening::ExecutorWake { node, life } => self.executor_wake(node, life),
-            Happening::Acts { node, process } => self.agent_acts(node, process),
-            Happening::Ends { node, process } => self.agent_ends(node, process),
-            Happening::Exited { node, life, token, outcome } => {
+            SimEvent::ExecutorWake { node, life } => self.executor_wake(node, life),
+            SimEvent::AgentActs { node, process } => self.agent_acts(node, process),
+            SimEvent::AgentExits { node, process } => self.agent_ends(node, process),
+            SimEvent::Exited { node, life, token, outcome } => {
                 self.agent_exited(node, life, token, *outcome);
             }
-            Happening::ExecutorPinged { node, life } => {
+            SimEvent::ExecutorPinged { node, life } => {
                 let input = Box::new(Input::ExecutorResponded);
-                self.after(1, Happening::Input { node, life, input });
+                self.after(1, SimEvent::Input { node, life, input });
             }
-            Happening::DeviceActs { agent } => self.device_acts(agent),
-            Happening::FenceAgentEnds { agent, succeeds } => {
+            SimEvent::DeviceActs { agent } => self.device_acts(agent),
+            SimEvent::FenceAgentEnds { agent, succeeds } => {
                 let result = if succeeds { Ok("done".into()) } else { Err("timed out".into()) };
                 self.end_fence_agent(agent, result);
             }
-            Happening::SbdTick { node, boots } => self.sbd_ticks(node, boots),
-            Happening::WatchdogExpires { node } => self.watchdog_expires(node),
-            Happening::LoopChecked { node, life } => self.check_loop(node, life),
-            Happening::LeaveGroup { node, life } => self.leave_group(node, life),
-            Happening::Left { node, life } => self.stop_cluster(node, life),
-            Happening::SecondFault { node, step } => self.second_fault(node, step),
-            Happening::Mend(directions) => self.mend(&directions),
-            Happening::Unmute(directions) => self.unmute(&directions),
-            Happening::StopsWork { node } => self.host(node).stops_fail = false,
-            Happening::Wished(wish) => self.client.insist_on(wish),
+            SimEvent::SbdTick { node, boots } => self.sbd_ticks(node, boots),
+            SimEvent::WatchdogExpires { node } => self.watchdog_expires(node),
+            SimEvent::LoopChecked { node, life } => self.check_loop(node, life),
+            SimEvent::LeaveGroup { node, life } => self.leave_group(node, life),
+            SimEvent::Left { node, life } => self.stop_cluster(node, life),
+            SimEvent::SecondFault { node, step } => self.second_fault(node, step),
+            SimEvent::CutEnds(directions) => self.restore_directions(&directions),
+            SimEvent::Unmute(directions) => self.unmute(&directions),
+            SimEvent::StopsWork { node } => self.host(node).stops_fail = false,
+            SimEvent::RequestQueued(request) => self.client.enqueue(request),
         }
     }
 
     /// Requeues an event and returns `None` if its target process is paused. Otherwise returns the
     /// event.
-    fn put_off(&mut self, due: u64, number: u64, happening: Happening) -> Option<Happening> {
-        let until = match &happening {
-            Happening::GroupWake { node, .. }
-            | Happening::Heard { to: node, .. }
-            | Happening::LoopChecked { node, .. }
-            | Happening::LeaveGroup { node, .. }
-            | Happening::Left { node, .. } => self.hosts.get(node)?.core.as_ref()?.frozen_until,
-            Happening::DaemonTick { node, .. }
-            | Happening::Input { node, .. }
-            | Happening::Said { to: node, .. }
-            | Happening::FromExecutor { node, .. } => {
+    fn defer_if_paused(&mut self, due: u64, number: u64, event: SimEvent) -> Option<SimEvent> {
+        let until = match &event {
+            SimEvent::GroupWake { node, .. }
+            | SimEvent::HeartbeatArrives { to: node, .. }
+            | SimEvent::LoopChecked { node, .. }
+            | SimEvent::LeaveGroup { node, .. }
+            | SimEvent::Left { node, .. } => self.hosts.get(node)?.core.as_ref()?.frozen_until,
+            SimEvent::DaemonTick { node, .. }
+            | SimEvent::Input { node, .. }
+            | SimEvent::MessageArrives { to: node, .. }
+            | SimEvent::FromExecutor { node, .. } => {
                 let core = self.hosts.get(node)?.core.as_ref()?;
                 core.frozen_until.max(core.stalled_until)
             }
-            Happening::ToExecutor { node, .. }
-            | Happening::ExecutorWake { node, .. }
-            | Happening::ExecutorPinged { node, .. }
-            | Happening::Exited { node, .. } => {
+            SimEvent::ToExecutor { node, .. }
+            | SimEvent::ExecutorWake { node, .. }
+            | SimEvent::ExecutorPinged { node, .. }
+            | SimEvent::Exited { node, .. } => {
                 self.hosts.get(node)?.executor.as_ref()?.frozen_until
             }
             _ => 0,
         };
         if until > self.now {
-            self.queue.insert((until, due, number), happening);
+            self.queue.insert((until, due, number), event);
             return None;
         }
-        Some(happening)
+        Some(event)
     }
 
     /// Returns the running or finished operation that an earlier executor started with `call_id`.

@@ -4,10 +4,10 @@
 //! invariants detect a disabled protection. For more seeds, use
 //! `cargo run --release --bin sim -- --seeds 2000 --steps 1000`.
 
-use sim::{Counts, Order, Protection, run};
+use sim::{Counts, Protection, RunOptions, run};
 
-fn order(seed: u64, steps: u64) -> Order {
-    Order { seed, steps, removed: None, trace: false }
+fn order(seed: u64, steps: u64) -> RunOptions {
+    RunOptions { seed, steps, removed: None, trace: false }
 }
 
 #[test]
@@ -27,7 +27,7 @@ fn some_clusters_are_safe_under_faults_and_whole_after_them() {
 #[test]
 fn a_seed_is_the_same_run_every_time() {
     for seed in [3, 7, 11] {
-        let traced = Order { trace: true, ..order(seed, 300) };
+        let traced = RunOptions { trace: true, ..order(seed, 300) };
         let (one, other) = (run(traced), run(traced));
         assert_eq!(one.events, other.events);
         let differs = one.trace.iter().zip(&other.trace).find(|(a, b)| a != b);
@@ -42,7 +42,7 @@ const NOTICED_WITHIN: u64 = 400;
 
 fn is_noticed(removed: Protection) -> bool {
     (1..=NOTICED_WITHIN).filter(|seed| removed.matters_to(*seed)).any(|seed| {
-        let report = run(Order { removed: Some(removed), ..order(seed, 500) });
+        let report = run(RunOptions { removed: Some(removed), ..order(seed, 500) });
         report.failure.is_some()
     })
 }

@@ -18,7 +18,7 @@ pub(crate) fn install(packages: &[&str]) -> Result<(), LabError> {
     if missing.is_empty() {
         return Ok(());
     }
-    lab::face::note(&format!("apt-get install {}", missing.join(" ")));
+    lab::console::note(&format!("apt-get install {}", missing.join(" ")));
     let has_policy = Path::new(POLICY).exists();
     if !has_policy {
         write_policy().map_err(io_error(format!("write {POLICY}")))?;
@@ -35,7 +35,7 @@ pub(crate) fn install(packages: &[&str]) -> Result<(), LabError> {
 
 fn is_installed(package: &str) -> bool {
     let asked = Command::new("dpkg-query").args(["-W", "-f=${db:Status-Status}", package]).output();
-    asked.is_ok_and(|said| said.stdout == b"installed")
+    asked.is_ok_and(|output| output.stdout == b"installed")
 }
 
 /// Writes a `policy-rc.d` that forbids starting any service.

@@ -5,7 +5,7 @@ use cib::move_over::{self, Mark, Phase, SavedNode};
 use client::agent_files;
 
 use super::finding::{Finding, Report};
-use super::{Error, cluster, configuration, progress, say};
+use super::{Error, cluster, configuration, print_line, progress};
 
 const NEXT_STEPS: &str = "\
 The cluster is ready. Its resources keep running, but are not monitored until the last step.
@@ -24,7 +24,7 @@ pub(super) fn prepare(force: bool) -> Result<(), Error> {
     findings.extend(only_in_systole(&document));
     super::accept(&Report { findings }, force)?;
     cluster::save(Phase::Leaving)?;
-    say(NEXT_STEPS);
+    print_line(NEXT_STEPS);
     Ok(())
 }
 
@@ -106,7 +106,7 @@ pub(super) fn finish(force: bool) -> Result<(), Error> {
         &["--type=crm_config", "--delete", "--name", move_over::SAVED],
         None,
     )?;
-    say("Pacemaker manages the cluster again.");
+    print_line("Pacemaker manages the cluster again.");
     Ok(())
 }
 

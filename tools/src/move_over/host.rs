@@ -59,7 +59,7 @@ fn agents(document: &Element) -> Vec<Finding> {
     let foreign =
         super::agents(document).into_iter().filter(|(agent, _)| !agent_files::is_built_in(agent));
     let finding = |(agent, id): (pcs::agent::AgentName, &str)| match agent_files::program(&agent) {
-        Some(file) => goes_with_package(&file, &format!("the agent of {id}")),
+        Some(file) => check_package_owner(&file, &format!("the agent of {id}")),
         None if agent_files::is_installed(&agent) || agent.is_remote() => None,
         None => Some(Finding::warning(
             format!("the agent {agent} of {id} is not installed"),
@@ -72,7 +72,7 @@ fn agents(document: &Element) -> Vec<Finding> {
 fn alerts(document: &Element) -> Vec<Finding> {
     let all = document.at(&["configuration", "alerts"]).into_iter().flat_map(Element::children);
     all.filter_map(|alert| {
-        goes_with_package(
+        check_package_owner(
             Path::new(alert.get("path")?),
             &format!("the agent of the alert {}", alert.id()?),
         )
@@ -112,7 +112,7 @@ fn sbd(document: &Element, settings: impl FnOnce() -> Result<Settings, String>) 
     })
 }
 
-fn goes_with_package(file: &Path, what: &str) -> Option<Finding> {
+fn check_package_owner(file: &Path, what: &str) -> Option<Finding> {
     let file = file.to_str()?;
     let owners = output("dpkg-query", &["--search", file], None).or_else(|_| {
         output("rpm", &["--query", "--file", "--queryformat", "%{NAME},", file], None)

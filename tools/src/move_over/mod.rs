@@ -106,13 +106,13 @@ impl Over {
         finish(|| match self {
             Self::Check { local, json } => {
                 let report = check(local)?;
-                say(&if json { report.to_json() } else { report.to_string() });
+                print_line(&if json { report.to_json() } else { report.to_string() });
                 Ok(!report.is_blocked())
             }
             Self::Prepare { force } => {
                 accept(&check(false)?, force)?;
                 cluster::save(Phase::Prepared)?;
-                say(NEXT_STEPS);
+                print_line(NEXT_STEPS);
                 Ok(true)
             }
         })
@@ -177,7 +177,7 @@ fn read_conf() -> Result<Conf, Error> {
 
 /// Prints a report and returns an error if it has a blocker, unless `force` is set.
 fn accept(report: &Report, force: bool) -> Result<(), Error> {
-    say(&report.to_string());
+    print_line(&report.to_string());
     if report.is_blocked() && !force { Err(Error::Blocked) } else { Ok(()) }
 }
 
@@ -209,7 +209,7 @@ fn finish(step: impl FnOnce() -> Result<bool, Error>) -> ExitCode {
     }
 }
 
-fn say(text: &str) {
+fn print_line(text: &str) {
     // A closed pipe must not stop a step halfway.
     let _written = writeln!(std::io::stdout(), "{text}");
 }

@@ -14,7 +14,7 @@ const SCRIPT: &str = "sh -c 'file=$(mktemp -p /var/tmp) && cat >$file && chmod 7
 pub(super) fn findings(node: &NodeEntry) -> Vec<Finding> {
     let name = node.name.as_str();
     super::progress(&format!("Checking {name} ..."));
-    ask(name).unwrap_or_else(|reason| {
+    run_remote_check(name).unwrap_or_else(|reason| {
         let text = format!(
             "its agents, units, key and its way to the other nodes were not checked ({reason})"
         );
@@ -22,7 +22,7 @@ pub(super) fn findings(node: &NodeEntry) -> Vec<Finding> {
     })
 }
 
-fn ask(name: &str) -> Result<Vec<Finding>, String> {
+fn run_remote_check(name: &str) -> Result<Vec<Finding>, String> {
     let options = ["BatchMode=yes", "ConnectTimeout=10", "ServerAliveInterval=10"]
         .map(|option| format!("-o{option}"));
     let output = File::open("/proc/self/exe")

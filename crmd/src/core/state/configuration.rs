@@ -6,7 +6,7 @@ use std::sync::Arc;
 use cib::Element;
 use model::{Monotonic, WallTime};
 
-use crate::core::interface::{RETRY_MS, Wish};
+use crate::core::interface::{RETRY_MS, RequiredEntry};
 use crate::core::options::Options;
 
 /// The configuration with the options read from it.
@@ -15,7 +15,7 @@ pub(in crate::core) struct Configuration {
     document: Option<Arc<Element>>,
     options: Options,
     /// The time at which the controller last requested a change that is not committed yet.
-    wished_at: Option<Monotonic>,
+    change_requested_at: Option<Monotonic>,
 }
 
 impl Configuration {
@@ -27,12 +27,12 @@ impl Configuration {
         });
         self.options = Options::read(&document, now);
         self.document = Some(document);
-        self.wished_at = None;
+        self.change_requested_at = None;
         !same
     }
 
     /// Re-evaluates the options, whose values may depend on time-based rules.
-    pub(in crate::core) fn read_again(&mut self, now: WallTime) {
+    pub(in crate::core) fn reload_options(&mut self, now: WallTime) {
         if let Some(document) = &self.document {
             self.options = Options::read(document, now);
         }
@@ -49,17 +49,21 @@ impl Configuration {
 
     /// Returns `true` if the controller may request configuration changes now: once per committed
     /// CIB, then after each retry interval.
-    pub(in crate::core) fn takes_wishes(&self, now: Monotonic) -> bool {
+    pub(in crate::core) fn may_request_changes(&self, now: Monotonic) -> bool {
         self.document.is_some() && self.deadline().is_none_or(|at| now >= at)
     }
 
     /// Starts the retry timer if any changes were requested, and clears it otherwise.
-    pub(in crate::core) fn note_wishes(&mut self, now: Monotonic, wishes: &[Wish]) {
-        self.wished_at = (!wishes.is_empty()).then_some(now);
+    pub(in crate::core) fn note_requested_changes(
+        &mut self,
+        now: Monotonic,
+        changes: &[RequiredEntry],
+    ) {
+        self.change_requested_at = (!changes.is_empty()).then_some(now);
     }
 
     /// Returns the time at which the requested changes are sent again.
     pub(in crate::core) fn deadline(&self) -> Option<Monotonic> {
-        self.wished_at.map(|at| at + RETRY_MS)
+        self.change_requested_at.map(|at| at + RETRY_MS)
     }
 }

@@ -7,23 +7,23 @@ use model::{BootId, Monotonic, NodeId};
 use crate::core::graph::ActionId;
 
 /// The retry delay after the first failure. It doubles with each further failure.
-const PAUSE_MS: u64 = 1_000;
+const RETRY_DELAY_MS: u64 = 1_000;
 
 /// The maximum retry delay.
-const PAUSE_MAX_MS: u64 = 60_000;
+const RETRY_DELAY_MAX_MS: u64 = 60_000;
 
 /// The pending and failed fencing requests, by node.
 #[derive(Clone, Debug, Default)]
 pub(in crate::core) struct Fencings {
-    under_way: BTreeMap<NodeId, UnderWay>,
+    under_way: BTreeMap<NodeId, PendingFencing>,
     failed: BTreeMap<NodeId, Failed>,
     /// The last boot of each node whose fencing has been logged.
-    told: BTreeMap<NodeId, BootId>,
+    logged: BTreeMap<NodeId, BootId>,
 }
 
 /// A pending fencing request.
 #[derive(Clone, Debug)]
-pub(in crate::core) struct UnderWay {
+pub(in crate::core) struct PendingFencing {
     pub(in crate::core) boot: BootId,
     /// `true` if the request fences the node. `false` for unfencing, which proves nothing about the
     /// node's state.
@@ -40,7 +40,7 @@ struct Failed {
     reason: String,
     times: u32,
     /// The time of the next retry, or `None` to retry with the next plan.
-    again: Option<Monotonic>,
+    retry_at: Option<Monotonic>,
 }
 
 impl Fencings {
@@ -50,7 +50,7 @@ impl Fencings {
     }
 
     /// Records a new pending request.
-    pub(in crate::core) fn begin(&mut self, node: NodeId, under_way: UnderWay) {
+    pub(in crate::core) fn begin(&mut self, node: NodeId, under_way: PendingFencing) {
         self.under_way.insert(node, under_way);
     }
 
@@ -60,13 +60,13 @@ impl Fencings {
         node: NodeId,
         boot: BootId,
         ends_boot: bool,
-    ) -> Option<&mut UnderWay> {
+    ) -> Option<&mut PendingFencing> {
         let under_way = self.under_way.get_mut(&node)?;
         ((under_way.boot, under_way.ends_boot) == (boot, ends_boot)).then_some(under_way)
     }
 
     /// Removes and returns a node's pending request if it matches `ends_boot`.
-    pub(in crate::core) fn end(&mut self, node: NodeId, ends_boot: bool) -> Option<UnderWay> {
+    pub(in crate::core) fn end(&mut self, node: NodeId, ends_boot: bool) -> Option<PendingFencing> {
         let is_meant = self.under_way.get(&node)?.ends_boot == ends_boot;
         if is_meant { self.under_way.remove(&node) } else { None }
     }
@@ -84,8 +84,8 @@ impl Fencings {
     }
 
     /// Records that the fencing of a boot has been logged. Returns `false` if it was logged before.
-    pub(in crate::core) fn is_news(&mut self, node: NodeId, boot: BootId) -> bool {
-        self.told.insert(node, boot) != Some(boot)
+    pub(in crate::core) fn mark_logged(&mut self, node: NodeId, boot: BootId) -> bool {
+        self.logged.insert(node, boot) != Some(boot)
     }
 
     /// Records a failure and schedules a retry. After `attempts` failures, the fencing is retried
@@ -98,16 +98,16 @@ impl Fencings {
         attempts: u32,
     ) {
         let times = self.failed.get(&node).map_or(0, |failed| failed.times) + 1;
-        let pause = (PAUSE_MS << (times - 1).min(16)).min(PAUSE_MAX_MS);
-        let again = (times < attempts).then(|| now + pause);
-        self.failed.insert(node, Failed { reason, times, again });
+        let pause = (RETRY_DELAY_MS << (times - 1).min(16)).min(RETRY_DELAY_MAX_MS);
+        let retry_at = (times < attempts).then(|| now + pause);
+        self.failed.insert(node, Failed { reason, times, retry_at });
     }
 
     /// Returns the nodes whose retry is due, and clears their retry timers.
     pub(in crate::core) fn take_due(&mut self, now: Monotonic) -> Vec<NodeId> {
         let mut due = Vec::new();
         for (node, failed) in &mut self.failed {
-            if failed.again.take_if(|at| now >= *at).is_some() {
+            if failed.retry_at.take_if(|at| now >= *at).is_some() {
                 due.push(*node);
             }
         }
@@ -116,7 +116,7 @@ impl Fencings {
 
     /// Returns the time of the next retry.
     pub(in crate::core) fn deadline(&self) -> Option<Monotonic> {
-        self.failed.values().filter_map(|failed| failed.again).min()
+        self.failed.values().filter_map(|failed| failed.retry_at).min()
     }
 
     /// Drops the requests and failures of all nodes that are not in `wanted`.
@@ -135,7 +135,7 @@ impl Fencings {
             (*node, format!("its fencing is under way for {seconds} s{last}"))
         });
         let failed = self.failed.iter().map(|(node, failed)| {
-            let reason = match failed.again {
+            let reason = match failed.retry_at {
                 Some(at) => {
                     let seconds = at.since(now).div_ceil(1000);
                     format!("{}; it is tried again in {seconds} s", failed.reason)

@@ -74,7 +74,7 @@ impl Mandate {
     }
 
     /// Advances the sequence number past `highest`, which an executor has already seen.
-    pub(in crate::core) fn pass_over(&mut self, highest: u64) {
+    pub(in crate::core) fn advance_past(&mut self, highest: u64) {
         self.next.sequence = self.next.sequence.max(highest + 1);
     }
 }

@@ -8,10 +8,10 @@ use crate::core::interface::{Fault, Now};
 
 /// The time to wait for a join response before continuing without it. Executors respond from
 /// memory, so a healthy node needs only a fraction of this.
-const JOIN_PATIENCE_MS: u64 = 500;
+const JOIN_TIMEOUT_MS: u64 = 500;
 
 /// The interval between join requests to an unresponsive member.
-const JOIN_AGAIN_MS: u64 = 2_000;
+const JOIN_RETRY_MS: u64 = 2_000;
 
 /// The retry delay after an executor refuses a command for lack of quorum. Its node daemon is about
 /// to notify it of the quorum.
@@ -38,7 +38,7 @@ pub(in crate::core) struct MemberState {
     fault: Option<Fault>,
     /// The last executor that reported, and its highest report number. Each executor numbers its
     /// reports from the start.
-    heard: (Option<ExecutorId>, u64),
+    last_report: (Option<ExecutorId>, u64),
     /// `true` if the member's executor has restarted and its resources have not been probed since.
     has_new_executor: bool,
     /// The time until which commands are held back because the executor refused one for lack of
@@ -80,7 +80,7 @@ impl MemberState {
     }
 
     /// Returns `true` if the member has joined and still responds.
-    pub(in crate::core) fn answers(&self) -> bool {
+    pub(in crate::core) fn is_responsive(&self) -> bool {
         self.joined && !self.silent
     }
 
@@ -100,7 +100,7 @@ impl MemberState {
     }
 
     /// Records that a join request was sent to the member.
-    pub(in crate::core) fn ask(&mut self, now: Monotonic) {
+    pub(in crate::core) fn note_join_sent(&mut self, now: Monotonic) {
         self.asked = Some(now);
     }
 
@@ -125,11 +125,11 @@ impl MemberState {
 
     /// Records a join response. Returns `true` if the member had not joined yet or was
     /// unresponsive.
-    pub(in crate::core) fn answered(&mut self, executor: ExecutorId) -> bool {
-        let first = !self.answers();
-        if self.heard.0 != Some(executor) {
-            self.has_new_executor = self.heard.0.is_some();
-            self.heard = (Some(executor), 0);
+    pub(in crate::core) fn record_join_response(&mut self, executor: ExecutorId) -> bool {
+        let first = !self.is_responsive();
+        if self.last_report.0 != Some(executor) {
+            self.has_new_executor = self.last_report.0.is_some();
+            self.last_report = (Some(executor), 0);
         }
         (self.joined, self.silent, self.asked) = (true, false, None);
         self.fault = None;
@@ -137,16 +137,16 @@ impl MemberState {
     }
 
     /// Records a report number. Returns `false` if the report is a duplicate.
-    pub(in crate::core) fn hear(&mut self, report: u64) -> bool {
-        let is_new = report > self.heard.1;
-        self.heard.1 = self.heard.1.max(report);
+    pub(in crate::core) fn record_report(&mut self, report: u64) -> bool {
+        let is_new = report > self.last_report.1;
+        self.last_report.1 = self.last_report.1.max(report);
         is_new
     }
 
     /// Returns the time at which the pending join request times out.
-    fn patience_ends(&self) -> Option<Monotonic> {
-        let patience = if self.silent { JOIN_AGAIN_MS } else { JOIN_PATIENCE_MS };
-        self.asked.map(|asked| asked + patience)
+    fn join_deadline(&self) -> Option<Monotonic> {
+        let timeout = if self.silent { JOIN_RETRY_MS } else { JOIN_TIMEOUT_MS };
+        self.asked.map(|asked| asked + timeout)
     }
 }
 
@@ -171,7 +171,7 @@ impl Members {
             joined: false,
             silent: false,
             fault: None,
-            heard: before.map_or((None, 0), |state| state.heard),
+            last_report: before.map_or((None, 0), |state| state.last_report),
             has_new_executor: before.is_some_and(|state| state.has_new_executor),
             held_until: None,
             dismissed: false,
@@ -187,7 +187,7 @@ impl Members {
     }
 
     /// Clears all members and replaces the set of nodes that are shutting down.
-    pub(in crate::core) fn begin_anew(&mut self, leaving: BTreeSet<NodeId>) {
+    pub(in crate::core) fn reset(&mut self, leaving: BTreeSet<NodeId>) {
         *self = Self { asked: BTreeMap::new(), leaving };
     }
 
@@ -217,14 +217,15 @@ impl Members {
     }
 
     /// Returns `true` if a node has joined and still responds.
-    pub(in crate::core) fn answers(&self, node: NodeId) -> bool {
-        self.get(node).is_some_and(MemberState::answers)
+    pub(in crate::core) fn is_responsive(&self, node: NodeId) -> bool {
+        self.get(node).is_some_and(MemberState::is_responsive)
     }
 
     /// Returns the responsive members whose executor has restarted and whose resources have not
     /// been probed since.
     pub(in crate::core) fn with_new_executor(&self) -> Vec<NodeId> {
-        let found = self.all().filter(|(_, member)| member.has_new_executor && member.answers());
+        let found =
+            self.all().filter(|(_, member)| member.has_new_executor && member.is_responsive());
         found.map(|(node, _)| node).collect()
     }
 
@@ -244,7 +245,7 @@ impl Members {
 
     /// Returns the members whose join request has timed out.
     pub(in crate::core) fn late(&self, now: Monotonic) -> Vec<NodeId> {
-        let is_late = |state: &MemberState| state.patience_ends().is_some_and(|at| now >= at);
+        let is_late = |state: &MemberState| state.join_deadline().is_some_and(|at| now >= at);
         self.all().filter(|(_, state)| is_late(state)).map(|(node, _)| node).collect()
     }
 
@@ -261,7 +262,7 @@ impl Members {
 
     /// Returns the next time at which a join request times out or a hold expires.
     pub(in crate::core) fn deadline(&self) -> Option<Monotonic> {
-        let late = self.asked.values().filter_map(MemberState::patience_ends);
+        let late = self.asked.values().filter_map(MemberState::join_deadline);
         late.chain(self.asked.values().filter_map(|state| state.held_until)).min()
     }
 

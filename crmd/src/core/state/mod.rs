@@ -15,7 +15,7 @@ mod status_section;
 mod transition;
 
 pub(super) use configuration::Configuration;
-pub(super) use fencings::{Fencings, UnderWay};
+pub(super) use fencings::{Fencings, PendingFencing};
 pub(super) use mandate::Mandate;
 pub use member_list::SHUTDOWN;
 pub(super) use member_list::{MemberState, Members};

@@ -12,15 +12,15 @@ use crate::core::interface::Now;
 
 /// The maximum time for which stale plans are discarded. After that, a stale plan is executed as if
 /// it had arrived before the change, so that constant changes cannot block all progress.
-const OVERTAKEN_MS: u64 = 1_000;
+const DISCARD_STALE_MS: u64 = 1_000;
 
 /// The timeout for a scheduler response that never arrives. The I/O layer enforces the scheduler's
 /// actual time limit.
-const ANSWER_MS: u64 = 120_000;
+const RESPONSE_TIMEOUT_MS: u64 = 120_000;
 
 /// The initial retry delay after a scheduler failure, which may be due to a lack of memory or time.
 /// The delay doubles up to the recheck interval.
-const ASK_AGAIN_MS: u64 = 15_000;
+const RETRY_DELAY_MS: u64 = 15_000;
 
 /// The maximum number of reasons that are logged for one plan.
 const REASONS_MAX: usize = 8;
@@ -50,7 +50,7 @@ pub(in crate::core) struct Planning {
     /// The number of consecutive scheduler failures.
     failures: u32,
     /// The actions of the last plan that could not run because of a dependency cycle.
-    circle: Vec<String>,
+    cycle: Vec<String>,
     /// The time of the next periodic recheck.
     recheck_at: Option<Monotonic>,
     /// `true` if this node has executed a plan since it took over, or if members already had
@@ -89,7 +89,7 @@ pub(in crate::core) struct Asked {
     first: Monotonic,
     pub(in crate::core) reasons: Vec<String>,
     /// The changes that occurred after the request was sent.
-    pub(in crate::core) overtaken: Vec<String>,
+    pub(in crate::core) later_changes: Vec<String>,
     /// `true` if one of the later changes forbids executing the resulting plan.
     void: bool,
     /// The operation results that arrived after the request was sent, with `true` for an expected
@@ -111,14 +111,14 @@ impl Asked {
                 1 => "an operation".to_owned(),
                 count => format!("{count} operations"),
             };
-            self.overtaken.push(format!("{what} ended while it was made"));
+            self.later_changes.push(format!("{what} ended while it was made"));
         }
     }
 
     /// Returns `true` if the resulting plan must be discarded.
     pub(in crate::core) fn is_void(&self, now: Monotonic) -> bool {
-        let patient = now.since(self.first) < OVERTAKEN_MS;
-        self.void || (!self.overtaken.is_empty() && patient)
+        let patient = now.since(self.first) < DISCARD_STALE_MS;
+        self.void || (!self.later_changes.is_empty() && patient)
     }
 }
 
@@ -130,7 +130,7 @@ impl Planning {
 
     /// Discards the plan that the scheduler is computing, however long changes have been delaying
     /// plans.
-    pub(in crate::core) fn discard_answer(&mut self) {
+    pub(in crate::core) fn discard_pending_plan(&mut self) {
         if let Request::Asked(asked) = &mut self.request {
             asked.void = true;
         }
@@ -155,7 +155,7 @@ impl Planning {
             }
             Request::Asked(asked) => {
                 asked.void |= urgency == Urgency::Now;
-                add(&mut asked.overtaken, reason);
+                add(&mut asked.later_changes, reason);
             }
         }
     }
@@ -164,7 +164,7 @@ impl Planning {
     /// later changes.
     pub(in crate::core) fn want_again(&mut self, due: Monotonic, asked: Asked) {
         let (first, mut reasons) = (asked.first, asked.reasons);
-        asked.overtaken.into_iter().for_each(|reason| add(&mut reasons, reason));
+        asked.later_changes.into_iter().for_each(|reason| add(&mut reasons, reason));
         self.request = Request::Wanted(Wanted { due, first, reasons });
     }
 
@@ -179,7 +179,7 @@ impl Planning {
     }
 
     /// Returns `true` if the scheduler is computing a plan.
-    pub(in crate::core) fn is_asking(&self) -> bool {
+    pub(in crate::core) fn is_computing(&self) -> bool {
         matches!(self.request, Request::Asked(_))
     }
 
@@ -201,7 +201,7 @@ impl Planning {
             at: now.monotonic,
             first,
             reasons,
-            overtaken: Vec::new(),
+            later_changes: Vec::new(),
             void: false,
             early_results: BTreeMap::new(),
         });
@@ -209,9 +209,9 @@ impl Planning {
     }
 
     /// Returns the number of the requested plan if the request has timed out.
-    pub(in crate::core) fn unanswered(&self, now: Monotonic) -> Option<u64> {
+    pub(in crate::core) fn timed_out(&self, now: Monotonic) -> Option<u64> {
         let Request::Asked(asked) = &self.request else { return None };
-        (now >= asked.at + ANSWER_MS).then_some(asked.plan)
+        (now >= asked.at + RESPONSE_TIMEOUT_MS).then_some(asked.plan)
     }
 
     /// Removes and returns the pending request if it has the number `plan`.
@@ -232,7 +232,7 @@ impl Planning {
     /// operation starts in the meantime.
     pub(in crate::core) fn note_result(&mut self, key: &OperationKey, as_wanted: bool) {
         if let Request::Asked(asked) = &mut self.request {
-            asked.void |= !asked.overtaken.is_empty();
+            asked.void |= !asked.later_changes.is_empty();
             asked.early_results.insert(key.clone(), as_wanted);
         }
     }
@@ -251,7 +251,7 @@ impl Planning {
         recheck_ms: Option<u64>,
     ) {
         self.failure = Some(reason);
-        let pause = ASK_AGAIN_MS << self.failures.min(8);
+        let pause = RETRY_DELAY_MS << self.failures.min(8);
         self.failures += 1;
         self.recheck_at = Some(now + recheck_ms.map_or(pause, |recheck| recheck.min(pause)));
     }
@@ -262,13 +262,13 @@ impl Planning {
     }
 
     /// Records the actions of a finished plan that form a dependency cycle.
-    pub(in crate::core) fn note_circle(&mut self, actions: Vec<String>) {
-        self.circle = actions;
+    pub(in crate::core) fn note_cycle(&mut self, actions: Vec<String>) {
+        self.cycle = actions;
     }
 
     /// Returns the actions of the last plan that form a dependency cycle.
-    pub(in crate::core) fn circle(&self) -> &[String] {
-        &self.circle
+    pub(in crate::core) fn cycle(&self) -> &[String] {
+        &self.cycle
     }
 
     /// Records the start of a transition and returns its number.
@@ -299,7 +299,7 @@ impl Planning {
     }
 
     /// Returns `true` if the periodic recheck is due, and clears its timer.
-    pub(in crate::core) fn must_recheck(&mut self, now: Monotonic) -> bool {
+    pub(in crate::core) fn take_due_recheck(&mut self, now: Monotonic) -> bool {
         self.recheck_at.take_if(|at| now >= *at).is_some()
     }
 
@@ -314,7 +314,7 @@ impl Planning {
         let next = match &self.request {
             Request::Idle => None,
             Request::Wanted(wanted) => not_before().map(|at| wanted.due.max(at)),
-            Request::Asked(asked) => Some(asked.at + ANSWER_MS),
+            Request::Asked(asked) => Some(asked.at + RESPONSE_TIMEOUT_MS),
         };
         next.into_iter().chain(self.recheck_at).min()
     }

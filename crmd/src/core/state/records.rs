@@ -111,7 +111,7 @@ impl Records {
     }
 
     /// Returns `true` if a `Clean` record is proposed but not yet committed.
-    pub(in crate::core) fn clean_on_its_way(&self) -> bool {
+    pub(in crate::core) fn has_proposed_clean(&self) -> bool {
         self.proposed.values().any(|(record, _)| record.state == RecordState::Clean)
     }
 }
@@ -133,7 +133,7 @@ mod tests {
         assert!(records.may_start(node, boot) && !records.may_start(node, BootId(8)));
         assert!(!records.propose(Monotonic(0), &active), "it is there");
         assert!(records.propose(Monotonic(0), &clean) && !records.may_start(node, boot));
-        assert!(records.clean_on_its_way());
+        assert!(records.has_proposed_clean());
         assert_eq!(records.latest_boot(node), Some(boot));
     }
 }

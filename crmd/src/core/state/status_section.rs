@@ -15,7 +15,7 @@ pub(in crate::core) struct StatusSection {
     element: Arc<Element>,
     sequence: u64,
     /// The time of the pending request for a full snapshot.
-    wanted: Option<Monotonic>,
+    snapshot_requested_at: Option<Monotonic>,
     pending: PendingOperations,
 }
 
@@ -24,7 +24,7 @@ impl Default for StatusSection {
         Self {
             element: Arc::new(Element::new("status")),
             sequence: 0,
-            wanted: None,
+            snapshot_requested_at: None,
             pending: PendingOperations::default(),
         }
     }
@@ -89,28 +89,28 @@ impl StatusSection {
             self.apply(&update.change);
             self.sequence = update.sequence;
             if whole {
-                self.wanted = None;
+                self.snapshot_requested_at = None;
             }
             return false;
         }
-        let is_first = self.wanted.is_none();
-        self.wanted.get_or_insert(now);
+        let is_first = self.snapshot_requested_at.is_none();
+        self.snapshot_requested_at.get_or_insert(now);
         is_first
     }
 
     /// Returns `true` and restarts the timer if the snapshot request must be repeated. The request
     /// or its response may have been lost.
-    pub(in crate::core) fn must_ask_again(&mut self, now: Monotonic) -> bool {
-        let is_due = self.wanted.is_some_and(|since| now.since(since) >= RETRY_MS);
+    pub(in crate::core) fn take_due_retry(&mut self, now: Monotonic) -> bool {
+        let is_due = self.snapshot_requested_at.is_some_and(|since| now.since(since) >= RETRY_MS);
         if is_due {
-            self.wanted = Some(now);
+            self.snapshot_requested_at = Some(now);
         }
         is_due
     }
 
     /// Cancels the snapshot request, because this node now owns the status section.
-    pub(in crate::core) fn ask_no_more(&mut self) {
-        self.wanted = None;
+    pub(in crate::core) fn cancel_snapshot_request(&mut self) {
+        self.snapshot_requested_at = None;
     }
 }
 
@@ -129,11 +129,11 @@ mod tests {
         assert!(!section.follow(Monotonic(0), &forget(1)));
         assert!(section.follow(Monotonic(0), &forget(3)), "the second one is missing");
         assert!(!section.follow(Monotonic(1), &forget(4)), "it is asked for");
-        assert!(!section.must_ask_again(Monotonic(1)));
-        assert!(section.must_ask_again(Monotonic(RETRY_MS)));
+        assert!(!section.take_due_retry(Monotonic(1)));
+        assert!(section.take_due_retry(Monotonic(RETRY_MS)));
         let change = StatusChange::Replace { xml: "<status/>".to_owned() };
         assert!(!section.follow(Monotonic(RETRY_MS), &StatusUpdate { sequence: 9, change }));
-        assert!(!section.must_ask_again(Monotonic(9 * RETRY_MS)));
+        assert!(!section.take_due_retry(Monotonic(9 * RETRY_MS)));
         assert!(!section.follow(Monotonic(9 * RETRY_MS), &forget(10)));
     }
 

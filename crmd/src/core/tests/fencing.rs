@@ -14,38 +14,38 @@ use crate::core::waiting::Waiting;
 #[test]
 fn a_fencing_that_fails_is_said_and_tried_again_after_a_growing_pause() {
     let mut world = World::formed();
-    world.see(&[1, 3], true);
+    world.set_view(&[1, 3], true);
     world.effects.clear();
     world.graphs.push_back(graph(
         &[cluster_event(1, "stonith", 2), operation(2, "start", 1, 0, &[1])].concat(),
     ));
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
     let fence =
         Effect::Fence { node: NodeId(2), boot: BootId(2), action: "reboot".into(), delay_ms: 0 };
     assert!(world.effects.contains(&fence));
-    let asked = world.asked.len();
+    let asked = world.plan_requests.len();
     let (node, boot, reason) = (NodeId(2), BootId(2), "no device".to_owned());
-    world.tell(Event::FencingFailed { node, boot, ends_boot: true, reason });
-    world.pass(900);
-    assert_eq!((world.sent(), world.asked.len()), (Vec::new(), asked));
+    world.handle(Event::FencingFailed { node, boot, ends_boot: true, reason });
+    world.advance(900);
+    assert_eq!((world.sent(), world.plan_requests.len()), (Vec::new(), asked));
     let reason = "no device; it is tried again in 1 s".to_owned();
     let waiting = world.controller.waiting(world.clock());
     assert_eq!(waiting, [Waiting::Fencing { node: "ser2".into(), reason }]);
     for pause in [1_000, 2_000, 4_000] {
-        let asked = world.asked.len();
+        let asked = world.plan_requests.len();
         world.graphs.push_back(graph(&cluster_event(1, "stonith", 2)));
-        world.pass(200);
-        assert_eq!(world.asked.len(), asked + 1, "after {pause} ms");
-        world.tell(Event::FencingFailed {
+        world.advance(200);
+        assert_eq!(world.plan_requests.len(), asked + 1, "after {pause} ms");
+        world.handle(Event::FencingFailed {
             node,
             boot,
             ends_boot: true,
             reason: "no device".to_owned(),
         });
-        world.pass(2 * pause - 300);
-        assert_eq!(world.asked.len(), asked + 1, "before {} ms", 2 * pause);
-        world.pass(100);
+        world.advance(2 * pause - 300);
+        assert_eq!(world.plan_requests.len(), asked + 1, "before {} ms", 2 * pause);
+        world.advance(100);
     }
 }
 
@@ -58,19 +58,19 @@ fn stonith(verb: &str) -> String {
 fn a_node_that_was_switched_on_is_not_taken_for_one_that_is_off() {
     let mut world = World::formed();
     world.graphs.push_back(graph(&stonith("on")));
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
-    world.see(&[1, 3], true);
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
+    world.set_view(&[1, 3], true);
     world.graphs.push_back(graph(&[stonith("off"), operation(2, "start", 1, 0, &[1])].concat()));
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
     assert_eq!(fence_requests(&world), [BootId(2); 2], "one for each");
     let (node, boot) = (NodeId(2), BootId(2));
-    world.tell(Event::Unfenced { node, boot });
+    world.handle(Event::Unfenced { node, boot });
     assert_eq!(world.sent(), [""; 0], "it may run resources");
     // The fencing request cancels the unfencing and remains pending itself.
     let reason = "it is being fenced".to_owned();
-    world.tell(Event::FencingFailed { node, boot, ends_boot: false, reason });
+    world.handle(Event::FencingFailed { node, boot, ends_boot: false, reason });
     let waiting = world.controller.waiting(world.clock());
     assert!(format!("{waiting:?}").contains("is under way"), "{waiting:?}");
 }
@@ -80,12 +80,12 @@ fn a_node_that_was_switched_on_has_its_storage_in_that_boot_only() {
     let mut world = World::formed();
     for boot in [2, 22] {
         world.graphs.push_back(graph(&stonith("on")));
-        world.tell(Event::Replan { reason: "test".into() });
-        world.pass(10);
+        world.handle(Event::Replan { reason: "test".into() });
+        world.advance(10);
         assert_eq!(fence_requests(&world).last(), Some(&BootId(boot)));
         world.boots.insert(NodeId(2), BootId(22));
-        world.see(&[1, 2, 3], true);
-        world.tell(Event::Unfenced { node: NodeId(2), boot: BootId(boot) });
+        world.set_view(&[1, 2, 3], true);
+        world.handle(Event::Unfenced { node: NodeId(2), boot: BootId(boot) });
         let is_unfenced = world.entry("status-2-.node-unfenced").is_some();
         assert_eq!(is_unfenced, boot == 22, "for boot {boot}");
     }
@@ -94,15 +94,15 @@ fn a_node_that_was_switched_on_has_its_storage_in_that_boot_only() {
 #[test]
 fn a_confirmed_fencing_lets_the_plan_go_on() {
     let mut world = World::formed();
-    world.see(&[1, 3], true);
+    world.set_view(&[1, 3], true);
     world.graphs.push_back(graph(
         &[cluster_event(1, "stonith", 2), operation(2, "start", 1, 0, &[1])].concat(),
     ));
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
     assert_eq!(world.sent(), [""; 0]);
     let (node, boot) = (NodeId(2), Some(BootId(2)));
-    world.tell(Event::Fenced { node, boot, proof: "the agent says so".into() });
+    world.handle(Event::Fenced { node, boot, proof: "the agent says so".into() });
     assert_eq!(world.sent(), ["start web on ser1"]);
 }
 
@@ -111,12 +111,12 @@ fn a_node_that_is_back_in_another_boot_when_the_plan_comes_is_not_fenced() {
     let mut world = World::formed();
     world.log = false; // nothing is written down yet about the new boot
     world.boots.insert(NodeId(2), BootId(22));
-    world.see(&[1, 2, 3], true);
+    world.set_view(&[1, 2, 3], true);
     world.graphs.push_back(graph(
         &[cluster_event(1, "stonith", 2), operation(2, "start", 1, 0, &[1])].concat(),
     ));
-    world.tell(Event::Replan { reason: "made before it came".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "made before it came".into() });
+    world.advance(10);
     assert_eq!(fence_requests(&world), []);
     assert_eq!(world.sent(), ["start web on ser1"]);
 }
@@ -125,23 +125,23 @@ fn a_node_that_is_back_in_another_boot_when_the_plan_comes_is_not_fenced() {
 fn a_node_that_is_back_in_the_same_boot_when_the_plan_comes_is_not_fenced() {
     let mut world = World::formed();
     world.scheduler = false;
-    world.see(&[1, 3], true);
+    world.set_view(&[1, 3], true);
     world.graphs.push_back(graph(&cluster_event(1, "stonith", 2)));
     let outdated = world.answer();
     world.histories.remove(&NodeId(2));
-    world.see(&[1, 2, 3], true);
-    world.pass(5_000);
-    world.tell(outdated);
+    world.set_view(&[1, 2, 3], true);
+    world.advance(5_000);
+    world.handle(outdated);
     assert_eq!(fence_requests(&world), []);
 }
 
 /// Returns a cluster in which the fencing of node 2 is pending.
 fn fencing() -> World {
     let mut world = World::formed();
-    world.see(&[1, 3], true);
+    world.set_view(&[1, 3], true);
     world.graphs.push_back(graph(&cluster_event(1, "stonith", 2)));
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
     world
 }
 
@@ -150,12 +150,12 @@ fn a_boot_that_was_seen_is_meant_though_the_log_has_only_the_one_before() {
     let mut world = World::formed();
     world.log = false; // nothing is written down about the new boot
     world.boots.insert(NodeId(2), BootId(22));
-    world.see(&[1, 2, 3], true);
-    world.see(&[1, 3], true);
-    world.tell(Event::NodeRecords(world.records.clone()));
+    world.set_view(&[1, 2, 3], true);
+    world.set_view(&[1, 3], true);
+    world.handle(Event::NodeRecords(world.records.clone()));
     world.graphs.push_back(graph(&cluster_event(1, "stonith", 2)));
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
     assert_eq!(fence_requests(&world), [BootId(22)]);
 }
 
@@ -164,13 +164,13 @@ fn a_node_whose_record_is_newer_than_the_view_is_fenced_and_not_taken_for_starte
     let mut world = World::formed();
     let (node, boot) = (NodeId(2), BootId(22));
     world.records.insert(node, NodeRecord::new(node, boot, RecordState::Active));
-    world.tell(Event::NodeRecords(world.records.clone()));
+    world.handle(Event::NodeRecords(world.records.clone()));
     // Node 2 has rebooted, but this node has not seen the new boot yet.
     world.histories.remove(&node);
     world.lead(2);
     let actions = [cluster_event(1, "stonith", 2), operation(2, "start", 1, 0, &[1])];
     world.graphs.push_back(graph(&actions.concat()));
-    world.pass(700);
+    world.advance(700);
     assert_eq!(world.sent(), [""; 0]);
     assert_eq!(fence_requests(&world).len(), 1);
 }
@@ -181,41 +181,41 @@ fn a_late_confirmation_proves_nothing_of_a_later_boot() {
     assert_eq!(fence_requests(&world), [BootId(2)]);
     // The confirmation is still in transit when the node rejoins and may run resources again.
     world.boots.insert(NodeId(2), BootId(22));
-    world.see(&[1, 2, 3], true);
-    world.pass(10);
+    world.set_view(&[1, 2, 3], true);
+    world.advance(10);
     let (node, boot) = (NodeId(2), Some(BootId(2)));
     assert_eq!(world.records[&node].state, RecordState::Active);
-    world.tell(Event::Fenced { node, boot, proof: "the agent says so".into() });
+    world.handle(Event::Fenced { node, boot, proof: "the agent says so".into() });
     assert_eq!(world.records[&node].state, RecordState::Active);
     assert_eq!(world.records[&node].boot, BootId(22));
     // If the node is lost again, the old confirmation must not mark it as fenced.
-    world.see(&[1, 3], true);
-    world.tell(Event::Fenced { node, boot, proof: "the agent says so again".into() });
+    world.set_view(&[1, 3], true);
+    world.handle(Event::Fenced { node, boot, proof: "the agent says so again".into() });
     assert_eq!(world.records[&node].state, RecordState::Active);
     assert_ne!(world.node_state(2), ("down".into(), "down".into()));
     // A manual confirmation is also ignored while the node is a member.
-    world.see(&[1, 2, 3], true);
-    world.tell(Event::Fenced { node, boot: None, proof: "a human says so".into() });
+    world.set_view(&[1, 2, 3], true);
+    world.handle(Event::Fenced { node, boot: None, proof: "a human says so".into() });
     assert_eq!(world.records[&node].state, RecordState::Active);
 }
 
 #[test]
 fn a_node_that_was_confirmed_off_by_mistake_serves_again_when_it_is_back() {
     let mut world = World::formed();
-    world.see(&[1, 3], true);
+    world.set_view(&[1, 3], true);
     let node = NodeId(2);
-    world.tell(Event::Fenced { node, boot: None, proof: "a human says so".into() });
+    world.handle(Event::Fenced { node, boot: None, proof: "a human says so".into() });
     assert_eq!(world.records[&node].state, RecordState::Fenced);
     // The node was running all along and is now reconnected.
-    world.see(&[1, 2, 3], true);
-    world.pass(10);
+    world.set_view(&[1, 2, 3], true);
+    world.advance(10);
     assert_eq!(
         (world.records[&node].state, world.records[&node].boot),
         (RecordState::Active, BootId(2))
     );
     world.graphs.push_back(graph(&operation(1, "start", 2, 0, &[])));
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
     assert_eq!(world.sent().len(), 1, "something is started there");
 }
 
@@ -224,26 +224,26 @@ fn a_node_that_goes_down_while_it_is_fenced_is_not_fenced_twice() {
     let mut world = World::formed();
     let fence = graph(&cluster_event(1, "stonith", 2));
     world.graphs.push_back(fence.clone());
-    world.tell(Event::Replan { reason: "its stop failed".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "its stop failed".into() });
+    world.advance(10);
     assert_eq!(fence_requests(&world), [BootId(2)]);
     world.graphs.push_back(fence.clone());
-    world.see(&[1, 3], true);
-    world.pass(10);
+    world.set_view(&[1, 3], true);
+    world.advance(10);
     assert_eq!(fence_requests(&world), [BootId(2)], "the one under way will do");
     // A pending request for an earlier boot proves nothing about this boot, so a new request is
     // needed.
     world.boots.insert(NodeId(2), BootId(22));
-    world.see(&[1, 2, 3], true);
+    world.set_view(&[1, 2, 3], true);
     world.graphs.push_back(fence);
-    world.tell(Event::Replan { reason: "its stop failed again".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "its stop failed again".into() });
+    world.advance(10);
     assert_eq!(fence_requests(&world), [BootId(2), BootId(22)]);
     let (node, boot) = (NodeId(2), BootId(2));
-    world.tell(Event::FencingFailed { node, boot, ends_boot: true, reason: "too late".into() });
+    world.handle(Event::FencingFailed { node, boot, ends_boot: true, reason: "too late".into() });
     let waiting = world.controller.waiting(world.clock());
     assert!(!format!("{waiting:?}").contains("too late"), "nobody waits for that one: {waiting:?}");
-    world.tell(Event::Fenced { node, boot: Some(BootId(22)), proof: "the agent".into() });
+    world.handle(Event::Fenced { node, boot: Some(BootId(22)), proof: "the agent".into() });
     assert_eq!(world.records[&node].state, RecordState::Fenced);
 }
 
@@ -252,8 +252,8 @@ fn without_fencing_a_silent_member_is_not_taken_for_one_that_is_off() {
     let mut world = World::formed();
     world.histories.remove(&NodeId(3));
     world.lead(2);
-    world.pass(600);
-    let (_, document) = world.asked.last().unwrap();
+    world.advance(600);
+    let (_, document) = world.plan_requests.last().unwrap();
     let state = document.child("status").unwrap().find_id("3").unwrap();
     assert_eq!(state.get("join"), Some("member"));
     assert!(state.find_id("status-3-maintenance").is_some());
@@ -266,8 +266,8 @@ fn with_fencing_a_silent_member_is_not_taken_for_one_that_runs_nothing() {
     with_fencing(&mut world);
     world.histories.remove(&NodeId(3));
     world.lead(2);
-    world.pass(600);
-    let (_, document) = world.asked.last().unwrap();
+    world.advance(600);
+    let (_, document) = world.plan_requests.last().unwrap();
     let state = document.child("status").unwrap().find_id("3").unwrap();
     assert!(state.find_id("status-3-maintenance").is_some());
 }
@@ -276,21 +276,21 @@ fn with_fencing_a_silent_member_is_not_taken_for_one_that_runs_nothing() {
 fn a_silent_member_is_not_let_go_with_what_it_runs() {
     let mut world = World::formed();
     let text = with_nodes(crate::core::testing::CONFIG);
-    world.tell(Event::Config(std::sync::Arc::new(cib::parse(&text).unwrap())));
+    world.handle(Event::Config(std::sync::Arc::new(cib::parse(&text).unwrap())));
     world.histories.insert(NodeId(3), vec![record("web", "start", 0, 0, 1)]);
-    world.tell(Event::Reconnected { node: NodeId(3) });
-    world.pass(10);
+    world.handle(Event::Reconnected { node: NodeId(3) });
+    world.advance(10);
     let history = world.histories.remove(&NodeId(3)).unwrap();
     world.lead(2);
-    world.tell(Event::LeaveAsked { node: NodeId(3) });
-    world.pass(600);
+    world.handle(Event::LeaveAsked { node: NodeId(3) });
+    world.advance(600);
     assert!(world.attribute(3, "shutdown").is_some());
     // The node could respond while the scheduler is running, and the plan would then be executed.
     let leaves = |world: &World| planned(world).iter().any(|action| action.contains("shut down"));
     assert!(!leaves(&world), "{:?}", planned(&world));
     world.histories.insert(NodeId(3), history);
-    world.pass(2_500);
-    world.pass(10);
+    world.advance(2_500);
+    world.advance(10);
     let plan = planned(&world);
     assert!(leaves(&world) && plan.iter().any(|action| action == "stop web on ser3"), "{plan:?}");
 }
@@ -299,8 +299,8 @@ fn with_fencing(world: &mut World) {
     let text = with_nodes(crate::core::testing::CONFIG)
         .replace("value=\"false\"", "value=\"true\"")
         .replace("<group", "<primitive id=\"fence\" class=\"stonith\" type=\"fence_x\"/><group");
-    world.tell(Event::Config(std::sync::Arc::new(cib::parse(&text).unwrap())));
-    world.pass(10);
+    world.handle(Event::Config(std::sync::Arc::new(cib::parse(&text).unwrap())));
+    world.advance(10);
 }
 
 #[test]
@@ -308,23 +308,23 @@ fn the_scheduler_fences_who_is_lost_and_nobody_who_left_or_is_confirmed_off() {
     let mut world = World::formed();
     with_fencing(&mut world);
     world.histories.insert(NodeId(2), vec![record("web", "start", 0, 0, 1)]);
-    world.tell(Event::Reconnected { node: NodeId(2) });
-    world.pass(10);
-    world.see(&[1, 3], true);
+    world.handle(Event::Reconnected { node: NodeId(2) });
+    world.advance(10);
+    world.set_view(&[1, 3], true);
     let fences = |world: &World| planned(world).contains(&"fence ser2".to_owned());
     assert!(fences(&world), "{:?}", planned(&world));
     let starts = planned(&world).iter().any(|action| action.starts_with("start web"));
     assert!(starts, "it is recovered in the same plan: {:?}", planned(&world));
-    world.tell(Event::Fenced { node: NodeId(2), boot: None, proof: "a human says so".into() });
-    world.pass(10);
+    world.handle(Event::Fenced { node: NodeId(2), boot: None, proof: "a human says so".into() });
+    world.advance(10);
     assert!(!fences(&world), "{:?}", planned(&world));
 
     let mut world = World::formed();
     with_fencing(&mut world);
     world.graphs.push_back(graph(&cluster_event(1, "do_shutdown", 2)));
-    world.tell(Event::LeaveAsked { node: NodeId(2) });
-    world.see(&[1, 3], true);
-    world.pass(10);
+    world.handle(Event::LeaveAsked { node: NodeId(2) });
+    world.set_view(&[1, 3], true);
+    world.advance(10);
     assert!(!fences(&world), "{:?}", planned(&world));
 }
 
@@ -335,14 +335,14 @@ fn the_scheduler_sees_a_start_under_way_and_plans_it_again_where_it_is() {
     for node in 1..=3 {
         let probe = |name| record(name, "monitor", 0, 7, 1);
         world.histories.insert(NodeId(node), vec![probe("web"), probe("fence")]);
-        world.tell(Event::Reconnected { node: NodeId(node) });
+        world.handle(Event::Reconnected { node: NodeId(node) });
     }
     world.graphs.push_back(graph(&operation(1, "start", 2, 0, &[])));
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
     assert_eq!(world.sent(), ["start web on ser2"]);
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
     let planned = planned(&world);
     assert!(planned.contains(&"start web on ser2".to_owned()), "{planned:?}");
     assert!(!planned.iter().any(|action| action.starts_with("stop web")), "{planned:?}");
@@ -352,7 +352,7 @@ fn the_scheduler_sees_a_start_under_way_and_plans_it_again_where_it_is() {
 fn a_device_that_calls_a_member_off_is_doubted() {
     let mut world = World::formed();
     let (node, boot) = (NodeId(2), Some(BootId(2)));
-    world.tell(Event::Fenced { node, boot, proof: "the agent says so".into() });
+    world.handle(Event::Fenced { node, boot, proof: "the agent says so".into() });
     let waiting = world.controller.waiting(world.clock());
     assert_eq!(waiting, [Waiting::StillHere { node: "ser2".into() }]);
 }
@@ -361,8 +361,8 @@ fn a_device_that_calls_a_member_off_is_doubted() {
 fn with_unknown_member(graph_of_new_dc: String) -> World {
     let mut world = World::formed();
     let config = with_nodes(crate::core::testing::CONFIG).replace("\"false\"", "\"true\"");
-    world.tell(Event::Config(cib::parse(&config).unwrap().into()));
-    world.pass(10);
+    world.handle(Event::Config(cib::parse(&config).unwrap().into()));
+    world.advance(10);
     world.histories.remove(&NodeId(3));
     world.graphs.push_back(graph_of_new_dc);
     world.lead(2);
@@ -373,13 +373,13 @@ fn with_unknown_member(graph_of_new_dc: String) -> World {
 fn a_new_dc_promotes_nothing_before_it_knows_the_history_of_each_member() {
     let promote = || graph(&operation(1, "promote", 2, 0, &[]));
     let mut world = with_unknown_member(promote());
-    world.pass(600);
+    world.advance(600);
     assert!(world.graphs.is_empty(), "the plan was made");
     assert_eq!(world.sent(), [""; 0]);
     world.histories.insert(NodeId(3), Vec::new());
     world.graphs.push_back(promote());
-    world.pass(2_000);
-    world.pass(10);
+    world.advance(2_000);
+    world.advance(10);
     assert_eq!(world.sent().len(), 1);
 }
 
@@ -387,11 +387,11 @@ fn a_new_dc_promotes_nothing_before_it_knows_the_history_of_each_member() {
 fn a_slow_plan_is_void_when_a_member_has_joined_meanwhile() {
     let mut world = with_unknown_member(graph(&operation(1, "promote", 2, 0, &[])));
     world.scheduler = false;
-    world.pass(600);
+    world.advance(600);
     let outdated = world.answer();
     world.histories.insert(NodeId(3), vec![record("web", "promote", 0, 0, 1)]);
-    world.pass(2_000);
+    world.advance(2_000);
     assert_eq!(world.node_state(3).0, "member");
-    world.tell(outdated);
+    world.handle(outdated);
     assert_eq!(world.sent(), [""; 0]);
 }

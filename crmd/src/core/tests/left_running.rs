@@ -17,14 +17,14 @@ fn configure(world: &mut World, resources: &str, fencing: bool, maintenance: boo
         <nvpair id="o3" name="have-watchdog" value="true"/></cluster_property_set></crm_config>
         <nodes/><resources>{resources}</resources><constraints/></configuration></cib>"#
     ));
-    world.tell(Event::Config(Arc::new(cib::parse(&text).unwrap())));
-    world.pass(10);
+    world.handle(Event::Config(Arc::new(cib::parse(&text).unwrap())));
+    world.advance(10);
 }
 
 fn leave(world: &mut World) {
     world.graphs.push_back(graph(&cluster_event(1, "do_shutdown", 3)));
-    world.tell(Event::LeaveAsked { node: NodeId(3) });
-    world.see(&[1, 2], true);
+    world.handle(Event::LeaveAsked { node: NodeId(3) });
+    world.set_view(&[1, 2], true);
 }
 
 /// Returns a cluster whose maintenance mode has ended after `ser3` left with the given history.
@@ -32,9 +32,9 @@ fn after_maintenance(resources: &str, fencing: bool, history: OpRecord) -> World
     let mut world = World::new();
     configure(&mut world, resources, fencing, true);
     world.histories.insert(NodeId(3), vec![history]);
-    world.see(&[1, 2, 3], true);
+    world.set_view(&[1, 2, 3], true);
     world.lead(1);
-    world.pass(10);
+    world.advance(10);
     leave(&mut world);
     configure(&mut world, resources, fencing, false);
     world
@@ -45,8 +45,8 @@ fn running(fencing: bool) -> World {
 }
 
 fn plans(world: &mut World, action: &str) -> bool {
-    world.tell(Event::Replan { reason: "test".to_owned() });
-    world.pass(30_000);
+    world.handle(Event::Replan { reason: "test".to_owned() });
+    world.advance(30_000);
     planned(world).iter().any(|planned| planned.starts_with(action))
 }
 
@@ -55,7 +55,7 @@ fn a_resource_that_was_left_running_is_not_started_and_its_node_is_not_fenced() 
     for fencing in [true, false] {
         let mut world = running(fencing);
         assert!(!plans(&mut world, "start web") && !plans(&mut world, "fence"));
-        world.tell(Event::Cleanup(Cleanup::default()));
+        world.handle(Event::Cleanup(Cleanup::default()));
         assert!(!plans(&mut world, "start web"), "a refresh cannot probe a stopped node");
     }
 }
@@ -73,11 +73,11 @@ fn a_dc_that_has_only_the_log_knows_what_was_left_running() {
     let mut world = World::new();
     world.records = running(true).records;
     configure(&mut world, WEB, true, false);
-    world.tell(Event::NodeRecords(world.records.clone()));
-    world.see(&[1, 2], true);
+    world.handle(Event::NodeRecords(world.records.clone()));
+    world.set_view(&[1, 2], true);
     world.lead(2);
     assert!(!plans(&mut world, "start web"));
-    world.tell(Event::Fenced { node: NodeId(3), boot: None, proof: "an operator".to_owned() });
+    world.handle(Event::Fenced { node: NodeId(3), boot: None, proof: "an operator".to_owned() });
     assert!(plans(&mut world, "start web"));
 }
 
@@ -86,8 +86,8 @@ fn only_a_probe_or_a_new_boot_ends_the_entry() {
     let left = |world: &World| world.records[&NodeId(3)].left_running.len();
     let back = |world: &mut World| {
         world.histories.insert(NodeId(3), Vec::new());
-        world.see(&[1, 2, 3], true);
-        world.pass(10);
+        world.set_view(&[1, 2, 3], true);
+        world.advance(10);
     };
     let mut world = running(true);
     back(&mut world);
@@ -111,7 +111,7 @@ fn a_node_leaves_only_after_its_probes() {
     let mut world = World::formed();
     let actions = cluster_event(1, "do_shutdown", 3) + &operation(2, "monitor", 3, 0, &[]);
     world.graphs.push_back(graph(&actions));
-    world.tell(Event::LeaveAsked { node: NodeId(3) });
+    world.handle(Event::LeaveAsked { node: NodeId(3) });
     assert!(world.records[&NodeId(3)].may_run());
     let probe = world.one();
     world.ends(&probe, 7);
@@ -130,7 +130,7 @@ fn no_instance_is_promoted_while_one_was_left_promoted() {
         let mut world = after_maintenance(&clone, true, record("web", action, 0, rc, 1));
         let (name, value) = ("master-web".to_owned(), Some("100".to_owned()));
         let score = crate::core::attributes::Changed { node: NodeId(1), set: None, name, value };
-        world.tell(Event::Attribute(score));
+        world.handle(Event::Attribute(score));
         world.report(1, record("web", "start", 0, 0, 1));
         assert!(plans(&mut world, "start web"), "the other instances start");
         assert_eq!(plans(&mut world, "promote"), promotes);
@@ -143,8 +143,8 @@ fn a_removed_node_still_holds_what_it_left_running() {
     let mut config = cib::Element::clone(world.controller.config.document().unwrap());
     let nodes = config.at_mut(&["configuration", "nodes"]).unwrap();
     nodes.retain_children(|node| node.id() != Some("3"));
-    world.tell(Event::Nodelist([(NodeId(1), "ser1".into()), (NodeId(2), "ser2".into())].into()));
-    world.tell(Event::Config(Arc::new(config)));
+    world.handle(Event::Nodelist([(NodeId(1), "ser1".into()), (NodeId(2), "ser2".into())].into()));
+    world.handle(Event::Config(Arc::new(config)));
     assert!(!plans(&mut world, "start web"));
 }
 
@@ -154,8 +154,8 @@ fn the_entry_of_a_deleted_resource_ends_when_its_node_returns() {
     configure(&mut world, "", true, false);
     assert_eq!(world.records[&NodeId(3)].left_running.len(), 1);
     world.histories.insert(NodeId(3), Vec::new());
-    world.see(&[1, 2, 3], true);
-    world.pass(10);
+    world.set_view(&[1, 2, 3], true);
+    world.advance(10);
     assert_eq!(world.records[&NodeId(3)].left_running, []);
 }
 
@@ -170,8 +170,8 @@ fn a_promotion_waits_for_a_delayed_probe_of_an_instance_that_was_left_promoted()
     ];
     world.graphs.push_back(graph(&plan.concat()));
     world.histories.insert(NodeId(3), Vec::new());
-    world.see(&[1, 2, 3], true);
-    world.pass(10);
+    world.set_view(&[1, 2, 3], true);
+    world.advance(10);
     assert_eq!(world.sent(), ["stop web on ser2"]);
 }
 
@@ -180,12 +180,12 @@ fn a_lost_node_is_fenced_although_its_wish_to_leave_arrives() {
     let mut world = World::new();
     configure(&mut world, WEB, true, false);
     world.histories.insert(NodeId(3), vec![record("web", "start", 0, 0, 1)]);
-    world.see(&[1, 2, 3], true);
+    world.set_view(&[1, 2, 3], true);
     world.lead(1);
-    world.pass(10);
-    world.see(&[1, 2], true);
+    world.advance(10);
+    world.set_view(&[1, 2], true);
     let (name, value) = ("shutdown".to_owned(), Some("100".to_owned()));
-    world.tell(Event::Attribute(crate::core::attributes::Changed {
+    world.handle(Event::Attribute(crate::core::attributes::Changed {
         node: NodeId(3),
         set: None,
         name,
@@ -198,13 +198,13 @@ fn a_lost_node_is_fenced_although_its_wish_to_leave_arrives() {
 fn a_node_does_not_leave_while_an_operation_of_an_older_plan_runs() {
     let mut world = World::formed();
     world.graphs.push_back(graph(&operation(1, "start", 3, 0, &[])));
-    world.tell(Event::Replan { reason: "test".to_owned() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "test".to_owned() });
+    world.advance(10);
     assert_eq!(world.sent(), ["start web on ser3"]);
     let actions = cluster_event(1, "do_shutdown", 3) + &operation(2, "monitor", 3, 0, &[]);
     world.graphs.push_back(graph(&actions));
-    world.tell(Event::LeaveAsked { node: NodeId(3) });
-    world.pass(10);
+    world.handle(Event::LeaveAsked { node: NodeId(3) });
+    world.advance(10);
     assert!(world.records[&NodeId(3)].may_run());
 }
 
@@ -212,15 +212,15 @@ fn a_node_does_not_leave_while_an_operation_of_an_older_plan_runs() {
 fn a_boot_that_follows_a_fencing_and_never_joins_is_not_fenced() {
     let mut world = World::new();
     configure(&mut world, WEB, true, false);
-    world.see(&[1, 2, 3], true);
+    world.set_view(&[1, 2, 3], true);
     world.lead(1);
-    world.pass(10);
-    world.see(&[1, 2], true);
-    world.tell(Event::Fenced { node: NodeId(3), boot: None, proof: "a device".to_owned() });
+    world.advance(10);
+    world.set_view(&[1, 2], true);
+    world.handle(Event::Fenced { node: NodeId(3), boot: None, proof: "a device".to_owned() });
     world.boots.insert(NodeId(3), BootId(33));
     world.histories.remove(&NodeId(3));
-    world.see(&[1, 2, 3], true);
-    world.see(&[1, 2], true);
+    world.set_view(&[1, 2, 3], true);
+    world.set_view(&[1, 2], true);
     assert!(!plans(&mut world, "fence"));
 }
 
@@ -230,8 +230,8 @@ fn a_node_that_left_a_resource_running_and_returns_unresponsive_is_fenced() {
     let resources = WEB.to_owned() + &WEB.replace("web", "mail");
     let mut world = after_maintenance(&resources, true, record("web", "start", 0, 0, 1));
     world.histories.remove(&NodeId(3));
-    world.see(&[1, 2, 3], true);
-    world.tell(Event::Unresponsive {
+    world.set_view(&[1, 2, 3], true);
+    world.handle(Event::Unresponsive {
         node: NodeId(3),
         fault: crate::core::interface::Fault::Executor,
     });
@@ -246,13 +246,13 @@ fn a_new_plan_does_not_restart_a_resource_that_is_starting_after_a_failure() {
         vec![record("web", "monitor", 10_000, 7, 2), record("web", "stop", 0, 0, 3)];
     world.histories.insert(NodeId(3), failed_and_stopped);
     world.graphs.push_back(graph(&operation(1, "start", 3, 0, &[])));
-    world.see(&[1, 2, 3], true);
+    world.set_view(&[1, 2, 3], true);
     world.lead(1);
-    world.pass(10);
+    world.advance(10);
     assert_eq!(world.sent(), ["start web on ser3"]);
     assert!(world.entry("web_last_failure_0").is_some());
-    world.tell(Event::Replan { reason: "test".to_owned() });
-    world.pass(10);
-    let input = &world.asked.last().unwrap().1;
+    world.handle(Event::Replan { reason: "test".to_owned() });
+    world.advance(10);
+    let input = &world.plan_requests.last().unwrap().1;
     assert!(input.descendants().all(|entry| entry.id() != Some("web_last_failure_0")));
 }

@@ -19,22 +19,22 @@ use crate::core::waiting::Waiting;
 #[test]
 fn the_first_plan_waits_for_the_nodelist_and_no_longer_than_dc_deadtime() {
     let mut world = World::new();
-    world.see(&[1, 2], true);
+    world.set_view(&[1, 2], true);
     world.lead(1);
-    world.pass(19_000);
-    assert!(world.asked.is_empty());
+    world.advance(19_000);
+    assert!(world.plan_requests.is_empty());
     let waiting = world.controller.waiting(world.clock());
     assert_eq!(waiting, [Waiting::FirstPlan { nodes: vec!["ser3".into()], remaining_ms: 1_000 }],);
     assert_eq!(world.controller.next_deadline(), Some(Monotonic(21_000)));
-    world.pass(1_000);
-    assert_eq!(world.asked.len(), 1);
+    world.advance(1_000);
+    assert_eq!(world.plan_requests.len(), 1);
 
     let mut world = World::new();
-    world.see(&[1, 2], true);
+    world.set_view(&[1, 2], true);
     world.lead(1);
-    world.see(&[1, 2, 3], true);
-    world.pass(10);
-    assert_eq!(world.asked.len(), 1, "all of the nodelist is here");
+    world.set_view(&[1, 2, 3], true);
+    world.advance(10);
+    assert_eq!(world.plan_requests.len(), 1, "all of the nodelist is here");
 }
 
 #[test]
@@ -42,37 +42,37 @@ fn a_member_that_does_not_answer_is_pending_and_holds_nobody_up() {
     let mut world = World::formed();
     world.histories.remove(&NodeId(3));
     world.lead(2);
-    world.pass(100);
-    assert_eq!(world.asked.len(), 1);
-    world.pass(400);
-    assert_eq!(world.asked.len(), 2);
+    world.advance(100);
+    assert_eq!(world.plan_requests.len(), 1);
+    world.advance(400);
+    assert_eq!(world.plan_requests.len(), 2);
     assert_eq!(world.node_state(3).0, "pending");
     assert!(
         world.controller.waiting(world.clock()).contains(&Waiting::Silent { node: "ser3".into() })
     );
     world.histories.insert(NodeId(3), Vec::new());
-    world.pass(2_000);
-    world.pass(10);
+    world.advance(2_000);
+    world.advance(10);
     assert_eq!(world.node_state(3).0, "member");
-    assert_eq!(world.asked.len(), 3);
+    assert_eq!(world.plan_requests.len(), 3);
 }
 
 #[test]
 fn nothing_is_started_on_a_boot_before_the_log_has_its_record() {
     let mut world = World::new();
     world.log = false;
-    world.see(&[1, 2, 3], true);
+    world.set_view(&[1, 2, 3], true);
     world.graphs.push_back(graph(&operation(1, "start", 2, 0, &[])));
     world.lead(1);
-    world.pass(10);
-    assert_eq!(world.asked.len(), 1);
+    world.advance(10);
+    assert_eq!(world.plan_requests.len(), 1);
     assert_eq!(world.sent(), [""; 0]);
     assert!(world.entry("web_last_0").is_none());
     let records = [1, 2, 3].map(|n| {
         let record = NodeRecord::new(NodeId(n), BootId(n.into()), RecordState::Active);
         (record.node, record)
     });
-    world.tell(Event::NodeRecords(records.into()));
+    world.handle(Event::NodeRecords(records.into()));
     assert_eq!(world.sent(), ["start web on ser2"]);
 }
 
@@ -82,13 +82,13 @@ fn the_plan_after_a_loss_is_made_at_once_and_the_old_one_goes_no_further() {
     world.graphs.push_back(graph(
         &[operation(1, "stop", 1, 0, &[]), operation(2, "start", 2, 0, &[1])].concat(),
     ));
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
     let stop = world.one();
-    let asked = world.asked.len();
+    let asked = world.plan_requests.len();
     world.scheduler = false;
-    world.see(&[1, 3], true);
-    assert_eq!(world.asked.len(), asked + 1, "no waiting, no tick needed");
+    world.set_view(&[1, 3], true);
+    assert_eq!(world.plan_requests.len(), asked + 1, "no waiting, no tick needed");
     assert_eq!(world.node_state(2), ("down".into(), "member".into()));
     world.ends(&stop, 0);
     assert_eq!(world.sent(), [""; 0]);
@@ -105,7 +105,7 @@ fn a_new_dc_takes_over_what_is_under_way() {
         &[operation(1, "start", 2, 0, &[]), operation(2, "monitor", 2, 10_000, &[1])].concat(),
     ));
     world.lead(2);
-    world.pass(10);
+    world.advance(10);
     assert_eq!(world.sent(), [""; 0], "not repeated");
     assert_eq!(world.entry("web_last_0").unwrap().get("op-status"), Some("-1"));
     let done = OpRecord { rc: 0, status: ExecStatus::Done, ..under_way };
@@ -120,14 +120,14 @@ fn nobody_waits_for_a_monitor_that_a_stop_has_ended() {
     hangs.status = ExecStatus::Pending;
     world.histories.insert(NodeId(2), vec![hangs]);
     world.lead(2);
-    world.pass(10_000);
+    world.advance(10_000);
     assert_ne!(world.controller.waiting(world.clock()), []);
     world.graphs.push_back(graph(&operation(1, "stop", 2, 0, &[])));
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
     let stop = world.one();
     world.ends(&stop, 0);
-    world.pass(10_000);
+    world.advance(10_000);
     assert_eq!(world.controller.waiting(world.clock()), []);
 }
 
@@ -137,10 +137,10 @@ fn a_new_dc_counts_a_failure_that_nobody_heard_but_no_old_one() {
     let failed = record("web", "monitor", 10_000, 7, 3);
     world.histories.insert(NodeId(2), vec![failed]);
     world.lead(2);
-    world.pass(10);
+    world.advance(10);
     assert_eq!(world.attribute(2, "fail-count-web#monitor_10000"), Some("1"));
     world.lead(3);
-    world.pass(10);
+    world.advance(10);
     assert_eq!(world.attribute(2, "fail-count-web#monitor_10000"), Some("1"));
 }
 
@@ -148,27 +148,27 @@ fn a_new_dc_counts_a_failure_that_nobody_heard_but_no_old_one() {
 fn a_node_leaves_only_after_the_log_says_that_it_runs_nothing() {
     let mut world = World::formed();
     world.graphs.push_back(graph(&operation(1, "stop", 2, 0, &[])));
-    world.tell(Event::LeaveAsked { node: NodeId(2) });
+    world.handle(Event::LeaveAsked { node: NodeId(2) });
     assert_eq!(world.attribute(2, "shutdown"), Some("1700000001"));
     let stop = world.one();
     world.log = false;
     world.graphs.push_back(graph(&cluster_event(1, "do_shutdown", 2)));
     world.ends(&stop, 0);
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
     let may_leave = |world: &World| world.effects.contains(&Effect::MayLeave { node: NodeId(2) });
     assert!(!may_leave(&world));
     let clean = NodeRecord::new(NodeId(2), BootId(2), RecordState::Clean);
     assert!(world.effects.contains(&Effect::Record(clean.clone())));
     world.records.insert(NodeId(2), clean);
-    world.tell(Event::NodeRecords(world.records.clone()));
+    world.handle(Event::NodeRecords(world.records.clone()));
     assert!(may_leave(&world));
     // A late watchdog report must not mark the node as active again in the replicated log.
     let watchdog = Watchdog { life: Incarnation(1), watchdog_ms: 5_000, ends_after_ms: 8_000 };
     world.effects.clear();
-    world.tell(Event::Guarded { node: NodeId(2), watchdog });
+    world.handle(Event::WatchdogReported { node: NodeId(2), watchdog });
     assert!(!world.effects.iter().any(|effect| matches!(effect, Effect::Record(_))));
-    world.see(&[1, 3], true);
+    world.set_view(&[1, 3], true);
     assert_eq!(world.node_state(2), ("down".into(), "down".into()));
     assert_eq!(world.attribute(2, "shutdown"), None);
 }
@@ -179,9 +179,9 @@ fn what_a_node_said_last_does_not_overtake_the_record_that_it_is_off() {
     let (node, boot) = (NodeId(2), Some(BootId(2)));
     world.log = false;
     world.effects.clear();
-    world.tell(Event::Fenced { node, boot, proof: "the agent says so".into() });
+    world.handle(Event::Fenced { node, boot, proof: "the agent says so".into() });
     let watchdog = Watchdog { life: Incarnation(1), watchdog_ms: 5_000, ends_after_ms: 8_000 };
-    world.tell(Event::Guarded { node, watchdog });
+    world.handle(Event::WatchdogReported { node, watchdog });
     let proposed = world.effects.iter().filter_map(|effect| match effect {
         Effect::Record(record) => Some(record.state),
         _ => None,
@@ -196,7 +196,7 @@ fn the_last_watchdog_that_a_node_has_told_counts() {
     for life in [9, 1] {
         let watchdog =
             Watchdog { life: Incarnation(life), watchdog_ms: 5_000, ends_after_ms: 8_000 };
-        world.tell(Event::Guarded { node: NodeId(2), watchdog });
+        world.handle(Event::WatchdogReported { node: NodeId(2), watchdog });
         let is_of_this_life = life == 1;
         let recorded = world.records[&NodeId(2)].watchdog;
         assert_eq!(recorded, Some(watchdog).filter(|_| is_of_this_life));
@@ -207,10 +207,10 @@ fn the_last_watchdog_that_a_node_has_told_counts() {
 fn a_lost_node_keeps_its_history_until_it_is_certain_to_be_gone() {
     let mut world = World::formed();
     world.histories.insert(NodeId(2), vec![record("web", "start", 0, 0, 1)]);
-    world.tell(Event::Reconnected { node: NodeId(2) });
-    world.see(&[1, 3], true);
+    world.handle(Event::Reconnected { node: NodeId(2) });
+    world.set_view(&[1, 3], true);
     assert!(world.entry("web_last_0").is_some());
-    world.tell(Event::Fenced { node: NodeId(2), boot: None, proof: "a human says so".into() });
+    world.handle(Event::Fenced { node: NodeId(2), boot: None, proof: "a human says so".into() });
     assert!(world.entry("web_last_0").is_none());
     assert_eq!(world.node_state(2), ("down".into(), "down".into()));
 }
@@ -222,16 +222,16 @@ fn a_node_that_was_removed_is_forgotten_once_it_certainly_runs_nothing() {
         |world: &World| world.controller.status().children().any(|state| state.id() == Some("2"));
     let mut world = World::formed();
     let fencing = crate::core::testing::CONFIG.replace("\"false\"", "\"true\"");
-    world.tell(Event::Config(std::sync::Arc::new(cib::parse(&fencing).unwrap())));
-    world.tell(Event::Nodelist(two()));
+    world.handle(Event::Config(std::sync::Arc::new(cib::parse(&fencing).unwrap())));
+    world.handle(Event::Nodelist(two()));
     assert!(is_known(&world), "it is still here");
-    world.see(&[1, 3], true);
+    world.set_view(&[1, 3], true);
     assert!(is_known(&world), "it may run something");
-    world.pass(10);
-    let planned = &world.asked.last().unwrap().1;
+    world.advance(10);
+    let planned = &world.plan_requests.last().unwrap().1;
     let nodes = planned.at(&["configuration", "nodes"]).unwrap();
     assert_eq!(nodes.find_id("2").unwrap().get("uname"), Some("ser2"), "else nobody fences it");
-    world.tell(Event::Fenced { node: NodeId(2), boot: None, proof: "a human says so".into() });
+    world.handle(Event::Fenced { node: NodeId(2), boot: None, proof: "a human says so".into() });
     assert!(!is_known(&world));
     assert!(world.controller.status().children().any(|state| state.id() == Some("3")));
 }
@@ -250,21 +250,21 @@ fn a_node_that_is_added_or_removed_has_a_state_for_the_scheduler_while_the_confi
     let down = || ("down".to_owned(), "down".to_owned());
     let named = with_nodes(crate::core::testing::CONFIG);
     let mut world = World::formed();
-    world.tell(config(&named));
-    world.tell(list(&[1, 2, 3, 4]));
+    world.handle(config(&named));
+    world.handle(list(&[1, 2, 3, 4]));
     assert_eq!(world.node_state(4), down());
     world.lead(2);
     assert_eq!(world.node_state(4), down(), "the next DC knows it, too");
 
     let with_it = named.replace("</nodes>", r#"<node id="4" uname="ser4"/></nodes>"#);
-    world.tell(config(&with_it));
-    world.tell(list(&[1, 2, 3]));
+    world.handle(config(&with_it));
+    world.handle(list(&[1, 2, 3]));
     assert_eq!(world.node_state(4), down());
-    world.tell(config(&named));
+    world.handle(config(&named));
     assert!(!is_known(&world));
 
     // The node id is added again while its old record still exists.
-    world.tell(list(&[1, 2, 3, 4]));
+    world.handle(list(&[1, 2, 3, 4]));
     assert_eq!(world.node_state(4), down());
 }
 
@@ -276,23 +276,23 @@ fn a_coordinator_that_is_to_ignore_quorum_acts_as_if_it_had_one() {
         "<nvpair id=\"nq\" name=\"no-quorum-policy\" value=\"ignore\"/><nvpair id=\"o1\"",
     );
     assert_ne!(config, crate::core::testing::CONFIG);
-    world.tell(Event::Config(std::sync::Arc::new(cib::parse(&config).unwrap())));
-    world.pass(10);
+    world.handle(Event::Config(std::sync::Arc::new(cib::parse(&config).unwrap())));
+    world.advance(10);
     world.log = false;
-    world.see(&[1], false);
+    world.set_view(&[1], false);
     world.graphs.push_back(graph(
         &[cluster_event(1, "stonith", 2), operation(2, "start", 1, 0, &[1])].concat(),
     ));
-    world.tell(Event::TakeOver {
+    world.handle(Event::TakeOver {
         duty: Duty::Coordinator,
         generation: Generation(1),
         term: Term(1),
     });
-    world.pass(10);
+    world.advance(10);
     assert_eq!(fence_requests(&world), [BootId(2)]);
     assert_eq!(world.sent(), [""; 0]);
     let (node, boot) = (NodeId(2), Some(BootId(2)));
-    world.tell(Event::Fenced { node, boot, proof: "the agent says so".into() });
+    world.handle(Event::Fenced { node, boot, proof: "the agent says so".into() });
     assert_eq!(
         world.sent(),
         ["start web on ser1"],
@@ -303,18 +303,18 @@ fn a_coordinator_that_is_to_ignore_quorum_acts_as_if_it_had_one() {
 #[test]
 fn without_quorum_a_coordinator_stops_and_starts_nothing() {
     let mut world = World::formed();
-    world.see(&[1], false);
+    world.set_view(&[1], false);
     world.graphs.push_back(graph(
         &[operation(1, "stop", 1, 0, &[]), operation(2, "start", 1, 0, &[])].concat(),
     ));
-    world.tell(Event::TakeOver {
+    world.handle(Event::TakeOver {
         duty: Duty::Coordinator,
         generation: Generation(1),
         term: Term(1),
     });
     assert_eq!(world.controller.duty(), Duty::Coordinator);
     assert_eq!(world.sent(), ["stop web on ser1"]);
-    assert_eq!(world.asked.last().unwrap().1.get("have-quorum"), Some("0"));
+    assert_eq!(world.plan_requests.last().unwrap().1.get("have-quorum"), Some("0"));
     assert_eq!(
         world.controller.waiting(world.clock()),
         [Waiting::NoQuorum { policy: "stop".into() }]
@@ -325,15 +325,15 @@ fn without_quorum_a_coordinator_stops_and_starts_nothing() {
 fn a_lost_command_is_sent_again_and_one_that_arrived_is_not() {
     let mut world = World::formed();
     world.graphs.push_back(graph(&operation(1, "start", 2, 0, &[])));
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
     let start = world.one();
-    world.tell(Event::Reconnected { node: NodeId(2) });
+    world.handle(Event::Reconnected { node: NodeId(2) });
     assert_eq!(world.sent(), ["start web on ser2"]);
     let mut under_way = world.record_of(&start, 193);
     under_way.status = ExecStatus::Pending;
     world.histories.insert(NodeId(2), vec![under_way]);
-    world.tell(Event::Reconnected { node: NodeId(2) });
+    world.handle(Event::Reconnected { node: NodeId(2) });
     assert_eq!(world.sent(), [""; 0]);
 }
 
@@ -349,7 +349,7 @@ fn a_follower_keeps_its_copy_and_asks_when_it_missed_something() {
     let mut out = Vec::new();
     let now = dc.clock();
     follower.handle(now, Event::Status(dc.controller.snapshot()), &mut out);
-    dc.tell(Event::LeaveAsked { node: NodeId(3) });
+    dc.handle(Event::LeaveAsked { node: NodeId(3) });
     let updates: Vec<StatusUpdate> = dc
         .effects
         .iter()
@@ -373,14 +373,14 @@ fn a_follower_keeps_its_copy_and_asks_when_it_missed_something() {
 fn a_command_refused_for_a_number_used_up_is_sent_under_a_higher_one() {
     let mut world = World::formed();
     world.graphs.push_back(graph(&operation(1, "stop", 2, 0, &[])));
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
     let (_, command) = world.sent.pop().unwrap();
     let ExecutorCommand::Execute { authority, operation } = command else { panic!("{command:?}") };
     let highest = model::Authority { sequence: 500, ..authority };
     let transition_key = operation.transition_key;
     let report = ExecutorReport::Refused { authority, highest, transition_key };
-    world.tell(Event::Executor { node: NodeId(2), report });
+    world.handle(Event::Executor { node: NodeId(2), report });
     let (_, command) = world.sent.pop().unwrap();
     let ExecutorCommand::Execute { authority, .. } = command else { panic!("{command:?}") };
     assert_eq!(authority.sequence, 501);
@@ -389,8 +389,8 @@ fn a_command_refused_for_a_number_used_up_is_sent_under_a_higher_one() {
 #[test]
 fn without_quorum_executors_are_asked_in_the_name_of_whom_they_obeyed_last() {
     let mut world = World::formed();
-    world.see(&[1, 2], false);
-    world.tell(Event::TakeOver {
+    world.set_view(&[1, 2], false);
+    world.handle(Event::TakeOver {
         duty: Duty::Coordinator,
         generation: Generation(1),
         term: Term(1),
@@ -399,11 +399,11 @@ fn without_quorum_executors_are_asked_in_the_name_of_whom_they_obeyed_last() {
     let highest = model::Authority { term: Term(7), sequence: 40, ..ours };
     let report =
         ExecutorReport::Refused { authority: ours, highest, transition_key: String::new() };
-    world.tell(Event::Executor { node: NodeId(2), report });
-    world.pass(10);
+    world.handle(Event::Executor { node: NodeId(2), report });
+    world.advance(10);
     world.graphs.push_back(graph(&operation(1, "stop", 2, 0, &[])));
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
     let Some((NodeId(2), ExecutorCommand::Execute { authority, .. })) = world.sent.pop() else {
         panic!("nothing is stopped")
     };
@@ -416,8 +416,8 @@ fn an_executor_that_obeys_somebody_else_gets_nothing_but_the_question_and_the_ot
     let mut world = World::formed();
     let history = world.histories.remove(&NodeId(2)).unwrap();
     world.graphs.push_back(graph(&operation(1, "stop", 2, 0, &[])));
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
     assert_eq!(world.sent(), ["stop web on ser2"]);
     let ours = model::Authority { generation: Generation(1), term: Term(1), sequence: 4 };
     let highest = model::Authority { term: Term(2), ..ours };
@@ -426,16 +426,16 @@ fn an_executor_that_obeys_somebody_else_gets_nothing_but_the_question_and_the_ot
     world.graphs.push_back(graph(
         &[operation(1, "start", 2, 0, &[]), operation(2, "start", 1, 0, &[])].concat(),
     ));
-    world.tell(Event::Executor { node: NodeId(2), report });
-    world.pass(10);
+    world.handle(Event::Executor { node: NodeId(2), report });
+    world.advance(10);
     assert_eq!(world.controller.duty(), Duty::Dc);
     assert_eq!(world.sent(), ["start web on ser1"]);
     let silent = Waiting::Silent { node: "ser2".into() };
     assert!(world.controller.waiting(world.clock()).contains(&silent));
     // The node rejoins once its executor accepts this DC again.
     world.histories.insert(NodeId(2), history);
-    world.pass(2_500);
-    world.pass(10);
+    world.advance(2_500);
+    world.advance(10);
     assert!(!world.controller.waiting(world.clock()).contains(&silent));
 }
 
@@ -443,19 +443,19 @@ fn an_executor_that_obeys_somebody_else_gets_nothing_but_the_question_and_the_ot
 fn a_command_sent_after_the_join_is_not_taken_for_lost() {
     let mut world = World::formed();
     let joins = world.histories.remove(&NodeId(2)).unwrap();
-    world.tell(Event::Reconnected { node: NodeId(2) });
+    world.handle(Event::Reconnected { node: NodeId(2) });
     let join = world.effects.iter().rev().find_map(|effect| match effect {
         Effect::Executor { command: ExecutorCommand::Join { authority }, .. } => Some(*authority),
         _ => None,
     });
     world.graphs.push_back(graph(&operation(1, "start", 2, 0, &[])));
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
     assert_eq!(world.sent(), ["start web on ser2"]);
     let (boot, executor) = (BootId(2), ExecutorId(2));
     let report =
         ExecutorReport::History { authority: join.unwrap(), boot, executor, records: joins };
-    world.tell(Event::Executor { node: NodeId(2), report });
+    world.handle(Event::Executor { node: NodeId(2), report });
     assert_eq!(world.sent(), [""; 0]);
     assert_eq!(world.entry("web_last_0").unwrap().get("op-status"), Some("-1"));
 }
@@ -466,19 +466,19 @@ fn a_restarted_node_daemon_joins_again_and_nothing_moves_or_fails_meanwhile() {
     world.graphs.push_back(graph(
         &[operation(1, "stop", 1, 0, &[]), operation(2, "start", 2, 0, &[1])].concat(),
     ));
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
     let stop = world.one();
     let history = world.histories.remove(&NodeId(2)).unwrap();
     let mut view = world.controller.view.clone();
     view.members.get_mut(&NodeId(2)).unwrap().incarnation = Incarnation(2);
-    world.tell(Event::View(view));
+    world.handle(Event::View(view));
     world.ends(&stop, 0);
     assert_eq!(world.sent(), [""; 0], "it has not joined again yet");
     world.histories.insert(NodeId(2), history);
     world.graphs.push_back(graph(&operation(2, "start", 2, 0, &[])));
-    world.tell(Event::Reconnected { node: NodeId(2) });
-    world.pass(10);
+    world.handle(Event::Reconnected { node: NodeId(2) });
+    world.advance(10);
     assert_eq!(world.sent(), ["start web on ser2"]);
 }
 
@@ -488,11 +488,11 @@ fn all_leave_together_and_the_dc_last() {
     world.log = false;
     let all: String = (1..=3).map(|n| cluster_event(n, "do_shutdown", n)).collect();
     for node in 1..=3 {
-        world.tell(Event::LeaveAsked { node: NodeId(node) });
+        world.handle(Event::LeaveAsked { node: NodeId(node) });
     }
     world.graphs.extend([graph(&all), graph(&all), graph(&all)]);
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
     let leavers = |world: &World| -> Vec<u32> {
         world
             .effects
@@ -507,7 +507,7 @@ fn all_leave_together_and_the_dc_last() {
         assert_eq!(leavers(&world), [0; 0], "a quorum is needed for the records of the others");
         let (node, boot) = (NodeId(n), BootId(n.into()));
         world.records.insert(node, NodeRecord::new(node, boot, RecordState::Clean));
-        world.tell(Event::NodeRecords(world.records.clone()));
+        world.handle(Event::NodeRecords(world.records.clone()));
     }
     assert_eq!(leavers(&world), [2, 3, 1]);
 }
@@ -516,12 +516,12 @@ fn all_leave_together_and_the_dc_last() {
 fn executors_that_know_of_no_quorum_yet_are_tried_again_after_a_while() {
     let mut world = World::formed();
     world.graphs.push_back(graph(&operation(1, "start", 2, 0, &[])));
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
     let (_, command) = world.sent.pop().unwrap();
     let ExecutorCommand::Execute { authority, operation: start } = command else { panic!() };
     world.graphs.push_back(graph(&operation(1, "start", 2, 0, &[])));
-    world.tell(Event::Executor {
+    world.handle(Event::Executor {
         node: NodeId(2),
         report: ExecutorReport::Refused {
             authority,
@@ -529,10 +529,10 @@ fn executors_that_know_of_no_quorum_yet_are_tried_again_after_a_while() {
             transition_key: start.transition_key,
         },
     });
-    world.pass(400);
+    world.advance(400);
     assert_eq!(world.sent(), [""; 0]);
-    world.pass(200);
-    world.pass(10);
+    world.advance(200);
+    world.advance(10);
     assert_eq!(world.sent(), ["start web on ser2"]);
 }
 
@@ -540,9 +540,9 @@ fn executors_that_know_of_no_quorum_yet_are_tried_again_after_a_while() {
 fn a_node_that_stays_after_all_may_run_resources_again() {
     let mut world = World::formed();
     world.graphs.push_back(graph(&cluster_event(1, "do_shutdown", 2)));
-    world.tell(Event::LeaveAsked { node: NodeId(2) });
+    world.handle(Event::LeaveAsked { node: NodeId(2) });
     assert_eq!(world.records[&NodeId(2)].state, RecordState::Clean);
-    world.tell(Event::LeaveWithdrawn { node: NodeId(2) });
+    world.handle(Event::LeaveWithdrawn { node: NodeId(2) });
     assert_eq!(world.records[&NodeId(2)].state, RecordState::Active);
     assert_eq!(world.attribute(2, "shutdown"), None);
 }
@@ -552,7 +552,7 @@ fn nothing_is_started_on_a_node_that_the_log_is_about_to_call_clean() {
     let mut world = World::formed();
     world.graphs.push_back(graph(&cluster_event(1, "do_shutdown", 2)));
     world.log = false;
-    world.tell(Event::LeaveAsked { node: NodeId(2) });
+    world.handle(Event::LeaveAsked { node: NodeId(2) });
     let on_its_way = world.effects.iter().find_map(|effect| match effect {
         Effect::Record(record) => Some(record.clone()),
         _ => None,
@@ -561,12 +561,12 @@ fn nothing_is_started_on_a_node_that_the_log_is_about_to_call_clean() {
     assert_eq!(clean.state, RecordState::Clean);
     // The node cancels its shutdown before the record is committed.
     world.graphs.push_back(graph(&operation(1, "start", 2, 0, &[])));
-    world.tell(Event::LeaveWithdrawn { node: NodeId(2) });
-    world.pass(100);
+    world.handle(Event::LeaveWithdrawn { node: NodeId(2) });
+    world.advance(100);
     assert_eq!(world.sent(), [""; 0], "the others would take it for a node that runs nothing");
     world.log = true;
     world.records.insert(clean.node, clean);
-    world.tell(Event::NodeRecords(world.records.clone()));
+    world.handle(Event::NodeRecords(world.records.clone()));
     assert_eq!(world.records[&NodeId(2)].state, RecordState::Active);
     assert_eq!(world.sent(), ["start web on ser2"]);
 }
@@ -576,7 +576,7 @@ fn nothing_is_started_on_a_node_that_the_log_is_about_to_call_clean() {
 fn after_a_standstill(stopping: bool) -> World {
     let mut world = World::formed();
     let config = with_nodes(crate::core::testing::CONFIG);
-    world.tell(Event::Config(std::sync::Arc::new(cib::parse(&config).unwrap())));
+    world.handle(Event::Config(std::sync::Arc::new(cib::parse(&config).unwrap())));
     let started = |call| record("web", "start", 0, 0, call);
     let mut there = vec![started(4)];
     if stopping {
@@ -584,14 +584,14 @@ fn after_a_standstill(stopping: bool) -> World {
         stop.status = ExecStatus::Pending;
         there.push(stop);
     }
-    world.see(&[1, 2], true);
-    world.pass(10);
+    world.set_view(&[1, 2], true);
+    world.advance(10);
     world.histories.insert(NodeId(2), vec![started(3)]);
-    world.tell(Event::Reconnected { node: NodeId(2) });
-    world.pass(10);
+    world.handle(Event::Reconnected { node: NodeId(2) });
+    world.advance(10);
     world.histories.insert(NodeId(3), there);
-    world.see(&[1, 2, 3], true);
-    world.pass(600);
+    world.set_view(&[1, 2, 3], true);
+    world.advance(600);
     world
 }
 
@@ -603,8 +603,8 @@ fn a_copy_on_its_way_out_of_a_node_that_was_away_does_not_cost_the_one_that_serv
     assert!(entry(&world), "only the scheduler sees it so");
     // The stop fails, so the resource may still be active and the scheduler must see that.
     world.report(3, record("web", "stop", 0, 1, 5));
-    world.pass(600);
-    let (_, document) = world.asked.last().unwrap();
+    world.advance(600);
+    let (_, document) = world.plan_requests.last().unwrap();
     let failed =
         document.child("status").unwrap().descendants().any(|entry| {
             entry.get("operation") == Some("stop") && entry.get("rc-code") == Some("1")
@@ -623,26 +623,26 @@ fn a_copy_that_nobody_stops_is_one_too_many() {
 fn a_node_lost_on_its_way_out_is_a_lost_node() {
     let mut world = World::formed();
     world.graphs.push_back(graph(&operation(1, "stop", 2, 0, &[])));
-    world.tell(Event::LeaveAsked { node: NodeId(2) });
-    world.see(&[1, 3], true);
+    world.handle(Event::LeaveAsked { node: NodeId(2) });
+    world.set_view(&[1, 3], true);
     assert_eq!(world.attribute(2, "shutdown"), None);
     assert_eq!(world.node_state(2), ("down".into(), "member".into()));
-    assert!(world.asked.last().unwrap().1.find_id("status-2-shutdown").is_none());
+    assert!(world.plan_requests.last().unwrap().1.find_id("status-2-shutdown").is_none());
 }
 
 #[test]
 fn a_leader_that_has_its_quorum_back_begins_anew_under_higher_numbers() {
     let mut world = World::formed();
-    let asked = world.asked.len();
-    world.see(&[1], false);
-    world.tell(Event::Replan { reason: "nobody may decide this".into() });
-    world.pass(10);
-    assert_eq!(world.asked.len(), asked);
+    let asked = world.plan_requests.len();
+    world.set_view(&[1], false);
+    world.handle(Event::Replan { reason: "nobody may decide this".into() });
+    world.advance(10);
+    assert_eq!(world.plan_requests.len(), asked);
     assert!(world.controller.waiting(world.clock()).is_empty());
     world.effects.clear();
-    world.see(&[1, 2, 3], true);
-    world.pass(10);
-    assert_eq!(world.asked.len(), asked + 1);
+    world.set_view(&[1, 2, 3], true);
+    world.advance(10);
+    assert_eq!(world.plan_requests.len(), asked + 1);
     let sequences: Vec<u64> = world
         .effects
         .iter()
@@ -660,13 +660,13 @@ fn a_leader_that_has_its_quorum_back_begins_anew_under_higher_numbers() {
 fn a_stop_without_a_result_fails_on_a_member_that_does_not_respond() {
     let mut world = World::formed();
     world.graphs.push_back(graph(&operation(1, "stop", 3, 0, &[])));
-    world.tell(Event::Replan { reason: "test".to_owned() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "test".to_owned() });
+    world.advance(10);
     world.histories.remove(&NodeId(3));
     let fault = crate::core::interface::Fault::Connection;
-    world.tell(Event::Unresponsive { node: NodeId(3), fault });
-    world.pass(79_000);
+    world.handle(Event::Unresponsive { node: NodeId(3), fault });
+    world.advance(79_000);
     assert_eq!(world.attribute(3, "fail-count-web#stop_0"), None);
-    world.pass(1_000);
+    world.advance(1_000);
     assert_eq!(world.attribute(3, "fail-count-web#stop_0"), Some("INFINITY"));
 }

@@ -7,9 +7,9 @@ use std::sync::Arc;
 use model::{ExecStatus, ExecutorCommand, NodeId};
 
 use crate::core::attributes::Changed;
-use crate::core::interface::{Cleanup, Effect, Event, Severity, Wish};
-use crate::core::journal::What;
-use crate::core::sight::is_active;
+use crate::core::interface::{Cleanup, Effect, Event, RequiredEntry, Severity};
+use crate::core::journal::JournalEvent;
+use crate::core::scheduler_input::is_active;
 use crate::core::testing::{CONFIG, World, graph, operation, record};
 use crate::core::waiting::Waiting;
 
@@ -24,8 +24,8 @@ fn a_plan_becomes_commands_in_its_order_and_results_become_history() {
         ]
         .concat(),
     ));
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
     let probe = world.one();
     assert_eq!(probe.transition_key, "1:2:7:our-uuid");
     world.ends(&probe, 7);
@@ -42,7 +42,7 @@ fn a_plan_becomes_commands_in_its_order_and_results_become_history() {
     assert_eq!(monitor.interval_ms, 10_000);
     world.ends(&monitor, 0);
     assert!(world.controller.is_idle());
-    assert_eq!(world.asked.len(), 2, "expected results make no plan necessary");
+    assert_eq!(world.plan_requests.len(), 2, "expected results make no plan necessary");
     assert!(world.journal().contains(&"plan 2 complete: 3 actions".to_owned()));
 }
 
@@ -51,44 +51,50 @@ fn further_events_are_waited_for_as_long_as_transition_delay_says() {
     let mut world = World::formed();
     let delay = r#"<nvpair id="d" name="transition-delay" value="3s"/></cluster_property_set>"#;
     let config = CONFIG.replacen("</cluster_property_set>", delay, 1);
-    world.tell(Event::Config(Arc::new(cib::parse(&config).unwrap())));
-    world.pass(3_000);
-    let asked = world.asked.len();
-    world.tell(Event::Replan { reason: "the first event".into() });
-    world.pass(2_000);
-    world.tell(Event::Replan { reason: "another event".into() });
-    world.pass(900);
-    assert_eq!(world.asked.len(), asked);
-    world.pass(100);
-    assert_eq!(world.asked.len(), asked + 1, "the second event does not prolong the wait");
-    world.pass(10_000);
-    assert_eq!(world.asked.len(), asked + 1, "both are in one plan");
+    world.handle(Event::Config(Arc::new(cib::parse(&config).unwrap())));
+    world.advance(3_000);
+    let asked = world.plan_requests.len();
+    world.handle(Event::Replan { reason: "the first event".into() });
+    world.advance(2_000);
+    world.handle(Event::Replan { reason: "another event".into() });
+    world.advance(900);
+    assert_eq!(world.plan_requests.len(), asked);
+    world.advance(100);
+    assert_eq!(world.plan_requests.len(), asked + 1, "the second event does not prolong the wait");
+    world.advance(10_000);
+    assert_eq!(world.plan_requests.len(), asked + 1, "both are in one plan");
 }
 
 #[test]
 fn a_failed_monitor_is_counted_once_and_planned_for() {
     let mut world = World::formed();
     world.graphs.push_back(graph(&operation(1, "monitor", 2, 10_000, &[])));
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
     let monitor = world.one();
     world.ends(&monitor, 0);
-    let asked = world.asked.len();
+    let asked = world.plan_requests.len();
     let failure = world.record_of(&monitor, 7);
     world.report(2, failure.clone());
-    world.pass(10);
+    world.advance(10);
     assert_eq!(world.attribute(2, "fail-count-web#monitor_10000"), Some("1"));
     assert_eq!(world.attribute(2, "last-failure-web#monitor_10000"), Some("1700000001"));
-    assert_eq!(world.asked.len(), asked + 1);
+    assert_eq!(world.plan_requests.len(), asked + 1);
     assert!(
-        world.asked.last().unwrap().1.find_id("status-2-fail-count-web.monitor_10000").is_some()
+        world
+            .plan_requests
+            .last()
+            .unwrap()
+            .1
+            .find_id("status-2-fail-count-web.monitor_10000")
+            .is_some()
     );
     assert!(world.entry("web_last_failure_0").is_some());
     // The executor repeats a report until it is acknowledged.
     world.report(2, failure);
-    world.pass(10);
+    world.advance(10);
     assert_eq!(world.attribute(2, "fail-count-web#monitor_10000"), Some("1"));
-    assert_eq!(world.asked.len(), asked + 1);
+    assert_eq!(world.plan_requests.len(), asked + 1);
 }
 
 #[test]
@@ -96,8 +102,8 @@ fn a_repeated_operation_that_only_its_agent_knows_is_carried_out_beside_the_moni
     let mut world = World::formed();
     let both = [operation(1, "monitor", 2, 10_000, &[]), operation(2, "backup", 2, 3_600_000, &[])];
     world.graphs.push_back(graph(&both.concat()));
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
     let sent = world.operations();
     assert_eq!(sent.iter().map(|one| one.action.name()).collect::<Vec<_>>(), ["monitor", "backup"]);
     sent.iter().for_each(|one| world.ends(one, 0));
@@ -118,11 +124,11 @@ fn a_failed_start_counts_for_ever_and_what_waits_for_it_does_not_begin() {
     world.graphs.push_back(graph(
         &[operation(1, "start", 2, 0, &[]), operation(2, "monitor", 2, 10_000, &[1])].concat(),
     ));
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
     let start = world.one();
     world.ends(&start, 1);
-    world.pass(10);
+    world.advance(10);
     assert_eq!(world.attribute(2, "fail-count-web#start_0"), Some("INFINITY"));
     assert_eq!(world.sent(), [""; 0]);
 }
@@ -131,14 +137,14 @@ fn a_failed_start_counts_for_ever_and_what_waits_for_it_does_not_begin() {
 fn a_probe_that_finds_something_counts_nothing_but_makes_another_plan() {
     let mut world = World::formed();
     world.graphs.push_back(graph(&operation(1, "monitor", 2, 0, &[])));
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
     let probe = world.one();
-    let asked = world.asked.len();
+    let asked = world.plan_requests.len();
     world.ends(&probe, 0);
-    world.pass(10);
+    world.advance(10);
     assert_eq!(world.attribute(2, "fail-count-web#monitor_0"), None);
-    assert_eq!(world.asked.len(), asked + 1);
+    assert_eq!(world.plan_requests.len(), asked + 1);
 }
 
 #[test]
@@ -148,15 +154,15 @@ fn a_start_under_way_is_taken_over_by_the_next_plan_and_not_repeated() {
         &[operation(1, "start", 2, 0, &[]), operation(2, "monitor", 2, 10_000, &[1])].concat(),
     );
     world.graphs.push_back(starts.clone());
-    world.tell(Event::Replan { reason: "first".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "first".into() });
+    world.advance(10);
     let start = world.one();
     // The scheduler sees the pending start and plans it again with different action ids.
     world.graphs.push_back(graph(
         &[operation(7, "start", 2, 0, &[]), operation(8, "monitor", 2, 10_000, &[7])].concat(),
     ));
-    world.tell(Event::Replan { reason: "something changed".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "something changed".into() });
+    world.advance(10);
     assert_eq!(world.sent(), [""; 0]);
     world.ends(&start, 0);
     assert_eq!(world.sent(), ["monitor web on ser2"]);
@@ -166,8 +172,8 @@ fn a_start_under_way_is_taken_over_by_the_next_plan_and_not_repeated() {
 fn a_start_under_way_that_is_to_be_undone_first_does_not_stand_for_the_start_after_that() {
     let mut world = World::formed();
     world.graphs.push_back(graph(&operation(1, "start", 2, 0, &[])));
-    world.tell(Event::Replan { reason: "first".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "first".into() });
+    world.advance(10);
     let start = world.one();
     // The resource was added to a group after a stopped resource, so it must restart.
     let restart = [
@@ -176,8 +182,8 @@ fn a_start_under_way_that_is_to_be_undone_first_does_not_stand_for_the_start_aft
         operation(9, "monitor", 2, 10_000, &[8]),
     ];
     world.graphs.push_back(graph(&restart.concat()));
-    world.tell(Event::Replan { reason: "something changed".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "something changed".into() });
+    world.advance(10);
     assert_eq!(world.sent(), [""; 0], "one operation at a time");
     world.ends(&start, 0);
     let stop = world.one();
@@ -190,18 +196,18 @@ fn a_start_under_way_that_is_to_be_undone_first_does_not_stand_for_the_start_aft
 fn a_result_that_comes_while_the_scheduler_is_at_work_counts_for_its_plan() {
     let mut world = World::formed();
     world.graphs.push_back(graph(&operation(1, "start", 2, 0, &[])));
-    world.tell(Event::Replan { reason: "first".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "first".into() });
+    world.advance(10);
     let start = world.one();
     world.scheduler = false;
-    world.tell(Event::Replan { reason: "something changed".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "something changed".into() });
+    world.advance(10);
     world.ends(&start, 0);
     world.graphs.push_back(graph(
         &[operation(7, "start", 2, 0, &[]), operation(8, "monitor", 2, 10_000, &[7])].concat(),
     ));
     let answer = world.answer();
-    world.tell(answer);
+    world.handle(answer);
     assert_eq!(world.sent(), ["monitor web on ser2"]);
 }
 
@@ -209,70 +215,70 @@ fn a_result_that_comes_while_the_scheduler_is_at_work_counts_for_its_plan() {
 fn when_the_scheduler_fails_nothing_happens_until_something_changes_or_time_has_passed() {
     let mut world = World::formed();
     world.scheduler = false;
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
-    let plan = world.asked.last().unwrap().0;
-    world.tell(Event::PlanFailed { plan, reason: "it crashed on pe-error-3".into() });
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
+    let plan = world.plan_requests.last().unwrap().0;
+    world.handle(Event::PlanFailed { plan, reason: "it crashed on pe-error-3".into() });
     assert!(
         world
             .effects
             .iter()
             .any(|e| matches!(e, Effect::SaveInput { severity: Severity::Error, .. }))
     );
-    let asked = world.asked.len();
-    world.pass(10_000);
-    assert_eq!(world.asked.len(), asked);
+    let asked = world.plan_requests.len();
+    world.advance(10_000);
+    assert_eq!(world.plan_requests.len(), asked);
     assert_eq!(
         world.controller.waiting(world.clock()),
         [Waiting::PlanFailed { reason: "it crashed on pe-error-3".into() }]
     );
     // The scheduler is retried with an increasing delay.
-    world.pass(6_000);
-    world.pass(10);
-    assert_eq!(world.asked.len(), asked + 1);
-    let plan = world.asked.last().unwrap().0;
-    world.tell(Event::PlanFailed { plan, reason: "it crashed on pe-error-3".into() });
-    world.pass(20_000);
-    world.pass(10);
-    assert_eq!(world.asked.len(), asked + 1);
+    world.advance(6_000);
+    world.advance(10);
+    assert_eq!(world.plan_requests.len(), asked + 1);
+    let plan = world.plan_requests.last().unwrap().0;
+    world.handle(Event::PlanFailed { plan, reason: "it crashed on pe-error-3".into() });
+    world.advance(20_000);
+    world.advance(10);
+    assert_eq!(world.plan_requests.len(), asked + 1);
     world.scheduler = true;
-    world.tell(Event::Replan { reason: "a good change".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "a good change".into() });
+    world.advance(10);
     assert!(world.controller.waiting(world.clock()).is_empty());
     // A success resets the retry delay.
     world.scheduler = false;
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
-    let (asked, plan) = (world.asked.len(), world.asked.last().unwrap().0);
-    world.tell(Event::PlanFailed { plan, reason: "it was killed".into() });
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
+    let (asked, plan) = (world.plan_requests.len(), world.plan_requests.last().unwrap().0);
+    world.handle(Event::PlanFailed { plan, reason: "it was killed".into() });
     world.scheduler = true;
-    world.pass(16_000);
-    world.pass(10);
-    assert_eq!(world.asked.len(), asked + 1);
+    world.advance(16_000);
+    world.advance(10);
+    assert_eq!(world.plan_requests.len(), asked + 1);
     assert!(world.controller.waiting(world.clock()).is_empty());
 }
 
 #[test]
 fn many_changes_cost_few_plans_and_steady_ones_cannot_stop_everything() {
     let mut world = World::formed();
-    let asked = world.asked.len();
+    let asked = world.plan_requests.len();
     for n in 0..1_000 {
         let (name, value) = (format!("#health-{n}"), Some("1".to_owned()));
-        world.tell(Event::Attribute(Changed { node: NodeId(1), set: None, name, value }));
+        world.handle(Event::Attribute(Changed { node: NodeId(1), set: None, name, value }));
     }
-    world.pass(10);
-    assert_eq!(world.asked.len(), asked + 1);
+    world.advance(10);
+    assert_eq!(world.plan_requests.len(), asked + 1);
 
     world.scheduler = false;
     world.graphs.extend((0..100).map(|_| graph(&operation(1, "start", 2, 0, &[]))));
-    world.tell(Event::Replan { reason: "the first change".into() });
+    world.handle(Event::Replan { reason: "the first change".into() });
     for n in 0..40 {
-        world.pass(10);
+        world.advance(10);
         let (name, value) = ("#health-steady".to_owned(), Some(n.to_string()));
-        world.tell(Event::Attribute(Changed { node: NodeId(1), set: None, name, value }));
-        world.pass(20);
+        world.handle(Event::Attribute(Changed { node: NodeId(1), set: None, name, value }));
+        world.advance(20);
         let answer = world.answer();
-        world.tell(answer);
+        world.handle(answer);
     }
     assert_eq!(world.sent(), ["start web on ser2"]);
 }
@@ -282,65 +288,65 @@ fn a_slow_plan_does_not_act_on_a_result_that_followed_a_change() {
     let mut world = World::formed();
     let actions = [operation(1, "start", 2, 0, &[]), operation(2, "start", 3, 0, &[1])].concat();
     world.graphs.extend([graph(&actions), graph(&actions)]);
-    world.tell(Event::Replan { reason: "first".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "first".into() });
+    world.advance(10);
     let start = world.one();
     world.scheduler = false;
-    world.tell(Event::Replan { reason: "second".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "second".into() });
+    world.advance(10);
     let outdated = world.answer();
     let (name, value) = ("#health-check".to_owned(), Some("1".to_owned()));
-    world.tell(Event::Attribute(Changed { node: NodeId(2), set: None, name, value }));
+    world.handle(Event::Attribute(Changed { node: NodeId(2), set: None, name, value }));
     world.ends(&start, 0);
-    world.pass(2_000);
-    world.tell(outdated);
+    world.advance(2_000);
+    world.handle(outdated);
     assert_eq!(world.sent(), [""; 0]);
 }
 
 #[test]
 fn an_attribute_that_nothing_reads_is_shown_and_needs_no_plan() {
     let mut world = World::formed();
-    let asked = world.asked.len();
+    let asked = world.plan_requests.len();
     let changed = |name: &str| {
         let (name, value) = (name.to_owned(), Some("7".to_owned()));
         Event::Attribute(Changed { node: NodeId(1), set: None, name, value })
     };
-    world.tell(changed("cpu_load"));
+    world.handle(changed("cpu_load"));
     assert!(world.controller.is_idle());
     assert_eq!(world.entry("status-1-cpu_load").unwrap().get("value"), Some("7"));
-    world.pass(10);
-    assert_eq!(world.asked.len(), asked);
-    world.tell(changed("master-web"));
-    world.pass(10);
-    assert_eq!(world.asked.len(), asked + 1);
+    world.advance(10);
+    assert_eq!(world.plan_requests.len(), asked);
+    world.handle(changed("master-web"));
+    world.advance(10);
+    assert_eq!(world.plan_requests.len(), asked + 1);
 }
 
 #[test]
 fn cleanup_forgets_failures_and_history_so_that_the_resource_is_probed() {
     let mut world = World::formed();
     world.histories.insert(NodeId(2), vec![record("web", "start", 0, 1, 1)]);
-    world.tell(Event::Reconnected { node: NodeId(2) });
-    world.pass(10);
+    world.handle(Event::Reconnected { node: NodeId(2) });
+    world.advance(10);
     assert_eq!(world.attribute(2, "fail-count-web#start_0"), Some("INFINITY"));
-    let asked = world.asked.len();
-    world.tell(Event::Cleanup(Cleanup {
+    let asked = world.plan_requests.len();
+    world.handle(Event::Cleanup(Cleanup {
         resource: Some("grp".into()),
         only_failed: true,
         ..Cleanup::default()
     }));
-    world.pass(10);
+    world.advance(10);
     assert_eq!(world.attribute(2, "fail-count-web#start_0"), None);
     assert!(world.entry("web_last_0").is_none());
     assert!(matches!(world.sent.last(), Some((NodeId(2), ExecutorCommand::Forget { .. }))));
-    assert_eq!(world.asked.len(), asked + 1);
+    assert_eq!(world.plan_requests.len(), asked + 1);
 }
 
 #[test]
 fn the_configuration_is_told_what_it_lacks_once() {
     let mut world = World::new();
-    world.see(&[1, 2, 3], true);
+    world.set_view(&[1, 2, 3], true);
     world.lead(1);
-    let wishes: Vec<Vec<Wish>> = world
+    let wishes: Vec<Vec<RequiredEntry>> = world
         .effects
         .iter()
         .filter_map(|effect| match effect {
@@ -349,8 +355,8 @@ fn the_configuration_is_told_what_it_lacks_once() {
         })
         .collect();
     assert_eq!(wishes.len(), 1);
-    assert!(wishes[0].contains(&Wish::Node { id: NodeId(3), name: "ser3".into() }));
-    assert!(wishes[0].contains(&Wish::Property {
+    assert!(wishes[0].contains(&RequiredEntry::Node { id: NodeId(3), name: "ser3".into() }));
+    assert!(wishes[0].contains(&RequiredEntry::Property {
         name: "cluster-infrastructure".into(),
         value: "corosync".into()
     }));
@@ -359,19 +365,19 @@ fn the_configuration_is_told_what_it_lacks_once() {
 #[test]
 fn what_expires_is_looked_at_again() {
     let mut world = World::formed();
-    let asked = world.asked.len();
-    world.pass(15 * 60_000);
-    world.pass(10);
-    assert_eq!(world.asked.len(), asked + 1, "cluster-recheck-interval");
+    let asked = world.plan_requests.len();
+    world.advance(15 * 60_000);
+    world.advance(10);
+    assert_eq!(world.plan_requests.len(), asked + 1, "cluster-recheck-interval");
     let soon = world.clock().wall.secs() + 30;
     world.graphs.push_back(format!("<transition_graph recheck-by=\"{soon}\"/>"));
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
-    world.pass(29_000);
-    assert_eq!(world.asked.len(), asked + 2);
-    world.pass(3_000);
-    world.pass(10);
-    assert_eq!(world.asked.len(), asked + 3);
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
+    world.advance(29_000);
+    assert_eq!(world.plan_requests.len(), asked + 2);
+    world.advance(3_000);
+    world.advance(10);
+    assert_eq!(world.plan_requests.len(), asked + 3);
 }
 
 #[test]
@@ -382,8 +388,8 @@ fn three_thousand_results_are_taken_in() {
     };
     let text: String = (0..3_000).map(|n| resource(n, n % 3 + 1)).collect();
     world.graphs.push_back(graph(&text));
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
     let operations = world.operations();
     assert_eq!(operations.len(), 3_000);
     for operation in &operations {
@@ -396,11 +402,11 @@ fn three_thousand_results_are_taken_in() {
 #[test]
 fn the_journal_says_why() {
     let mut world = World::formed();
-    world.see(&[1, 3], true);
+    world.set_view(&[1, 3], true);
     assert!(world.journal().contains(&"ser2 is lost".to_owned()));
     let why = world.effects.iter().find_map(|effect| match effect {
         Effect::Journal(entry) => match &entry.what {
-            What::Plan { reasons, .. } => Some(reasons.clone()),
+            JournalEvent::Plan { reasons, .. } => Some(reasons.clone()),
             _ => None,
         },
         _ => None,
@@ -418,8 +424,8 @@ fn the_journal_names_what_changes_something_first() {
         operation(4, "stop", 1, 0, &[]),
     ];
     world.graphs.push_back(graph(&parts.concat()));
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
     let told = "stop web on ser1, start web on ser2, probe web on ser3, monitor web on ser2";
     let plan = world.journal().into_iter().find(|line| line.starts_with("plan "));
     assert!(plan.as_ref().is_some_and(|line| line.ends_with(told)), "{plan:?}");
@@ -431,13 +437,13 @@ fn an_operation_without_a_result_is_asked_after_and_goes_on() {
     world.graphs.push_back(graph(
         &[operation(1, "start", 2, 0, &[]), operation(2, "monitor", 2, 10_000, &[1])].concat(),
     ));
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
     let start = world.one();
     let mut under_way = world.record_of(&start, 193);
     under_way.status = ExecStatus::Pending;
     world.histories.insert(NodeId(2), vec![under_way]);
-    world.pass(90_000);
+    world.advance(90_000);
     assert_eq!(world.sent(), [""; 0]);
     world.ends(&start, 0);
     assert_eq!(world.sent(), ["monitor web on ser2"]);
@@ -447,12 +453,12 @@ fn an_operation_without_a_result_is_asked_after_and_goes_on() {
 fn a_monitor_whose_resource_is_stopped_is_not_waited_for() {
     let mut world = World::formed();
     world.graphs.push_back(graph(&operation(1, "monitor", 2, 10_000, &[])));
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
     assert_eq!(world.sent(), ["monitor web on ser2"]);
     world.graphs.push_back(graph(&operation(1, "stop", 2, 0, &[])));
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
     let stop = world.one();
     world.ends(&stop, 0);
     assert!(world.controller.is_idle());
@@ -462,9 +468,9 @@ fn a_monitor_whose_resource_is_stopped_is_not_waited_for() {
 fn a_failure_that_a_human_claims_counts_and_leaves_the_start_in_the_history() {
     let mut world = World::formed();
     world.histories.insert(NodeId(2), vec![record("web", "start", 0, 0, 1)]);
-    world.tell(Event::Reconnected { node: NodeId(2) });
-    world.tell(Event::Fail { node: NodeId(2), resource: "web".into() });
-    world.pass(10);
+    world.handle(Event::Reconnected { node: NodeId(2) });
+    world.handle(Event::Fail { node: NodeId(2), resource: "web".into() });
+    world.advance(10);
     assert_eq!(world.attribute(2, "fail-count-web#asyncmon_0"), Some("1"));
     assert_eq!(world.entry("web_last_0").unwrap().get("operation"), Some("start"));
     let failure = world.entry("web_last_failure_0").unwrap();
@@ -479,8 +485,8 @@ fn pcmk_monitor_timeout_overrides_the_timeout_of_a_fence_device_only() {
             .replace("class=\"ocf\"", &format!("class=\"{class}\""))
             .replace("<attributes ", "<attributes pcmk_monitor_timeout=\"90s\" ");
         world.graphs.push_back(graph(&start));
-        world.tell(Event::Replan { reason: "test".to_owned() });
-        world.pass(10);
+        world.handle(Event::Replan { reason: "test".to_owned() });
+        world.advance(10);
         assert_eq!(world.one().timeout_ms, timeout_ms);
     }
 }
@@ -490,12 +496,12 @@ fn a_cleanup_skips_a_resource_that_a_probe_found_active() {
     for (rc, is_kept) in [(0, true), (8, true), (1, false)] {
         let mut world = World::formed();
         world.graphs.push_back(graph(&operation(1, "monitor", 2, 0, &[])));
-        world.tell(Event::Replan { reason: "test".to_owned() });
-        world.pass(10);
+        world.handle(Event::Replan { reason: "test".to_owned() });
+        world.advance(10);
         let probe = world.one();
         world.ends(&probe, rc);
         let cleanup = Cleanup { only_failed: true, ..Cleanup::default() };
-        world.tell(Event::Cleanup(cleanup));
+        world.handle(Event::Cleanup(cleanup));
         assert_eq!(world.entry("web_last_0").is_some(), is_kept);
     }
 }
@@ -513,13 +519,13 @@ fn a_stop_waits_for_the_probes_of_a_restarted_executor() {
         };
         let plan = [operation(1, "stop", 3, 0, &[]), operation(2, "monitor", 2, 0, &[])];
         world.graphs.push_back(graph(&plan.concat()));
-        world.tell(Event::Executor { node: NodeId(2), report });
-        world.tell(Event::Replan { reason: "test".into() });
-        world.pass(10);
+        world.handle(Event::Executor { node: NodeId(2), report });
+        world.handle(Event::Replan { reason: "test".into() });
+        world.advance(10);
         let probe = world.one();
         assert_eq!(probe.node, "ser2");
         world.ends(&probe, probe_rc);
-        world.pass(10);
+        world.advance(10);
         assert_eq!(world.sent(), expected, "the probe ended with {probe_rc}");
     }
 }
@@ -541,22 +547,22 @@ fn hides_lost_resource(policy: &str) -> bool {
     let pair = cib::Element::new("nvpair").with("id", "q").with("name", "no-quorum-policy");
     let set = config.at_mut(&["configuration", "crm_config", "cluster_property_set"]).unwrap();
     set.push(pair.with("value", policy));
-    world.tell(Event::Config(std::sync::Arc::new(config)));
-    world.pass(10);
+    world.handle(Event::Config(std::sync::Arc::new(config)));
+    world.advance(10);
     world.graphs.push_back(graph(&operation(1, "start", 2, 0, &[])));
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
     let start = world.one();
     world.ends(&start, 0);
-    world.see(&[1], false);
+    world.set_view(&[1], false);
     let (generation, term) = (model::Generation(1), model::Term(1));
-    world.tell(Event::TakeOver {
+    world.handle(Event::TakeOver {
         duty: crate::core::interface::Duty::Coordinator,
         generation,
         term,
     });
-    world.pass(10);
-    let input = &world.asked.last().unwrap().1;
+    world.advance(10);
+    let input = &world.plan_requests.last().unwrap().1;
     assert_eq!(input.get("have-quorum"), Some("0"));
     assert!(is_active(world.controller.status(), NodeId(2), "web"), "the status still shows it");
     !is_active(input.at(&["status"]).unwrap(), NodeId(2), "web")
@@ -565,13 +571,13 @@ fn hides_lost_resource(policy: &str) -> bool {
 #[test]
 fn a_request_to_leave_outlasts_the_fencing_of_the_former_boot() {
     let mut world = World::formed();
-    world.see(&[1, 2], true);
-    world.tell(Event::LeaveAsked { node: NodeId(3) });
+    world.set_view(&[1, 2], true);
+    world.handle(Event::LeaveAsked { node: NodeId(3) });
     let boot = Some(world.boot(NodeId(3)));
-    world.tell(Event::Fenced { node: NodeId(3), boot, proof: "rebooted".into() });
+    world.handle(Event::Fenced { node: NodeId(3), boot, proof: "rebooted".into() });
     assert_eq!(world.attribute(3, "shutdown"), None);
     world.boots.insert(NodeId(3), model::BootId(33));
-    world.see(&[1, 2, 3], true);
+    world.set_view(&[1, 2, 3], true);
     assert!(world.attribute(3, "shutdown").is_some());
 }
 
@@ -585,16 +591,16 @@ fn only_a_dc_unfences_an_empty_node() {
     let cases = [(Duty::Dc, true, 1), (Duty::Coordinator, true, 0), (Duty::Coordinator, false, 0)];
     for (duty, quorate, requests) in cases {
         let mut world = World::formed();
-        world.see(&[1], quorate);
-        world.tell(Event::TakeOver {
+        world.set_view(&[1], quorate);
+        world.handle(Event::TakeOver {
             duty,
             generation: model::Generation(1),
             term: model::Term(2),
         });
-        world.pass(10);
+        world.advance(10);
         world.graphs.push_back(graph(&unfencing));
-        world.tell(Event::Replan { reason: "test".into() });
-        world.pass(10);
+        world.handle(Event::Replan { reason: "test".into() });
+        world.advance(10);
         assert_eq!(fence_requests(&world).len(), requests, "{duty:?}, quorate: {quorate}");
     }
 }
@@ -605,12 +611,12 @@ fn a_promotion_waits_for_the_probes_of_its_resource() {
         let mut world = World::formed();
         let plan = [operation(1, "promote", 3, 0, &[]), operation(2, "monitor", 2, 0, &[])];
         world.graphs.push_back(graph(&plan.concat()));
-        world.tell(Event::Replan { reason: "test".into() });
-        world.pass(10);
+        world.handle(Event::Replan { reason: "test".into() });
+        world.advance(10);
         let probe = world.one();
         assert_eq!(probe.node, "ser2");
         world.ends(&probe, probe_rc);
-        world.pass(10);
+        world.advance(10);
         assert_eq!(world.sent(), expected, "the probe ended with {probe_rc}");
     }
 }
@@ -620,17 +626,17 @@ fn a_monitor_that_is_cancelled_after_its_plan_leads_to_another_plan() {
     let mut world = World::formed();
     for plan in [operation(1, "cancel", 2, 10_000, &[]), String::new()] {
         world.graphs.push_back(graph(&plan));
-        world.tell(Event::Replan { reason: "test".into() });
-        world.pass(10);
+        world.handle(Event::Replan { reason: "test".into() });
+        world.advance(10);
     }
-    let asked = world.asked.len();
+    let asked = world.plan_requests.len();
     let status = model::ExecStatus::Cancelled;
     world.report(
         2,
         model::OpRecord { status, ..crate::core::testing::record("web", "monitor", 10_000, 0, 1) },
     );
-    world.pass(10);
-    assert_eq!(world.asked.len(), asked + 1);
+    world.advance(10);
+    assert_eq!(world.plan_requests.len(), asked + 1);
 }
 
 #[test]
@@ -640,15 +646,15 @@ fn nothing_starts_during_a_stop_that_the_plan_does_not_contain() {
     let dependent = operation(1, "start", 2, 0, &[]).replace("web", "dependent");
     let mut plan = |synapses: &str| {
         world.graphs.push_back(graph(synapses));
-        world.tell(Event::Replan { reason: "test".into() });
-        world.pass(10);
+        world.handle(Event::Replan { reason: "test".into() });
+        world.advance(10);
         world.operations()
     };
     let stop = plan(&operation(1, "stop", 2, 0, &[])).remove(0);
     assert_eq!(plan(&dependent), []);
     world.graphs.push_back(graph(&operation(1, "start", 2, 0, &[])));
     world.ends(&stop, 0);
-    world.pass(10);
+    world.advance(10);
     assert_eq!(world.sent(), ["start web on ser2"]);
 }
 
@@ -662,7 +668,7 @@ fn an_unfencing_that_waits_in_a_circle_goes_first() {
         .replace("<inputs/>", after_stop);
     let plan = [unfencing, operation(2, "monitor", 2, 0, &[1]), operation(3, "stop", 3, 0, &[2])];
     world.graphs.push_back(graph(&plan.concat()));
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
     assert_eq!(crate::core::testing::fence_requests(&world).len(), 1);
 }

@@ -12,43 +12,43 @@ use crate::core::waiting::Waiting;
 
 /// Gives an action the priority of a post-notification, so that it runs even if its transition is
 /// aborted.
-fn last(action: &str) -> String {
+fn as_post_notification(action: &str) -> String {
     action.replacen("<synapse>", "<synapse priority=\"1000000\">", 1)
 }
 
 fn begin(world: &mut World, actions: &[String]) {
     world.graphs.push_back(graph(&actions.concat()));
-    world.tell(Event::Replan { reason: "test".into() });
-    world.pass(10);
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
 }
 
 fn an_attribute_changes(world: &mut World, value: &str) {
     let (name, value) = ("master-web".to_owned(), Some(value.to_owned()));
-    world.tell(Event::Attribute(Changed { node: NodeId(2), set: None, name, value }));
-    world.pass(10);
+    world.handle(Event::Attribute(Changed { node: NodeId(2), set: None, name, value }));
+    world.advance(10);
 }
 
 #[test]
 fn instances_hear_of_a_start_whose_plan_was_broken_off_before_another_plan_is_made() {
     let mut world = World::formed();
-    let notify = |id, node| last(&operation(id, "notify", node, 0, &[1]));
+    let notify = |id, node| as_post_notification(&operation(id, "notify", node, 0, &[1]));
     let promote = operation(4, "promote", 2, 0, &[2, 3]);
     begin(&mut world, &[operation(1, "start", 2, 0, &[]), notify(2, 2), notify(3, 3), promote]);
     let start = world.one();
-    let asked = world.asked.len();
+    let asked = world.plan_requests.len();
     an_attribute_changes(&mut world, "HS:alone");
-    assert_eq!(world.asked.len(), asked, "the instances have not heard of the start");
+    assert_eq!(world.plan_requests.len(), asked, "the instances have not heard of the start");
     world.ends(&start, 0);
     let notified = world.operations();
     assert_eq!(notified.iter().map(|o| o.action.name()).collect::<Vec<_>>(), ["notify"; 2]);
-    world.pass(10);
-    assert_eq!(world.asked.len(), asked);
+    world.advance(10);
+    assert_eq!(world.plan_requests.len(), asked);
     // One agent does not implement `notify` and the other fails. Neither blocks the next plan or
     // counts as a failure.
     world.ends(&notified[0], 3);
     world.ends(&notified[1], 1);
-    world.pass(10);
-    assert_eq!(world.asked.len(), asked + 1);
+    world.advance(10);
+    assert_eq!(world.plan_requests.len(), asked + 1);
     assert_eq!(world.sent(), [""; 0], "the promotion is for the new plan to decide");
     assert_eq!(world.attribute(3, "fail-count-web#notify_0"), None);
 }
@@ -57,26 +57,26 @@ fn instances_hear_of_a_start_whose_plan_was_broken_off_before_another_plan_is_ma
 fn a_start_that_was_not_sent_yet_holds_up_no_plan() {
     let mut world = World::formed();
     world.log = false; // so nothing may start in the new boot
-    world.see(&[1, 3], true);
+    world.set_view(&[1, 3], true);
     world.boots.insert(NodeId(2), BootId(22));
-    world.see(&[1, 2, 3], true);
-    let notify = last(&operation(2, "notify", 3, 0, &[1]));
+    world.set_view(&[1, 2, 3], true);
+    let notify = as_post_notification(&operation(2, "notify", 3, 0, &[1]));
     begin(&mut world, &[operation(1, "start", 2, 0, &[]), notify]);
     assert_eq!(world.sent(), [""; 0]);
-    let asked = world.asked.len();
+    let asked = world.plan_requests.len();
     an_attribute_changes(&mut world, "HS:alone");
-    assert_eq!(world.asked.len(), asked + 1);
+    assert_eq!(world.plan_requests.len(), asked + 1);
 }
 
 #[test]
 fn an_agent_without_notifications_makes_no_plan_fail() {
     let mut world = World::formed();
     begin(&mut world, &[operation(1, "notify", 2, 0, &[]), operation(2, "stop", 2, 0, &[1])]);
-    let (notify, asked) = (world.one(), world.asked.len());
+    let (notify, asked) = (world.one(), world.plan_requests.len());
     world.ends(&notify, 3);
     assert_eq!(world.sent(), ["stop web on ser2"]);
-    world.pass(10);
-    assert_eq!(world.asked.len(), asked);
+    world.advance(10);
+    assert_eq!(world.plan_requests.len(), asked);
 }
 
 #[test]
@@ -84,16 +84,16 @@ fn nothing_is_planned_on_a_promotion_that_has_not_ended_unless_its_node_is_lost(
     for lost in [false, true] {
         let mut world = World::formed();
         begin(&mut world, &[operation(1, "promote", 2, 0, &[])]);
-        let (promote, asked) = (world.one(), world.asked.len());
+        let (promote, asked) = (world.one(), world.plan_requests.len());
         an_attribute_changes(&mut world, "PRI");
-        assert_eq!(world.asked.len(), asked);
+        assert_eq!(world.plan_requests.len(), asked);
         if lost {
-            world.see(&[1, 3], true);
+            world.set_view(&[1, 3], true);
         } else {
             world.ends(&promote, 0);
         }
-        world.pass(10);
-        assert_eq!(world.asked.len(), asked + 1);
+        world.advance(10);
+        assert_eq!(world.plan_requests.len(), asked + 1);
     }
 }
 
@@ -101,12 +101,12 @@ fn nothing_is_planned_on_a_promotion_that_has_not_ended_unless_its_node_is_lost(
 fn a_node_that_does_not_answer_holds_up_no_plan() {
     let mut world = World::formed();
     begin(&mut world, &[operation(1, "promote", 2, 0, &[])]);
-    let asked = world.asked.len();
+    let asked = world.plan_requests.len();
     world.histories.remove(&NodeId(2));
-    world.tell(Event::Reconnected { node: NodeId(2) });
-    world.pass(600);
-    world.pass(10);
-    assert_eq!(world.asked.len(), asked + 1);
+    world.handle(Event::Reconnected { node: NodeId(2) });
+    world.advance(600);
+    world.advance(10);
+    assert_eq!(world.plan_requests.len(), asked + 1);
 }
 
 #[test]
@@ -149,26 +149,26 @@ fn what_fails_as_soon_as_it_is_recovered_is_recovered_once_a_second() {
     begin(&mut world, &[operation(1, "monitor", 2, 10_000, &[])]);
     let monitor = world.one();
     world.ends(&monitor, 7);
-    world.pass(10);
-    let asked = world.asked.len();
+    world.advance(10);
+    let asked = world.plan_requests.len();
     world.ends(&monitor, 7);
-    world.pass(900);
-    assert_eq!(world.asked.len(), asked);
-    world.pass(100);
-    assert_eq!(world.asked.len(), asked + 1);
+    world.advance(900);
+    assert_eq!(world.plan_requests.len(), asked);
+    world.advance(100);
+    assert_eq!(world.plan_requests.len(), asked + 1);
     // The delay does not apply to other changes.
     world.ends(&monitor, 7);
     an_attribute_changes(&mut world, "x");
-    assert_eq!(world.asked.len(), asked + 2);
+    assert_eq!(world.plan_requests.len(), asked + 2);
 }
 
 #[test]
 fn a_node_that_does_not_decide_tells_what_takes_long_too() {
     let mut world = World::formed();
     begin(&mut world, &[operation(1, "start", 2, 0, &[])]);
-    world.pass(12_000);
+    world.advance(12_000);
     let deciding = world.controller.waiting(world.clock());
-    world.tell(Event::StepDown);
+    world.handle(Event::StepDown);
     let following = world.controller.waiting(world.clock());
     for list in [deciding, following] {
         let told = list.iter().any(|what| match what {

@@ -90,7 +90,7 @@ fn what_is_of_no_use_is_refused_only_when_it_is_set() {
         ("timeout", "0ms", "longer than 0"),
     ] {
         let settings = parse(&[(name, value)]).unwrap();
-        let why = settings.check_use(&[(name.into(), value.into())].into()).unwrap_err();
+        let why = settings.reject_ineffective(&[(name.into(), value.into())].into()).unwrap_err();
         assert!(why.starts_with(name) && why.contains(said), "{name}={value}: {why}");
     }
 }

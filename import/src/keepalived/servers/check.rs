@@ -2,7 +2,7 @@
 
 use super::{Entry, INTERVAL, Timers, entries, program};
 use crate::balancer::{Check, page};
-use crate::plan::{Kind, Plan, quote};
+use crate::plan::{Plan, RemarkKind, quote};
 
 /// The status codes that keepalived accepts without `status_code`.
 const DEFAULT_STATUS: &str = "200-299";
@@ -60,14 +60,14 @@ pub(super) fn read(
                 }
                 None => {
                     let text = "MISC_CHECK has no misc_path, the command that checks";
-                    plan.say(Kind::Unread, &block.place, text);
+                    plan.remark(RemarkKind::NotUnderstood, &block.place, text);
                     "tcp".to_owned()
                 }
             }
         }
         other => {
-            plan.say(
-                Kind::Todo,
+            plan.remark(
+                RemarkKind::Todo,
                 &block.place,
                 format!("{other}: has no counterpart: choose another"),
             );
@@ -77,7 +77,7 @@ pub(super) fn read(
     for entry in &entries {
         if entry.key == "nb_get_retry" && block.key == "TCP_CHECK" {
             let text = "nb_get_retry is read as 'retry'; keepalived 2 skips it in TCP_CHECK";
-            plan.say(Kind::Corrected, &entry.place, text);
+            plan.remark(RemarkKind::Corrected, &entry.place, text);
         }
         if timers.take(entry, plan) {
             continue;
@@ -86,7 +86,9 @@ pub(super) fn read(
             "connect_port" => check.port = Some(entry.value().to_owned()),
             "url" | "virtualhost" | "enable_sni" | "name" | "type" | "misc_path"
             | "misc_dynamic" | "user" => {}
-            key => plan.say(Kind::Left, &entry.place, format!("{key}: has no counterpart")),
+            key => {
+                plan.remark(RemarkKind::Skipped, &entry.place, format!("{key}: has no counterpart"))
+            }
         }
     }
     let (retries, delay) = match block.key.as_str() {
@@ -116,7 +118,11 @@ fn url(block: &Entry, scheme: &str, site: Option<&str>, plan: &mut Plan) -> Chec
             "digest" => check.options.push(("digest", value)),
             "regex" => check.options.push(("expect", value)),
             "virtualhost" => site = Some(value),
-            key => plan.say(Kind::Unread, &entry.place, format!("{key}: has no counterpart")),
+            key => plan.remark(
+                RemarkKind::NotUnderstood,
+                &entry.place,
+                format!("{key}: has no counterpart"),
+            ),
         }
     }
     let status = if codes.is_empty() { DEFAULT_STATUS.to_owned() } else { codes.join(",") };
@@ -138,7 +144,7 @@ fn command(path: &Entry, user: Option<&str>, plan: &mut Plan) -> String {
         && !arguments.is_empty()
     {
         let text = "misc_path: the words behind the first are read as arguments; keepalived needs quotes around the whole command";
-        plan.say(Kind::Corrected, &path.place, text);
+        plan.remark(RemarkKind::Corrected, &path.place, text);
         line.extend(arguments.iter().map(|word| format!(" {}", quote(word))));
     }
     // Escape `%`, because the director would expand these placeholders.

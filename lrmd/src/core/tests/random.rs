@@ -42,32 +42,32 @@ impl Watcher {
 #[test]
 fn whatever_happens_nothing_runs_twice_at_once_and_every_result_is_told() {
     for seed in 0..300 {
-        let mut dice = fastrand::Rng::with_seed(seed);
+        let mut rng = fastrand::Rng::with_seed(seed);
         let mut world = World::with_processes(3);
         let mut watcher = Watcher::default();
         let mut asked: Vec<Operation> = Vec::new();
         for step in 0..200 {
-            world.at += dice.u64(..400);
-            match dice.u64(..12) {
+            world.at += rng.u64(..400);
+            match rng.u64(..12) {
                 0..=3 => {
                     let resource =
-                        ["a", "b", "c", "d", "e"][usize::try_from(dice.u64(..5)).unwrap()];
+                        ["a", "b", "c", "d", "e"][usize::try_from(rng.u64(..5)).unwrap()];
                     let action = ["start", "stop", "monitor", "notify"]
-                        [usize::try_from(dice.u64(..4)).unwrap()];
+                        [usize::try_from(rng.u64(..4)).unwrap()];
                     let mut operation = op(resource, action, 0, &format!("{step}:1:0:x"));
-                    operation.timeout_ms = 300 + dice.u64(..1_000);
+                    operation.timeout_ms = 300 + rng.u64(..1_000);
                     asked.push(operation.clone());
                     world.execute(operation);
                 }
                 4 => {
-                    let resource = ["a", "b", "c"][usize::try_from(dice.u64(..3)).unwrap()];
+                    let resource = ["a", "b", "c"][usize::try_from(rng.u64(..3)).unwrap()];
                     world.execute(op(resource, "monitor", 1_000, &format!("{step}:2:0:x")));
                 }
                 5 => {
                     // Repeat a request, like a new DC that has not seen the result.
                     let count = u64::try_from(asked.len()).unwrap();
                     if count > 0 {
-                        let recent = count - 1 - dice.u64(..count.min(3));
+                        let recent = count - 1 - rng.u64(..count.min(3));
                         world.execute(asked[usize::try_from(recent).unwrap()].clone());
                     }
                 }
@@ -83,10 +83,10 @@ fn whatever_happens_nothing_runs_twice_at_once_and_every_result_is_told() {
                 _ => {
                     let count = u64::try_from(watcher.alive.len()).unwrap();
                     if count > 0 {
-                        let nth = usize::try_from(dice.u64(..count)).unwrap();
+                        let nth = usize::try_from(rng.u64(..count)).unwrap();
                         let token = *watcher.alive.keys().nth(nth).unwrap();
                         watcher.alive.remove(&token);
-                        let rc = i32::try_from(dice.u64(..2)).unwrap() * 7;
+                        let rc = i32::try_from(rng.u64(..2)).unwrap() * 7;
                         world.exit(token, rc);
                     }
                 }

@@ -97,7 +97,7 @@ impl Group {
         self.member_contacts().any(|(member, _)| member == node)
             && self.member_contacts().any(|(witness, contact)| {
                 now < contact.deadline(self.conf.token_ms)
-                    && self.is_taken(now, witness, &self.peers[&witness])
+                    && self.is_eligible(now, witness, &self.peers[&witness])
                     && contact.last.hears_on_time(node)
             })
     }
@@ -117,13 +117,13 @@ impl Group {
     ///
     /// This makes the set without the suspect larger than the set without the reliable member, so
     /// all members choose it, whatever version they run.
-    pub(super) fn second_losses(&mut self, now: Monotonic) {
+    pub(super) fn bar_lost_suspects(&mut self, now: Monotonic) {
         let suspects = self.suspects(now);
         let is_lost_by_another = |suspect: &NodeId| {
             self.member_contacts().any(|(witness, contact)| {
                 suspects.is_steadier(witness, *suspect)
                     && !contact.is_presumed(now)
-                    && self.is_taken(now, witness, &self.peers[&witness])
+                    && self.is_eligible(now, witness, &self.peers[&witness])
                     && contact.last.is_mutual_with(self.me.node)
                     && !contact.last.is_mutual_with(*suspect)
             })

@@ -36,13 +36,13 @@ impl Group {
         let taken: BTreeMap<NodeId, &Contact> = self
             .peers
             .iter()
-            .filter(|(node, peer)| self.is_taken(now, **node, peer))
+            .filter(|(node, peer)| self.is_eligible(now, **node, peer))
             .filter_map(|(node, peer)| Some((*node, peer.contact.as_ref()?)))
             .collect();
         let in_view = |node: &NodeId| {
             self.installed.as_ref().is_some_and(|i| i.view.members.contains_key(node))
         };
-        let says = |one: &Contact, two: NodeId| {
+        let reports_contact = |one: &Contact, two: NodeId| {
             one.last.is_mutual_with(two) || (one.is_presumed(now) && in_view(&two))
         };
         let suspects = self.suspects(now);
@@ -66,7 +66,7 @@ impl Group {
                 let are_together = in_view(node)
                     && in_view(other)
                     && self.view_of(contact) == self.view_of(theirs);
-                match (says(contact, *other), says(theirs, *node)) {
+                match (reports_contact(contact, *other), reports_contact(theirs, *node)) {
                     (true, true) => all.connect(*node, *other),
                     (true, false) if are_together => {
                         all.doubted.insert(in_doubt(*node, *other));
@@ -89,7 +89,7 @@ impl Group {
         let stays = |member: &&NodeId| all.pairs.contains(&(self.me.node, **member));
         let is_unready = |node: NodeId, contact: &Contact| {
             !view.members.contains_key(&node)
-                && now < contact.usable_since() + self.patience_ms()
+                && now < contact.usable_since() + self.settle_timeout_ms()
                 && view
                     .members
                     .keys()
@@ -110,7 +110,7 @@ impl Group {
     /// timeout. After that, the peer is left out.
     pub(super) fn choose(&mut self, now: Monotonic) -> Choice {
         let all = self.candidates(now);
-        let patience = self.patience_ms();
+        let timeout_ms = self.settle_timeout_ms();
         let mut without = self.unready_newcomers(now, &all);
         let mut outbid = BTreeSet::new();
         let choice = loop {
@@ -119,13 +119,15 @@ impl Group {
             for node in choice.members.iter().filter(|node| **node != self.me.node) {
                 let Some(peer) = self.peers.get_mut(node) else { continue };
                 let Some(contact) = &peer.contact else { continue };
-                let wish = &contact.last.proposal;
-                if wish.members.contains(&self.me.node) || !choice.is_beaten_by(wish) {
+                let their_proposal = &contact.last.proposal;
+                if their_proposal.members.contains(&self.me.node)
+                    || !choice.is_beaten_by(their_proposal)
+                {
                     continue;
                 }
                 outbid.insert(*node);
                 let since = *peer.outbid_since.get_or_insert(now);
-                if now.since(since) >= patience {
+                if now.since(since) >= timeout_ms {
                     without.insert(*node);
                 }
             }

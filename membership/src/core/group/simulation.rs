@@ -73,7 +73,7 @@ impl Net {
         }
     }
 
-    pub(super) fn dice(&mut self, sides: u64) -> u64 {
+    pub(super) fn random_below(&mut self, sides: u64) -> u64 {
         self.random.u64(..sides)
     }
 
@@ -162,7 +162,7 @@ impl Net {
         views.collect()
     }
 
-    pub(super) fn tell(&mut self, id: u32, event: Event) {
+    pub(super) fn handle_event(&mut self, id: u32, event: Event) {
         let now = self.now;
         let host = self.host(id);
         let mut out = Vec::new();
@@ -182,7 +182,7 @@ impl Net {
     }
 
     /// Delivers new `AnswerUnlisted` effects to the last sender, as the heartbeat thread does.
-    fn answer(&mut self, from: u32, to: u32, effects: usize) {
+    fn deliver_unlisted_replies(&mut self, from: u32, to: u32, effects: usize) {
         let fresh = self.host(from).effects.split_off(effects);
         for (at, effect) in fresh {
             match effect {
@@ -200,12 +200,12 @@ impl Net {
         heartbeat.encode(&mut bytes);
         assert_eq!(Heartbeat::decode(&bytes).as_ref(), Ok(&heartbeat));
         for to in to {
-            let lost =
-                self.cut.contains(&(from, to.0, link.0)) || self.dice(100) < self.loss_percent;
+            let lost = self.cut.contains(&(from, to.0, link.0))
+                || self.random_below(100) < self.loss_percent;
             if lost {
                 continue;
             }
-            let copies = if self.copies && self.dice(20) == 0 { 3 } else { 1 };
+            let copies = if self.copies && self.random_below(20) == 0 { 3 } else { 1 };
             for _ in 0..copies {
                 let at = self.now + self.random.u64(..=self.delay_ms_max);
                 self.posted += 1;
@@ -231,7 +231,7 @@ impl Net {
             if let Some((_, id)) = tick.filter(|(at, _)| *at == next) {
                 let host = self.host(id);
                 let late_ms = next.since(host.wake);
-                self.tell(id, Event::Tick { late_ms });
+                self.handle_event(id, Event::Tick { late_ms });
                 // A tick must advance the wake time, or the caller would spin.
                 assert!(self.host(id).wake > next, "n{id} wants to be woken at once again");
             } else if let Some((_, (to, link, heartbeat))) = self.wire.pop_first() {
@@ -251,8 +251,8 @@ impl Net {
         }
         let (from, seen) = (heartbeat.from.0, host.effects.len());
         let heartbeat = Box::new(heartbeat);
-        self.tell(to, Event::Heard { link: LinkId(link), heartbeat });
-        self.answer(to, from, seen);
+        self.handle_event(to, Event::HeartbeatReceived { link: LinkId(link), heartbeat });
+        self.deliver_unlisted_replies(to, from, seen);
     }
 }
 
@@ -326,28 +326,28 @@ fn random_run(seed: u64, nodes: u32) {
     let trace = format!("seed {seed}, {nodes} nodes");
     let mut net = Net::new(nodes, 1 + u8::from(seed.is_multiple_of(3)), VoteRules::default(), seed);
     net.copies = true;
-    net.delay_ms_max = [1, 5, 40][usize::try_from(net.dice(3)).unwrap()];
+    net.delay_ms_max = [1, 5, 40][usize::try_from(net.random_below(3)).unwrap()];
     net.start_all();
     for _ in 0..40 {
-        let one = 1 + u32::try_from(net.dice(nodes.into())).unwrap();
-        let two = 1 + u32::try_from(net.dice(nodes.into())).unwrap();
-        match net.dice(10) {
+        let one = 1 + u32::try_from(net.random_below(nodes.into())).unwrap();
+        let two = 1 + u32::try_from(net.random_below(nodes.into())).unwrap();
+        match net.random_below(10) {
             0 | 1 if one != two => net.cut_one_way(one, two),
             2 if one != two => net.cut_both(one, two),
             3 | 4 => net.heal(),
-            5 => net.loss_percent = net.dice(60),
+            5 => net.loss_percent = net.random_below(60),
             6 => net.crash(one),
             7 => {
-                let same_boot = net.dice(2) == 0;
+                let same_boot = net.random_below(2) == 0;
                 net.start(one, same_boot);
             }
             8 => {
-                let ms = net.dice(3_000);
+                let ms = net.random_below(3_000);
                 net.pause(one, ms);
             }
             _ => {}
         }
-        let ms = net.dice(1_500);
+        let ms = net.random_below(1_500);
         net.run(ms);
         check_history(&net, &trace);
         check_one_quorum(&net, &trace);
@@ -416,12 +416,12 @@ fn node_daemons_that_are_back_in_time_never_change_the_members() {
             net.take_effects(id);
         }
         for _ in 0..30 {
-            let one = 1 + u32::try_from(net.dice(nodes.into())).unwrap();
+            let one = 1 + u32::try_from(net.random_below(nodes.into())).unwrap();
             net.crash(one);
-            let away = net.dice(500);
+            let away = net.random_below(500);
             net.run(away);
             net.start(one, true);
-            let ms = 200 + net.dice(1_000);
+            let ms = 200 + net.random_below(1_000);
             net.run(ms);
         }
         net.run(1_000);

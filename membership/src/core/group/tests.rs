@@ -194,7 +194,7 @@ fn the_other_of_a_pair_is_seen_out_between_its_boots() {
 #[test]
 fn who_leaves_in_order_is_out_at_once_and_knows_it() {
     let mut net = three();
-    net.tell(3, Event::LeaveRequested);
+    net.handle_event(3, Event::LeaveRequested);
     net.run(20);
     assert_eq!(net.view(1), [1, 2]);
     assert_eq!(net.view(2), [1, 2]);
@@ -213,7 +213,7 @@ fn who_leaves_in_order_is_out_at_once_and_knows_it() {
 fn when_all_leave_nobody_changes_the_view() {
     let mut net = three();
     for id in 1..=3 {
-        net.tell(id, Event::LeaveRequested);
+        net.handle_event(id, Event::LeaveRequested);
     }
     net.run(600);
     for id in 1..=3 {
@@ -328,10 +328,10 @@ fn a_stuttering_node_still_notices_a_death() {
 #[test]
 fn a_stuck_controller_is_lost_and_comes_back() {
     let mut net = three();
-    net.tell(3, Event::Stuck(true));
+    net.handle_event(3, Event::Stuck(true));
     net.run(1_500);
     assert_eq!(net.view(1), [1, 2]);
-    net.tell(3, Event::Stuck(false));
+    net.handle_event(3, Event::Stuck(false));
     net.run(1_500);
     assert_eq!(net.view(1), [1, 2, 3]);
     assert_eq!(net.view(3), [1, 2, 3]);
@@ -350,7 +350,10 @@ fn old_packets_of_a_dead_node_do_not_bring_it_back() {
     assert_eq!(net.view(1), [1, 2]);
     net.take_effects(1);
     for _ in 0..50 {
-        net.tell(1, Event::Heard { link: LinkId(0), heartbeat: Box::new(heartbeat.clone()) });
+        net.handle_event(
+            1,
+            Event::HeartbeatReceived { link: LinkId(0), heartbeat: Box::new(heartbeat.clone()) },
+        );
         net.run(50);
     }
     let seen = net.take_effects(1);
@@ -367,7 +370,10 @@ fn repeated_packets_do_not_keep_a_dead_node_alive() {
     let Some(Effect::Send { heartbeat, .. }) = out.pop() else { panic!("no heartbeat") };
     net.crash(3);
     for _ in 0..30 {
-        net.tell(1, Event::Heard { link: LinkId(0), heartbeat: Box::new(heartbeat.clone()) });
+        net.handle_event(
+            1,
+            Event::HeartbeatReceived { link: LinkId(0), heartbeat: Box::new(heartbeat.clone()) },
+        );
         net.run(50);
     }
     assert_eq!(net.view(1), [1, 2]);
@@ -401,7 +407,7 @@ fn a_pair_waits_for_both_once_and_then_each_goes_on_alone() {
     assert_eq!(net.host(1).group.quorum().waiting_for, [NodeId(2)]);
     net.take_effects(1);
     // Lift `wait_for_all` externally.
-    net.tell(1, Event::WaitForAllSatisfied);
+    net.handle_event(1, Event::WaitForAllSatisfied);
     let views = net.views_seen(1);
     let [(_, view)] = &views[..] else { panic!("{views:?}") };
     assert!(view.quorate);
@@ -415,7 +421,7 @@ fn who_need_not_wait_frees_the_others_of_its_view() {
     net.start(2, false);
     net.run(1_500);
     assert!(!net.full_view(1).quorate);
-    net.tell(2, Event::WaitForAllSatisfied);
+    net.handle_event(2, Event::WaitForAllSatisfied);
     net.run(10);
     assert!(net.full_view(1).quorate && net.full_view(2).quorate);
 }
@@ -452,11 +458,11 @@ fn an_orderly_leave_lowers_what_is_expected_where_that_is_allowed() {
         VoteRules { allow_downscale: true, expected_votes: Some(3), ..VoteRules::default() };
     let mut net = formed(Net::new(5, 1, rules, 9));
     assert_eq!(net.host(1).group.quorum().expected, 5);
-    net.tell(5, Event::LeaveRequested);
+    net.handle_event(5, Event::LeaveRequested);
     net.run(100);
     assert_eq!(net.host(1).group.quorum().expected, 4);
     for id in [4, 3] {
-        net.tell(id, Event::LeaveRequested);
+        net.handle_event(id, Event::LeaveRequested);
         net.run(100);
     }
     assert_eq!(net.host(1).group.quorum().expected, 3);
@@ -469,7 +475,7 @@ fn a_changed_vote_is_counted_in_the_view_that_holds() {
     let mut conf = net.conf.clone();
     conf.nodes.get_mut(&NodeId(1)).unwrap().votes = 3;
     for id in 1..=3 {
-        net.tell(id, Event::ConfChanged(Box::new(conf.clone())));
+        net.handle_event(id, Event::ConfChanged(Box::new(conf.clone())));
     }
     net.run(200);
     let quorum = net.host(2).group.quorum().clone();
@@ -483,13 +489,13 @@ fn a_new_node_joins_after_the_file_names_it_and_a_removed_one_is_out() {
     let mut conf = net.conf.clone();
     let removed = conf.nodes.remove(&NodeId(3)).unwrap();
     for id in [1, 2] {
-        net.tell(id, Event::ConfChanged(Box::new(conf.clone())));
+        net.handle_event(id, Event::ConfChanged(Box::new(conf.clone())));
     }
     net.run(2_000);
     assert_eq!(net.view(1), [1, 2]);
     conf.nodes.insert(NodeId(3), removed);
     for id in [1, 2] {
-        net.tell(id, Event::ConfChanged(Box::new(conf.clone())));
+        net.handle_event(id, Event::ConfChanged(Box::new(conf.clone())));
     }
     net.run(3_000);
     assert_eq!(net.view(1), [1, 2, 3]);
@@ -504,7 +510,7 @@ fn a_node_that_was_removed_while_it_was_away_learns_it_and_serves_nothing() {
     let mut conf = net.conf.clone();
     conf.nodes.remove(&NodeId(2));
     (conf.version, conf.digest) = (2, 2);
-    net.tell(1, Event::ConfChanged(Box::new(conf)));
+    net.handle_event(1, Event::ConfChanged(Box::new(conf)));
     net.take_effects(2);
     net.heal();
     net.run(3_000);
@@ -519,7 +525,7 @@ fn a_node_that_was_removed_while_it_was_away_learns_it_and_serves_nothing() {
     // Node 1 lists node 2 again. Node 2 must regain quorum without reloading its own file.
     let mut conf = net.conf.clone();
     (conf.version, conf.digest) = (3, 3);
-    net.tell(1, Event::ConfChanged(Box::new(conf)));
+    net.handle_event(1, Event::ConfChanged(Box::new(conf)));
     net.run(3_000);
     assert!(net.full_view(2).quorate && !net.host(2).group.quorum().removed);
     // An older corosync.conf on a peer must not count as a removal.
@@ -527,7 +533,7 @@ fn a_node_that_was_removed_while_it_was_away_learns_it_and_serves_nothing() {
     let mut conf = net.conf.clone();
     conf.nodes.remove(&NodeId(2));
     (conf.version, conf.digest) = (0, 2);
-    net.tell(1, Event::ConfChanged(Box::new(conf)));
+    net.handle_event(1, Event::ConfChanged(Box::new(conf)));
     net.run(3_000);
     assert!(net.full_view(2).quorate);
 }
@@ -551,7 +557,7 @@ fn nodes_without_a_name_in_the_file_are_called_what_they_call_themselves() {
             assert_eq!(names, ["host1", "host2"], "n{id} at {at:?}");
         }
         // Reloading a file that still has no names must keep the learned names.
-        net.tell(id, Event::ConfChanged(Box::new(plain.clone())));
+        net.handle_event(id, Event::ConfChanged(Box::new(plain.clone())));
         assert_eq!(net.host(id).group.conf.name_of(NodeId(1)), "host1");
         assert_eq!(net.host(id).group.conf.name_of(NodeId(2)), "host2");
     }
@@ -563,7 +569,7 @@ fn another_corosync_conf_on_a_peer_is_told_once() {
     let mut conf = net.conf.clone();
     conf.digest = 99;
     conf.version = 4;
-    net.tell(3, Event::ConfChanged(Box::new(conf)));
+    net.handle_event(3, Event::ConfChanged(Box::new(conf)));
     net.run(3_000);
     let warnings: Vec<String> = net
         .take_effects(1)
@@ -602,13 +608,13 @@ fn who_does_not_hear_this_node_is_told_with_the_cause() {
 fn of_two_keys_the_one_that_nobody_else_has_is_wrong() {
     let told = |net: &mut Net, id: u32, from: u32| {
         let (address, why) = (format!("10.0.0.{from}"), Unreadable::WrongKey);
-        net.tell(id, Event::Unreadable { address, claims: Some(NodeId(from)), why });
+        net.handle_event(id, Event::Unreadable { address, claims: Some(NodeId(from)), why });
         let seen = net.take_effects(id).into_iter();
         let faults = seen.filter_map(|(_, effect)| match effect {
             Effect::Warning(Warning::Unreadable { fault, .. }) => Some(fault),
             _ => None,
         });
-        faults.collect::<Vec<Fault>>()
+        faults.collect::<Vec<FaultySide>>()
     };
     let mut net = Net::new(3, 1, VoteRules::default(), 3);
     net.start_all();
@@ -617,22 +623,25 @@ fn of_two_keys_the_one_that_nobody_else_has_is_wrong() {
     }
     assert_eq!((told(&mut net, 3, 1), told(&mut net, 3, 2)), (vec![], vec![]), "too early");
     net.run(1_500);
-    assert_eq!(told(&mut net, 1, 3), [Fault::There]);
-    assert_eq!(told(&mut net, 3, 1), [Fault::Here]);
+    assert_eq!(told(&mut net, 1, 3), [FaultySide::Remote]);
+    assert_eq!(told(&mut net, 3, 1), [FaultySide::Local]);
     let mut pair = Net::new(2, 1, VoteRules::default(), 3);
     pair.cut_both(1, 2);
     pair.start_all();
     pair.run(1_500);
-    assert_eq!(told(&mut pair, 1, 2), [Fault::Unknown]);
+    assert_eq!(told(&mut pair, 1, 2), [FaultySide::Unknown]);
 }
 
 #[test]
 fn two_machines_with_one_number_are_told() {
     let mut net = three();
-    let mut heartbeat = net.host(1).group.compose(Monotonic(0));
+    let mut heartbeat = net.host(1).group.build_heartbeat(Monotonic(0));
     heartbeat.boot = model::BootId(5);
     heartbeat.incarnation = model::Incarnation(77);
-    net.tell(1, Event::Heard { link: LinkId(0), heartbeat: Box::new(heartbeat) });
+    net.handle_event(
+        1,
+        Event::HeartbeatReceived { link: LinkId(0), heartbeat: Box::new(heartbeat) },
+    );
     let seen = net.take_effects(1);
     assert!(
         matches!(seen[..], [(_, Effect::Warning(Warning::SameNodeId { node: NodeId(1) }))]),
@@ -690,7 +699,7 @@ fn halves_that_both_serve_are_one_again_at_once_however_often_they_were_cut() {
     lax.start_all();
     lax.run(2_000);
     for id in 1..=2 {
-        lax.tell(id, Event::ServesWithoutQuorum(true));
+        lax.handle_event(id, Event::ServesWithoutQuorum(true));
     }
     let waits = waits_after_cuts(&mut lax);
     assert!(waits.iter().all(|wait| *wait <= 300), "{waits:?}");

@@ -222,7 +222,7 @@ fn a_refused_write_keeps_nothing_and_the_log_goes_on_once_it_is_opened_again() {
     };
     let refused = store.append(&[entry(3)], true).expect_err("refused");
     assert!(refused.to_string().contains("log-0000000000000001"), "{refused}");
-    assert!(matches!(store.append(&[entry(3)], true), Err(AppendError::Doubtful { .. })));
+    assert!(matches!(store.append(&[entry(3)], true), Err(AppendError::EarlierWriteFailed { .. })));
     let segment = store.segment.as_mut().expect("a file");
     assert_eq!(segment.end, ends[1]);
     segment.file = good;
@@ -242,7 +242,10 @@ fn nothing_is_written_behind_a_batch_that_was_refused() {
     let refused = store.append(&[Record::archive("stale-g1"), entry(3)], true);
     assert!(matches!(refused, Err(AppendError::Io { .. })), "{refused:?}");
     let next = store.append(&[entry(4)], true);
-    assert!(matches!(next, Err(AppendError::Doubtful { .. })), "it would follow a gap: {next:?}");
+    assert!(
+        matches!(next, Err(AppendError::EarlierWriteFailed { .. })),
+        "it would follow a gap: {next:?}"
+    );
     drop(store);
     assert_eq!(last(&open(dir.path()).1.state), 2);
 }
@@ -250,6 +253,6 @@ fn nothing_is_written_behind_a_batch_that_was_refused() {
 #[test]
 fn a_full_disk_is_named_as_one() {
     let full = io::Error::from(io::ErrorKind::StorageFull);
-    let error = refused("write to", PathBuf::from("/var/lib/pacemaker/cib/raft/log-1"), full);
+    let error = append_error("write to", PathBuf::from("/var/lib/pacemaker/cib/raft/log-1"), full);
     assert!(error.to_string().contains("no space"), "{error}");
 }

@@ -35,7 +35,7 @@ fn run_seed(seed: u64, plan: Plan, trace: bool) -> Result<(), String> {
     world.note(|| "calm".to_owned());
     world.faults = Faults { alone: plan.faults.alone, ..Faults::NONE };
     world.heal();
-    world.call_off();
+    world.cancel_fencings();
     for index in 0..world.nodes.len() {
         world.boot(index);
     }
@@ -67,7 +67,7 @@ fn writes_again(world: &mut World) -> bool {
 }
 
 fn disturb(world: &mut World, plan: Plan, wiped: &mut Option<usize>) {
-    let index = world.chance.place(world.nodes.len());
+    let index = world.chance.index_below(world.nodes.len());
     match world.chance.below(400) {
         0..40 => {
             world.write(index);
@@ -76,30 +76,30 @@ fn disturb(world: &mut World, plan: Plan, wiped: &mut Option<usize>) {
         42..50 if !world.is_up(index) => world.boot(index),
         50 => world.cut_off(index),
         51 => {
-            let other = world.chance.place(world.nodes.len());
+            let other = world.chance.index_below(world.nodes.len());
             world.cut.insert((world.nodes[index].id.0, world.nodes[other].id.0));
-            world.look_around();
+            world.update_views();
         }
         52..54 => world.heal(),
         54 => {
             let (to, id) = (world.nodes[index].id, world.request());
             if let Some(leader) = world.leader() {
-                world.tell(leader, Event::TransferLeadership { id, to });
+                world.handle_event(leader, Event::TransferLeadership { id, to });
             }
         }
         55 if plan.leaves => {
             let (node, id) = (world.nodes[index].id, world.request());
             if let Some(leader) = world.leader() {
-                world.tell(leader, Event::Leave { id, node });
+                world.handle_event(leader, Event::Leave { id, node });
                 leave_when_done(world, leader, index, id);
             }
         }
         56 => {
             // The caller may submit a snapshot at any time.
-            let at = world.nodes[index].core.as_ref().map_or(0, |core| core.told);
+            let at = world.nodes[index].core.as_ref().map_or(0, |core| core.delivered_index);
             let state = world.nodes[index].state.iter();
             let data: Vec<u8> = state.flat_map(|write| write.to_be_bytes()).collect();
-            world.tell(index, Event::Snapshot { index: at, data });
+            world.handle_event(index, Event::Snapshot { index: at, data });
         }
         57 if plan.wipes && world.is_whole() && wiped.is_none() => {
             *wiped = Some(index);
@@ -110,7 +110,7 @@ fn disturb(world: &mut World, plan: Plan, wiped: &mut Option<usize>) {
             let (node, id) = (world.nodes[index].id, world.request());
             if let Some(leader) = world.leader() {
                 let changes = vec![VoterChange::Remove(node)];
-                world.tell(leader, Event::Change { id, changes });
+                world.handle_event(leader, Event::Change { id, changes });
             }
         }
         _ => {}

@@ -14,7 +14,7 @@ pub(super) struct Fencing {
     /// request fails.
     pub(super) strike: Option<u64>,
     /// The time at which the requester receives the result.
-    pub(super) told: u64,
+    pub(super) result_at: u64,
 }
 
 impl Fencing {
@@ -26,15 +26,15 @@ impl Fencing {
 impl World {
     pub(super) fn request_fencing(&mut self, index: usize) {
         let node = self.nodes[1 - index].id;
-        if self.keeps(Rule::Condemned) {
-            self.tell(index, Event::Condemned { node, condemned: true });
+        if self.is_rule_enabled(Rule::Condemned) {
+            self.handle_event(index, Event::Condemned { node, condemned: true });
         }
         let strike = self.now + self.chance.below(self.faults.device_ms);
-        let told = strike + self.chance.below(self.faults.device_ms);
+        let result_at = strike + self.chance.below(self.faults.device_ms);
         let works = !self.chance.permille(self.faults.device_fails);
         let life = self.nodes[index].incarnation;
         self.note(|| format!("{} wants {node} fenced", index + 1));
-        self.fencings.push(Fencing { by: index, life, strike: works.then_some(strike), told });
+        self.fencings.push(Fencing { by: index, life, strike: works.then_some(strike), result_at });
     }
 
     /// Returns `true` if the node has a pending fencing request.
@@ -53,12 +53,12 @@ impl World {
                 self.struck.push(target);
                 fencing.strike = Some(0);
             }
-            if fencing.told > self.now {
+            if fencing.result_at > self.now {
                 self.fencings.push(fencing);
                 continue;
             }
             let same_life = self.nodes[by].incarnation == fencing.life;
-            if self.is_up(by) && (same_life || !self.keeps(Rule::SameLife)) {
+            if self.is_up(by) && (same_life || !self.is_rule_enabled(Rule::SameIncarnation)) {
                 self.tell_result(by, fencing.has_struck());
             }
         }
@@ -67,26 +67,28 @@ impl World {
     fn tell_result(&mut self, by: usize, struck: bool) {
         let node = self.nodes[1 - by].id;
         if struck {
-            if !self.keeps(Rule::Condemned) || !self.keeps(Rule::SameLife) {
-                self.tell(by, Event::Condemned { node, condemned: true });
+            if !self.is_rule_enabled(Rule::Condemned)
+                || !self.is_rule_enabled(Rule::SameIncarnation)
+            {
+                self.handle_event(by, Event::Condemned { node, condemned: true });
             }
             self.note(|| format!("{} hears that {node} is off", by + 1));
             self.confirmed.push(by);
             self.pretend_licence(by);
             let id = self.request();
-            self.tell(by, Event::GoAlone { id, licence: Licence::Fenced });
+            self.handle_event(by, Event::GoAlone { id, licence: Licence::Fenced });
         }
-        self.tell(by, Event::Condemned { node, condemned: false });
+        self.handle_event(by, Event::Condemned { node, condemned: false });
         if self.nodes[by].view.members.len() == 1 && !self.core(by).is_sole_voter() {
             self.nodes[by].alone_at = Some(self.now + 500);
         }
     }
 
     /// Cancels all pending fencing requests.
-    pub(super) fn call_off(&mut self) {
+    pub(super) fn cancel_fencings(&mut self) {
         for fencing in std::mem::take(&mut self.fencings) {
             let node = self.nodes[1 - fencing.by].id;
-            self.tell(fencing.by, Event::Condemned { node, condemned: false });
+            self.handle_event(fencing.by, Event::Condemned { node, condemned: false });
         }
     }
 
@@ -101,7 +103,7 @@ impl World {
             self.request_fencing(index);
         } else {
             let id = self.request();
-            self.tell(index, Event::GoAlone { id, licence: Licence::Unlicensed });
+            self.handle_event(index, Event::GoAlone { id, licence: Licence::Unlicensed });
         }
     }
 }

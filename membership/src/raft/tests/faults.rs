@@ -18,7 +18,7 @@ impl Chance {
     }
 
     /// Returns a random index below `count`.
-    pub(super) fn place(&mut self, count: usize) -> usize {
+    pub(super) fn index_below(&mut self, count: usize) -> usize {
         usize::try_from(self.below(count as u64)).unwrap_or(0)
     }
 

@@ -54,7 +54,7 @@ fn an_old_greeting_arrives(world: &mut World) {
     world.cut.extend([(1, 2), (2, 1)]);
     world.run(50);
     let bytes = world.as_read(1, from, old);
-    world.tell(1, Event::Step { from, bytes });
+    world.handle_event(1, Event::Step { from, bytes });
     lose_the_first(world);
 }
 
@@ -79,7 +79,7 @@ fn a_confirmation_arrives_after_a_restart(world: &mut World) {
     world.faults.device_fails = 0;
     world.request_fencing(0);
     world.fencings[0].strike = Some(world.now + 10);
-    world.fencings[0].told = world.now + 10_000;
+    world.fencings[0].result_at = world.now + 10_000;
     world.run(50);
     world.crash(0);
     world.boot(0);
@@ -88,7 +88,7 @@ fn a_confirmation_arrives_after_a_restart(world: &mut World) {
     world.until_whole(5_000).expect("both are back");
     world.cut_off(0);
     world.run(20);
-    world.fencings[0].told = world.now;
+    world.fencings[0].result_at = world.now;
     world.run(100);
     world.write(0);
     world.run(100);
@@ -101,14 +101,14 @@ fn the_fenced_node_is_back_before_the_confirmation(world: &mut World) {
     world.faults.device_fails = 0;
     world.request_fencing(0);
     world.fencings[0].strike = Some(world.now + 10);
-    world.fencings[0].told = world.now + 10_000;
+    world.fencings[0].result_at = world.now + 10_000;
     world.run(50);
     world.boot(1);
     world.heal();
     world.run(100);
     world.cut_off(0);
     world.run(20);
-    world.fencings[0].told = world.now;
+    world.fencings[0].result_at = world.now;
     world.run(100);
     world.write(0);
     world.run(100);
@@ -143,7 +143,7 @@ fn the_survivor_loses_power_before_it_is_alone_on_disk(world: &mut World) {
     world.crash(0);
     world.boot(0);
     if let Err(why) = world.until_whole(20_000) {
-        world.violated(why);
+        world.record_violation(why);
     }
 }
 
@@ -153,10 +153,10 @@ fn a_newcomer_lacks_an_acknowledged_write(world: &mut World) {
     world.removed = removed;
     // The only voter commits the newcomer's promotion and a write together. The newcomer receives
     // only the promotion.
-    world.together = true;
+    world.coalesce_completions = true;
     world.withheld = Some((SECOND, world.core(0).last_index() + 2));
     let id = world.request();
-    world.tell(0, Event::Change { id, changes: vec![VoterChange::Promote(SECOND)] });
+    world.handle_event(0, Event::Change { id, changes: vec![VoterChange::Promote(SECOND)] });
     let write = world.write(0);
     while world.core(1).voters().len() < 2 {
         world.step();
@@ -192,16 +192,16 @@ fn the_only_voter_restarts_and_meets_the_outdated_node(world: &mut World) {
 }
 
 /// A rule, a scenario, and the violation expected if the rule is disabled.
-type Story = (Rule, fn(&mut World), &'static str);
+type Scenario = (Rule, fn(&mut World), &'static str);
 
 #[test]
 fn each_rule_of_the_log_is_missed_where_it_is_removed() {
     const LOST: &str = "without acknowledged writes";
-    let stories: [Story; 10] = [
+    let stories: [Scenario; 10] = [
         (Rule::Sessions, an_old_greeting_arrives, LOST),
         (Rule::Lineages, an_outdated_node_returns_for_a_moment, LOST),
         (Rule::HasMet, an_outdated_node_starts_alone, LOST),
-        (Rule::SameLife, a_confirmation_arrives_after_a_restart, LOST),
+        (Rule::SameIncarnation, a_confirmation_arrives_after_a_restart, LOST),
         (Rule::Condemned, the_fenced_node_is_back_before_the_confirmation, LOST),
         (Rule::WholeLog, the_leader_is_lost_right_after_an_acknowledgement, LOST),
         (Rule::OnDisk, the_survivor_loses_power_before_it_is_alone_on_disk, "not whole"),

@@ -4,7 +4,7 @@
 //! `pair`.
 
 use super::faults::{Alone, Faults};
-use super::records::{Model, State, Word};
+use super::records::{MessageKind, Model, State};
 use super::rules::Rule;
 use crate::raft::event::Event;
 
@@ -48,7 +48,7 @@ impl Model {
 fn the_home_is_cut_off(model: &mut Model) -> Result<(), String> {
     let (dc, home) = (0, 1);
     let only = model.world.nodes[dc].id;
-    model.world.tell(dc, Event::Wish([only].into()));
+    model.world.handle_event(dc, Event::DesiredNodes([only].into()));
     model.world.heal();
     model.world.boot(home);
     assert!(model.until(|model| model.executor[home].runs)?);
@@ -71,7 +71,7 @@ fn a_node_that_was_fenced_before_is_cut_off(model: &mut Model) -> Result<(), Str
 fn an_old_command_arrives_again(model: &mut Model) -> Result<(), String> {
     let is_start = |model: &Model| {
         let starts = |message: &&super::records::Message| {
-            message.to == 1 && matches!(message.word, Word::Start)
+            message.to == 1 && matches!(message.word, MessageKind::Start)
         };
         model.net.iter().find(starts).copied()
     };
@@ -135,12 +135,12 @@ fn the_only_voter_starts_again_alone(model: &mut Model) -> Result<(), String> {
 }
 
 /// A rule, a scenario, and the violation expected if the rule is disabled.
-type Story = (Rule, fn(&mut Model) -> Result<(), String>, &'static str);
+type Scenario = (Rule, fn(&mut Model) -> Result<(), String>, &'static str);
 
 #[test]
 fn each_rule_of_the_dc_is_missed_where_it_is_removed() {
     const TWICE: &str = "runs on both nodes";
-    let stories: [Story; 7] = [
+    let stories: [Scenario; 7] = [
         (Rule::NoneUnapplied, a_leaver_changes_its_mind, TWICE),
         (Rule::FenceIfActive, the_only_voter_starts_again_alone, "left in order"),
         (Rule::AbsentAreOff, a_node_that_had_left_is_cut_off, TWICE),

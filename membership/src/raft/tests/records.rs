@@ -36,7 +36,7 @@ pub(super) struct Executor {
 }
 
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Word {
+pub(super) enum MessageKind {
     Join,
     Start,
     Stop,
@@ -50,13 +50,13 @@ pub(super) struct Message {
     /// The incarnation of the node daemon that sent the command, or that the response is for.
     life: u64,
     authority: (u64, u64, u64),
-    pub(super) word: Word,
+    pub(super) word: MessageKind,
     pub(super) at: u64,
 }
 
 /// The state of one DC in one term.
 #[derive(Clone, Debug)]
-pub(super) struct Reign {
+pub(super) struct DcTerm {
     /// The DC's incarnation, generation and term.
     name: (u64, u64, u64),
     sequence: u64,
@@ -68,7 +68,7 @@ pub(super) struct Reign {
 pub(super) struct Model {
     pub(super) world: World,
     pub(super) executor: Vec<Executor>,
-    pub(super) reigns: Vec<Option<Reign>>,
+    pub(super) reigns: Vec<Option<DcTerm>>,
     /// The boot in which each machine was last fenced.
     pub(super) struck: Vec<u64>,
     /// The confirmed fencings known to each node, as a map from target to the confirming
@@ -101,7 +101,7 @@ impl Model {
     }
 
     fn keeps(&self, rule: Rule) -> bool {
-        self.world.keeps(rule)
+        self.world.is_rule_enabled(rule)
     }
 
     /// Returns the latest record for each node in the log of node `index`.
@@ -172,7 +172,7 @@ impl Model {
 
     fn take(&mut self, message: Message) -> Result<(), String> {
         let Message { from, to, life, authority, word, .. } = message;
-        if let Word::Answer { boot, runs } = word {
+        if let MessageKind::Answer { boot, runs } = word {
             if let Some(reign) = &mut self.reigns[to]
                 && reign.name == (life, authority.0, authority.1)
                 && reign.asked.get(&from) == Some(&authority.2)
@@ -187,13 +187,13 @@ impl Model {
         let executor = &mut self.executor[to];
         executor.highest = executor.highest.max(authority);
         match word {
-            Word::Start => {
+            MessageKind::Start => {
                 executor.runs = true;
                 self.starts += 1;
             }
-            Word::Stop => executor.runs = false,
-            Word::Join | Word::Answer { .. } => {
-                let word = Word::Answer { boot: executor.boot, runs: executor.runs };
+            MessageKind::Stop => executor.runs = false,
+            MessageKind::Join | MessageKind::Answer { .. } => {
+                let word = MessageKind::Answer { boot: executor.boot, runs: executor.runs };
                 self.say(Message { from: to, to: from, life, authority, word, at: 0 });
             }
         }
@@ -203,7 +203,7 @@ impl Model {
         Ok(())
     }
 
-    fn command(&mut self, from: usize, to: usize, word: Word) {
+    fn command(&mut self, from: usize, to: usize, word: MessageKind) {
         let Some(reign) = &mut self.reigns[from] else { return };
         reign.sequence += 1;
         let (life, generation, term) = reign.name;
@@ -211,7 +211,7 @@ impl Model {
         // Any command may change the node's state, so the DC must query the node again.
         reign.heard.remove(&to);
         reign.asked.remove(&to);
-        if matches!(word, Word::Join) {
+        if matches!(word, MessageKind::Join) {
             reign.asked.insert(to, reign.sequence);
         }
         self.say(Message { from, to, life, authority, word, at: 0 });
@@ -227,7 +227,7 @@ impl Model {
         let name = (node.incarnation, node.leadership.generation.0, node.leadership.term.0);
         if self.reigns[me].as_ref().is_none_or(|reign| reign.name != name) {
             let (heard, asked) = (BTreeMap::new(), BTreeMap::new());
-            self.reigns[me] = Some(Reign { name, sequence: 0, heard, asked, proposed_at: 0 });
+            self.reigns[me] = Some(DcTerm { name, sequence: 0, heard, asked, proposed_at: 0 });
             self.world.check_decider(me);
         }
         let node = &self.world.nodes[me];
@@ -240,10 +240,11 @@ impl Model {
         for to in here.iter().copied().filter(|node| !heard.contains_key(node)) {
             let asked = self.reigns[me].as_ref().is_some_and(|r| r.asked.contains_key(&to));
             if !asked || self.world.chance.permille(30) {
-                self.command(me, to, Word::Join);
+                self.command(me, to, MessageKind::Join);
             }
         }
-        if let Some((node, boot, state)) = self.wanted(me, &here, &heard, &records, name.0) {
+        if let Some((node, boot, state)) = self.missing_record(me, &here, &heard, &records, name.0)
+        {
             let Some(reign) = &mut self.reigns[me] else { return };
             if now >= reign.proposed_at + 100 {
                 reign.proposed_at = now;
@@ -276,7 +277,7 @@ impl Model {
     }
 
     /// Returns the next node record that the DC must propose, if any.
-    fn wanted(
+    fn missing_record(
         &self,
         me: usize,
         here: &[usize],
@@ -317,7 +318,7 @@ impl Model {
     ) {
         if let Some(home) = heard.iter().find(|(_, (_, runs))| *runs).map(|(node, _)| *node) {
             if self.leaving == Some(home) || self.world.chance.permille(8) {
-                self.command(me, home, Word::Stop);
+                self.command(me, home, MessageKind::Stop);
             }
             return;
         }
@@ -346,13 +347,13 @@ impl Model {
             })
             .collect();
         if all_off && all_heard && !homes.is_empty() && self.world.chance.permille(300) {
-            let home = homes[self.world.chance.place(homes.len())];
-            self.command(me, home, Word::Start);
+            let home = homes[self.world.chance.index_below(homes.len())];
+            self.command(me, home, MessageKind::Start);
         }
     }
 
     fn disturb(&mut self) {
-        let index = self.world.chance.place(2);
+        let index = self.world.chance.index_below(2);
         match self.world.chance.below(500) {
             0..40 => {
                 self.world.write(index);
@@ -380,7 +381,7 @@ impl Model {
             return;
         }
         let (node, id) = (self.world.nodes[leaver].id, self.world.request());
-        self.world.tell(dc, Event::Leave { id, node });
+        self.world.handle_event(dc, Event::Leave { id, node });
         if self.world.nodes[dc].done.contains(&id) || self.world.core(dc).is_sole_voter() {
             self.world.crash(leaver);
             self.leaving = None;
@@ -395,7 +396,7 @@ impl Model {
         self.leaving = None;
         self.world.faults = Faults { alone: Alone::Fenced, ..Faults::NONE };
         self.world.heal();
-        self.world.call_off();
+        self.world.cancel_fencings();
         for _ in 0..8_000 {
             self.step()?;
             for index in 0..2 {

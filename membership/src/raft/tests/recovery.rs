@@ -5,7 +5,7 @@ use model::NodeId;
 
 use super::faults::Faults;
 use super::world::World;
-use crate::raft::consensus::Obstacle;
+use crate::raft::consensus::CommitBlocker;
 use crate::raft::event::{Event, Licence, Objection, Rejection, RequestId};
 
 /// Returns a five-node cluster in which only nodes 3 and 4 remain. Node 4 lacks the last
@@ -27,7 +27,7 @@ fn two_of_five(seed: u64) -> (World, u64) {
 
 fn recover(world: &mut World, index: usize) -> RequestId {
     let id = world.request();
-    world.tell(index, Event::GoAlone { id, licence: Licence::Recovered });
+    world.handle_event(index, Event::GoAlone { id, licence: Licence::Recovered });
     id
 }
 
@@ -86,7 +86,10 @@ fn of_several_who_are_asked_at_once_one_goes_on() {
 #[test]
 fn who_is_here_and_says_nothing_is_named() {
     let (mut world, _) = two_of_five(7);
-    world.tell(3, Event::PersistFailed { seq: 99, error: "no space left on device".to_owned() });
+    world.handle_event(
+        3,
+        Event::PersistFailed { seq: 99, error: "no space left on device".to_owned() },
+    );
     let refused = recover(&mut world, 2);
     world.run(4_000);
     assert_eq!(objection(&world, 2, refused), Some((NodeId(4), Objection::Silent)));
@@ -109,7 +112,8 @@ fn who_came_back_without_its_log_counts_as_lost() {
     world.nodes[1].disk = None;
     world.boot(1);
     world.run(3_000);
-    let missing = Obstacle::VotersMissing { voters: 3, missing: [NodeId(1), NodeId(2)].into() };
+    let missing =
+        CommitBlocker::VotersMissing { voters: 3, missing: [NodeId(1), NodeId(2)].into() };
     assert_eq!((world.leader(), world.core(2).obstacle()), (None, Some(missing)));
     let done = recover(&mut world, 2);
     world.run(500);

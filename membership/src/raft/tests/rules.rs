@@ -23,7 +23,7 @@ pub(super) enum Rule {
     /// Rule 3: The survivor must have completed a handshake with its peer since it started.
     HasMet,
     /// Rule 3: The survivor must not have restarted since it requested fencing.
-    SameLife,
+    SameIncarnation,
     /// Rule 4: The survivor ignores its peer's handshakes while fencing is pending.
     Condemned,
     /// Rule 5: The survivor keeps its whole log, including uncommitted entries.
@@ -54,7 +54,7 @@ pub(super) enum Rule {
 }
 
 impl World {
-    pub(super) fn keeps(&self, rule: Rule) -> bool {
+    pub(super) fn is_rule_enabled(&self, rule: Rule) -> bool {
         self.removed != Some(rule)
     }
 
@@ -62,8 +62,11 @@ impl World {
     pub(super) fn may_decide(&self, index: usize) -> bool {
         let node = &self.nodes[index];
         let leadership = node.leadership;
-        let leads =
-            if self.keeps(Rule::OwnTerm) { leadership.acting } else { leadership.is_leader };
+        let leads = if self.is_rule_enabled(Rule::OwnTerm) {
+            leadership.acting
+        } else {
+            leadership.is_leader
+        };
         node.core.is_some() && leads
     }
 
@@ -109,7 +112,7 @@ impl World {
     /// index is reset to the snapshot.
     pub(super) fn as_found(&self, index: usize) -> Option<Base> {
         let mut disk = self.nodes[index].disk.clone();
-        if !self.keeps(Rule::Replay)
+        if !self.is_rule_enabled(Rule::Replay)
             && let Some(base) = &mut disk
             && let (Some(hard), Some(snapshot)) = (&mut base.hard, &base.snapshot)
         {
@@ -119,7 +122,7 @@ impl World {
     }
 
     /// Records a safety violation.
-    pub(super) fn violated(&mut self, what: impl Into<String>) {
+    pub(super) fn record_violation(&mut self, what: impl Into<String>) {
         let what = what.into();
         self.note(|| format!("VIOLATED: {what}"));
         self.violation.get_or_insert(what);
@@ -129,7 +132,9 @@ impl World {
     pub(super) fn check_decider(&mut self, index: usize) {
         let (id, missing) = (self.nodes[index].id, self.missing_at(index));
         if !missing.is_empty() {
-            self.violated(format!("node {id} decides without acknowledged writes {missing:?}"));
+            self.record_violation(format!(
+                "node {id} decides without acknowledged writes {missing:?}"
+            ));
         }
     }
 
@@ -138,13 +143,17 @@ impl World {
     pub(super) fn check_survivor(&mut self, index: usize) {
         let (id, missing) = (self.nodes[index].id, self.missing_at(index));
         if !missing.is_empty() {
-            self.violated(format!("node {id} goes on without acknowledged writes {missing:?}"));
+            self.record_violation(format!(
+                "node {id} goes on without acknowledged writes {missing:?}"
+            ));
         }
         let generation = self.core(index).generation().0;
         let makers: &mut BTreeMap<u64, NodeId> = &mut self.makers;
         let maker = *makers.entry(generation).or_insert(id);
         if maker != id {
-            self.violated(format!("nodes {maker} and {id} both made generation {generation}"));
+            self.record_violation(format!(
+                "nodes {maker} and {id} both made generation {generation}"
+            ));
         }
     }
 }

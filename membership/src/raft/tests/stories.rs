@@ -4,7 +4,7 @@ use model::NodeId;
 
 use super::faults::{Alone, Faults};
 use super::world::{Batch, World};
-use crate::raft::consensus::{InFlight, Obstacle, Standing};
+use crate::raft::consensus::{CommitBlocker, InFlight, LogRole};
 use crate::raft::event::{Event, Licence, Rejection, VoterChange};
 
 fn whole(count: u32) -> World {
@@ -18,7 +18,7 @@ fn a_marked_cluster_is_born_and_elects_its_first_node() {
     let world = whole(3);
     assert_eq!(world.leader(), Some(0));
     assert!(world.nodes.iter().all(|node| !node.marked));
-    assert_eq!(world.core(1).standing(), Standing::Voter);
+    assert_eq!(world.core(1).standing(), LogRole::Voter);
 }
 
 #[test]
@@ -42,7 +42,7 @@ fn unmarked_empty_stores_are_born_once_the_whole_nodelist_is_here() {
     let mut world = World::new(3, 3, false);
     world.crash(2);
     world.run(2_000);
-    let waiting = Obstacle::Unborn { waiting_for: [NodeId(3)].into() };
+    let waiting = CommitBlocker::NotCreated { waiting_for: [NodeId(3)].into() };
     assert_eq!(world.core(0).obstacle(), Some(waiting));
     world.boot(2);
     world.until_whole(3_000).expect("the whole nodelist is here");
@@ -125,7 +125,8 @@ fn a_leader_without_a_quorum_of_voters_steps_down_and_a_minority_elects_nobody()
     world.run(2_000);
     assert!(!world.nodes[0].leadership.is_leader);
     assert!(world.leader().is_some_and(|leader| leader != 0));
-    let missing = Obstacle::VotersMissing { voters: 3, missing: [NodeId(2), NodeId(3)].into() };
+    let missing =
+        CommitBlocker::VotersMissing { voters: 3, missing: [NodeId(2), NodeId(3)].into() };
     assert_eq!(world.core(0).obstacle(), Some(missing));
     world.heal();
     world.until_whole(3_000).expect("healed");
@@ -137,7 +138,7 @@ fn a_pair_does_not_write_without_its_other_half() {
     world.crash(0);
     world.run(3_000);
     assert_eq!(world.leader(), None);
-    let missing = Obstacle::VotersMissing { voters: 2, missing: [NodeId(1)].into() };
+    let missing = CommitBlocker::VotersMissing { voters: 2, missing: [NodeId(1)].into() };
     assert_eq!(world.core(1).obstacle(), Some(missing));
     world.boot(0);
     world.until_whole(3_000).expect("both are back");
@@ -177,7 +178,7 @@ fn two_halves_that_went_alone_become_one_and_the_newer_document_wins() {
     assert!(world.nodes.iter().all(|node| node.leadership.acting), "both go on");
     world.write(0);
     let kept = world.write(1);
-    world.tell(1, Event::Version { admin_epoch: 0, epoch: 5 });
+    world.handle_event(1, Event::Version { admin_epoch: 0, epoch: 5 });
     world.run(200);
     world.heal();
     world.until_whole(5_000).expect("healed");
@@ -210,7 +211,7 @@ fn an_operator_may_let_a_node_go_on_that_has_not_met_the_other() {
     assert!(world.core(0).why_not_alone(Licence::Unlicensed).is_some());
     assert_eq!(world.core(0).why_not_alone(Licence::Confirmed), None);
     let id = world.request();
-    world.tell(0, Event::GoAlone { id, licence: Licence::Confirmed });
+    world.handle_event(0, Event::GoAlone { id, licence: Licence::Confirmed });
     world.run(500);
     assert!(world.nodes[0].done.contains(&id));
     assert!(world.core(0).is_sole_voter());
@@ -225,7 +226,7 @@ fn an_orderly_leave_makes_the_other_the_sole_voter_and_the_leaver_comes_back() {
     assert_eq!(world.leader(), Some(0));
     // The leaving leader first transfers leadership. The new leader then removes it.
     let first = world.request();
-    world.tell(0, Event::Leave { id: first, node: NodeId(1) });
+    world.handle_event(0, Event::Leave { id: first, node: NodeId(1) });
     world.run(300);
     assert_eq!(world.leader(), Some(1));
     let told = world.nodes[0]
@@ -234,7 +235,7 @@ fn an_orderly_leave_makes_the_other_the_sole_voter_and_the_leaver_comes_back() {
         .any(|(id, why)| *id == first && *why == Rejection::NotLeader { leader: Some(NodeId(2)) });
     assert!(told, "{:?}", world.nodes[0].rejected);
     let second = world.request();
-    world.tell(1, Event::Leave { id: second, node: NodeId(1) });
+    world.handle_event(1, Event::Leave { id: second, node: NodeId(1) });
     world.run(200);
     assert!(world.nodes[1].done.contains(&second));
     assert!(world.core(1).is_sole_voter() && !world.core(1).is_unlicensed());
@@ -261,7 +262,7 @@ fn a_stale_leaver_that_boots_alone_waits() {
     let mut world = whole(2);
     world.faults.alone = Alone::Unlicensed;
     let id = world.request();
-    world.tell(0, Event::Leave { id, node: NodeId(2) });
+    world.handle_event(0, Event::Leave { id, node: NodeId(2) });
     world.run(200);
     world.crash(1);
     world.run(200);
@@ -275,7 +276,7 @@ fn a_stale_leaver_that_boots_alone_waits() {
 fn leadership_is_handed_to_a_named_voter() {
     let mut world = whole(3);
     let id = world.request();
-    world.tell(0, Event::TransferLeadership { id, to: NodeId(3) });
+    world.handle_event(0, Event::TransferLeadership { id, to: NodeId(3) });
     world.run(200);
     assert_eq!(world.leader(), Some(2));
     assert!(world.nodes[0].done.contains(&id));
@@ -287,7 +288,7 @@ fn voters_are_removed_and_taken_in_again() {
     world.crash(2);
     world.run(500);
     let id = world.request();
-    world.tell(0, Event::Change { id, changes: vec![VoterChange::Remove(NodeId(3))] });
+    world.handle_event(0, Event::Change { id, changes: vec![VoterChange::Remove(NodeId(3))] });
     world.run(200);
     assert!(world.nodes[0].done.contains(&id));
     assert_eq!(world.core(0).voters().len(), 2);
@@ -300,7 +301,7 @@ fn who_left_the_nodelist_has_no_vote_once_it_is_gone() {
     let mut world = whole(4);
     let wish: std::collections::BTreeSet<NodeId> = [NodeId(1), NodeId(2), NodeId(3)].into();
     for index in 0..3 {
-        world.tell(index, Event::Wish(wish.clone()));
+        world.handle_event(index, Event::DesiredNodes(wish.clone()));
     }
     world.run(500);
     assert_eq!(world.core(0).voters().len(), 4, "it is still here");
@@ -314,14 +315,14 @@ fn who_left_the_nodelist_has_no_vote_once_it_is_gone() {
 fn a_leaver_takes_its_vote_along_where_the_others_were_no_quorum_otherwise() {
     let mut world = whole(4);
     let id = world.request();
-    world.tell(0, Event::Leave { id, node: NodeId(4) });
+    world.handle_event(0, Event::Leave { id, node: NodeId(4) });
     world.run(200);
     assert!(world.nodes[0].done.contains(&id));
     assert_eq!(world.core(0).voters().len(), 4, "three of four are enough");
     world.crash(3);
     world.run(500);
     let id = world.request();
-    world.tell(0, Event::Leave { id, node: NodeId(3) });
+    world.handle_event(0, Event::Leave { id, node: NodeId(3) });
     world.run(500);
     assert!(world.nodes[0].done.contains(&id));
     let left: std::collections::BTreeSet<NodeId> = [1, 2, 4].map(NodeId).into();
@@ -429,7 +430,7 @@ fn a_large_entry_may_take_a_disk_its_time_and_the_leader_stays() {
     core.in_flight.push_back(InFlight { seq, number: 0, messages, since });
     core.note_large_write(12 << 20);
     world.run(2_000);
-    world.tell(0, Event::PersistDone { seq, took_ms: 2_000 });
+    world.handle_event(0, Event::PersistDone { seq, took_ms: 2_000 });
     world.run(300);
     assert_eq!(world.leader(), Some(0));
     assert_eq!(world.nodes[0].warnings, [""; 0]);
@@ -488,8 +489,8 @@ fn a_disk_is_not_blamed_where_this_process_stood_still() {
     let (since, messages) = (core.now, Vec::new());
     core.in_flight.push_back(InFlight { seq, number: 0, messages, since });
     world.now += 900;
-    world.tell(0, Event::Tick);
-    world.tell(0, Event::PersistDone { seq, took_ms: 10 });
+    world.handle_event(0, Event::Tick);
+    world.handle_event(0, Event::PersistDone { seq, took_ms: 10 });
     world.run(300);
     assert_eq!(world.leader(), Some(0));
     assert_eq!(world.nodes[0].warnings, [""; 0]);
@@ -498,11 +499,14 @@ fn a_disk_is_not_blamed_where_this_process_stood_still() {
 #[test]
 fn a_failed_write_ends_this_nodes_part_and_the_others_go_on() {
     let mut world = whole(3);
-    world.tell(0, Event::PersistFailed { seq: 99, error: "no space left on device".to_owned() });
-    assert_eq!(world.core(0).standing(), Standing::Stopped);
+    world.handle_event(
+        0,
+        Event::PersistFailed { seq: 99, error: "no space left on device".to_owned() },
+    );
+    assert_eq!(world.core(0).standing(), LogRole::Stopped);
     assert!(!world.nodes[0].leadership.is_leader);
     let id = world.request();
-    world.tell(0, Event::Propose { id, data: vec![0; 8] });
+    world.handle_event(0, Event::Propose { id, data: vec![0; 8] });
     assert!(matches!(world.nodes[0].rejected[0].1, Rejection::Refused(_)));
     // The failed leader stays in the view, so this works only because it notified a successor.
     world.run(300);
@@ -512,7 +516,7 @@ fn a_failed_write_ends_this_nodes_part_and_the_others_go_on() {
 #[test]
 fn damaged_bytes_from_a_peer_are_told_and_harm_nothing() {
     let mut world = whole(3);
-    world.tell(0, Event::Step { from: NodeId(2), bytes: vec![0xff; 40] });
+    world.handle_event(0, Event::Step { from: NodeId(2), bytes: vec![0xff; 40] });
     assert!(world.nodes[0].warnings[0].contains("node 2"));
     let write = world.write(0);
     world.run(200);
@@ -525,7 +529,7 @@ fn a_late_leader_acts_only_after_a_quorum_confirmed_it() {
     let leader = 0;
     world.cut.extend([(1, 2), (1, 3), (2, 1), (3, 1)]);
     world.now += 900;
-    world.tell(leader, Event::Tick);
+    world.handle_event(leader, Event::Tick);
     assert!(world.nodes[leader].leadership.is_leader && !world.nodes[leader].leadership.acting);
     world.cut.clear();
     world.run(300);
@@ -576,14 +580,14 @@ fn a_long_log_is_cut_and_survives_a_restart() {
 pub(super) fn pair_with_a_learner() -> World {
     let mut world = whole(2);
     let id = world.request();
-    world.tell(0, Event::Leave { id, node: NodeId(2) });
+    world.handle_event(0, Event::Leave { id, node: NodeId(2) });
     world.run(200);
     world.crash(1);
-    world.tell(0, Event::Wish([NodeId(1)].into()));
+    world.handle_event(0, Event::DesiredNodes([NodeId(1)].into()));
     world.boot(1);
     world.run(200);
     let id = world.request();
-    world.tell(0, Event::Change { id, changes: vec![VoterChange::AddLearner(NodeId(2))] });
+    world.handle_event(0, Event::Change { id, changes: vec![VoterChange::AddLearner(NodeId(2))] });
     world.run(1_000);
     assert!(world.core(0).learners().contains(&NodeId(2)));
     assert_eq!(world.core(1).last_index(), world.core(0).last_index());
@@ -594,33 +598,33 @@ pub(super) fn pair_with_a_learner() -> World {
 fn a_pair_that_is_whole_again_has_its_licence_again() {
     let mut world = pair_with_a_learner();
     let id = world.request();
-    world.tell(0, Event::Change { id, changes: vec![VoterChange::Promote(NodeId(2))] });
+    world.handle_event(0, Event::Change { id, changes: vec![VoterChange::Promote(NodeId(2))] });
     world.run(500);
     world.crash(0);
     world.run(100);
-    world.tell(1, Event::Condemned { node: NodeId(1), condemned: true });
+    world.handle_event(1, Event::Condemned { node: NodeId(1), condemned: true });
     assert_eq!(world.core(1).why_not_alone(Licence::Fenced), None);
 }
 
 #[test]
 fn nobody_goes_alone_over_a_vote_that_may_have_been_given_elsewhere() {
     let mut world = whole(3);
-    world.tell(0, Event::Wish([NodeId(1), NodeId(2)].into()));
+    world.handle_event(0, Event::DesiredNodes([NodeId(1), NodeId(2)].into()));
     for change in [VoterChange::Remove(NodeId(3)), VoterChange::AddLearner(NodeId(3))] {
         let id = world.request();
-        world.tell(0, Event::Change { id, changes: vec![change] });
+        world.handle_event(0, Event::Change { id, changes: vec![change] });
         world.run(1_000);
         assert!(world.nodes[0].done.contains(&id), "{change:?}");
     }
     let before = world.core(1).last_index();
     let id = world.request();
-    world.tell(0, Event::Change { id, changes: vec![VoterChange::Promote(NodeId(3))] });
+    world.handle_event(0, Event::Change { id, changes: vec![VoterChange::Promote(NodeId(3))] });
     while world.core(1).last_index() == before {
         world.step();
     }
     world.cut_off(0);
     world.run(20);
-    world.tell(1, Event::Condemned { node: NodeId(1), condemned: true });
+    world.handle_event(1, Event::Condemned { node: NodeId(1), condemned: true });
     let why = world.core(1).why_not_alone(Licence::Fenced).expect("no licence");
     assert!(why.contains("who votes"), "{why}");
 }
@@ -632,8 +636,8 @@ fn going_alone_is_nothing_until_it_is_on_disk() {
     world.run(20);
     world.faults.fsync_ms = 1_000;
     let id = world.request();
-    world.tell(1, Event::GoAlone { id, licence: Licence::Unlicensed });
-    world.tell(1, Event::PersistDone { seq: 1, took_ms: 0 });
+    world.handle_event(1, Event::GoAlone { id, licence: Licence::Unlicensed });
+    world.handle_event(1, Event::PersistDone { seq: 1, took_ms: 0 });
     assert_eq!(world.nodes[1].went_alone, 0, "an earlier batch is another one");
     assert!(!world.nodes[1].leadership.is_leader);
     let disk = world.nodes[1].disk.clone();
@@ -652,12 +656,12 @@ fn what_a_condemned_node_says_is_void_until_its_fencing_has_a_result() {
     let mut world = whole(2);
     world.cut_off(0);
     world.run(100);
-    world.tell(1, Event::Condemned { node: NodeId(1), condemned: true });
+    world.handle_event(1, Event::Condemned { node: NodeId(1), condemned: true });
     world.heal();
     world.run(1_000);
     assert!(!world.core(1).peers[&NodeId(1)].is_usable(), "no session");
     assert_eq!(world.leader(), None, "and no votes");
-    world.tell(1, Event::Condemned { node: NodeId(1), condemned: false });
+    world.handle_event(1, Event::Condemned { node: NodeId(1), condemned: false });
     world.until_whole(3_000).expect("a pair again");
 }
 
@@ -668,15 +672,19 @@ fn a_message_of_an_earlier_session_is_void() {
     world.run(100);
     let (from, old) = world.last_append[&NodeId(2)].clone();
     assert_eq!(from, NodeId(1));
-    world.tell(1, Event::Step { from, bytes: old.clone() });
-    assert_eq!(world.answers(1), ["MsgAppendResponse"], "in its session it counts, even twice");
+    world.handle_event(1, Event::Step { from, bytes: old.clone() });
+    assert_eq!(
+        world.take_sent_packet_types(1),
+        ["MsgAppendResponse"],
+        "in its session it counts, even twice"
+    );
     world.cut_off(1);
     world.run(100);
     world.heal();
     world.until_whole(3_000).expect("healed");
     world.run(100);
-    world.tell(1, Event::Step { from, bytes: old });
-    assert_eq!(world.answers(1), ["greets"]);
+    world.handle_event(1, Event::Step { from, bytes: old });
+    assert_eq!(world.take_sent_packet_types(1), ["greets"]);
 }
 
 #[test]
@@ -696,12 +704,12 @@ fn a_node_daemon_that_restarts_as_leader_is_replaced_without_raft_s_timeout() {
 fn a_sole_voter_shows_all_it_has_as_soon_as_it_starts() {
     let mut world = whole(2);
     let id = world.request();
-    world.tell(0, Event::Leave { id, node: NodeId(2) });
+    world.handle_event(0, Event::Leave { id, node: NodeId(2) });
     world.run(200);
     world.crash(1);
     let write = world.write(0);
     // The write reaches the disk but is not yet known to be committed.
-    world.arrive(0);
+    world.flush_silently(0);
     world.crash(0);
     assert!(world.acknowledged.is_empty());
     world.boot(0);
@@ -716,7 +724,7 @@ fn a_sole_voter_that_forgot_that_it_is_one_is_told_by_its_peer_and_does_not_give
     world.run(200);
     let id = world.request();
     let node = world.nodes[other].id;
-    world.tell(leader, Event::Leave { id, node });
+    world.handle_event(leader, Event::Leave { id, node });
     while world.core(other).generation().0 < 2 {
         world.step();
     }

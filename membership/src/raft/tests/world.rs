@@ -90,7 +90,7 @@ pub(super) struct World {
     /// The node that created each generation by continuing alone.
     pub(super) makers: BTreeMap<u64, NodeId>,
     /// `true` if the disk reports all completed batches in a single event.
-    pub(super) together: bool,
+    pub(super) coalesce_completions: bool,
     /// A node and the index from which entries sent to it are dropped.
     pub(super) withheld: Option<(NodeId, u64)>,
     /// The last packet with entries sent to each node.
@@ -144,7 +144,7 @@ impl World {
             removed: None,
             violation: None,
             makers: BTreeMap::new(),
-            together: false,
+            coalesce_completions: false,
             withheld: None,
             last_append: BTreeMap::new(),
             last_greeting: BTreeMap::new(),
@@ -201,12 +201,12 @@ impl World {
         let id = node.id;
         self.note(|| format!("boot {id}"));
         self.carry_out(index, out);
-        self.look_around();
+        self.update_views();
     }
 
     /// Simulates a power loss. A random prefix of the pending batches reaches the disk.
     pub(super) fn crash(&mut self, index: usize) {
-        let survive = self.chance.place(self.nodes[index].batches.len() + 1);
+        let survive = self.chance.index_below(self.nodes[index].batches.len() + 1);
         let node = &mut self.nodes[index];
         if node.core.take().is_none() {
             return;
@@ -216,7 +216,7 @@ impl World {
         }
         let id = node.id;
         self.note(|| format!("crash {id}"));
-        self.look_around();
+        self.update_views();
     }
 
     pub(super) fn is_up(&self, index: usize) -> bool {
@@ -233,7 +233,7 @@ impl World {
     }
 
     /// Computes each node's membership view and schedules its delivery after the detection delay.
-    pub(super) fn look_around(&mut self) {
+    pub(super) fn update_views(&mut self) {
         self.views += 1;
         for index in 0..self.nodes.len() {
             let me = self.nodes[index].id;
@@ -257,7 +257,7 @@ impl World {
         }
     }
 
-    pub(super) fn tell(&mut self, index: usize, event: Event) {
+    pub(super) fn handle_event(&mut self, index: usize, event: Event) {
         let now = Monotonic(self.now);
         let mut out = Vec::new();
         let Some(core) = &mut self.nodes[index].core else { return };
@@ -276,7 +276,9 @@ impl World {
                     let node = &mut self.nodes[index];
                     let after = node.batches.back().map_or(0, |b| b.at).max(self.now);
                     node.batches.push_back(Batch { seq, records, at: after + took, took });
-                    if !self.keeps(Rule::OnDisk) && self.batch_of_going_alone(index) == Some(seq) {
+                    if !self.is_rule_enabled(Rule::OnDisk)
+                        && self.batch_of_going_alone(index) == Some(seq)
+                    {
                         early = Some(seq);
                     }
                 }
@@ -321,7 +323,9 @@ impl World {
                 }
                 Effect::ArchiveAndReset { winner, reason } => {
                     if reason == ResetReason::Diverged && self.faults.alone == Alone::Fenced {
-                        self.violated(format!("the lineages of {id} and {winner} have diverged"));
+                        self.record_violation(format!(
+                            "the lineages of {id} and {winner} have diverged"
+                        ));
                     }
                     self.nodes[index].state.clear();
                     self.nodes[index].resets += 1;
@@ -345,7 +349,7 @@ impl World {
             }
         }
         if let Some(seq) = early {
-            self.tell(index, Event::PersistDone { seq, took_ms: 0 });
+            self.handle_event(index, Event::PersistDone { seq, took_ms: 0 });
         }
     }
 
@@ -372,7 +376,7 @@ impl World {
         if withheld || self.chance.permille(self.faults.lose) {
             if snapshot {
                 let index = from.0 as usize - 1;
-                self.tell(index, Event::SnapshotSent { to, delivered: false });
+                self.handle_event(index, Event::SnapshotSent { to, delivered: false });
             }
             return;
         }
@@ -388,7 +392,7 @@ impl World {
     }
 
     /// Writes a node's pending batches to its disk without notifying the node.
-    pub(super) fn arrive(&mut self, index: usize) {
+    pub(super) fn flush_silently(&mut self, index: usize) {
         let node = &mut self.nodes[index];
         for batch in std::mem::take(&mut node.batches) {
             write(node, batch.records);
@@ -396,7 +400,7 @@ impl World {
     }
 
     /// Removes the packets that a node has just sent from the network and returns their types.
-    pub(super) fn answers(&mut self, index: usize) -> Vec<String> {
+    pub(super) fn take_sent_packet_types(&mut self, index: usize) -> Vec<String> {
         let from = self.nodes[index].id;
         let now = self.now;
         let fresh = |packet: &mut Packet| packet.from == from && packet.at == now + 1;
@@ -426,11 +430,11 @@ impl World {
                     format!("{}->{} {}", packet.from, packet.to, packets::describe(&packet.bytes))
                 });
                 let bytes = self.as_read(index, packet.from, packet.bytes);
-                self.tell(index, Event::Step { from: packet.from, bytes });
+                self.handle_event(index, Event::Step { from: packet.from, bytes });
             }
             if packet.snapshot {
                 let from = packet.from.0 as usize - 1;
-                self.tell(from, Event::SnapshotSent { to: packet.to, delivered: arrives });
+                self.handle_event(from, Event::SnapshotSent { to: packet.to, delivered: arrives });
             }
         }
     }
@@ -439,7 +443,7 @@ impl World {
         let now = self.now;
         while self.nodes[index].batches.front().is_some_and(|batch| batch.at <= now) {
             // The disk reports completed batches either together or one at a time.
-            let all = self.together || self.chance.permille(300);
+            let all = self.coalesce_completions || self.chance.permille(300);
             let node = &mut self.nodes[index];
             let mut done = None;
             while node.batches.front().is_some_and(|batch| batch.at <= now) {
@@ -451,7 +455,7 @@ impl World {
                 }
             }
             let (seq, took_ms) = done.expect("at least one");
-            self.tell(index, Event::PersistDone { seq, took_ms });
+            self.handle_event(index, Event::PersistDone { seq, took_ms });
         }
         if self.nodes[index].core.is_none() {
             return;
@@ -465,7 +469,7 @@ impl World {
             let delay = if index == 0 { 0 } else { 150 };
             self.nodes[index].alone_at = alone.then_some(now + 20 + delay);
             self.note(|| format!("{} sees {:?}", index + 1, view.members.keys()));
-            self.tell(index, Event::View(view));
+            self.handle_event(index, Event::View(view));
         }
         if self.nodes[index].alone_at.is_some_and(|at| at <= now) {
             self.want_to_go_alone(index);
@@ -475,12 +479,12 @@ impl World {
             if self.chance.permille(300) {
                 self.nodes[index].unanswered = Some((at, data));
             } else {
-                self.tell(index, Event::Snapshot { index: at, data });
+                self.handle_event(index, Event::Snapshot { index: at, data });
             }
         }
         if now.saturating_sub(self.nodes[index].ticked) >= 15 {
             self.nodes[index].ticked = now;
-            self.tell(index, Event::Tick);
+            self.handle_event(index, Event::Tick);
         }
     }
 
@@ -499,13 +503,13 @@ impl World {
     /// Proposes an entry that is not tracked as a write.
     pub(super) fn propose(&mut self, index: usize, entry: u64) {
         let id = self.request();
-        self.tell(index, Event::Propose { id, data: entry.to_be_bytes().to_vec() });
+        self.handle_event(index, Event::Propose { id, data: entry.to_be_bytes().to_vec() });
     }
 
     /// Proposes one write at a node and returns its number.
     pub(super) fn write(&mut self, index: usize) -> u64 {
         let id = self.request();
-        self.tell(index, Event::Propose { id, data: id.0.to_be_bytes().to_vec() });
+        self.handle_event(index, Event::Propose { id, data: id.0.to_be_bytes().to_vec() });
         id.0
     }
 
@@ -515,12 +519,12 @@ impl World {
             self.cut.insert((me, other.id.0));
             self.cut.insert((other.id.0, me));
         }
-        self.look_around();
+        self.update_views();
     }
 
     pub(super) fn heal(&mut self) {
         self.cut.clear();
-        self.look_around();
+        self.update_views();
     }
 
     pub(super) fn leader(&self) -> Option<usize> {

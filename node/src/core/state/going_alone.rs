@@ -17,7 +17,7 @@ pub(in crate::core) struct GoingAlone {
     /// `true` if the other node was fenced and has not been seen since.
     other_is_fenced: bool,
     /// `true` if the membership layer has been notified that this node is the only voter.
-    told_sole_voter: bool,
+    reported_sole_voter: bool,
     /// `true` if the membership layer has been notified that this node holds the tie breaker.
     holds_tie_breaker: bool,
     /// The CIB at the time when this node started to run alone.
@@ -54,7 +54,7 @@ impl GoingAlone {
 
     /// Records the reason for a rejection. Returns `true` if it is a new reason, so that retries do
     /// not repeat the warning.
-    pub(in crate::core) fn refused(&mut self, why: &str) -> bool {
+    pub(in crate::core) fn record_rejection(&mut self, why: &str) -> bool {
         self.why_not.replace(why.to_owned()).as_deref() != Some(why)
     }
 
@@ -63,12 +63,12 @@ impl GoingAlone {
     }
 
     /// Records that the other node is confirmed off.
-    pub(in crate::core) fn other_was_fenced(&mut self) {
+    pub(in crate::core) fn mark_other_fenced(&mut self) {
         self.other_is_fenced = true;
     }
 
     /// Records that the other node is a member again.
-    pub(in crate::core) fn other_is_seen(&mut self) {
+    pub(in crate::core) fn mark_other_present(&mut self) {
         self.other_is_fenced = false;
     }
 
@@ -79,7 +79,7 @@ impl GoingAlone {
     /// Records whether this node is the only voter. Returns `true` if it has just become the only
     /// voter.
     pub(in crate::core) fn note_sole_voter(&mut self, is_sole_voter: bool) -> bool {
-        let told = std::mem::replace(&mut self.told_sole_voter, is_sole_voter);
+        let told = std::mem::replace(&mut self.reported_sole_voter, is_sole_voter);
         is_sole_voter && !told
     }
 

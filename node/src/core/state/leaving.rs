@@ -17,15 +17,15 @@ const STRAGGLER_MS: u64 = 10_000;
 #[derive(Clone, Debug, Default)]
 pub(in crate::core) struct Leaving {
     /// This node's own shutdown, if one is in progress.
-    mine: Option<Wish>,
+    mine: Option<OwnShutdown>,
     /// On the DC: the nodes that requested to leave. The value is `true` for a cluster-wide
     /// shutdown.
-    asked: BTreeMap<NodeId, bool>,
+    requests: BTreeMap<NodeId, bool>,
     /// On the DC: the leaving nodes whose resources have all stopped.
     drained: BTreeSet<NodeId>,
     /// On the DC: the drained nodes whose departure was deferred because the replicated log was
     /// busy.
-    put_off: BTreeSet<NodeId>,
+    deferred: BTreeSet<NodeId>,
     /// On the DC: the nodes that have permission to leave.
     released: BTreeSet<NodeId>,
     /// On the DC: the time since which a cluster-wide shutdown has waited only for members that
@@ -33,38 +33,38 @@ pub(in crate::core) struct Leaving {
     straggling: Option<Monotonic>,
     /// The real membership view, saved while this node treats itself as a one-node partition in
     /// order to leave.
-    counted_out_of: Option<View>,
+    saved_view: Option<View>,
 }
 
 #[derive(Clone, Debug)]
-struct Wish {
+struct OwnShutdown {
     all: bool,
     since: Monotonic,
     tools: Vec<ToolId>,
     /// The time at which to send or resend the leave request.
-    tell_at: Monotonic,
+    resend_at: Monotonic,
     /// The DC that received the last leave request.
-    told: Option<NodeId>,
+    sent_to: Option<NodeId>,
     /// The target of the leadership transfer in progress.
     handing_over: Option<NodeId>,
     /// The nodes to which a leadership transfer has failed.
     unfit: BTreeSet<NodeId>,
     /// The time since which there has been no DC to send the leave request to.
-    helpless: Option<Monotonic>,
+    no_dc_since: Option<Monotonic>,
     done: bool,
 }
 
-impl Wish {
+impl OwnShutdown {
     fn new(now: Monotonic) -> Self {
         Self {
             all: false,
             since: now,
             tools: Vec::new(),
-            tell_at: now,
-            told: None,
+            resend_at: now,
+            sent_to: None,
             handing_over: None,
             unfit: BTreeSet::new(),
-            helpless: None,
+            no_dc_since: None,
             done: false,
         }
     }
@@ -73,130 +73,130 @@ impl Wish {
 /// Methods for this node's own shutdown.
 impl Leaving {
     /// Returns `true` if this node's shutdown has been requested.
-    pub(in crate::core) fn is_wished(&self) -> bool {
+    pub(in crate::core) fn is_requested(&self) -> bool {
         self.mine.is_some()
     }
 
     /// Starts this node's shutdown.
-    pub(in crate::core) fn wish(&mut self, now: Monotonic) {
-        self.mine.get_or_insert_with(|| Wish::new(now));
+    pub(in crate::core) fn shutdown(&mut self, now: Monotonic) {
+        self.mine.get_or_insert_with(|| OwnShutdown::new(now));
     }
 
     /// Starts this node's shutdown for a tool, which gets its response when the node may leave.
     /// `all` marks a cluster-wide shutdown.
-    pub(in crate::core) fn wish_for_tool(&mut self, now: Monotonic, tool: ToolId, all: bool) {
-        let wish = self.mine.get_or_insert_with(|| Wish::new(now));
-        wish.all |= all;
-        wish.tools.push(tool);
+    pub(in crate::core) fn shutdown_for_tool(&mut self, now: Monotonic, tool: ToolId, all: bool) {
+        let shutdown = self.mine.get_or_insert_with(|| OwnShutdown::new(now));
+        shutdown.all |= all;
+        shutdown.tools.push(tool);
     }
 
     /// Returns the milliseconds since the shutdown started if a step is due, and `None` otherwise.
     pub(in crate::core) fn due(&self, now: Monotonic, dc: Option<NodeId>) -> Option<u64> {
-        let wish = self.mine.as_ref()?;
-        let waits = wish.tell_at > now && wish.told == dc;
-        let is_due = !wish.done && !waits && wish.handing_over.is_none();
-        is_due.then(|| now.since(wish.since))
+        let shutdown = self.mine.as_ref()?;
+        let waits = shutdown.resend_at > now && shutdown.sent_to == dc;
+        let is_due = !shutdown.done && !waits && shutdown.handing_over.is_none();
+        is_due.then(|| now.since(shutdown.since))
     }
 
     /// Records a shutdown step and schedules the next. Returns `true` for a cluster-wide shutdown.
     pub(in crate::core) fn step(&mut self, now: Monotonic, dc: Option<NodeId>) -> bool {
-        let Some(wish) = &mut self.mine else { return false };
+        let Some(shutdown) = &mut self.mine else { return false };
         if dc.is_some() {
-            wish.helpless = None;
+            shutdown.no_dc_since = None;
         }
-        wish.tell_at = now + RETRY_MS;
-        wish.all
+        shutdown.resend_at = now + RETRY_MS;
+        shutdown.all
     }
 
     /// Records that the leave request was sent to `dc`. Resending it is harmless and recovers from
     /// a lost message.
-    pub(in crate::core) fn tell(&mut self, dc: NodeId) {
-        if let Some(wish) = &mut self.mine {
-            wish.told = Some(dc);
+    pub(in crate::core) fn mark_sent(&mut self, dc: NodeId) {
+        if let Some(shutdown) = &mut self.mine {
+            shutdown.sent_to = Some(dc);
         }
     }
 
     /// Records the start of a leadership transfer to `to`.
     pub(in crate::core) fn hand_over(&mut self, to: NodeId) {
-        if let Some(wish) = &mut self.mine {
-            wish.handing_over = Some(to);
+        if let Some(shutdown) = &mut self.mine {
+            shutdown.handing_over = Some(to);
         }
     }
 
     /// Records the end of a leadership transfer. A node that refused or timed out is not tried
     /// again.
     pub(in crate::core) fn hand_over_ended(&mut self, refused: bool) {
-        if let Some(wish) = &mut self.mine
-            && let Some(successor) = wish.handing_over.take()
+        if let Some(shutdown) = &mut self.mine
+            && let Some(successor) = shutdown.handing_over.take()
             && refused
         {
-            wish.unfit.insert(successor);
+            shutdown.unfit.insert(successor);
         }
     }
 
     /// Returns `true` if `node` is a candidate for the next leader.
     pub(in crate::core) fn may_succeed(&self, node: NodeId) -> bool {
-        let is_unfit = self.mine.as_ref().is_some_and(|wish| wish.unfit.contains(&node));
-        !self.asked.contains_key(&node) && !is_unfit
+        let is_unfit = self.mine.as_ref().is_some_and(|shutdown| shutdown.unfit.contains(&node));
+        !self.requests.contains_key(&node) && !is_unfit
     }
 
     /// Returns the time that this node has waited without a DC, starting the timer if necessary.
-    pub(in crate::core) fn helpless_ms(&mut self, now: Monotonic) -> u64 {
-        self.mine.as_mut().map_or(0, |wish| now.since(*wish.helpless.get_or_insert(now)))
+    pub(in crate::core) fn ms_without_dc(&mut self, now: Monotonic) -> u64 {
+        self.mine.as_mut().map_or(0, |shutdown| now.since(*shutdown.no_dc_since.get_or_insert(now)))
     }
 
     /// Resets the timer for waiting without a DC.
-    pub(in crate::core) fn is_not_helpless(&mut self) {
-        if let Some(wish) = &mut self.mine {
-            wish.helpless = None;
+    pub(in crate::core) fn reset_no_dc_timer(&mut self) {
+        if let Some(shutdown) = &mut self.mine {
+            shutdown.no_dc_since = None;
         }
     }
 
     /// Saves the real view before this node withdraws from it. Returns `false` if this node has
     /// already withdrawn.
-    pub(in crate::core) fn count_out(&mut self, of: &View) -> bool {
-        let first = self.counted_out_of.is_none();
-        self.counted_out_of.get_or_insert_with(|| of.clone());
+    pub(in crate::core) fn withdraw_from(&mut self, of: &View) -> bool {
+        let first = self.saved_view.is_none();
+        self.saved_view.get_or_insert_with(|| of.clone());
         first
     }
 
     /// Ends this node's withdrawal and returns the saved view, if there is one.
-    pub(in crate::core) fn count_in(&mut self) -> Option<View> {
-        self.counted_out_of.take()
+    pub(in crate::core) fn take_saved_view(&mut self) -> Option<View> {
+        self.saved_view.take()
     }
 
     /// Marks the shutdown as complete. The first call returns the tools that are waiting for a
     /// response.
     pub(in crate::core) fn finish(&mut self) -> Option<Vec<ToolId>> {
-        let wish = self.mine.as_mut().filter(|wish| !wish.done)?;
-        wish.done = true;
-        Some(std::mem::take(&mut wish.tools))
+        let shutdown = self.mine.as_mut().filter(|shutdown| !shutdown.done)?;
+        shutdown.done = true;
+        Some(std::mem::take(&mut shutdown.tools))
     }
 }
 
 /// Methods with which the DC tracks leaving nodes.
 impl Leaving {
     /// Records a node's leave request. Returns `false` if it is a repeat.
-    pub(in crate::core) fn ask(&mut self, node: NodeId, all: bool) -> bool {
-        self.asked.insert(node, all).is_none()
+    pub(in crate::core) fn add_request(&mut self, node: NodeId, all: bool) -> bool {
+        self.requests.insert(node, all).is_none()
     }
 
     /// Marks a node as drained. Returns `true` if it must wait for the others in a cluster-wide
     /// shutdown.
     pub(in crate::core) fn drain(&mut self, node: NodeId) -> bool {
         self.drained.insert(node);
-        self.asked.get(&node).copied().unwrap_or_default()
+        self.requests.get(&node).copied().unwrap_or_default()
     }
 
     /// Defers a drained node's departure until its next request, because the replicated log is
     /// busy.
-    pub(in crate::core) fn put_off(&mut self, node: NodeId) {
-        self.put_off.insert(node);
+    pub(in crate::core) fn deferred(&mut self, node: NodeId) {
+        self.deferred.insert(node);
     }
 
     /// Clears a node's deferred mark and returns `true` if it was set.
-    pub(in crate::core) fn was_put_off(&mut self, node: NodeId) -> bool {
-        self.put_off.remove(&node)
+    pub(in crate::core) fn take_deferred(&mut self, node: NodeId) -> bool {
+        self.deferred.remove(&node)
     }
 
     /// Records that a node has permission to leave.
@@ -215,7 +215,7 @@ impl Leaving {
     /// Returns `true` if every member is part of a cluster-wide shutdown and is drained.
     pub(in crate::core) fn all_drained(&self, view: &View) -> bool {
         let is_ready = |node: &NodeId| {
-            self.asked.get(node).copied().unwrap_or_default() && self.drained.contains(node)
+            self.requests.get(node).copied().unwrap_or_default() && self.drained.contains(node)
         };
         view.members.keys().all(is_ready)
     }
@@ -227,7 +227,7 @@ impl Leaving {
     /// leadership first.
     pub(in crate::core) fn take_drained(&mut self, now: Monotonic, me: NodeId) -> Vec<NodeId> {
         let mut with_all: Vec<NodeId> =
-            self.asked.iter().filter(|(_, all)| **all).map(|(node, _)| *node).collect();
+            self.requests.iter().filter(|(_, all)| **all).map(|(node, _)| *node).collect();
         if with_all.is_empty() || !with_all.iter().all(|node| self.drained.contains(node)) {
             self.straggling = None;
             return Vec::new();
@@ -238,19 +238,19 @@ impl Leaving {
         }
         self.straggling = None;
         if with_all.contains(&me) {
-            self.asked.remove(&me);
-            self.mine.iter_mut().for_each(|wish| wish.all = false);
+            self.requests.remove(&me);
+            self.mine.iter_mut().for_each(|shutdown| shutdown.all = false);
         }
         with_all.retain(|node| *node != me);
-        self.asked.extend(with_all.iter().map(|node| (*node, false)));
+        self.requests.extend(with_all.iter().map(|node| (*node, false)));
         with_all
     }
 
     /// Discards a node's leave request after the replicated log rejected it. The node will retry.
     pub(in crate::core) fn refuse(&mut self, node: NodeId) {
-        self.asked.remove(&node);
+        self.requests.remove(&node);
         self.drained.remove(&node);
-        self.put_off.remove(&node);
+        self.deferred.remove(&node);
     }
 
     /// Discards all leave state of a node whose daemon has restarted.
@@ -263,12 +263,12 @@ impl Leaving {
     /// DC or coordinator. The nodes will resend their requests.
     pub(in crate::core) fn forget_absent(&mut self, view: &View, decides: bool, me: NodeId) {
         let here = |node: &NodeId| decides && view.members.contains_key(node);
-        self.asked.retain(|node, _| here(node));
+        self.requests.retain(|node, _| here(node));
         self.drained.retain(here);
-        self.put_off.retain(here);
+        self.deferred.retain(here);
         self.released.retain(here);
-        if let Some(wish) = self.mine.as_mut().filter(|wish| wish.told != Some(me)) {
-            wish.handing_over = None;
+        if let Some(shutdown) = self.mine.as_mut().filter(|shutdown| shutdown.sent_to != Some(me)) {
+            shutdown.handing_over = None;
         }
     }
 }
@@ -281,8 +281,8 @@ mod tests {
     fn who_were_all_asked_leave_one_by_one_when_somebody_else_was_not() {
         let [me, other] = [NodeId(1), NodeId(2)];
         let mut leaving = Leaving::default();
-        leaving.wish_for_tool(Monotonic(0), ToolId(1), true);
-        assert!(leaving.ask(me, true) && leaving.ask(other, true));
+        leaving.shutdown_for_tool(Monotonic(0), ToolId(1), true);
+        assert!(leaving.add_request(me, true) && leaving.add_request(other, true));
         assert!(leaving.drain(me));
         assert_eq!(
             leaving.take_drained(Monotonic(0), me),
@@ -300,20 +300,23 @@ mod tests {
     fn a_drained_node_for_which_the_log_had_no_time_is_not_drained_again() {
         let node = NodeId(2);
         let mut leaving = Leaving::default();
-        assert!(leaving.ask(node, false) && !leaving.drain(node));
-        leaving.put_off(node);
-        assert!(!leaving.ask(node, false), "it is no news");
-        assert!(leaving.was_put_off(node) && !leaving.was_put_off(node));
-        leaving.put_off(node);
+        assert!(leaving.add_request(node, false) && !leaving.drain(node));
+        leaving.deferred(node);
+        assert!(!leaving.add_request(node, false), "it is no news");
+        assert!(leaving.take_deferred(node) && !leaving.take_deferred(node));
+        leaving.deferred(node);
         leaving.refuse(node);
-        assert!(!leaving.was_put_off(node) && leaving.ask(node, false), "all begins anew");
+        assert!(
+            !leaving.take_deferred(node) && leaving.add_request(node, false),
+            "all begins anew"
+        );
     }
 
     #[test]
     fn a_node_that_does_not_take_over_is_not_asked_twice() {
         let [next, last] = [NodeId(2), NodeId(3)];
         let mut leaving = Leaving::default();
-        leaving.wish(Monotonic(0));
+        leaving.shutdown(Monotonic(0));
         leaving.hand_over(next);
         assert_eq!(leaving.due(Monotonic(9), Some(NodeId(1))), None, "it is under way");
         leaving.hand_over_ended(true);

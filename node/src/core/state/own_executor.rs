@@ -16,10 +16,10 @@ pub(in crate::core) struct OwnExecutor {
     /// The number of the last report checked for alerts, so that resent reports trigger none.
     alerted: u64,
     /// `true` if the DC still has to be notified that the executor has connected.
-    is_news: bool,
+    needs_announcement: bool,
     /// The `GiveWay` command, kept from the time this node's log is superseded until a DC of the
     /// winning log joins the executor.
-    gives_way: Option<ExecutorCommand>,
+    pending_give_way: Option<ExecutorCommand>,
     /// `true` if this node ran resources alone under the superseded log.
     has_served_alone: bool,
     /// The node that joined the executor with the highest authority. If the local log has stopped,
@@ -27,7 +27,7 @@ pub(in crate::core) struct OwnExecutor {
     dc: Option<(Authority, NodeId)>,
     /// The highest generation and term of any join. A node whose log has stopped learns of new
     /// terms only from this.
-    obeyed: (Generation, Term),
+    highest_term: (Generation, Term),
 }
 
 impl OwnExecutor {
@@ -40,17 +40,17 @@ impl OwnExecutor {
 
     /// Marks that the DC must be notified of the executor.
     pub(in crate::core) fn announce(&mut self) {
-        self.is_news = true;
+        self.needs_announcement = true;
     }
 
     /// Clears the pending announcement and returns `true` if there was one.
     pub(in crate::core) fn take_announcement(&mut self) -> bool {
-        std::mem::take(&mut self.is_news)
+        std::mem::take(&mut self.needs_announcement)
     }
 
     /// Records a join command from node `from`.
     pub(in crate::core) fn join(&mut self, authority: Authority, from: NodeId) {
-        self.obeyed = self.obeyed.max((authority.generation, authority.term));
+        self.highest_term = self.highest_term.max((authority.generation, authority.term));
         if self.dc.is_none_or(|(highest, _)| highest <= authority) {
             self.dc = Some((authority, from));
         }
@@ -61,7 +61,7 @@ impl OwnExecutor {
     pub(in crate::core) fn joined(&mut self, authority: Authority) {
         let is_latest = self.dc.is_some_and(|(heard, _)| heard <= authority);
         if is_latest {
-            (self.gives_way, self.has_served_alone) = (None, false);
+            (self.pending_give_way, self.has_served_alone) = (None, false);
         }
     }
 
@@ -75,8 +75,8 @@ impl OwnExecutor {
         self.dc = None;
     }
 
-    pub(in crate::core) fn obeyed(&self) -> (Generation, Term) {
-        self.obeyed
+    pub(in crate::core) fn highest_term(&self) -> (Generation, Term) {
+        self.highest_term
     }
 
     /// Records that this node's log is superseded and returns the command for the executor.
@@ -93,16 +93,16 @@ impl OwnExecutor {
         let keeps_authority = self.dc() == Some(winner);
         let command =
             ExecutorCommand::GiveWay { keeps_authority, only: keeps_resources.then(Vec::new) };
-        self.gives_way = Some(command.clone());
+        self.pending_give_way = Some(command.clone());
         self.has_served_alone = keeps_resources && has_served_alone;
         self.dc = None;
-        self.obeyed = Default::default();
+        self.highest_term = Default::default();
         command
     }
 
     /// Returns the pending `GiveWay` command, which must be resent to a reconnecting executor.
-    pub(in crate::core) fn gives_way(&self) -> Option<ExecutorCommand> {
-        self.gives_way.clone()
+    pub(in crate::core) fn pending_give_way(&self) -> Option<ExecutorCommand> {
+        self.pending_give_way.clone()
     }
 
     pub(in crate::core) fn has_served_alone(&self) -> bool {
@@ -118,15 +118,16 @@ impl OwnExecutor {
         &mut self,
         highest: Authority,
     ) -> Option<ExecutorCommand> {
-        let Some(ExecutorCommand::GiveWay { keeps_authority, .. }) = &mut self.gives_way else {
+        let Some(ExecutorCommand::GiveWay { keeps_authority, .. }) = &mut self.pending_give_way
+        else {
             return None;
         };
-        let is_stale = (highest.generation, highest.term) > self.obeyed;
-        if is_stale && std::mem::take(keeps_authority) { self.gives_way() } else { None }
+        let is_stale = (highest.generation, highest.term) > self.highest_term;
+        if is_stale && std::mem::take(keeps_authority) { self.pending_give_way() } else { None }
     }
 
     /// Marks a report number as checked for alerts. Returns `true` if it is new.
-    pub(in crate::core) fn is_unheard(&mut self, result: u64) -> bool {
+    pub(in crate::core) fn mark_alerted(&mut self, result: u64) -> bool {
         let is_new = result > self.alerted;
         self.alerted = self.alerted.max(result);
         is_new

@@ -3,7 +3,7 @@
 use crmd::core::Event;
 use model::NodeId;
 
-use crate::core::message::{Ask, Asker};
+use crate::core::message::{Ask, Requester};
 
 /// The postponed controller events and requests.
 #[derive(Debug, Default)]
@@ -11,12 +11,12 @@ pub(in crate::core) struct Postponed {
     /// The controller events in order of arrival.
     events: Vec<Event>,
     /// The requests, each with its requester and originating node.
-    questions: Vec<(Asker, Ask, NodeId)>,
+    requests: Vec<(Requester, Ask, NodeId)>,
 }
 
 impl Postponed {
     /// Postpones a controller event.
-    pub(in crate::core) fn keep(&mut self, event: Event) {
+    pub(in crate::core) fn push_event(&mut self, event: Event) {
         self.events.push(event);
     }
 
@@ -29,16 +29,16 @@ impl Postponed {
     }
 
     /// Postpones a request.
-    pub(in crate::core) fn ask_later(&mut self, asker: Asker, what: Ask, from: NodeId) {
-        self.questions.push((asker, what, from));
+    pub(in crate::core) fn push_request(&mut self, requester: Requester, what: Ask, from: NodeId) {
+        self.requests.push((requester, what, from));
     }
 
     /// Returns `true` if a request from `requester` is postponed.
-    pub(in crate::core) fn is_awaited_by(&self, asker: &Asker) -> bool {
-        self.questions.iter().any(|(waiting, ..)| waiting == asker)
+    pub(in crate::core) fn is_awaited_by(&self, requester: &Requester) -> bool {
+        self.requests.iter().any(|(waiting, ..)| waiting == requester)
     }
 
-    pub(in crate::core) fn take_questions(&mut self) -> Vec<(Asker, Ask, NodeId)> {
-        std::mem::take(&mut self.questions)
+    pub(in crate::core) fn take_requests(&mut self) -> Vec<(Requester, Ask, NodeId)> {
+        std::mem::take(&mut self.requests)
     }
 }

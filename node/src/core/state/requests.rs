@@ -5,14 +5,19 @@ use std::collections::BTreeMap;
 use membership::raft::RequestId;
 use model::NodeId;
 
-use crate::core::message::{Asker, Outcome, ToolId};
+use crate::core::message::{Outcome, Requester, ToolId};
 
 /// The purpose of a pending request to the replicated log.
 #[derive(Clone, Debug, PartialEq)]
 pub(in crate::core) enum Pending {
     /// A configuration change, identified by `digest`. Once it is committed, responses go to
     /// `requester` and to the no-op requests in `also` that depend on it.
-    Change { asker: Asker, outcome: Outcome, also: Vec<(Asker, Outcome)>, digest: String },
+    Change {
+        requester: Requester,
+        outcome: Outcome,
+        also: Vec<(Requester, Outcome)>,
+        digest: String,
+    },
     /// A node record proposed by the controller.
     Record,
     /// A node's graceful departure.
@@ -22,29 +27,29 @@ pub(in crate::core) enum Pending {
     /// An automatic attempt by the survivor of a two-node cluster to continue alone.
     GoAlone,
     /// An operator's request that this node continue without the missing nodes.
-    GoOn(Wanted),
+    OperatorContinue(ContinueRequest),
 }
 
 /// An operator's request to continue without the missing nodes.
 #[derive(Clone, Debug, PartialEq)]
-pub(in crate::core) struct Wanted {
+pub(in crate::core) struct ContinueRequest {
     pub(in crate::core) tool: ToolId,
     /// The tool's name, for the fencing history.
     pub(in crate::core) client: String,
     /// The nodes that the operator has confirmed off.
     pub(in crate::core) lost: Vec<NodeId>,
     /// `true` if the lost nodes' votes are removed from the expected votes.
-    pub(in crate::core) for_ever: bool,
+    pub(in crate::core) is_permanent: bool,
 }
 
 /// The pending requests to the replicated log.
 #[derive(Debug, Default)]
-pub(in crate::core) struct Requests {
+pub(in crate::core) struct LogRequests {
     open: BTreeMap<RequestId, Pending>,
     last: u64,
 }
 
-impl Requests {
+impl LogRequests {
     /// Registers a request and returns its ID.
     pub(in crate::core) fn open(&mut self, pending: Pending) -> RequestId {
         self.last += 1;
@@ -65,28 +70,28 @@ impl Requests {
     /// Returns the list of extra responses to send when the latest pending change is committed.
     pub(in crate::core) fn waiting_for_last_change(
         &mut self,
-    ) -> Option<&mut Vec<(Asker, Outcome)>> {
+    ) -> Option<&mut Vec<(Requester, Outcome)>> {
         self.open.values_mut().rev().find_map(|pending| match pending {
             Pending::Change { also, .. } => Some(also),
             Pending::Record
             | Pending::Leave(_)
             | Pending::HandOver
             | Pending::GoAlone
-            | Pending::GoOn(_) => None,
+            | Pending::OperatorContinue(_) => None,
         })
     }
 
     /// Returns `true` if `requester` is waiting for a pending change.
-    pub(in crate::core) fn is_awaited_by(&self, asker: &Asker) -> bool {
+    pub(in crate::core) fn is_awaited_by(&self, requester: &Requester) -> bool {
         self.open.values().any(|pending| match pending {
-            Pending::Change { asker: first, also, .. } => {
-                first == asker || also.iter().any(|(other, _)| other == asker)
+            Pending::Change { requester: first, also, .. } => {
+                first == requester || also.iter().any(|(other, _)| other == requester)
             }
             Pending::Record
             | Pending::Leave(_)
             | Pending::HandOver
             | Pending::GoAlone
-            | Pending::GoOn(_) => false,
+            | Pending::OperatorContinue(_) => false,
         })
     }
 

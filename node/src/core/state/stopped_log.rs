@@ -3,7 +3,7 @@
 use model::Monotonic;
 
 /// The interval between leader checks.
-const ASK_MS: u64 = 1_000;
+const CHECK_INTERVAL_MS: u64 = 1_000;
 
 /// The time to wait for an election when enough voters are present but there is no leader.
 pub(in crate::core) const LEADERLESS_MS: u64 = 10_000;
@@ -31,22 +31,22 @@ impl StoppedLog {
     }
 
     /// Returns `true` if the peer has been without a leader for `LEADERLESS_MS`.
-    pub(in crate::core) fn is_over(&self, now: Monotonic) -> bool {
+    pub(in crate::core) fn leaderless_timed_out(&self, now: Monotonic) -> bool {
         self.leaderless.is_some_and(|since| now.since(since) >= LEADERLESS_MS)
     }
 
     /// Returns `true` if the next leader check is due.
-    pub(in crate::core) fn may_ask(&self, now: Monotonic) -> bool {
-        self.asked.is_none_or(|(_, at)| now.since(at) >= ASK_MS)
+    pub(in crate::core) fn is_check_due(&self, now: Monotonic) -> bool {
+        self.asked.is_none_or(|(_, at)| now.since(at) >= CHECK_INTERVAL_MS)
     }
 
     /// Records that a leader check was sent.
-    pub(in crate::core) fn ask(&mut self, now: Monotonic, id: u64) {
+    pub(in crate::core) fn record_check(&mut self, now: Monotonic, id: u64) {
         self.asked = Some((id, now));
     }
 
     /// Returns `true` if `id` is the request ID of the last leader check.
-    pub(in crate::core) fn has_asked(&self, id: u64) -> bool {
+    pub(in crate::core) fn is_check_id(&self, id: u64) -> bool {
         self.asked.is_some_and(|(asked, _)| asked == id)
     }
 

@@ -12,7 +12,7 @@ const WRITE_AGAIN_MS: u64 = 1_000;
 
 /// The decisions made without quorum, and the configuration that results from them.
 #[derive(Debug, Default)]
-pub(in crate::core) struct Unwritten {
+pub(in crate::core) struct PendingDecisions {
     pub(in crate::core) decisions: Decisions,
     /// The committed configuration with the decisions applied, or `None` if there are no decisions.
     document: Option<Arc<Element>>,
@@ -20,12 +20,12 @@ pub(in crate::core) struct Unwritten {
     write_at: Monotonic,
 }
 
-impl Unwritten {
+impl PendingDecisions {
     /// Rebuilds the effective configuration by applying the decisions to `committed`.
-    pub(in crate::core) fn lay_over(&mut self, committed: &Element) {
+    pub(in crate::core) fn overlay(&mut self, committed: &Element) {
         self.document = (!self.decisions.is_empty()).then(|| {
             let mut document = committed.clone();
-            self.decisions.lay_over(&mut document);
+            self.decisions.overlay(&mut document);
             Arc::new(document)
         });
     }
@@ -37,7 +37,7 @@ impl Unwritten {
 
     /// Returns `true` if the DC should try to write the decisions now, and schedules the next
     /// attempt.
-    pub(in crate::core) fn must_write(&mut self, now: Monotonic) -> bool {
+    pub(in crate::core) fn take_write_due(&mut self, now: Monotonic) -> bool {
         let is_due = !self.decisions.is_empty() && self.write_at <= now;
         if is_due {
             self.write_at = now + WRITE_AGAIN_MS;

@@ -22,8 +22,8 @@ fn has(cluster: &Cluster, at: NodeId, name: &str) -> bool {
 #[test]
 fn a_cluster_forms_and_starts_what_it_is_given() {
     let cluster = Cluster::with(3, UNFENCED, &["a", "b"]);
-    assert_eq!(cluster.home("a").len(), 1);
-    assert_eq!(cluster.home("b").len(), 1);
+    assert_eq!(cluster.active_nodes("a").len(), 1);
+    assert_eq!(cluster.active_nodes("b").len(), 1);
 }
 
 #[test]
@@ -46,9 +46,9 @@ fn the_leader_of_a_pair_that_survives_goes_on_alone() {
     cluster.run(1_000);
     assert!(cluster.core(leader).consensus().is_sole_voter());
     assert!(cluster.core(leader).consensus().is_unlicensed());
-    assert!(!cluster.core(leader).is_rightly_alone());
-    assert_eq!(cluster.home("a"), [leader]);
-    assert_eq!(cluster.home("b"), [leader]);
+    assert!(!cluster.core(leader).is_safe_sole_voter());
+    assert_eq!(cluster.active_nodes("a"), [leader]);
+    assert_eq!(cluster.active_nodes("b"), [leader]);
     let id = cluster.change(leader, &property("later"));
     cluster.run(100);
     assert_eq!(cluster.code(id), Some(ExitCode::Ok));
@@ -62,8 +62,8 @@ fn the_follower_of_a_pair_that_survives_goes_on_alone() {
     cluster.view(&[other], true);
     cluster.run(1_000);
     assert!(cluster.core(other).consensus().is_sole_voter());
-    assert_eq!(cluster.home("a"), [other]);
-    assert_eq!(cluster.home("b"), [other]);
+    assert_eq!(cluster.active_nodes("a"), [other]);
+    assert_eq!(cluster.active_nodes("b"), [other]);
 }
 
 #[test]
@@ -73,7 +73,7 @@ fn either_node_of_a_pair_takes_over_without_a_pause() {
         cluster.power_off(lost);
         cluster.view(&[survivor], true);
         cluster.run(50);
-        assert_eq!([cluster.home("a"), cluster.home("b")], [[survivor]; 2]);
+        assert_eq!([cluster.active_nodes("a"), cluster.active_nodes("b")], [[survivor]; 2]);
     }
 }
 
@@ -98,7 +98,7 @@ fn split_pair(writes: &[(u32, u32)]) -> Cluster {
             cluster.run(50);
         }
     }
-    assert_eq!(cluster.home("a"), both, "nobody could know");
+    assert_eq!(cluster.active_nodes("a"), both, "nobody could know");
     cluster
 }
 
@@ -151,7 +151,7 @@ fn the_winner_of_a_reunion_learns_that_the_loser_has_served_even_if_its_link_com
 #[test]
 fn a_node_that_stood_still_stops_what_the_other_one_has_taken_over() {
     let mut cluster = Cluster::with(2, UNFENCED, &["a", "b"]);
-    let (paused, other) = (cluster.home("a")[0], cluster.home("b")[0]);
+    let (paused, other) = (cluster.active_nodes("a")[0], cluster.active_nodes("b")[0]);
     cluster.held.extend([(paused, other), (other, paused)]);
     cluster.host(paused).stalled = true;
     cluster.view(&[other], true);
@@ -183,8 +183,8 @@ fn the_loser_of_a_split_takes_the_configuration_and_the_commands_of_the_winner()
         cluster.run(10_000);
         assert!(has(&cluster, loser, &format!("w{}-2", winner.0)), "the winner's document");
         assert!(!has(&cluster, winner, &format!("w{}-0", loser.0)));
-        assert_eq!(cluster.home("a").len(), 1);
-        assert_eq!(cluster.home("b").len(), 1);
+        assert_eq!(cluster.active_nodes("a").len(), 1);
+        assert_eq!(cluster.active_nodes("b").len(), 1);
         assert_eq!(cluster.core(winner).dc(), Some(winner));
         assert!(!cluster.core(winner).consensus().is_unlicensed(), "the pair is whole again");
     }
@@ -208,24 +208,24 @@ fn a_sole_voter_that_boots_alone_waits_for_nobody_and_serves() {
     cluster.act(goes, Action::Leave { all: false });
     cluster.run(3_000);
     assert!(cluster.host(goes).left);
-    assert!(cluster.core(stays).is_rightly_alone());
+    assert!(cluster.core(stays).is_safe_sole_voter());
     cluster.change(stays, &property("meanwhile"));
     cluster.run(100);
     cluster.power_off(stays);
     cluster.start(stays, false);
-    assert!(cluster.host(stays).waits_for_nobody, "wait_for_all is satisfied by itself");
+    assert!(cluster.host(stays).is_sole_voter, "wait_for_all is satisfied by itself");
     cluster.view(&[stays], true);
     cluster.run(30_000);
-    assert_eq!(cluster.home("a"), [stays]);
+    assert_eq!(cluster.active_nodes("a"), [stays]);
     assert!(has(&cluster, stays, "meanwhile"));
     // The node that left also boots alone, and must wait for its peer.
     cluster.kill_daemon(stays);
     cluster.power_off(goes);
     cluster.start(goes, false);
-    assert!(!cluster.host(goes).waits_for_nobody);
+    assert!(!cluster.host(goes).is_sole_voter);
     cluster.view(&[goes], true);
     cluster.run(30_000);
-    assert_eq!(cluster.home("a"), [stays], "nothing is started");
+    assert_eq!(cluster.active_nodes("a"), [stays], "nothing is started");
 }
 
 #[test]
@@ -239,15 +239,15 @@ fn one_of_a_pair_that_went_down_together_waits_and_says_so_once() {
     // The node has quorum by votes, as with `wait_for_all: 0`.
     cluster.view(&both[..1], true);
     cluster.run(30_000);
-    assert!(cluster.home("a").is_empty());
-    assert!(!cluster.host(both[0]).waits_for_nobody);
+    assert!(cluster.active_nodes("a").is_empty());
+    assert!(!cluster.host(both[0]).is_sole_voter);
     let why = "was not seen since this node started";
     assert_eq!(cluster.core(both[0]).times_noted(why), 1);
     assert!(cluster.core(both[0]).why_not_alone().is_some_and(|text| text.contains(why)));
     cluster.start(both[1], false);
     cluster.view(&both, true);
     cluster.run(30_000);
-    assert_eq!(cluster.home("a").len(), 1);
+    assert_eq!(cluster.active_nodes("a").len(), 1);
 }
 
 #[test]
@@ -496,7 +496,7 @@ fn a_side_that_is_to_ignore_quorum_starts_what_the_others_ran() {
     cluster.view(&[survivor], false);
     cluster.run(5_000);
     for resource in ["a", "b", "c"] {
-        assert_eq!(cluster.home(resource), [survivor]);
+        assert_eq!(cluster.active_nodes(resource), [survivor]);
     }
     let id = cluster.change(survivor, &property("x"));
     assert_eq!(cluster.code(id), Some(ExitCode::Quorum), "nobody can write all the same");
@@ -548,7 +548,7 @@ fn a_dc_hears_all_attributes_before_the_history_it_asked_for() {
     let authority = model::Authority { sequence: u64::MAX, ..cluster.host(at).executor.highest };
     let message = PeerMessage::Command(ExecutorCommand::Join { authority });
     cluster.input(at, Input::Peer { from: dc, message });
-    let said = cluster.under_way(at, dc);
+    let said = cluster.in_flight(at, dc);
     let attributes = |m: &PeerMessage| matches!(m, PeerMessage::Attributes(all) if all.len() == 1);
     let history =
         |m: &PeerMessage| matches!(m, PeerMessage::Report(ExecutorReport::History { .. }));
@@ -621,7 +621,7 @@ fn one_of_a_pair_whose_log_has_ended_goes_so_that_the_other_can_go_on() {
         cluster.view(&[well], true);
         cluster.run(5_000);
         for resource in ["a", "b"] {
-            assert_eq!(cluster.home(resource), [well], "dc fails: {dc_fails}");
+            assert_eq!(cluster.active_nodes(resource), [well], "dc fails: {dc_fails}");
         }
         let id = cluster.change(well, &property("later"));
         cluster.run(100);
@@ -639,14 +639,14 @@ fn where_no_log_is_well_nobody_goes_and_everything_goes_on() {
     cluster.run(60_000);
     assert!(all.iter().all(|node| !cluster.hosts[node].left));
     for resource in ["a", "b"] {
-        assert_eq!(cluster.home(resource).len(), 1);
+        assert_eq!(cluster.active_nodes(resource).len(), 1);
     }
     // An operator stops one node, which must not wait for a DC that can never be elected.
     let leave = cluster.act(all[0], Action::Leave { all: false });
     cluster.run(60_000);
     assert_eq!(cluster.code(leave), Some(ExitCode::Ok));
     assert!(cluster.hosts[&all[0]].left);
-    assert!(["a", "b"].iter().all(|resource| !cluster.home(resource).contains(&all[0])));
+    assert!(["a", "b"].iter().all(|resource| !cluster.active_nodes(resource).contains(&all[0])));
 }
 
 #[test]
@@ -664,7 +664,7 @@ fn a_node_whose_log_has_ended_stops_everything_when_it_is_cut_off() {
     cluster.view(&all, true);
     cluster.run(5_000);
     let holds = |cluster: &Cluster| {
-        ["a", "b", "c"].into_iter().filter(|r| cluster.home(r).contains(&sick)).count()
+        ["a", "b", "c"].into_iter().filter(|r| cluster.active_nodes(r).contains(&sick)).count()
     };
     assert!(holds(&cluster) > 0, "it serves");
     cluster.view(&[sick], false);

@@ -1,16 +1,20 @@
 //! Scenario tests for fencing with several node daemons.
 
 use model::{ExitCode, Incarnation, NodeId};
-use stonithd::core::{Guard, Message};
+use stonithd::core::{Message, WatchdogGuarantee};
 
 use crate::core::interface::Input;
-use crate::core::message::{Action, FenceWish, PeerMessage, Target};
+use crate::core::message::{Action, FenceParams, PeerMessage, Target};
 use crate::core::testing::{Cluster, FENCED};
 
 /// Powers off the node that runs `resource` and updates the view. Returns that node and the
 /// remaining nodes.
-fn lose_home(cluster: &mut Cluster, resource: &str, nodes: u32) -> (NodeId, Vec<NodeId>) {
-    let home = cluster.home(resource)[0];
+fn power_off_active_node(
+    cluster: &mut Cluster,
+    resource: &str,
+    nodes: u32,
+) -> (NodeId, Vec<NodeId>) {
+    let home = cluster.active_nodes(resource)[0];
     let rest: Vec<NodeId> = (1..=nodes).map(NodeId).filter(|node| *node != home).collect();
     cluster.power_off(home);
     cluster.view(&rest, true);
@@ -22,14 +26,14 @@ fn what_ran_on_a_lost_node_starts_elsewhere_when_that_is_fenced() {
     for nodes in [2, 3, 16] {
         let mut cluster = Cluster::with(nodes, FENCED, &["a"]);
         assert_eq!(cluster.fenced, [""; 0]);
-        let (lost, rest) = lose_home(&mut cluster, "a", nodes);
+        let (lost, rest) = power_off_active_node(&mut cluster, "a", nodes);
         cluster.run(1_000);
         assert_eq!(cluster.fenced, [format!("reboot n{lost}")], "{nodes} nodes");
-        assert_eq!(cluster.home("a").len(), 1, "{nodes} nodes");
-        assert!(rest.contains(&cluster.home("a")[0]));
+        assert_eq!(cluster.active_nodes("a").len(), 1, "{nodes} nodes");
+        assert!(rest.contains(&cluster.active_nodes("a")[0]));
         let consensus = cluster.core(rest[0]).consensus();
         assert_eq!(consensus.is_sole_voter(), nodes == 2);
-        assert_eq!(cluster.core(rest[0]).is_rightly_alone(), nodes == 2);
+        assert_eq!(cluster.core(rest[0]).is_safe_sole_voter(), nodes == 2);
         assert!(!consensus.is_unlicensed());
         // The node returns and becomes a voter again.
         cluster.start(lost, false);
@@ -37,7 +41,7 @@ fn what_ran_on_a_lost_node_starts_elsewhere_when_that_is_fenced() {
         cluster.run(5_000);
         assert_eq!(cluster.core(rest[0]).consensus().voters().len(), nodes as usize);
         assert_eq!(cluster.fenced.len(), 1, "it is not fenced again: {:?}", cluster.fenced);
-        assert_eq!(cluster.home("a").len(), 1);
+        assert_eq!(cluster.active_nodes("a").len(), 1);
     }
 }
 
@@ -46,9 +50,9 @@ fn nothing_starts_elsewhere_while_a_fence_device_fails_and_it_is_tried_again() {
     for nodes in [2, 3] {
         let mut cluster = Cluster::with(nodes, FENCED, &["a"]);
         cluster.devices_work = false;
-        let (lost, rest) = lose_home(&mut cluster, "a", nodes);
+        let (lost, rest) = power_off_active_node(&mut cluster, "a", nodes);
         cluster.run(10_000);
-        assert!(cluster.home("a").is_empty(), "{nodes} nodes");
+        assert!(cluster.active_nodes("a").is_empty(), "{nodes} nodes");
         let tried = cluster.fenced.len();
         assert!((4..=12).contains(&tried), "{tried} times within ten seconds");
         let dc = cluster.dc();
@@ -56,8 +60,10 @@ fn nothing_starts_elsewhere_while_a_fence_device_fails_and_it_is_tried_again() {
         assert!(waiting.contains("no route to the device"), "{waiting}");
         cluster.devices_work = true;
         cluster.run(20_000);
-        assert_eq!(cluster.home("a").len(), 1, "{nodes} nodes");
-        assert!(rest.contains(&cluster.home("a")[0]) && cluster.home("a") != [lost]);
+        assert_eq!(cluster.active_nodes("a").len(), 1, "{nodes} nodes");
+        assert!(
+            rest.contains(&cluster.active_nodes("a")[0]) && cluster.active_nodes("a") != [lost]
+        );
     }
 }
 
@@ -66,26 +72,26 @@ fn an_operator_can_say_that_a_lost_node_is_off_and_not_that_a_member_is() {
     for nodes in [2, 3] {
         let mut cluster = Cluster::with(nodes, FENCED, &["a"]);
         cluster.devices_work = false;
-        let home = cluster.home("a")[0];
+        let home = cluster.active_nodes("a")[0];
         let other = NodeId(home.0 % nodes + 1);
         let confirm = || Action::ConfirmOff { target: format!("n{home}") };
         let refused = cluster.act(other, confirm());
         assert_eq!(cluster.code(refused), Some(ExitCode::Unsafe));
-        lose_home(&mut cluster, "a", nodes);
+        power_off_active_node(&mut cluster, "a", nodes);
         cluster.run(2_000);
-        assert!(cluster.home("a").is_empty());
+        assert!(cluster.active_nodes("a").is_empty());
         let confirmed = cluster.act(other, confirm());
         cluster.run(2_000);
         assert_eq!(cluster.code(confirmed), Some(ExitCode::Ok));
-        assert_eq!(cluster.home("a").len(), 1, "{nodes} nodes");
+        assert_eq!(cluster.active_nodes("a").len(), 1, "{nodes} nodes");
     }
 }
 
 #[test]
 fn an_operator_has_a_node_fenced_and_the_cluster_does_not_do_it_again() {
     let mut cluster = Cluster::with(3, FENCED, &["a"]);
-    let home = cluster.home("a")[0];
-    let wish = FenceWish {
+    let home = cluster.active_nodes("a")[0];
+    let wish = FenceParams {
         target: format!("n{home}"),
         action: stonithd::core::Action::Reboot,
         timeout_ms: 0,
@@ -100,17 +106,17 @@ fn an_operator_has_a_node_fenced_and_the_cluster_does_not_do_it_again() {
     cluster.run(1_000);
     assert_eq!(cluster.code(asked), Some(ExitCode::Ok));
     assert_eq!(cluster.fenced, [format!("reboot n{home}")]);
-    assert_eq!(cluster.home("a").len(), 1);
+    assert_eq!(cluster.active_nodes("a").len(), 1);
 }
 
 #[test]
 fn the_survivor_of_a_pair_serves_when_the_other_one_was_fenced_as_a_member() {
     for home_decides in [true, false] {
         let mut cluster = Cluster::with(2, FENCED, &["a"]);
-        let (home, dc) = (cluster.home("a")[0], cluster.dc());
+        let (home, dc) = (cluster.active_nodes("a")[0], cluster.dc());
         let lost = if home_decides { dc } else { NodeId(3 - dc.0) };
         let left = NodeId(3 - lost.0);
-        let wish = FenceWish {
+        let wish = FenceParams {
             target: format!("n{lost}"),
             action: stonithd::core::Action::Reboot,
             timeout_ms: 0,
@@ -123,7 +129,7 @@ fn the_survivor_of_a_pair_serves_when_the_other_one_was_fenced_as_a_member() {
         cluster.power_off(lost);
         cluster.view(&[left], true);
         cluster.run(3_000);
-        assert_eq!(cluster.home("a"), [left], "{lost} was fenced, {home} had it");
+        assert_eq!(cluster.active_nodes("a"), [left], "{lost} was fenced, {home} had it");
         assert_eq!(cluster.core(left).consensus().voters().len(), 1);
     }
 }
@@ -144,8 +150,8 @@ fn standby(cluster: &mut Cluster, node: NodeId, value: &str) {
 
 /// Makes `resource` fail to stop, which requires fencing its node. Returns that node.
 fn fail_to_stop(cluster: &mut Cluster, resource: &str) -> NodeId {
-    let home = cluster.home(resource)[0];
-    cluster.host(home).executor.stubborn.insert(resource.into());
+    let home = cluster.active_nodes(resource)[0];
+    cluster.host(home).executor.unstoppable.insert(resource.into());
     standby(cluster, home, "on");
     home
 }
@@ -169,14 +175,14 @@ fn a_node_whose_resource_was_repaired_is_not_fenced_later() {
     let dc = cluster.dc();
     let waiting = cluster.core(dc).waiting(cluster.clocks()).join("\n");
     assert!(waiting.contains("look what is wrong, then run 'pcs stonith fence"), "{waiting}");
-    cluster.host(second).executor.stubborn.clear();
+    cluster.host(second).executor.unstoppable.clear();
     let repaired = Target { resource: Some("a".into()), ..Target::default() };
     cluster.act(dc, Action::Cleanup(repaired));
     cluster.run(2_000);
     cluster.act(dc, Action::ForgetFencings { target: None });
     cluster.run(2_000);
     assert_eq!(cluster.fenced.len(), 1, "{:?}", cluster.fenced);
-    assert!(cluster.home("a").len() == 1 && cluster.home("a") != [second]);
+    assert!(cluster.active_nodes("a").len() == 1 && cluster.active_nodes("a") != [second]);
 }
 
 #[test]
@@ -184,7 +190,7 @@ fn who_was_confirmed_off_on_the_other_side_is_fenced_when_it_is_lost() {
     let mut cluster = Cluster::with(3, FENCED, &["a"]);
     cluster.devices_work = false;
     let all = [1, 2, 3].map(NodeId);
-    let home = cluster.home("a")[0];
+    let home = cluster.active_nodes("a")[0];
     let others: Vec<NodeId> = all.into_iter().filter(|node| *node != home).collect();
     let (majority, apart) = (others[0], others[1]);
     let links = [(apart, majority), (apart, home), (majority, apart), (home, apart)];
@@ -198,11 +204,11 @@ fn who_was_confirmed_off_on_the_other_side_is_fenced_when_it_is_lost() {
     cluster.run(50);
     cluster.view(&all, true);
     cluster.run(1_000);
-    assert_eq!(cluster.home("a"), [home]);
+    assert_eq!(cluster.active_nodes("a"), [home]);
     // The resource's node now loses its network but keeps running.
     cluster.view(&others, true);
     cluster.run(3_000);
-    assert_eq!(cluster.home("a"), [home]);
+    assert_eq!(cluster.active_nodes("a"), [home]);
 }
 
 #[test]
@@ -217,7 +223,7 @@ fn what_ran_on_a_node_without_its_storage_is_not_restarted_elsewhere() {
     cluster.cuts_storage = true;
     let first = fail_to_stop(&mut cluster, "a");
     cluster.run(2_000);
-    let homes = cluster.home("a");
+    let homes = cluster.active_nodes("a");
     let second = *homes.iter().find(|node| **node != first).unwrap();
     cluster.change(
         dc,
@@ -257,7 +263,7 @@ fn an_operator_hears_that_a_node_goes_on_alone_when_its_disk_has_that() {
         cluster.run(2_000);
         let said = &cluster.replies[&asked];
         assert!(said.code == ExitCode::IoErr && said.message.contains("no space left"), "{said:?}");
-        assert!(!cluster.host(left).waits_for_nobody, "{nodes} nodes");
+        assert!(!cluster.host(left).is_sole_voter, "{nodes} nodes");
     }
 }
 
@@ -277,7 +283,7 @@ fn what_an_operator_says_is_off_is_not_waited_for() {
     assert_eq!(cluster.code(asked), Some(ExitCode::Ok));
     cluster.view(&[left], true);
     cluster.run(2_000);
-    assert_eq!(cluster.home("a"), [left], "long before dc-deadtime");
+    assert_eq!(cluster.active_nodes("a"), [left], "long before dc-deadtime");
 }
 
 #[test]
@@ -331,13 +337,13 @@ fn what_is_left_of_three_goes_on_when_an_operator_gives_the_others_up() {
     cluster.view(&[left], true);
     cluster.run(2_000);
     assert!(cluster.core(left).consensus().is_sole_voter());
-    assert_eq!(cluster.home("a"), [left]);
+    assert_eq!(cluster.active_nodes("a"), [left]);
     // A node that was wrongly declared lost rejoins as a new member.
     cluster.start(other, false);
     cluster.view(&[left, other], true);
     cluster.run(5_000);
     assert_eq!(cluster.core(other).consensus().voters().len(), 2);
-    assert_eq!(cluster.home("a").len(), 1);
+    assert_eq!(cluster.active_nodes("a").len(), 1);
     let warnings = &cluster.host(other).warnings;
     assert!(!warnings.iter().any(|text| text.contains("/var/lib/pacemaker/cib")), "{warnings:?}");
 }
@@ -347,7 +353,7 @@ fn the_survivor_of_a_pair_does_not_rely_on_the_fencing_of_an_earlier_boot() {
     let mut cluster = Cluster::with(2, FENCED, &["a"]);
     let (dc, other) = (cluster.dc(), cluster.follower());
     let both = [NodeId(1), NodeId(2)];
-    let wish = FenceWish {
+    let wish = FenceParams {
         target: format!("n{other}"),
         action: stonithd::core::Action::Reboot,
         timeout_ms: 0,
@@ -385,7 +391,7 @@ fn a_fenced_node_is_taken_back_by_a_survivor_that_may_not_go_on_alone() {
     cluster.start(NodeId(2), false);
     cluster.view(&both, true);
     cluster.run(5_000);
-    assert_eq!(cluster.home("a").len(), 1);
+    assert_eq!(cluster.active_nodes("a").len(), 1);
 }
 
 #[test]
@@ -399,12 +405,12 @@ fn the_only_voter_does_not_fence_a_node_that_left_in_order_when_it_starts_again(
     cluster.start(stays, false);
     cluster.view(&[stays], true);
     cluster.run(30_000);
-    assert_eq!(cluster.home("a"), [stays]);
+    assert_eq!(cluster.active_nodes("a"), [stays]);
     assert_eq!(cluster.fenced, [""; 0]);
 }
 
 /// Records a watchdog guarantee for `node` in the replicated log.
-fn guard(cluster: &mut Cluster, node: NodeId) {
+fn register_watchdog(cluster: &mut Cluster, node: NodeId) {
     cluster.input(node, Input::Guarded { watchdog_ms: 5_000, ends_after_ms: 8_000 });
     cluster.run(500);
 }
@@ -414,8 +420,9 @@ fn the_log_keeps_what_a_node_of_an_earlier_version_promises() {
     let mut cluster = Cluster::with(3, FENCED, &["a"]);
     let (dc, from) = (cluster.dc(), cluster.follower());
     let (boot, life) = (cluster.host(from).boot, Incarnation::default());
-    let guard = Guard { node: from, boot, life, watchdog_ms: 5_000, ends_after_ms: 8_000 };
-    let message = PeerMessage::Fencer(Message::Guards(vec![guard]));
+    let register_watchdog =
+        WatchdogGuarantee { node: from, boot, life, watchdog_ms: 5_000, ends_after_ms: 8_000 };
+    let message = PeerMessage::Fencer(Message::Guards(vec![register_watchdog]));
     cluster.input(dc, Input::Peer { from, message });
     cluster.run(500);
     assert!(is_recorded(&cluster, from));
@@ -431,9 +438,9 @@ fn after_an_outage_of_all_nodes_a_missing_one_is_off_if_the_log_knows_its_watchd
     for has_watchdog in [true, false] {
         let mut cluster = Cluster::with(3, FENCED, &["a"]);
         cluster.devices_work = false;
-        let home = cluster.home("a")[0];
+        let home = cluster.active_nodes("a")[0];
         if has_watchdog {
-            guard(&mut cluster, home);
+            register_watchdog(&mut cluster, home);
         }
         let all = [1, 2, 3].map(NodeId);
         all.iter().for_each(|node| cluster.power_off(*node));
@@ -441,9 +448,9 @@ fn after_an_outage_of_all_nodes_a_missing_one_is_off_if_the_log_knows_its_watchd
         rest.iter().for_each(|node| cluster.start(*node, false));
         cluster.view(&rest, true);
         cluster.run(5_000);
-        assert!(cluster.home("a").is_empty(), "it has not had its time");
+        assert!(cluster.active_nodes("a").is_empty(), "it has not had its time");
         cluster.run(60_000);
-        assert_eq!(cluster.home("a").len(), usize::from(has_watchdog));
+        assert_eq!(cluster.active_nodes("a").len(), usize::from(has_watchdog));
     }
 }
 
@@ -451,15 +458,15 @@ fn after_an_outage_of_all_nodes_a_missing_one_is_off_if_the_log_knows_its_watchd
 fn a_node_that_serves_without_its_former_watchdog_is_not_taken_for_off() {
     let mut cluster = Cluster::with(3, FENCED, &["a"]);
     cluster.devices_work = false;
-    let home = cluster.home("a")[0];
-    guard(&mut cluster, home);
+    let home = cluster.active_nodes("a")[0];
+    register_watchdog(&mut cluster, home);
     assert!(is_recorded(&cluster, home));
     cluster.kill_daemon(home);
     cluster.start(home, false);
     cluster.view(&[1, 2, 3].map(NodeId), true);
     cluster.run(3_000);
-    assert!(!is_recorded(&cluster, home) && cluster.home("a") == [home]);
-    lose_home(&mut cluster, "a", 3);
+    assert!(!is_recorded(&cluster, home) && cluster.active_nodes("a") == [home]);
+    power_off_active_node(&mut cluster, "a", 3);
     cluster.run(60_000);
-    assert!(cluster.home("a").is_empty());
+    assert!(cluster.active_nodes("a").is_empty());
 }

@@ -8,14 +8,14 @@ use crate::core::message::Action;
 use crate::core::testing::{Cluster, FENCED, UNFENCED};
 
 fn stopped(cluster: &Cluster, resource: &str) -> bool {
-    cluster.home(resource).is_empty()
+    cluster.active_nodes(resource).is_empty()
 }
 
 #[test]
 fn a_node_may_stop_what_it_runs_although_the_log_has_no_quorum() {
     let mut cluster = Cluster::with(2, FENCED, &["a"]);
     cluster.devices_work = false;
-    let survivor = cluster.home("a")[0];
+    let survivor = cluster.active_nodes("a")[0];
     let other = NodeId(3 - survivor.0);
     cluster.power_off(other);
     cluster.view(&[survivor], true);
@@ -51,18 +51,18 @@ fn who_has_counted_itself_out_leaves_in_order_when_there_is_a_dc_again() {
         cluster.view(&[*other], false);
     }
     // The executor is slow to stop the resources.
-    cluster.host(leaver).executor.deaf = true;
+    cluster.host(leaver).executor.unresponsive = true;
     cluster.act(leaver, Action::Leave { all: false });
     cluster.run(4_000);
     assert_eq!(cluster.core(leaver).view().members.len(), 1);
     assert!(!cluster.host(leaver).left, "nobody knows what its executor still runss");
-    cluster.host(leaver).executor.deaf = false;
+    cluster.host(leaver).executor.unresponsive = false;
     cluster.view(&all, true);
     cluster.run(10_000);
     assert!(cluster.host(leaver).left);
     let dc = all.iter().copied().find(|id| *id != leaver).unwrap();
-    assert_eq!(cluster.home("a").len(), 1, "it moved");
-    assert!(!cluster.home("a").contains(&leaver));
+    assert_eq!(cluster.active_nodes("a").len(), 1, "it moved");
+    assert!(!cluster.active_nodes("a").contains(&leaver));
     let record = &cluster.core(dc).store().records()[&leaver];
     assert!(!record.may_run(), "the log knows that it left in order: {record:?}");
 }
@@ -88,7 +88,7 @@ fn a_node_daemon_that_starts_again_while_its_node_leaves_stays_also_under_anothe
     }
     let record = &cluster.core(rest[0]).store().records()[&leaver];
     assert!(record.may_run(), "it serves again: {record:?}");
-    let homes: Vec<NodeId> = ["a", "b", "c"].iter().flat_map(|r| cluster.home(r)).collect();
+    let homes: Vec<NodeId> = ["a", "b", "c"].iter().flat_map(|r| cluster.active_nodes(r)).collect();
     assert_eq!(homes.len(), 3);
     assert!(homes.contains(&leaver), "{homes:?}");
 }
@@ -108,11 +108,11 @@ fn a_dc_leaves_when_who_has_just_come_back_can_go_on_alone() {
     cluster.act(goes, Action::Leave { all: false });
     cluster.run(1_000);
     assert!(!cluster.host(goes).left, "nobody could go on");
-    assert_eq!(cluster.home("a"), [goes]);
+    assert_eq!(cluster.active_nodes("a"), [goes]);
     cluster.held.clear();
     cluster.run(5_000);
     assert!(cluster.host(goes).left && cluster.host(goes).left_in_order);
-    assert_eq!(cluster.home("a"), [stays]);
+    assert_eq!(cluster.active_nodes("a"), [stays]);
 }
 
 #[test]
@@ -193,8 +193,9 @@ fn what_cannot_be_stopped_holds_a_leaving_node_for_a_while_and_is_named() {
     let mut cluster = Cluster::with(3, &escalation, &["a", "b", "c"]);
     let all: Vec<NodeId> = cluster.hosts.keys().copied().collect();
     let stuck = cluster.follower();
-    let resource = ["a", "b", "c"].into_iter().find(|id| cluster.home(id) == [stuck]).unwrap();
-    cluster.host(stuck).executor.stubborn.insert(resource.into());
+    let resource =
+        ["a", "b", "c"].into_iter().find(|id| cluster.active_nodes(id) == [stuck]).unwrap();
+    cluster.host(stuck).executor.unstoppable.insert(resource.into());
     for node in &all {
         cluster.act(*node, Action::Leave { all: true });
     }
@@ -210,7 +211,7 @@ fn what_cannot_be_stopped_holds_a_leaving_node_for_a_while_and_is_named() {
     assert!(records[&stuck].may_run(), "nobody may say that it runs nothing: {records:?}");
     cluster.run(40_000);
     assert!(all.iter().all(|node| cluster.hosts[node].left), "they wait no longer than they may");
-    assert_eq!(cluster.home(resource), [stuck]);
+    assert_eq!(cluster.active_nodes(resource), [stuck]);
     for node in &all {
         let in_order = cluster.hosts[node].left_in_order;
         assert_eq!(in_order, *node != stuck, "n{node}: the others count on its watchdog otherwise");
@@ -232,7 +233,7 @@ fn a_node_record_of_an_earlier_version_leaves_nothing_running_and_is_written_unc
 fn the_watchdog_stays_armed_when_a_node_without_quorum_leaves_a_resource_running() {
     for maintenance in ["true", "false"] {
         let mut cluster = Cluster::with(5, FENCED, &["a", "b"]);
-        let minority = [cluster.home("a")[0], cluster.home("b")[0]];
+        let minority = [cluster.active_nodes("a")[0], cluster.active_nodes("b")[0]];
         let property = format!(
             "<configuration><crm_config><cluster_property_set id='p'>\
              <nvpair id='m' name='maintenance-mode' value='{maintenance}'/>\

@@ -60,12 +60,12 @@ fn a_node_whose_executor_does_not_return_is_fenced() {
 #[test]
 fn without_fencing_its_resources_are_reported_as_unknown_and_stay() {
     let mut cluster = formed(3, UNFENCED);
-    let (node, homes) = (cluster.follower(), ["a", "b", "c"].map(|id| cluster.home(id)));
+    let (node, homes) = (cluster.follower(), ["a", "b", "c"].map(|id| cluster.active_nodes(id)));
     cluster.host(node).executor_hangs = true;
     cluster.run(DEADLINES_MS);
     let waiting = cluster.core(cluster.dc()).waiting(cluster.clocks()).join("\n");
     assert!(waiting.contains(&format!("resources on n{node} is unknown")), "{waiting}");
-    assert_eq!(["a", "b", "c"].map(|id| cluster.home(id)), homes);
+    assert_eq!(["a", "b", "c"].map(|id| cluster.active_nodes(id)), homes);
 }
 
 #[test]
@@ -97,7 +97,7 @@ fn return_without_connection(mut cluster: Cluster) {
         r#"<resources><primitive id="d" class="ocf" provider="sim" type="Thing"/></resources>"#;
     cluster.change(cluster.dc(), &format!("<configuration>{new}</configuration>"));
     cluster.run(2_000);
-    assert!(["a", "b", "c", "d"].iter().all(|id| cluster.home(id).len() == 1));
+    assert!(["a", "b", "c", "d"].iter().all(|id| cluster.active_nodes(id).len() == 1));
     cluster.run(2 * DEADLINES_MS);
     assert_eq!(cluster.fenced.len(), 1);
 }
@@ -162,7 +162,7 @@ fn a_node_that_reboots_with_a_hung_executor_before_it_is_missed_is_not_fenced() 
     cluster.start(node, false);
     cluster.view(&[NodeId(1), NodeId(2), NodeId(3)], true);
     assert_eq!(first_fencing(&mut cluster), [""; 0]);
-    assert!(["a", "b", "c"].iter().all(|id| cluster.home(id).len() == 1));
+    assert!(["a", "b", "c"].iter().all(|id| cluster.active_nodes(id).len() == 1));
 }
 
 #[test]

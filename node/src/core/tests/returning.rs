@@ -3,7 +3,7 @@
 use model::{ExecutorCommand, ExitCode, NodeId};
 
 use crate::core::interface::Input;
-use crate::core::message::{Action, FenceWish, PeerMessage};
+use crate::core::message::{Action, FenceParams, PeerMessage};
 use crate::core::testing::{Cluster, FENCED};
 
 fn nodes(count: u32) -> Vec<NodeId> {
@@ -30,7 +30,7 @@ fn prefer_follower(cluster: &mut Cluster) -> NodeId {
         &format!("<configuration><constraints>{constraint}</constraints></configuration>"),
     );
     cluster.run(2_000);
-    assert_eq!(cluster.home("a"), [home]);
+    assert_eq!(cluster.active_nodes("a"), [home]);
     home
 }
 
@@ -48,7 +48,11 @@ fn a_node_that_reboots_while_its_device_is_slow_gets_no_resources_and_is_fenced_
         cluster.view(&all, true);
         cluster.run(3_000);
         assert_eq!(cluster.host(home).executor.done, [""; 0], "{count} nodes");
-        assert_eq!(cluster.home("a").len(), usize::from(count > 2), "the reboot is proof enough");
+        assert_eq!(
+            cluster.active_nodes("a").len(),
+            usize::from(count > 2),
+            "the reboot is proof enough"
+        );
 
         let [(node, run)] = cluster.slow_agents.take().unwrap()[..] else { panic!("one agent") };
         if is_hit {
@@ -59,12 +63,12 @@ fn a_node_that_reboots_while_its_device_is_slow_gets_no_resources_and_is_fenced_
         if is_hit {
             cluster.view(&rest, true);
             cluster.run(5_000);
-            assert_eq!(cluster.home("a").len(), 1, "{count} nodes");
+            assert_eq!(cluster.active_nodes("a").len(), 1, "{count} nodes");
             cluster.start(home, false);
             cluster.view(&all, true);
         }
         cluster.run(10_000);
-        assert_eq!(cluster.home("a"), [home], "{count} nodes, hit: {is_hit}");
+        assert_eq!(cluster.active_nodes("a"), [home], "{count} nodes, hit: {is_hit}");
         assert_eq!(cluster.fenced, [""; 0], "no further agent ran");
     }
 }
@@ -93,7 +97,7 @@ fn cut_off_while_paused(count: u32) -> (Cluster, NodeId) {
     let rest = without(&nodes(count), home);
     cluster.view(&rest, true);
     cluster.run(5_000);
-    assert_eq!((actions_on(&cluster, home), cluster.home("a").len()), (vec!["reboot"], 2));
+    assert_eq!((actions_on(&cluster, home), cluster.active_nodes("a").len()), (vec!["reboot"], 2));
     (cluster, home)
 }
 
@@ -114,7 +118,7 @@ fn a_node_that_was_cut_off_from_the_disks_is_unfenced_only_when_it_runs_nothing(
         if forgets {
             cluster.restart_executor(home);
         }
-        cluster.host(home).executor.stubborn.insert("a".into());
+        cluster.host(home).executor.unstoppable.insert("a".into());
         resume(&mut cluster, home, count);
         let case = format!("{count} nodes, history lost: {forgets}");
         assert_eq!(actions_on(&cluster, home), ["reboot"], "{case}");
@@ -125,7 +129,7 @@ fn a_node_that_was_cut_off_from_the_disks_is_unfenced_only_when_it_runs_nothing(
             "{case}: {waiting}"
         );
         let (target, action) = (format!("n{home}"), stonithd::core::Action::On);
-        let wish = FenceWish { target, action, timeout_ms: 0, delay_ms: None, tolerance_ms: 0 };
+        let wish = FenceParams { target, action, timeout_ms: 0, delay_ms: None, tolerance_ms: 0 };
         let by_hand = cluster.act(dc, Action::Fence(wish));
         assert_eq!(cluster.code(by_hand), Some(ExitCode::Error), "{case}");
     }
@@ -142,7 +146,7 @@ fn a_node_that_was_cut_off_from_the_disks_serves_again_without_a_reboot() {
         resume(&mut cluster, home, count);
         let case = format!("{count} nodes, history lost: {forgets}");
         assert_eq!(actions_on(&cluster, home), ["reboot", "on"], "{case}");
-        assert_eq!(cluster.home("a"), [home], "{case}");
+        assert_eq!(cluster.active_nodes("a"), [home], "{case}");
         let done = cluster.host(home).executor.done.iter();
         let changes: Vec<&String> =
             done.filter(|done| *done == "stop a" || *done == "start a").collect();
@@ -163,7 +167,7 @@ fn a_node_that_returns_while_it_is_being_cut_off_from_the_disks_is_unfenced_befo
         cluster.input(node, Input::FenceAgentEnded { run, result: Ok("Success".to_owned()) });
         cluster.run(10_000);
         assert_eq!(actions_on(&cluster, home), ["on"], "{count} nodes");
-        assert_eq!(cluster.home("a"), [home], "{count} nodes");
+        assert_eq!(cluster.active_nodes("a"), [home], "{count} nodes");
     }
 }
 
@@ -174,5 +178,5 @@ fn only_the_dc_can_have_a_node_stop_everything() {
     let from = without(&without(&nodes(3), home), cluster.dc())[0];
     let command = ExecutorCommand::GiveWay { keeps_authority: true, only: None };
     cluster.input(home, Input::Peer { from, message: PeerMessage::Command(command) });
-    assert_eq!(cluster.home("a"), [home]);
+    assert_eq!(cluster.active_nodes("a"), [home]);
 }

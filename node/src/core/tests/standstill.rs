@@ -20,7 +20,7 @@ fn a_peer_that_is_back_within_a_token_after_a_standstill_is_left_alone() {
     for properties in [FENCED, UNFENCED] {
         for stand_still in STANDSTILLS {
             let mut cluster = Cluster::with(2, properties, &["a", "b"]);
-            let homes = [cluster.home("a"), cluster.home("b")];
+            let homes = [cluster.active_nodes("a"), cluster.active_nodes("b")];
             stand_still(&mut cluster);
             cluster.view(&[ME], true);
             cluster.run(TOKEN_MS - 100);
@@ -28,7 +28,7 @@ fn a_peer_that_is_back_within_a_token_after_a_standstill_is_left_alone() {
             cluster.view(&[ME, PEER], true);
             cluster.run(5_000);
             assert_eq!(cluster.fenced, [""; 0]);
-            assert_eq!([cluster.home("a"), cluster.home("b")], homes);
+            assert_eq!([cluster.active_nodes("a"), cluster.active_nodes("b")], homes);
         }
     }
 }
@@ -42,7 +42,7 @@ fn a_peer_that_stays_away_after_a_standstill_is_recovered() {
             stand_still(&mut cluster);
             cluster.view(&[ME], true);
             cluster.run(2 * TOKEN_MS);
-            assert_eq!([cluster.home("a"), cluster.home("b")], [[ME], [ME]]);
+            assert_eq!([cluster.active_nodes("a"), cluster.active_nodes("b")], [[ME], [ME]]);
         }
     }
 }
@@ -90,7 +90,7 @@ fn a_dc_that_wakes_alone_does_not_continue_its_plan() {
     let mut cluster = Cluster::with(2, FENCED, &["a"]);
     cluster.devices_work = false;
     let (dc, peer) = (cluster.dc(), cluster.follower());
-    let home = cluster.home("a");
+    let home = cluster.active_nodes("a");
     cluster.held.extend([(dc, peer), (peer, dc)]);
     cluster.now += 6 * TOKEN_MS;
     // The executor reconnects while leadership is unconfirmed. An active DC would respond with a
@@ -99,14 +99,15 @@ fn a_dc_that_wakes_alone_does_not_continue_its_plan() {
     cluster.input(dc, Input::ExecutorUp);
     cluster.view(&[dc], true);
     assert_eq!(cluster.host(dc).executor.highest, before);
-    assert_eq!(cluster.home("a"), home);
+    assert_eq!(cluster.active_nodes("a"), home);
 }
 
 #[test]
 fn an_unfenced_side_that_has_just_regained_quorum_listens_before_it_starts() {
     let mut cluster = Cluster::with(3, UNFENCED, &["a", "b", "c"]);
     let late = NodeId(3);
-    let resource = ["a", "b", "c"].into_iter().find(|id| cluster.home(id) == [late]).unwrap();
+    let resource =
+        ["a", "b", "c"].into_iter().find(|id| cluster.active_nodes(id) == [late]).unwrap();
     cluster.host(late).stalled = true;
     cluster.held.extend([(ME, late), (late, ME), (PEER, late), (late, PEER)]);
     for node in [ME, PEER] {
@@ -114,7 +115,7 @@ fn an_unfenced_side_that_has_just_regained_quorum_listens_before_it_starts() {
     }
     cluster.view(&[ME, PEER], true);
     cluster.run(TOKEN_MS - 100);
-    assert_eq!(cluster.home(resource), [late]);
+    assert_eq!(cluster.active_nodes(resource), [late]);
     cluster.run(TOKEN_MS);
-    assert_eq!(cluster.home(resource).len(), 2, "nobody fences");
+    assert_eq!(cluster.active_nodes(resource).len(), 2, "nobody fences");
 }

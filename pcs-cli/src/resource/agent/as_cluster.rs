@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use cib::{Element, upgrade};
-use client::{by_hand, hosts};
-use lrmd::by_hand::Call;
+use client::{hosts, manual_action};
+use lrmd::manual_run::Call;
 use model::{AgentSpec, Interval, Operation, WallTime};
 use pcs::agent::AgentName;
 use status::{clock, effective};
@@ -24,12 +24,14 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
     let full = context.has("--full");
     let cib = context.cib()?;
     let primitive = live::primitive(context, &cib, id, action)?;
-    let whole = pcs::resource::whole(&cib, primitive);
+    let whole = pcs::resource::expanded(&cib, primitive);
     let primitive = whole.as_ref();
     if !context.has("--as-cluster") {
         let timeout = effective::operation_timeout(&cib, primitive, action);
-        let how = by_hand::How { trace: full, ..by_hand::How::within(timeout) };
-        let done = by_hand::run(primitive, action, how).or_else(|error| fail(error.to_string()))?;
+        let how =
+            manual_action::RunOptions { trace: full, ..manual_action::RunOptions::within(timeout) };
+        let done =
+            manual_action::run(primitive, action, how).or_else(|error| fail(error.to_string()))?;
         context.print(&done.line(action));
         context.print_text(&done.output());
         return if done.code == 0 { Ok(()) } else { Err(Failure::Exit(done.code)) };
@@ -39,7 +41,7 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
     let mut secrets: BTreeSet<String> = secrets(&operation);
     let private = client::agent_files::private_parameters(&AgentName::of(primitive));
     secrets.extend(private.iter().map(|name| format!("OCF_RESKEY_{name}")));
-    let inherited = match lrmd::by_hand::executor_environment() {
+    let inherited = match lrmd::manual_run::executor_environment() {
         Some(environment) => environment,
         None => {
             context.warn("no executor runs on this host, so what it inherits from systemd is missing in the agent's environment");
@@ -91,7 +93,7 @@ fn node(context: &mut Context, cib: &Element) -> Cli<String> {
 fn operation(cib: &Element, primitive: &Element, node: &str, action: &str) -> Cli<Operation> {
     let document = upgrade::to_current(cib).unwrap_or_else(|_| cib.clone());
     let id = primitive.id().unwrap_or_default();
-    let here = clock::here();
+    let here = clock::local_now();
     let now = WallTime::from_secs(here.seconds);
     let options = pengine::Options { utc_offset: here.offset, ..pengine::Options::default() };
     let interval_ms = if action == "monitor" { monitor_interval(primitive) } else { 0 };

@@ -1,8 +1,8 @@
 //! `pcs resource agent`: tools for authors of resource agents.
 
 mod as_cluster;
-mod own_host;
 mod rules;
+mod sandbox;
 mod test;
 mod trace;
 mod trial;

@@ -55,13 +55,15 @@ const LAST: [Rule; 3] = [
 
 /// Returns the rules that apply to an agent, based on the actions in its metadata.
 pub(super) fn of(metadata: &AgentMetadata) -> Vec<Rule> {
-    let knows = |name: &str| metadata.actions.iter().any(|action| action.name == name);
-    let mut rules: Vec<Rule> =
-        FIRST.into_iter().filter(|r| r.action != "validate-all" || knows("validate-all")).collect();
-    if knows("promote") {
+    let supports = |name: &str| metadata.actions.iter().any(|action| action.name == name);
+    let mut rules: Vec<Rule> = FIRST
+        .into_iter()
+        .filter(|r| r.action != "validate-all" || supports("validate-all"))
+        .collect();
+    if supports("promote") {
         rules.extend(PROMOTION);
     }
-    if knows("reload-agent") {
+    if supports("reload-agent") {
         rules.extend(RELOAD);
     }
     rules.extend(LAST);
@@ -69,40 +71,42 @@ pub(super) fn of(metadata: &AgentMetadata) -> Vec<Rule> {
 }
 
 /// Returns the problems in an agent's metadata.
-pub(super) fn faults(kind: &str, text: &str, metadata: &AgentMetadata) -> Vec<String> {
-    let mut faults = Vec::new();
+pub(super) fn metadata_problems(kind: &str, text: &str, metadata: &AgentMetadata) -> Vec<String> {
+    let mut metadata_problems = Vec::new();
     let document = cib::parse(text).unwrap_or_else(|_| cib::Element::new("none"));
     let named = document.descendants().find(|e| e.name() == "resource-agent");
     let name = named.and_then(|agent| agent.get("name")).unwrap_or_default();
     if name != kind {
-        faults.push(format!(
+        metadata_problems.push(format!(
             "<resource-agent name=\"{name}\"> must have the name of the file, \"{kind}\""
         ));
     }
     if metadata.shortdesc.is_none() {
-        faults.push("the agent has no <shortdesc>, which 'pcs resource list' shows".to_owned());
+        metadata_problems
+            .push("the agent has no <shortdesc>, which 'pcs resource list' shows".to_owned());
     }
     for needed in ["start", "stop", "monitor", "meta-data"] {
         match metadata.actions.iter().find(|action| action.name == needed) {
-            None => faults.push(format!("<actions> has no \"{needed}\"")),
+            None => metadata_problems.push(format!("<actions> has no \"{needed}\"")),
             Some(action) if action.timeout.is_none() => {
-                faults.push(format!("the action \"{needed}\" has no timeout"));
+                metadata_problems.push(format!("the action \"{needed}\" has no timeout"));
             }
             Some(_) => {}
         }
     }
-    let knows = |name: &str| metadata.actions.iter().any(|action| action.name == name);
+    let supports = |name: &str| metadata.actions.iter().any(|action| action.name == name);
     for (one, other) in [("promote", "demote"), ("demote", "promote")] {
-        if knows(one) && !knows(other) {
-            faults.push(format!("an agent with \"{one}\" needs \"{other}\""));
+        if supports(one) && !supports(other) {
+            metadata_problems.push(format!("an agent with \"{one}\" needs \"{other}\""));
         }
     }
     for parameter in metadata.parameters.iter().filter(|parameter| !parameter.advanced) {
         if parameter.shortdesc.is_none() {
-            faults.push(format!("the parameter \"{}\" has no <shortdesc>", parameter.name));
+            metadata_problems
+                .push(format!("the parameter \"{}\" has no <shortdesc>", parameter.name));
         }
     }
-    faults
+    metadata_problems
 }
 
 #[cfg(test)]
@@ -135,7 +139,7 @@ mod tests {
         let text = "<resource-agent name='Other'><parameters><parameter name='port'/></parameters>
             <actions><action name='start' timeout='5'/><action name='stop'/><action name='promote'/>
             <action name='monitor' timeout='5'/></actions></resource-agent>";
-        let found = faults("Web", text, &read(text));
+        let found = metadata_problems("Web", text, &read(text));
         assert_eq!(
             found,
             [

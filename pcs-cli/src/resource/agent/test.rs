@@ -5,7 +5,7 @@ use std::path::Path;
 
 use model::AgentSpec;
 
-use super::own_host;
+use super::sandbox;
 use super::trial::{self, Job, Step};
 use crate::context::{Cli, Context, Failure, fail};
 
@@ -19,7 +19,7 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
     let job = job(context, agent, rest)?;
     let full = context.has("--full");
     let mut steps: Vec<Step> = Vec::new();
-    let tried = own_host::try_agent(&job, |step| {
+    let result = sandbox::test_agent(&job, |step| {
         // Failed steps are printed later, together with the script line found by tracing.
         if step.fault.is_none() && !json {
             print(context, &step, full);
@@ -27,15 +27,15 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
         }
         steps.push(step);
     });
-    tried.map_err(Failure::Text)?;
+    result.map_err(Failure::Text)?;
     let broken = steps.iter().position(|step| step.fault.is_some());
     // Tracing slows a script down and adds to its output, so it is only used in a second run after
     // a failure.
     if let Some(place) = broken.filter(|place| !steps[*place].action.is_empty()) {
         let traced = Job { traced: true, ..job };
         let mut again: Vec<Step> = Vec::new();
-        let tried = own_host::try_agent(&traced, |step| again.push(step));
-        let same = again.get(place).filter(|step| tried.is_ok() && step.code == steps[place].code);
+        let result = sandbox::test_agent(&traced, |step| again.push(step));
+        let same = again.get(place).filter(|step| result.is_ok() && step.code == steps[place].code);
         steps[place].line = same.and_then(|step| step.line.clone());
     }
     let failed = steps.iter().filter(|step| step.fault.is_some()).count();
@@ -63,8 +63,9 @@ fn job(context: &mut Context, agent: &str, rest: &[String]) -> Cli<Job> {
             std::fs::canonicalize(agent).or_else(|error| fail(format!("{agent}: {error}")))?;
         (of_file(&file), Some(file))
     } else {
-        let found =
-            context.without_cib(|env| env.find_agent(agent).map_err(|_| pcs::Failed::Said))?;
+        let found = context.without_cib(|env| {
+            env.find_agent(agent).map_err(|_| pcs::Failed::ReportedWithoutSummary)
+        })?;
         if found.standard != "ocf" {
             return fail(format!("{found} is no OCF agent; only these have rules to be tested by"));
         }
@@ -75,7 +76,7 @@ fn job(context: &mut Context, agent: &str, rest: &[String]) -> Cli<Job> {
         file,
         ocf_root: client::agent_files::ocf_root(),
         parameters,
-        inherited: lrmd::by_hand::executor_environment().unwrap_or_default(),
+        inherited: lrmd::manual_run::executor_environment().unwrap_or_default(),
         traced: false,
     })
 }
@@ -115,15 +116,15 @@ fn print(context: &mut Context, step: &Step, full: bool) {
 /// Runs the test inside the sandbox. Reads the job from stdin and prints each step as a line of
 /// JSON.
 pub(super) fn run_inside() -> Cli {
-    let told = std::io::read_to_string(std::io::stdin());
-    let job: Job = told
+    let input = std::io::read_to_string(std::io::stdin());
+    let job: Job = input
         .map_err(|error| error.to_string())
         .and_then(|text| serde_json::from_str(&text).map_err(|error| error.to_string()))
         .map_err(Failure::Text)?;
-    let tell = |step: &Step| {
+    let send_step = |step: &Step| {
         let line = serde_json::to_string(step).unwrap_or_default();
         // If the parent process has stopped reading, the sandbox is about to be killed anyway.
         let _gone = writeln!(std::io::stdout().lock(), "{line}");
     };
-    client::peers::block_on(trial::run(job, tell)).and_then(|done| done).map_err(Failure::Text)
+    client::peers::block_on(trial::run(job, send_step)).and_then(|done| done).map_err(Failure::Text)
 }

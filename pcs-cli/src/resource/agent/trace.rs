@@ -24,12 +24,12 @@ pub(super) fn is_shell_script(text: &[u8]) -> bool {
 
 /// One command in a trace.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Traced<'a> {
+struct TracedCommand<'a> {
     line: u32,
     command: &'a str,
 }
 
-impl<'a> Traced<'a> {
+impl<'a> TracedCommand<'a> {
     fn read(text: &'a str, script: &str) -> Option<Self> {
         let rest = text.trim_start_matches('+').strip_prefix(script)?.strip_prefix(':')?;
         let (line, command) = rest.split_once(": ")?;
@@ -48,16 +48,17 @@ impl<'a> Traced<'a> {
 /// the innermost `return` whose code the callers propagated.
 pub(super) fn deciding_line(trace: &str, script: &Path, code: i32) -> Option<String> {
     let script = script.to_string_lossy();
-    let steps: Vec<Traced<'_>> =
-        trace.lines().filter_map(|line| Traced::read(line, &script)).collect();
-    let returned = |step: &Traced<'_>| step.command.starts_with("return") && step.ends_with(code);
+    let steps: Vec<TracedCommand<'_>> =
+        trace.lines().filter_map(|line| TracedCommand::read(line, &script)).collect();
+    let returned =
+        |step: &TracedCommand<'_>| step.command.starts_with("return") && step.ends_with(code);
     let mut at = steps
         .iter()
         .rposition(returned)
         .or_else(|| steps.iter().rposition(|step| step.ends_with(code)))
         .or(steps.len().checked_sub(1))?;
     // Skip assignments, because callers often store the code in a variable before returning it.
-    let is_passed_on = |step: &Traced<'_>| {
+    let is_passed_on = |step: &TracedCommand<'_>| {
         let name = step.command.split('=').next().unwrap_or_default();
         step.command.contains('=') && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')
     };
@@ -67,10 +68,10 @@ pub(super) fn deciding_line(trace: &str, script: &Path, code: i32) -> Option<Str
         }
         at = before;
     }
-    let said = |step: &Traced<'_>| format!("line {}: {}", step.line, step.command);
+    let describe = |step: &TracedCommand<'_>| format!("line {}: {}", step.line, step.command);
     let before = at.checked_sub(1).and_then(|before| steps.get(before));
-    let before = before.map(|step| format!(", after {}", said(step))).unwrap_or_default();
-    Some(format!("{}{before}", said(steps.get(at)?)))
+    let before = before.map(|step| format!(", after {}", describe(step))).unwrap_or_default();
+    Some(format!("{}{before}", describe(steps.get(at)?)))
 }
 
 #[cfg(test)]
@@ -99,8 +100,8 @@ mod tests {
     #[test]
     fn a_script_that_just_ends_is_named_by_its_last_step() {
         let trace = "+/x/Web:3: true\n+/x/Web:4: grep -q x /etc/hosts";
-        let said = deciding_line(trace, Path::new("/x/Web"), 1).unwrap();
-        assert!(said.starts_with("line 4: grep -q x /etc/hosts"), "{said}");
+        let describe = deciding_line(trace, Path::new("/x/Web"), 1).unwrap();
+        assert!(describe.starts_with("line 4: grep -q x /etc/hosts"), "{describe}");
         assert_eq!(deciding_line("", Path::new("/x/Web"), 1), None);
     }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use cib::Element;
-use lrmd::by_hand::Call;
+use lrmd::manual_run::Call;
 use model::{AgentSpec, ExecStatus, Operation, WallTime};
 use pcs::agent::AgentName;
 use pcs::metadata::AgentMetadata;
@@ -24,8 +24,8 @@ const TIMEOUT_MS: u64 = 20_000;
 const TRACE: &str = "/run/own-host/trace";
 
 /// The maximum number of checks for processes that are still exiting after the stop.
-const LOOKS: u32 = 100;
-const LOOK: std::time::Duration = std::time::Duration::from_millis(50);
+const EXIT_POLLS_MAX: u32 = 100;
+const EXIT_POLL_INTERVAL: std::time::Duration = std::time::Duration::from_millis(50);
 
 /// The input of an agent test.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -67,7 +67,7 @@ struct Trial {
 ///
 /// # Errors
 /// Returns an error if the agent cannot be run at all.
-pub(super) async fn run(job: Job, mut tell: impl FnMut(&Step)) -> Result<(), String> {
+pub(super) async fn run(job: Job, mut on_step: impl FnMut(&Step)) -> Result<(), String> {
     let paths = lrmd::Paths { ocf_root: job.ocf_root.clone(), ..lrmd::Paths::default() };
     let bare = Job { parameters: Vec::new(), ..job.clone() };
     let document = document(&bare, &AgentMetadata::default());
@@ -77,7 +77,7 @@ pub(super) async fn run(job: Job, mut tell: impl FnMut(&Step)) -> Result<(), Str
         wanted: &[0],
         text: "the agent describes itself without any parameter",
     };
-    let (mut step, text) = trial.act(&about).await?;
+    let (mut step, text) = trial.check_rule(&about).await?;
     let name = AgentName {
         standard: "ocf".to_owned(),
         provider: trial.job.agent.provider.clone(),
@@ -87,21 +87,21 @@ pub(super) async fn run(job: Job, mut tell: impl FnMut(&Step)) -> Result<(), Str
         Ok(metadata) => metadata,
         Err(error) => {
             step.fault.get_or_insert(format!("its metadata cannot be read: {}", error.reason));
-            tell(&step);
+            on_step(&step);
             return Ok(());
         }
     };
-    tell(&step);
+    on_step(&step);
     let mut go_on = step.fault.is_none();
-    let faults = rules::faults(&name.kind, &text, &metadata);
+    let faults = rules::metadata_problems(&name.kind, &text, &metadata);
     let rule = "the description is complete".to_owned();
     let fault = (!faults.is_empty()).then(|| faults.join("\n"));
     go_on &= fault.is_none();
-    tell(&Step { rule, fault, ..Step::default() });
+    on_step(&Step { rule, fault, ..Step::default() });
     let missing = missing(&metadata, &trial.job.parameters);
     if let Some(fault) = missing {
         let rule = "all required parameters are given".to_owned();
-        tell(&Step { rule, fault: Some(fault), ..Step::default() });
+        on_step(&Step { rule, fault: Some(fault), ..Step::default() });
         return Ok(());
     }
     trial.document = self::document(&trial.job, &metadata);
@@ -109,13 +109,13 @@ pub(super) async fn run(job: Job, mut tell: impl FnMut(&Step)) -> Result<(), Str
         if !go_on {
             return Ok(());
         }
-        let (step, _) = trial.act(&rule).await?;
+        let (step, _) = trial.check_rule(&rule).await?;
         go_on = step.fault.is_none();
-        tell(&step);
+        on_step(&step);
     }
     if go_on {
-        tell(&nothing_left().await);
-        trial.without_required(&metadata, &mut tell).await?;
+        on_step(&check_no_processes_left().await);
+        trial.check_required_parameters(&metadata, &mut on_step).await?;
     }
     Ok(())
 }
@@ -177,7 +177,7 @@ fn document(job: &Job, metadata: &AgentMetadata) -> Element {
 
 impl Trial {
     /// Runs the rule's action as the cluster would. Returns the result and the action's stdout.
-    async fn act(&self, rule: &Rule) -> Result<(Step, String), String> {
+    async fn check_rule(&self, rule: &Rule) -> Result<(Step, String), String> {
         let operation = self.operation(rule.action);
         let inherited = self.job.inherited.clone();
         let mut call = Call::new(&self.paths, self.job.file.clone(), inherited, operation)?;
@@ -248,10 +248,10 @@ impl Trial {
     }
 
     /// Checks that `validate-all` fails whenever a required parameter is omitted.
-    async fn without_required(
+    async fn check_required_parameters(
         &mut self,
         metadata: &AgentMetadata,
-        tell: &mut impl FnMut(&Step),
+        on_step: &mut impl FnMut(&Step),
     ) -> Result<(), String> {
         let validates = metadata.actions.iter().any(|action| action.name == "validate-all");
         let required = metadata.parameters.iter().filter(|parameter| parameter.required);
@@ -261,31 +261,31 @@ impl Trial {
             self.document = document(&self.job, metadata);
             self.job.parameters.clone_from(&given);
             let rule = Rule { action: "validate-all", wanted: &[2, 6], text: "" };
-            let (mut step, _) = self.act(&rule).await?;
+            let (mut step, _) = self.check_rule(&rule).await?;
             step.rule =
                 format!("without the required parameter {} nothing is valid", parameter.name);
-            tell(&step);
+            on_step(&step);
         }
         Ok(())
     }
 }
 
 /// Checks that only PID 1 and this process remain in the sandbox after the last stop.
-async fn nothing_left() -> Step {
-    let mut left = others();
-    for _look in 0..LOOKS {
+async fn check_no_processes_left() -> Step {
+    let mut left = other_processes();
+    for _look in 0..EXIT_POLLS_MAX {
         if left.is_empty() {
             break;
         }
-        tokio::time::sleep(LOOK).await;
-        left = others();
+        tokio::time::sleep(EXIT_POLL_INTERVAL).await;
+        left = other_processes();
     }
     let rule = "after the stop no process of the service is left".to_owned();
     let fault = (!left.is_empty()).then(|| format!("these still run: {}", left.join(", ")));
     Step { rule, fault, ..Step::default() }
 }
 
-fn others() -> Vec<String> {
+fn other_processes() -> Vec<String> {
     let ours = [1, std::process::id()];
     let entries = std::fs::read_dir("/proc").into_iter().flatten().flatten();
     entries

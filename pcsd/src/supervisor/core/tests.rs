@@ -17,7 +17,7 @@ fn started() -> Core {
 }
 
 fn died(daemon: Daemon) -> Event {
-    Event::Ended(daemon, End::Signal(9), None)
+    Event::Ended(daemon, ProcessExit::Signal(9), None)
 }
 
 #[test]
@@ -43,12 +43,12 @@ fn a_dead_node_daemon_is_restarted_in_the_same_moment_and_the_executor_stay() {
 #[test]
 fn only_repeated_deaths_are_answered_later_and_later() {
     let mut core = started();
-    for _ in 0..DEATHS_AT_ONCE {
+    for _ in 0..IMMEDIATE_RESTARTS_MAX {
         assert_eq!(step(&mut core, 1000, died(Daemon::Daemon)), [Effect::Spawn(Daemon::Daemon)]);
     }
     assert_eq!(step(&mut core, 1000, died(Daemon::Daemon)), []);
     assert_eq!(core.next_deadline(), Some(Monotonic(1000 + BACKOFF_FIRST_MS)));
-    assert!(core.state(Daemon::Daemon).trouble.is_some());
+    assert!(core.state(Daemon::Daemon).error.is_some());
     assert_eq!(step(&mut core, 1250, Event::Tick), [Effect::Spawn(Daemon::Daemon)]);
     assert_eq!(step(&mut core, 1251, died(Daemon::Daemon)), []);
     assert_eq!(core.next_deadline(), Some(Monotonic(1251 + 2 * BACKOFF_FIRST_MS)));
@@ -63,13 +63,13 @@ fn a_first_start_that_fails_says_why_and_leaves_nothing_running() {
     step(&mut core, 0, Event::Start);
     step(&mut core, 1, Event::Ready(Daemon::Executor));
     step(&mut core, 2, Event::Failed(Daemon::Daemon, "port 5405 is in use".into()));
-    let effects = step(&mut core, 3, Event::Ended(Daemon::Daemon, End::Code(1), None));
+    let effects = step(&mut core, 3, Event::Ended(Daemon::Daemon, ProcessExit::Code(1), None));
     assert_eq!(
         effects,
         [Effect::Terminate(Daemon::Executor), Effect::StartDone(Err("port 5405 is in use".into()))]
     );
-    assert_eq!(step(&mut core, 4, Event::Ended(Daemon::Executor, End::Code(0), None)), []);
-    assert!(!core.wanted());
+    assert_eq!(step(&mut core, 4, Event::Ended(Daemon::Executor, ProcessExit::Code(0), None)), []);
+    assert!(!core.should_run());
 }
 
 #[test]
@@ -78,7 +78,7 @@ fn a_start_while_the_failed_one_still_ends_begins_afterwards() {
     step(&mut core, 0, Event::Start);
     step(&mut core, 1, died(Daemon::Daemon));
     assert_eq!(step(&mut core, 2, Event::Start), []);
-    let effects = step(&mut core, 3, Event::Ended(Daemon::Executor, End::Code(0), None));
+    let effects = step(&mut core, 3, Event::Ended(Daemon::Executor, ProcessExit::Code(0), None));
     assert_eq!(effects, [Effect::Spawn(Daemon::Executor), Effect::Spawn(Daemon::Daemon)]);
 }
 
@@ -87,7 +87,7 @@ fn a_silent_death_is_told_with_the_last_line_of_the_log() {
     let mut core = Core::new();
     step(&mut core, 0, Event::Start);
     let words = Some("panicked at x".to_owned());
-    let effects = step(&mut core, 3, Event::Ended(Daemon::Daemon, End::Code(101), words));
+    let effects = step(&mut core, 3, Event::Ended(Daemon::Daemon, ProcessExit::Code(101), words));
     let Some(Effect::StartDone(Err(reason))) = effects.last() else { panic!("{effects:?}") };
     assert!(reason.contains("'systole node' ended with exit status 101"), "{reason}");
     assert!(reason.contains("panicked at x"), "{reason}");
@@ -97,11 +97,11 @@ fn a_silent_death_is_told_with_the_last_line_of_the_log() {
 fn a_stop_lets_the_node_daemon_leave_before_the_executor_ends() {
     let mut core = started();
     let effects = step(&mut core, 100, Event::Stop { all: true, force: false });
-    assert_eq!(effects, [Effect::AskLeave { all: true }]);
+    assert_eq!(effects, [Effect::RequestLeave { all: true }]);
     assert_eq!(step(&mut core, 101, Event::LeaveAnswered(Ok(()))), []);
-    let effects = step(&mut core, 900, Event::Ended(Daemon::Daemon, End::Code(0), None));
+    let effects = step(&mut core, 900, Event::Ended(Daemon::Daemon, ProcessExit::Code(0), None));
     assert_eq!(effects, [Effect::Terminate(Daemon::Executor)]);
-    let effects = step(&mut core, 950, Event::Ended(Daemon::Executor, End::Code(0), None));
+    let effects = step(&mut core, 950, Event::Ended(Daemon::Executor, ProcessExit::Code(0), None));
     assert_eq!(effects, [Effect::StopDone(Ok(()))]);
     assert_eq!(core.next_deadline(), None);
 }
@@ -126,7 +126,7 @@ fn a_node_daemon_that_cannot_be_asked_is_told_by_signal_and_at_last_killed() {
 #[test]
 fn a_node_daemon_that_leaves_by_itself_takes_the_executor_with_it() {
     let mut core = started();
-    let effects = step(&mut core, 100, Event::Ended(Daemon::Daemon, End::Code(0), None));
+    let effects = step(&mut core, 100, Event::Ended(Daemon::Daemon, ProcessExit::Code(0), None));
     assert_eq!(effects, [Effect::Terminate(Daemon::Executor)]);
 }
 
@@ -137,7 +137,7 @@ fn an_adopted_node_daemon_that_announced_its_end_is_not_brought_back() {
         step(&mut core, 0, Event::Adopted(daemon));
     }
     step(&mut core, 10, Event::Stopping(Daemon::Daemon));
-    let effects = step(&mut core, 20, Event::Ended(Daemon::Daemon, End::Unknown, None));
+    let effects = step(&mut core, 20, Event::Ended(Daemon::Daemon, ProcessExit::Unknown, None));
     assert_eq!(effects, [Effect::Terminate(Daemon::Executor)]);
 }
 
@@ -154,9 +154,9 @@ fn after_its_own_restart_it_brings_back_only_what_is_gone() {
 fn a_fatal_end_is_not_answered_with_a_restart() {
     let mut core = started();
     step(&mut core, 10, Event::Failed(Daemon::Daemon, "the log's disk failed".into()));
-    assert_eq!(step(&mut core, 11, Event::Ended(Daemon::Daemon, End::Code(100), None)), []);
+    assert_eq!(step(&mut core, 11, Event::Ended(Daemon::Daemon, ProcessExit::Code(100), None)), []);
     let state = core.state(Daemon::Daemon);
-    assert_eq!(state.trouble.as_deref(), Some("the log's disk failed"));
+    assert_eq!(state.error.as_deref(), Some("the log's disk failed"));
     // An explicit start request tries again.
     assert_eq!(step(&mut core, 99, Event::Start), [Effect::Spawn(Daemon::Daemon)]);
 }

@@ -39,7 +39,7 @@ fn clones(after: impl Fn(usize, usize) -> bool) -> Element {
 fn used_up(document: &Element) -> u32 {
     let record = crate::state::decision::Record::new(false);
     let ordered = crate::decide(document, WallTime(0), &crate::Options::default(), record);
-    ordered.planned.propagation.used_up
+    ordered.planned.propagation.times_exhausted
 }
 
 #[test]

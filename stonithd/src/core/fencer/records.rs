@@ -38,8 +38,8 @@ impl Fencer {
         let Context { cluster, catalog, history, .. } = &self.context;
         let known = history.get(id);
         let was_open = known.is_some_and(|known| !known.has_ended());
-        let is_supposed = from != id.by && matches!(record.state, State::Failed(_));
-        if was_open && is_supposed && id.by != self.me() && cluster.is_present(id.by) {
+        let is_presumed_failed = from != id.by && matches!(record.state, State::Failed(_));
+        if was_open && is_presumed_failed && id.by != self.me() && cluster.is_present(id.by) {
             // The sender has lost the coordinator, but this node has not. Check with the
             // coordinator, which replies if the fencing has really ended.
             return out.send(id.by, Message::Records(known.into_iter().cloned().collect()));
@@ -120,26 +120,26 @@ impl Fencer {
         let members = cluster.view().members.values();
         let mut wrong = Vec::new();
         for member in members.filter(|member| !former.has_boot(member.id, member.boot)) {
-            let is_meant = |record: &Record| {
+            let is_match = |record: &Record| {
                 let Target { node, boot, .. } = record.request.target;
                 (node, boot) == (Some(member.id), Some(member.boot))
             };
             // A device that cuts off storage leaves its target running, so its confirmation was true.
             history.lift_for_return(|record| {
-                is_meant(record) && (cuts_storage(catalog, record) || record.was_stopped)
+                is_match(record) && (cuts_storage(catalog, record) || record.was_stopped)
             });
             let token_ms = cluster.token_ms();
             let is_recent = |record: &Record| {
                 !record.devices.is_empty()
                     && record.ended.is_some_and(|at| (at..at + token_ms / 2).contains(&now.wall))
             };
-            for record in history.lift(|record| is_meant(record) && is_recent(record)) {
+            for record in history.lift(|record| is_match(record) && is_recent(record)) {
                 self.recent_returns.add(record.id, now.monotonic + 2 * token_ms);
             }
             wrong.extend(
                 history
                     .all()
-                    .filter(|record| record.proves_off() && is_meant(record))
+                    .filter(|record| record.proves_off() && is_match(record))
                     .map(|record| record.id),
             );
         }
@@ -177,9 +177,10 @@ impl Fencer {
     /// reboot, one member resumes that step.
     fn fail(&mut self, record: Record, why: String, out: &mut Outbox<'_>) {
         let Context { now, cluster, .. } = &self.context;
-        let is_heir = record.id.by == cluster.me() || cluster.view().lowest() == Some(cluster.me());
+        let is_successor =
+            record.id.by == cluster.me() || cluster.view().lowest() == Some(cluster.me());
         // Without quorum, this node could miss a later fencing of the same target.
-        let may_resume = is_heir
+        let may_resume = is_successor
             && cluster.view().quorate
             && !self.context.is_being_fenced(&record.request.target.name);
         let (state, ended) = (State::Failed(why), Some(now.wall));
@@ -197,7 +198,7 @@ impl Fencer {
             self.jobs.withdraw(&self.context, |call| call.fencing == record.id, out);
         }
         let is_new = self.context.history.get(record.id).is_none();
-        let has_ended = self.context.history.take(record.clone(), is_first_hand);
+        let has_ended = self.context.history.update(record.clone(), is_first_hand);
         let Request { target, action, .. } = &record.request;
         if record.is_fencing() && self.context.is_being_fenced(&target.name) {
             self.stop_unfencing(&target.name, |_| true, out);
@@ -234,17 +235,17 @@ impl Fencer {
         out: &mut Outbox<'_>,
     ) {
         let context = &self.context;
-        let is_meant = |id| context.history.get(id).is_none_or(&is_selected);
+        let is_match = |id| context.history.get(id).is_none_or(&is_selected);
         for (id, fencing) in &mut self.fencings {
             let Request { target, action, .. } = fencing.request();
-            if *action == Action::On && target.is_named(name) && is_meant(*id) {
+            if *action == Action::On && target.is_named(name) && is_match(*id) {
                 fencing.cancel(Cancellation::TargetFenced);
             }
         }
         let is_unfencing = |call: &Call| {
             call.target.eq_ignore_ascii_case(name)
                 && context.is_unfencing(call)
-                && is_meant(call.fencing)
+                && is_match(call.fencing)
         };
         self.jobs.withdraw(context, is_unfencing, out);
     }
@@ -255,7 +256,7 @@ impl Fencer {
             return;
         }
         out.push(Effect::Ended(record.clone()));
-        self.clients.answer(record, out);
+        self.clients.respond(record, out);
         if !record.proves_off() {
             return;
         }

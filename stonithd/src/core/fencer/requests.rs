@@ -53,7 +53,7 @@ impl Fencer {
 
     /// Starts a fencing with this node as its coordinator.
     pub(super) fn coordinate(&mut self, request: Request, out: &mut Outbox<'_>) {
-        if let Some(why) = refuse_unfencing(&self.context, &request) {
+        if let Some(why) = unfencing_refusal(&self.context, &request) {
             let record = self.new_record(request, State::Failed(why));
             return self.publish(record, out);
         }
@@ -145,7 +145,7 @@ impl Fencer {
     }
 
     /// Cancels the fencings that the cluster requested but that its new plan no longer contains.
-    pub(super) fn keep_wanted(&self, wanted: &BTreeSet<NodeId>, out: &mut Outbox<'_>) {
+    pub(super) fn cancel_unwanted(&self, wanted: &BTreeSet<NodeId>, out: &mut Outbox<'_>) {
         for record in self.context.history.open() {
             let Request { target, action, by_cluster, .. } = &record.request;
             let is_wanted = target.node.is_none_or(|node| wanted.contains(&node));
@@ -299,7 +299,7 @@ fn satisfying_record<'a>(context: &'a Context, request: &Request) -> Option<&'a 
 }
 
 /// If `request` would switch a node on and that is unsafe now, returns the reason.
-fn refuse_unfencing(context: &Context, request: &Request) -> Option<String> {
+fn unfencing_refusal(context: &Context, request: &Request) -> Option<String> {
     let (target, name) = (&request.target, &request.target.name);
     if request.action.ends_boot() {
         return None;

@@ -33,7 +33,7 @@ enum CallState {
 }
 
 /// The outcome of a call.
-pub(super) struct CallEnd {
+pub(super) struct CallOutcome {
     pub(super) member: NodeId,
     pub(super) result: Result<String, String>,
     /// `false` if the member has confirmed that no agent was started.
@@ -94,20 +94,20 @@ impl OpenCall {
         self.send(out);
     }
 
-    pub(super) fn began(&mut self, now: Monotonic, timeout_ms: u64) {
+    pub(super) fn mark_started(&mut self, now: Monotonic, timeout_ms: u64) {
         self.state = CallState::Running;
         if !self.is_withdrawn || self.call.action.ends_boot() {
             self.deadline = now + timeout_ms + DELIVERY_MS;
         }
     }
 
-    pub(super) fn ran(&mut self, result: Result<String, String>) {
+    pub(super) fn set_result(&mut self, result: Result<String, String>) {
         self.result = Some(result);
     }
 
     /// Returns the outcome if the result has arrived, the member is lost, or the deadline has
     /// passed.
-    pub(super) fn poll(&mut self, context: &Context, out: &mut Outbox<'_>) -> Option<CallEnd> {
+    pub(super) fn poll(&mut self, context: &Context, out: &mut Outbox<'_>) -> Option<CallOutcome> {
         let now = context.now.monotonic;
         let was_withdrawn = self.is_withdrawn;
         let may_have_run =
@@ -121,16 +121,16 @@ impl OpenCall {
             self.withdraw(now, out);
             Err("it gave no answer".to_owned())
         } else {
-            self.repeat_while_queued(context, out);
+            self.resend_while_queued(context, out);
             return None;
         };
         let Self { member, deadline, .. } = *self;
-        Some(CallEnd { member, result, may_have_run, is_unknown, was_withdrawn, deadline })
+        Some(CallOutcome { member, result, may_have_run, is_unknown, was_withdrawn, deadline })
     }
 
     /// Periodically resends a queued call, and extends its deadline by `turn_ms` for each fencing
     /// that may be ahead of it.
-    fn repeat_while_queued(&mut self, context: &Context, out: &mut Outbox<'_>) {
+    fn resend_while_queued(&mut self, context: &Context, out: &mut Outbox<'_>) {
         let now = context.now.monotonic;
         let CallState::Queued { since, turn_ms, repeat_at } = &mut self.state else { return };
         if self.is_withdrawn {

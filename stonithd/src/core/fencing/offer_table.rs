@@ -31,7 +31,7 @@ impl OfferTable {
     }
 
     /// Queries new members and drops the responses of members that have left.
-    pub(super) fn ask_members(
+    pub(super) fn query_members(
         &mut self,
         context: &Context,
         (id, request): (FencingId, &Request),
@@ -41,14 +41,14 @@ impl OfferTable {
         self.responses.retain(|node, _| cluster.is_present(*node));
         for node in cluster.others().chain([cluster.me()]) {
             self.responses.entry(node).or_insert_with(|| {
-                out.send(node, question(id, request));
+                out.send(node, query_message(id, request));
                 None
             });
         }
     }
 
     /// Resends the query to a member that has reconnected, unless its response is complete.
-    pub(super) fn ask_again(
+    pub(super) fn resend_query(
         &self,
         node: NodeId,
         (id, request): (FencingId, &Request),
@@ -56,7 +56,7 @@ impl OfferTable {
     ) {
         let is_open = |response: &Option<Offers>| response.as_ref().is_none_or(|o| o.unknown > 0);
         if self.responses.get(&node).is_some_and(is_open) {
-            out.send(node, question(id, request));
+            out.send(node, query_message(id, request));
         }
     }
 
@@ -102,6 +102,6 @@ impl OfferTable {
     }
 }
 
-fn question(fencing: FencingId, request: &Request) -> Message {
+fn query_message(fencing: FencingId, request: &Request) -> Message {
     Message::Ask { fencing, target: request.target.name.clone(), action: request.action }
 }

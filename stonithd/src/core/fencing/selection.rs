@@ -79,9 +79,10 @@ impl Selection {
         is_complete: bool,
     ) -> Choice {
         while let Some(devices) = levels.get(self.levels_tried) {
-            let distrust = devices.iter().find_map(|device| distrust(context, request, device));
+            let distrust_reason =
+                devices.iter().find_map(|device| distrust_reason(context, request, device));
             let is_verified = devices.iter().all(|one| offers.any(one, |offer| offer.verified));
-            if distrust.is_none() && !is_verified && !is_complete {
+            if distrust_reason.is_none() && !is_verified && !is_complete {
                 return Choice::Wait;
             }
             self.levels_tried += 1;
@@ -93,7 +94,7 @@ impl Selection {
                     );
                     [vec![why], offers.failures(context, Some(device))].concat().join("; ")
                 });
-            match distrust.or(missing) {
+            match distrust_reason.or(missing) {
                 Some(why) => self.failures.push(why),
                 None => return Choice::Devices(devices.clone()),
             }
@@ -114,7 +115,7 @@ impl Selection {
             if self.devices_tried.contains(device) || !offers.any(device, |_| true) {
                 continue;
             }
-            match distrust(context, request, device) {
+            match distrust_reason(context, request, device) {
                 Some(why) => {
                     self.devices_tried.insert(device.clone());
                     self.failures.push(why);
@@ -187,7 +188,7 @@ fn awaits_unfencing(context: &Context, request: &Request, offers: &OfferTable) -
 ///
 /// An operator may still use the device on a current member, because the result can then be
 /// verified.
-fn distrust(context: &Context, request: &Request, device: &str) -> Option<String> {
+fn distrust_reason(context: &Context, request: &Request, device: &str) -> Option<String> {
     let Request { target, by_cluster, action, .. } = request;
     let Context { cluster, catalog, history, .. } = context;
     if !action.ends_boot() || (!by_cluster && cluster.is_member(target)) || catalog.unfences(device)

@@ -3,7 +3,7 @@
 use model::NodeId;
 
 use crate::core::device::AgentTraits;
-use crate::core::testing::{World, config, request, works};
+use crate::core::testing::{TestCluster, config, request, works};
 use crate::core::{Action, Event, Request};
 
 const ANY: &str = "pcmk_host_check=none";
@@ -20,8 +20,8 @@ fn levels(levels: &[&str]) -> String {
 }
 
 /// Returns a cluster of three that has lost `n3`.
-fn without_third(devices: &[(&str, &str)], topology: &[&str]) -> World {
-    let mut world = World::new(3, &config(devices, &levels(topology)));
+fn without_third(devices: &[(&str, &str)], topology: &[&str]) -> TestCluster {
+    let mut world = TestCluster::new(3, &config(devices, &levels(topology)));
     world.view(&[1, 2].map(NodeId));
     world
 }
@@ -60,11 +60,11 @@ fn the_target_counts_as_off_before_its_devices_are_switched_on_again() {
     world.takes_ms = 15_000;
     world.fence(1, request(3, Action::Reboot, true));
     world.run(30_000);
-    assert!(world.ends(2)[0].starts_with("n3 off"), "{:?}", world.ends(2));
+    assert!(world.outcomes(2)[0].starts_with("n3 off"), "{:?}", world.outcomes(2));
     assert!(!world.is_target(2, 3));
     world.run(60_000);
     assert_eq!(world.used, ["a off n3 on n1", "b off n3 on n1", "a on n3 on n1", "b on n3 on n1"]);
-    assert_eq!((world.ends(2).len(), world.fencers[&NodeId(2)].records().len()), (1, 1));
+    assert_eq!((world.outcomes(2).len(), world.fencers[&NodeId(2)].records().len()), (1, 1));
 }
 
 #[test]
@@ -109,16 +109,16 @@ fn a_list_is_void_when_the_parameters_of_its_device_change() {
     world.run(1_000);
     world.answer = |_| Ok("others".to_owned());
     for node in [1, 2] {
-        world.tell(NodeId(node), Event::Config(config(&[("a", "ip=new")], "")));
+        world.send_event(NodeId(node), Event::Config(config(&[("a", "ip=new")], "")));
     }
     world.fence(1, request(3, Action::Off, true));
     world.run(5_000);
-    assert!(world.ends(1)[0].contains("no fence device is for n3"), "{:?}", world.ends(1));
+    assert!(world.outcomes(1)[0].contains("no fence device is for n3"), "{:?}", world.outcomes(1));
 }
 
 #[test]
 fn a_check_obeys_the_action_limit_and_gives_way_to_a_fencing() {
-    let mut world = World::new(4, &config(&[("a", "ip=x")], ""));
+    let mut world = TestCluster::new(4, &config(&[("a", "ip=x")], ""));
     world.answer = |_| Ok("n3".to_owned());
     world.run(61_000);
     world.view(&[NodeId(1)]);
@@ -135,8 +135,8 @@ fn a_check_obeys_the_action_limit_and_gives_way_to_a_fencing() {
 #[test]
 fn no_agent_runs_before_its_metadata_is_known() {
     let devices = config(&[("a", ANY)], "");
-    let mut world = World::new(3, &devices);
-    world.tell(NodeId(2), Event::Active(vec!["a".to_owned()]));
+    let mut world = TestCluster::new(3, &devices);
+    world.send_event(NodeId(2), Event::Active(vec!["a".to_owned()]));
     world.takes_ms = 5_000;
     world.fence(1, request(3, Action::Off, true));
     world.running.clear();
@@ -146,7 +146,10 @@ fn no_agent_runs_before_its_metadata_is_known() {
     world.run(1_000);
     assert_eq!(world.used.len(), 1);
     let traits = AgentTraits { host_argument: Some("plug".to_owned()), ..AgentTraits::default() };
-    world.tell(NodeId(2), Event::Described { agent: "fence_x".to_owned(), traits: Ok(traits) });
+    world.send_event(
+        NodeId(2),
+        Event::Described { agent: "fence_x".to_owned(), traits: Ok(traits) },
+    );
     let (.., call) = world.calls.last().unwrap();
     assert_eq!((world.used.len(), &call.parameters[0]), (2, &("plug".to_owned(), "n3".to_owned())));
 }
@@ -162,7 +165,7 @@ fn each_member_uses_a_device_with_the_parameters_that_its_rules_give_there() {
     };
     let text = config(&[("a", "pcmk_host_check=none|pcmk_off_retries=1")], "").to_xml_compact();
     let text = text.replace("</primitive>", &format!("{}{}</primitive>", set("n1"), set("n2")));
-    let mut world = World::new(3, &cib::parse(&text).unwrap().into());
+    let mut world = TestCluster::new(3, &cib::parse(&text).unwrap().into());
     world.view(&[1, 2].map(NodeId));
     world.answer = |_| Err("down".to_owned());
     world.fence(1, request(3, Action::Off, true));
@@ -174,7 +177,7 @@ fn each_member_uses_a_device_with_the_parameters_that_its_rules_give_there() {
 #[test]
 fn a_member_that_never_starts_its_call_is_given_up() {
     let mut world = without_third(&[("a", "pcmk_host_check=none|pcmk_delay_base=1s")], &[]);
-    world.tell(NodeId(2), Event::Active(vec!["a".to_owned()]));
+    world.send_event(NodeId(2), Event::Active(vec!["a".to_owned()]));
     world.fence(1, request(3, Action::Off, true));
     // n2 hangs but stays a member.
     world.cut_off.insert(NodeId(2));
@@ -185,7 +188,7 @@ fn a_member_that_never_starts_its_call_is_given_up() {
 
 #[test]
 fn a_node_that_must_be_fenced_asks_the_next_member_if_the_first_does_not_answer() {
-    let mut world = World::new(3, &config(&[("a", ANY)], ""));
+    let mut world = TestCluster::new(3, &config(&[("a", ANY)], ""));
     world.cut_off.insert(NodeId(2));
     world.fence(1, request(1, Action::Off, false));
     world.run(6_000);

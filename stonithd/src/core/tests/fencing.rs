@@ -2,76 +2,76 @@
 
 use model::{BootId, Incarnation, NodeId};
 
-use crate::core::testing::{World, config, request, target, works};
-use crate::core::{Action, ClientId, Event, Guard, Request, State, Target};
+use crate::core::testing::{TestCluster, config, request, target, works};
+use crate::core::{Action, ClientId, Event, Request, State, Target, WatchdogGuarantee};
 
 const ONE: &[(&str, &str)] = &[("f", "pcmk_host_list=n1 n2 n3")];
 
 #[test]
 fn a_device_that_acts_is_a_proof_for_all_members() {
-    let mut world = World::new(3, &config(ONE, ""));
+    let mut world = TestCluster::new(3, &config(ONE, ""));
     world.view(&[NodeId(1), NodeId(2)]);
     world.fence(1, request(3, Action::Reboot, true));
     world.run(1_000);
     assert_eq!(world.used, ["f reboot n3 on n1"]);
     for member in [1, 2] {
-        assert_eq!(world.ends(member), ["n3 off: f on n1 confirms 'reboot': Success"]);
+        assert_eq!(world.outcomes(member), ["n3 off: f on n1 confirms 'reboot': Success"]);
     }
     // A new DC that requests the same fencing gets the result immediately.
     world.fence(2, request(3, Action::Reboot, true));
     assert_eq!(world.used.len(), 1);
-    assert_eq!(world.ends(2).len(), 2);
+    assert_eq!(world.outcomes(2).len(), 2);
 }
 
 #[test]
 fn a_member_that_reaches_the_device_uses_it_and_another_one_when_it_fails() {
-    let mut world = World::new(3, &config(ONE, ""));
-    world.tell(NodeId(2), Event::Active(vec!["f".to_owned()]));
+    let mut world = TestCluster::new(3, &config(ONE, ""));
+    world.send_event(NodeId(2), Event::Active(vec!["f".to_owned()]));
     world.answer = |device| if device.on == 2 { Err("no route".to_owned()) } else { works(device) };
     world.fence(1, request(3, Action::Off, true));
     world.run(2_000);
     assert_eq!(world.used, ["f off n3 on n2", "f off n3 on n2", "f off n3 on n1"]);
-    assert_eq!(world.ends(1), ["n3 off: f on n1 confirms 'off': Success"]);
+    assert_eq!(world.outcomes(1), ["n3 off: f on n1 confirms 'off': Success"]);
 }
 
 #[test]
 fn a_member_that_is_lost_while_it_acts_is_replaced() {
-    let mut world = World::new(3, &config(ONE, ""));
-    world.tell(NodeId(2), Event::Active(vec!["f".to_owned()]));
+    let mut world = TestCluster::new(3, &config(ONE, ""));
+    world.send_event(NodeId(2), Event::Active(vec!["f".to_owned()]));
     world.takes_ms = 500;
     world.fence(1, request(3, Action::Off, true));
     world.run(100);
     world.view(&[NodeId(1)]);
     world.run(2_000);
     assert_eq!(world.used, ["f off n3 on n2", "f off n3 on n1"]);
-    assert_eq!(world.ends(1).len(), 1);
+    assert_eq!(world.outcomes(1).len(), 1);
 }
 
 #[test]
 fn what_gets_lost_with_a_link_is_said_again_and_done_once() {
-    let mut world = World::new(3, &config(ONE, ""));
-    world.tell(NodeId(2), Event::Active(vec!["f".to_owned()]));
+    let mut world = TestCluster::new(3, &config(ONE, ""));
+    world.send_event(NodeId(2), Event::Active(vec!["f".to_owned()]));
     world.takes_ms = 500;
     world.fence(1, request(3, Action::Off, true));
     // From now on, half of all messages are lost.
-    world.loses = true;
+    world.drops_messages = true;
     for _ in 0..20 {
         world.run(300);
-        world.tell(NodeId(1), Event::Connected { node: NodeId(2) });
-        world.tell(NodeId(2), Event::Connected { node: NodeId(1) });
+        world.send_event(NodeId(1), Event::Connected { node: NodeId(2) });
+        world.send_event(NodeId(2), Event::Connected { node: NodeId(1) });
     }
     assert_eq!(world.used, ["f off n3 on n2"]);
-    assert_eq!(world.ends(1).len(), 1);
+    assert_eq!(world.outcomes(1).len(), 1);
 }
 
 #[test]
 fn who_coordinated_is_lost_and_the_others_hear_that_it_came_to_nothing() {
-    let mut world = World::new(3, &config(ONE, ""));
+    let mut world = TestCluster::new(3, &config(ONE, ""));
     world.takes_ms = 10_000;
     world.fence(1, request(3, Action::Off, true));
     world.run(100);
     world.view(&[NodeId(2)]);
-    assert_eq!(world.ends(2), ["n3 stays: n1 was lost, which coordinated it"]);
+    assert_eq!(world.outcomes(2), ["n3 stays: n1 was lost, which coordinated it"]);
 }
 
 #[test]
@@ -80,17 +80,17 @@ fn without_a_device_for_the_target_the_reason_says_so() {
         (&[][..], "there is no fence device"),
         (&[("f", "pcmk_host_list=n1")], "no fence device is for n2 (there are f;"),
     ] {
-        let mut world = World::new(2, &config(devices, ""));
+        let mut world = TestCluster::new(2, &config(devices, ""));
         world.fence(1, request(2, Action::Off, true));
         world.run(1_000);
-        assert!(world.ends(1)[0].contains(words), "{:?}", world.ends(1));
+        assert!(world.outcomes(1)[0].contains(words), "{:?}", world.outcomes(1));
         assert!(world.used.is_empty());
     }
 }
 
 #[test]
 fn an_agent_that_lists_its_nodes_is_asked_before_it_is_needed() {
-    let mut world = World::new(2, &config(&[("f", "ip=x")], ""));
+    let mut world = TestCluster::new(2, &config(&[("f", "ip=x")], ""));
     world.answer = |device| match device.action.as_str() {
         "list" => Ok("n1,on\nn2,on\n".to_owned()),
         _ => works(device),
@@ -101,7 +101,7 @@ fn an_agent_that_lists_its_nodes_is_asked_before_it_is_needed() {
     world.fence(1, request(2, Action::Off, true));
     world.run(20);
     assert_eq!(world.used, ["f off n2 on n1"]);
-    assert_eq!(world.ends(1).len(), 1, "after {} ms", world.now - began);
+    assert_eq!(world.outcomes(1).len(), 1, "after {} ms", world.now - began);
 }
 
 const TWO_SUPPLIES: &str = "<fencing-topology><fencing-level id='l1' target='n2' index='1' devices='a'/>\
@@ -114,7 +114,7 @@ fn with_several_devices_all_are_off_before_one_is_on_again() {
         ("b", "pcmk_host_check=none"),
         ("c", "pcmk_host_check=none"),
     ];
-    let mut world = World::new(2, &config(&devices, TWO_SUPPLIES));
+    let mut world = TestCluster::new(2, &config(&devices, TWO_SUPPLIES));
     world.answer = |device| match (device.id.as_str(), device.action.as_str()) {
         ("a", _) | (_, "on") => Err("refused".to_owned()),
         _ => works(device),
@@ -132,14 +132,18 @@ fn with_several_devices_all_are_off_before_one_is_on_again() {
         "{:?}",
         world.warnings
     );
-    assert!(world.ends(1)[0].contains("n2 off: b on n1 confirms 'off'"), "{:?}", world.ends(1));
+    assert!(
+        world.outcomes(1)[0].contains("n2 off: b on n1 confirms 'off'"),
+        "{:?}",
+        world.outcomes(1)
+    );
 }
 
 #[test]
 fn a_device_waits_its_delay_once_and_an_operator_may_do_without() {
     let devices = [("f", "pcmk_host_check=none|pcmk_delay_base=5s")];
     for (delay_ms, waits) in [(Some(0), 5_000), (Some(2_000), 7_000), (None, 0)] {
-        let mut world = World::new(2, &config(&devices, ""));
+        let mut world = TestCluster::new(2, &config(&devices, ""));
         world.fence(1, Request { delay_ms, ..request(2, Action::Off, true) });
         world.run(waits.max(100) - 100);
         assert_eq!(world.used.is_empty(), waits > 0, "{delay_ms:?}");
@@ -150,16 +154,16 @@ fn a_device_waits_its_delay_once_and_an_operator_may_do_without() {
 
 #[test]
 fn an_operator_ends_what_no_device_can() {
-    let mut world = World::new(2, &config(ONE, ""));
+    let mut world = TestCluster::new(2, &config(ONE, ""));
     world.answer = |_| Err("no power there".to_owned());
     world.view(&[NodeId(1)]);
     world.takes_ms = 5_000;
     let client = Some(ClientId(7));
-    world.tell(NodeId(1), Event::Fence { client, request: request(2, Action::Off, false) });
+    world.send_event(NodeId(1), Event::Fence { client, request: request(2, Action::Off, false) });
     world.run(100);
     let event = Event::Confirm { target: target(2), client: "stonith_admin".to_owned() };
-    world.tell(NodeId(1), event);
-    assert!(world.ends(1)[0].contains("an operator has confirmed"), "{:?}", world.ends(1));
+    world.send_event(NodeId(1), event);
+    assert!(world.outcomes(1)[0].contains("an operator has confirmed"), "{:?}", world.outcomes(1));
     assert!(world.answers[&ClientId(7)].is_ok());
     assert!(world.fencers[&NodeId(1)].is_off(&target(2)));
     let later = Target { boot: Some(BootId(99)), ..target(2) };
@@ -168,11 +172,11 @@ fn an_operator_ends_what_no_device_can() {
 
 #[test]
 fn a_node_that_was_confirmed_off_by_mistake_is_fenced_when_it_is_lost_again() {
-    let mut world = World::new(3, &config(ONE, ""));
+    let mut world = TestCluster::new(3, &config(ONE, ""));
     let (two, all) = ([1, 2].map(NodeId), [1, 2, 3].map(NodeId));
     world.view(&two);
     let event = Event::Confirm { target: target(3), client: "stonith_admin".to_owned() };
-    world.tell(NodeId(1), event);
+    world.send_event(NodeId(1), event);
     assert!([1, 2].iter().all(|member| world.fencers[&NodeId(*member)].is_off(&target(3))));
     // The network cable is plugged in again.
     world.view(&all);
@@ -188,7 +192,7 @@ fn a_node_that_was_confirmed_off_by_mistake_is_fenced_when_it_is_lost_again() {
 
 #[test]
 fn one_broken_agent_cannot_have_the_whole_cluster_fenced() {
-    let mut world = World::new(3, &config(&[("f", "pcmk_host_check=none")], ""));
+    let mut world = TestCluster::new(3, &config(&[("f", "pcmk_host_check=none")], ""));
     let all = [1, 2, 3].map(NodeId);
     world.fence(1, request(2, Action::Reboot, true));
     world.run(1_000);
@@ -206,7 +210,7 @@ fn one_broken_agent_cannot_have_the_whole_cluster_fenced() {
     world.fence(1, request(5, Action::Reboot, true));
     world.run(1_000);
     assert_eq!(world.used.len(), 2);
-    world.tell(NodeId(2), Event::Forget { target: None });
+    world.send_event(NodeId(2), Event::Forget { target: None });
     world.run(1_000);
     assert_eq!(world.used.len(), 3);
     assert!(world.used[2].starts_with("f reboot n3"), "{:?}", world.used);
@@ -214,7 +218,7 @@ fn one_broken_agent_cannot_have_the_whole_cluster_fenced() {
 
 #[test]
 fn a_target_that_has_started_again_need_not_be_fenced() {
-    let mut world = World::new(3, &config(&[("f", "pcmk_host_check=none")], ""));
+    let mut world = TestCluster::new(3, &config(&[("f", "pcmk_host_check=none")], ""));
     world.fence(1, request(2, Action::Reboot, true));
     world.run(1_000);
     // The fencing is held for an operator, and the target reboots in the meantime.
@@ -222,12 +226,12 @@ fn a_target_that_has_started_again_need_not_be_fenced() {
     world.boots.insert(NodeId(3), BootId(33));
     world.view(&[1, 2, 3].map(NodeId));
     assert_eq!(world.used.len(), 1, "{:?}", world.used);
-    assert_eq!(world.ends(1)[1], "n3 off: n3 has started again since");
+    assert_eq!(world.outcomes(1)[1], "n3 off: n3 has started again since");
 }
 
 #[test]
 fn who_is_to_fence_itself_has_another_member_do_it() {
-    let mut world = World::new(2, &config(ONE, ""));
+    let mut world = TestCluster::new(2, &config(ONE, ""));
     world.fence(1, request(1, Action::Reboot, false));
     world.run(1_000);
     assert_eq!(world.used, ["f reboot n1 on n2"]);
@@ -236,19 +240,19 @@ fn who_is_to_fence_itself_has_another_member_do_it() {
 #[test]
 fn a_second_line_in_a_parameter_never_reaches_an_agent() {
     let devices = [("f", "pcmk_host_check=none|ip=x&#10;action=on")];
-    let mut world = World::new(2, &config(&devices, ""));
+    let mut world = TestCluster::new(2, &config(&devices, ""));
     world.fence(1, request(2, Action::Off, true));
     world.run(1_000);
     assert!(world.used.is_empty());
-    assert!(world.ends(1)[0].contains("has a line break"), "{:?}", world.ends(1));
+    assert!(world.outcomes(1)[0].contains("has a line break"), "{:?}", world.outcomes(1));
 }
 
 #[test]
 fn a_lost_node_without_a_device_is_off_when_its_watchdog_must_have_reset_it() {
-    let mut world = World::new(3, &config(&[], ""));
+    let mut world = TestCluster::new(3, &config(&[], ""));
     let (node, boot, life) = (NodeId(3), BootId(3), Incarnation(1));
-    let guard = Guard { node, boot, life, watchdog_ms: 5_000, ends_after_ms: 8_000 };
-    world.tell(NodeId(1), Event::Promises(vec![guard]));
+    let guard = WatchdogGuarantee { node, boot, life, watchdog_ms: 5_000, ends_after_ms: 8_000 };
+    world.send_event(NodeId(1), Event::WatchdogGuarantees(vec![guard]));
     world.view(&[NodeId(1), NodeId(2)]);
     world.fence(1, request(3, Action::Reboot, true));
     world.run(9_000);
@@ -272,10 +276,11 @@ fn the_host_list_of_fence_watchdog_names_the_nodes_whose_watchdogs_count() {
     for (hosts, counts) in [("", true), ("n1 n3", true), ("n1 n2", false)] {
         let xml = config(&[("dog", &format!("pcmk_host_list={hosts}"))], "").to_xml_compact();
         let config = cib::parse(&xml.replace("fence_x", "fence_watchdog")).unwrap();
-        let mut world = World::new(3, &config.into());
+        let mut world = TestCluster::new(3, &config.into());
         let (node, boot, life) = (NodeId(3), BootId(3), Incarnation(1));
-        let guard = Guard { node, boot, life, watchdog_ms: 5_000, ends_after_ms: 8_000 };
-        world.tell(NodeId(1), Event::Promises(vec![guard]));
+        let guard =
+            WatchdogGuarantee { node, boot, life, watchdog_ms: 5_000, ends_after_ms: 8_000 };
+        world.send_event(NodeId(1), Event::WatchdogGuarantees(vec![guard]));
         world.view(&[NodeId(1), NodeId(2)]);
         world.fence(1, request(3, Action::Reboot, true));
         world.run(11_000);

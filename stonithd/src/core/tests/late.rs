@@ -2,20 +2,20 @@
 
 use model::{BootId, NodeId};
 
-use crate::core::testing::{World, config, request, target};
+use crate::core::testing::{TestCluster, config, request, target};
 use crate::core::{Action, Event};
 
 const ANY: &[(&str, &str)] = &[("f", "pcmk_host_check=none")];
 
-fn members(world: &mut World, members: &[u32]) {
+fn members(world: &mut TestCluster, members: &[u32]) {
     world.view(&members.iter().copied().map(NodeId).collect::<Vec<_>>());
 }
 
 /// Returns a four-node cluster in which `n2` is one second into a four-second fencing of the lost
 /// `n4`.
-fn acting() -> World {
-    let mut world = World::new(4, &config(ANY, ""));
-    world.tell(NodeId(2), Event::Active(vec!["f".to_owned()]));
+fn acting() -> TestCluster {
+    let mut world = TestCluster::new(4, &config(ANY, ""));
+    world.send_event(NodeId(2), Event::Active(vec!["f".to_owned()]));
     members(&mut world, &[1, 2, 3]);
     world.takes_ms = 4_000;
     world.fence(1, request(4, Action::Reboot, true));
@@ -35,7 +35,7 @@ fn a_new_boot_stays_a_target_until_it_is_known_whether_the_agent_hit_it() {
     assert!(world.running.is_empty() && world.is_target(3, 4));
     members(&mut world, &[1, 2, 3]);
     assert!(!world.is_target(3, 4));
-    assert_eq!(world.ends(3), ["n4 off: f on n2 confirms 'reboot': Success"]);
+    assert_eq!(world.outcomes(3), ["n4 off: f on n2 confirms 'reboot': Success"]);
 }
 
 #[test]
@@ -48,14 +48,14 @@ fn a_target_that_is_heard_again_is_spared_before_each_attempt() {
         assert_eq!(world.is_target(3, 4), elapsed_ms == 0, "only while the agent runs");
         world.run(60_000);
         assert_eq!(world.used.len(), 1, "{:?}", world.used);
-        assert_eq!(world.ends(3), ["n4 stays: n4 is back, so no device is tried again"]);
+        assert_eq!(world.outcomes(3), ["n4 stays: n4 is back, so no device is tried again"]);
     }
 }
 
 #[test]
 fn a_confirmation_does_not_end_a_fencing_whose_agent_still_runs() {
     let mut world = acting();
-    world.tell(NodeId(3), Event::Confirm { target: target(4), client: "pcs".to_owned() });
+    world.send_event(NodeId(3), Event::Confirm { target: target(4), client: "pcs".to_owned() });
     assert!(world.fencers[&NodeId(1)].is_off(&target(4)) && world.is_target(1, 4));
     world.run(4_000);
     assert!(!world.is_target(1, 4));
@@ -76,14 +76,14 @@ fn the_member_that_runs_the_agent_takes_over_from_a_lost_coordinator() {
 fn a_restarted_daemon_waits_for_the_agent_that_it_has_inherited() {
     let slow = [("f", "pcmk_host_check=none|pcmk_reboot_timeout=300")];
     for coordinator in [1, 2] {
-        let mut world = World::new(3, &config(&slow, ""));
-        world.tell(NodeId(2), Event::Active(vec!["f".to_owned()]));
+        let mut world = TestCluster::new(3, &config(&slow, ""));
+        world.send_event(NodeId(2), Event::Active(vec!["f".to_owned()]));
         members(&mut world, &[1, 2]);
         world.takes_ms = 100_000;
         world.fence(coordinator, request(3, Action::Reboot, true));
         let (node, run, call) = world.calls[0].clone();
         world.restart(2, &config(&slow, ""));
-        world.tell(
+        world.send_event(
             node,
             Event::Inherited { run, origin: call.origin.unwrap(), timeout_ms: call.timeout_ms },
         );
@@ -97,7 +97,7 @@ fn a_restarted_daemon_waits_for_the_agent_that_it_has_inherited() {
 
 #[test]
 fn a_node_that_returns_without_its_storage_raises_no_alarm() {
-    let mut world = World::new(3, &config(ANY, ""));
+    let mut world = TestCluster::new(3, &config(ANY, ""));
     world.unfence(false);
     members(&mut world, &[1, 2]);
     world.fence(1, request(3, Action::Off, true));
@@ -106,7 +106,7 @@ fn a_node_that_returns_without_its_storage_raises_no_alarm() {
     assert_eq!(world.warnings, [""; 0]);
     assert!(!world.fencers[&NodeId(1)].records()[0].refuted);
     let is_cut_off =
-        |world: &World| world.fencers[&NodeId(1)].storage_fencing(&target(3)).is_some();
+        |world: &TestCluster| world.fencers[&NodeId(1)].storage_fencing(&target(3)).is_some();
     assert!(is_cut_off(&world), "a DC that comes later must know");
     world.fence(1, request(3, Action::On, true));
     assert!(!is_cut_off(&world));
@@ -114,7 +114,7 @@ fn a_node_that_returns_without_its_storage_raises_no_alarm() {
 
 #[test]
 fn a_node_that_was_unfenced_must_be_fenced_again_in_the_same_boot() {
-    let mut world = World::new(3, &config(ANY, ""));
+    let mut world = TestCluster::new(3, &config(ANY, ""));
     world.unfence(false);
     for action in [Action::Off, Action::On, Action::Off] {
         world.fence(1, request(3, action, true));
@@ -127,11 +127,12 @@ fn a_node_that_was_unfenced_must_be_fenced_again_in_the_same_boot() {
 
 #[test]
 fn a_delay_that_runs_out_during_a_standstill_does_not_strike_a_node_that_is_back() {
-    let mut world = World::new(2, &config(&[("f", "pcmk_host_check=none|pcmk_delay_base=2s")], ""));
+    let mut world =
+        TestCluster::new(2, &config(&[("f", "pcmk_host_check=none|pcmk_delay_base=2s")], ""));
     members(&mut world, &[1]);
     world.fence(1, request(2, Action::Reboot, true));
     world.now += 6_000;
-    world.tell(NodeId(1), Event::Listen { until: model::Monotonic(world.now + 1_000) });
+    world.send_event(NodeId(1), Event::Listen { until: model::Monotonic(world.now + 1_000) });
     world.run(500);
     members(&mut world, &[1, 2]);
     world.run(10_000);
@@ -139,10 +140,10 @@ fn a_delay_that_runs_out_during_a_standstill_does_not_strike_a_node_that_is_back
 }
 
 /// Returns a cluster that has lost `n3`, whose two power supplies are the devices `a` and `b`.
-fn two_supplies(parameters_of_b: &str) -> World {
+fn two_supplies(parameters_of_b: &str) -> TestCluster {
     let devices = [("a", "pcmk_host_check=none"), ("b", parameters_of_b)];
     let level = "<fencing-topology><fencing-level id='l' target='n3' index='1' devices='a,b'/></fencing-topology>";
-    let mut world = World::new(4, &config(&devices, level));
+    let mut world = TestCluster::new(4, &config(&devices, level));
     members(&mut world, &[1, 2, 4]);
     world
 }
@@ -166,7 +167,10 @@ fn a_target_that_is_to_stay_off_gets_no_power_back() {
         world.fence(1, request(3, Action::Off, true));
         world.run(1_000);
         if is_confirmed {
-            world.tell(NodeId(2), Event::Confirm { target: target(3), client: "pcs".to_owned() });
+            world.send_event(
+                NodeId(2),
+                Event::Confirm { target: target(3), client: "pcs".to_owned() },
+            );
         }
         world.run(60_000);
         assert!(world.used.iter().all(|used| used.contains(" off ")), "{:?}", world.used);
@@ -186,7 +190,7 @@ fn another_member_completes_a_reboot_whose_coordinator_is_lost() {
 
 #[test]
 fn a_node_that_connects_before_it_is_a_member_hears_of_the_end_of_a_fencing() {
-    let mut world = World::new(3, &config(ANY, ""));
+    let mut world = TestCluster::new(3, &config(ANY, ""));
     members(&mut world, &[1]);
     world.takes_ms = 1_000;
     world.fence(1, request(3, Action::Reboot, true));
@@ -204,9 +208,9 @@ fn a_call_that_is_repeated_before_its_agent_is_inherited_runs_once() {
     world.restart(2, &config(ANY, ""));
     world.connect(1, 2);
     let (origin, timeout_ms) = (call.origin.unwrap(), call.timeout_ms);
-    world.tell(node, Event::Inherited { run, origin, timeout_ms });
+    world.send_event(node, Event::Inherited { run, origin, timeout_ms });
     world.withholds_metadata = false;
-    world.tell(node, Event::Config(config(ANY, "")));
+    world.send_event(node, Event::Config(config(ANY, "")));
     world.run(60_000);
     assert_eq!(world.used, ["f reboot n4 on n2"]);
 }
@@ -259,18 +263,19 @@ fn a_target_that_returns_after_a_failed_level_gets_its_power_back() {
 
 #[test]
 fn a_proof_from_before_a_readmission_counts_for_nothing() {
-    let mut world = World::new(3, &config(ANY, ""));
+    let mut world = TestCluster::new(3, &config(ANY, ""));
     world.unfence(false);
     world.fence(1, request(3, Action::Off, true));
     world.run(1_000);
     world.restart(2, &config(ANY, ""));
     world.unfence(false);
     let counts = [((NodeId(3), BootId(3)), 1)];
-    world.tell(NodeId(2), Event::Readmissions(counts.into()));
+    world.send_event(NodeId(2), Event::Readmissions(counts.into()));
     world.connect(1, 2);
-    let is_off = |world: &World| [1, 2].map(|node| world.fencers[&NodeId(node)].is_off(&target(3)));
+    let is_off =
+        |world: &TestCluster| [1, 2].map(|node| world.fencers[&NodeId(node)].is_off(&target(3)));
     assert!(!is_off(&world)[1]);
-    world.tell(NodeId(1), Event::Readmissions(counts.into()));
+    world.send_event(NodeId(1), Event::Readmissions(counts.into()));
     assert_eq!(is_off(&world), [false, false]);
     world.fence(2, request(3, Action::Off, true));
     world.run(1_000);
@@ -279,7 +284,7 @@ fn a_proof_from_before_a_readmission_counts_for_nothing() {
 
 #[test]
 fn a_proof_that_arrives_during_an_unfencing_counts_for_nothing() {
-    let mut world = World::new(3, &config(ANY, ""));
+    let mut world = TestCluster::new(3, &config(ANY, ""));
     world.unfence(false);
     world.split(&[1, 2], &[3]);
     world.fence(3, request(2, Action::Off, false));
@@ -291,13 +296,13 @@ fn a_proof_that_arrives_during_an_unfencing_counts_for_nothing() {
 
 #[test]
 fn a_node_of_a_pair_stops_its_unfencing_when_it_loses_the_other_one() {
-    let mut world = World::new(2, &config(ANY, ""));
+    let mut world = TestCluster::new(2, &config(ANY, ""));
     world.unfence(true);
     world.takes_ms = 5_000;
     world.fence(1, request(1, Action::On, true));
     members(&mut world, &[1]);
     world.run(1_000);
-    assert_eq!(world.ends(1), ["n1 stays: the node that coordinated it has no quorum"]);
+    assert_eq!(world.outcomes(1), ["n1 stays: the node that coordinated it has no quorum"]);
 }
 
 #[test]
@@ -308,14 +313,14 @@ fn a_node_that_has_lost_the_coordinator_does_not_end_its_fencing_for_others() {
     world.cut_off.clear();
     world.connect(2, 3);
     world.run(60_000);
-    assert_eq!(world.ends(2), ["n4 off: f on n2 confirms 'reboot': Success"]);
+    assert_eq!(world.outcomes(2), ["n4 off: f on n2 confirms 'reboot': Success"]);
 }
 
 #[test]
 fn the_last_heartbeats_of_a_fenced_node_raise_no_alarm() {
     for stays in [false, true] {
-        let mut world = World::new(3, &config(ANY, ""));
-        world.tell(NodeId(1), Event::Token(1_000));
+        let mut world = TestCluster::new(3, &config(ANY, ""));
+        world.send_event(NodeId(1), Event::Token(1_000));
         world.wrong.insert("f".to_owned());
         members(&mut world, &[1, 2]);
         world.fence(1, request(3, Action::Reboot, true));
@@ -345,7 +350,7 @@ fn a_restarted_coordinator_is_asked_about_a_fencing_that_another_node_has_given_
 
 #[test]
 fn an_unfencing_that_a_node_has_missed_voids_its_proof() {
-    let mut world = World::new(3, &config(ANY, ""));
+    let mut world = TestCluster::new(3, &config(ANY, ""));
     world.unfence(false);
     world.split(&[1], &[2, 3]);
     world.fence(1, request(3, Action::Off, false));

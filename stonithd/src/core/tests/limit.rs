@@ -2,13 +2,13 @@
 
 use model::{BootId, NodeId};
 
-use crate::core::testing::{World, config, request};
+use crate::core::testing::{TestCluster, config, request};
 use crate::core::{Action, Event};
 
 /// Returns a cluster in which one member was fenced and the fencing of another is held for an
 /// operator.
-fn held() -> World {
-    let mut world = World::new(4, &config(&[("f", "pcmk_host_check=none")], ""));
+fn held() -> TestCluster {
+    let mut world = TestCluster::new(4, &config(&[("f", "pcmk_host_check=none")], ""));
     world.fence(1, request(2, Action::Reboot, true));
     world.run(1_000);
     world.view(&[1, 2, 3, 4].map(NodeId));
@@ -27,7 +27,7 @@ fn who_waits_for_an_operator_and_is_lost_is_fenced() {
     // The lost node does not count toward the limit, so another member may be fenced.
     world.boots.insert(NodeId(3), BootId(33));
     world.view(&[1, 2, 3, 4].map(NodeId));
-    world.tell(NodeId(1), Event::Forget { target: Some("n2".to_owned()) });
+    world.send_event(NodeId(1), Event::Forget { target: Some("n2".to_owned()) });
     world.fence(1, request(4, Action::Reboot, true));
     world.run(1_000);
     assert_eq!(world.used[2..], ["f reboot n4 on n1"]);
@@ -37,16 +37,16 @@ fn who_waits_for_an_operator_and_is_lost_is_fenced() {
 fn who_waits_for_an_operator_and_is_not_to_be_fenced_any_more_is_left_alone() {
     let mut world = held();
     // The resource agent is fixed and the failure is cleaned up.
-    world.tell(NodeId(1), Event::Wanted([].into()));
-    world.tell(NodeId(1), Event::Forget { target: None });
+    world.send_event(NodeId(1), Event::Wanted([].into()));
+    world.send_event(NodeId(1), Event::Forget { target: None });
     world.run(10_000);
     assert_eq!(world.used.len(), 1, "{:?}", world.used);
-    assert_eq!(world.ends(4)[1], "n3 stays: the cluster does not want it any more");
+    assert_eq!(world.outcomes(4)[1], "n3 stays: the cluster does not want it any more");
 }
 
 #[test]
 fn a_clock_that_was_set_back_holds_no_fencing_for_longer() {
-    let mut world = World::new(4, &config(&[("f", "pcmk_host_check=none")], ""));
+    let mut world = TestCluster::new(4, &config(&[("f", "pcmk_host_check=none")], ""));
     world.now = 3_600_000;
     world.fence(1, request(2, Action::Reboot, true));
     world.run(1_000);
@@ -58,7 +58,7 @@ fn a_clock_that_was_set_back_holds_no_fencing_for_longer() {
 
 #[test]
 fn a_member_that_was_unfenced_again_still_counts_for_the_limit() {
-    let mut world = World::new(4, &config(&[("f", "pcmk_host_check=none")], ""));
+    let mut world = TestCluster::new(4, &config(&[("f", "pcmk_host_check=none")], ""));
     world.unfence(false);
     for (node, action) in [(2, Action::Off), (2, Action::On), (3, Action::Off)] {
         world.fence(1, request(node, action, true));

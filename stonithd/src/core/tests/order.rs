@@ -2,22 +2,22 @@
 
 use model::NodeId;
 
-use crate::core::testing::{World, config, request, target, works};
+use crate::core::testing::{TestCluster, config, request, target, works};
 use crate::core::{Action, ClientId, Event, Request, Target};
 
 const ANY: &[(&str, &str)] = &[("f", "pcmk_host_check=none")];
 
-fn members(world: &mut World, members: &[u32]) {
+fn members(world: &mut TestCluster, members: &[u32]) {
     world.view(&members.iter().copied().map(NodeId).collect::<Vec<_>>());
 }
 
 #[test]
 fn a_node_that_is_fenced_is_not_switched_on_by_what_was_begun_before() {
     for old in [None, Some(NodeId(2))] {
-        let mut world = World::new(3, &config(ANY, ""));
+        let mut world = TestCluster::new(3, &config(ANY, ""));
         world.old.extend(old);
         world.unfence(false);
-        world.tell(NodeId(2), Event::Active(vec!["f".to_owned()]));
+        world.send_event(NodeId(2), Event::Active(vec!["f".to_owned()]));
         world.takes_ms = 3_000;
         world.fence(1, request(3, Action::On, true));
         world.run(1_000);
@@ -38,7 +38,7 @@ fn a_node_that_is_fenced_is_not_switched_on_by_what_was_begun_before() {
         world.run(5_000);
         assert_eq!(world.used.len(), 2, "{:?}", world.used);
         assert_eq!(
-            world.ends(1),
+            world.outcomes(1),
             [
                 "n3 stays: it is being fenced",
                 "n3 stays: n3 is being fenced",
@@ -52,9 +52,9 @@ fn a_node_that_is_fenced_is_not_switched_on_by_what_was_begun_before() {
 #[test]
 fn a_node_that_is_cut_off_gives_nobody_storage_back() {
     for coordinator in [1, 3] {
-        let mut world = World::new(3, &config(ANY, ""));
+        let mut world = TestCluster::new(3, &config(ANY, ""));
         world.unfence(true);
-        world.tell(NodeId(3), Event::Active(vec!["f".to_owned()]));
+        world.send_event(NodeId(3), Event::Active(vec!["f".to_owned()]));
         world.takes_ms = 10_000;
         world.fence(coordinator, request(3, Action::On, true));
         world.run(1_000);
@@ -73,10 +73,13 @@ fn a_node_that_is_cut_off_gives_nobody_storage_back() {
 #[test]
 fn who_is_to_fence_itself_finds_somebody_who_hears_it() {
     for is_lost in [false, true] {
-        let mut world = World::new(3, &config(ANY, ""));
+        let mut world = TestCluster::new(3, &config(ANY, ""));
         world.cut_off = [NodeId(2)].into();
         let client = Some(ClientId(1));
-        world.tell(NodeId(1), Event::Fence { client, request: request(1, Action::Off, false) });
+        world.send_event(
+            NodeId(1),
+            Event::Fence { client, request: request(1, Action::Off, false) },
+        );
         world.run(2_000);
         assert!(world.used.is_empty());
         if is_lost {
@@ -95,32 +98,32 @@ fn who_is_to_fence_itself_finds_somebody_who_hears_it() {
 
 #[test]
 fn a_short_split_does_not_make_a_fencing_fail_that_goes_on() {
-    let mut world = World::new(3, &config(ANY, ""));
+    let mut world = TestCluster::new(3, &config(ANY, ""));
     world.takes_ms = 3_000;
     world.fence(1, request(3, Action::Off, true));
     world.run(500);
     world.cut_off = [NodeId(1)].into();
     world.split(&[2], &[]);
-    assert_eq!(world.ends(2), ["n3 stays: n1 was lost, which coordinated it"]);
+    assert_eq!(world.outcomes(2), ["n3 stays: n1 was lost, which coordinated it"]);
     world.cut_off.clear();
     members(&mut world, &[1, 2]);
     // The record that n2 presumes to have failed arrives first.
     world.connect(2, 1);
-    assert_eq!(world.ends(1), [""; 0]);
+    assert_eq!(world.outcomes(1), [""; 0]);
     // A second request joins the fencing in progress.
     world.fence(2, request(3, Action::Off, true));
     world.run(5_000);
     assert_eq!(world.used, ["f off n3 on n1"]);
-    assert_eq!(world.ends(1), ["n3 off: f on n1 confirms 'off': Success"]);
-    assert_eq!(world.ends(2)[1..], world.ends(1));
+    assert_eq!(world.outcomes(1), ["n3 off: f on n1 confirms 'off': Success"]);
+    assert_eq!(world.outcomes(2)[1..], world.outcomes(1));
 }
 
 #[test]
 fn a_device_may_take_its_time_once_it_has_begun() {
     let devices = [("f", "pcmk_host_check=none|pcmk_off_timeout=90|pcmk_delay_base=n2:1s")];
-    let mut world = World::new(4, &config(&devices, ""));
+    let mut world = TestCluster::new(4, &config(&devices, ""));
     world.takes_ms = 80_000;
-    world.tell(NodeId(4), Event::Active(vec!["f".to_owned()]));
+    world.send_event(NodeId(4), Event::Active(vec!["f".to_owned()]));
     world.fence(1, request(2, Action::Off, true));
     world.fence(1, request(3, Action::Off, true));
     world.run(10_000);
@@ -128,23 +131,23 @@ fn a_device_may_take_its_time_once_it_has_begun() {
     assert_eq!(world.used, ["f off n3 on n4"]);
     world.run(170_000);
     assert_eq!(world.used, ["f off n3 on n4", "f off n2 on n4"]);
-    assert_eq!(world.ends(1).len(), 2);
+    assert_eq!(world.outcomes(1).len(), 2);
     // The operator's longer timeout is honored.
     world.takes_ms = 200_000;
     let devices = [("f", "pcmk_host_check=none")];
-    world.tell(NodeId(1), Event::Config(config(&devices, "")));
-    world.tell(NodeId(4), Event::Config(config(&devices, "")));
+    world.send_event(NodeId(1), Event::Config(config(&devices, "")));
+    world.send_event(NodeId(4), Event::Config(config(&devices, "")));
     world.fence(1, Request { timeout_ms: 300_000, ..request(5, Action::Off, false) });
     world.run(210_000);
     assert_eq!(world.used[2..], ["f off n5 on n4"]);
-    assert!(world.ends(1)[2].starts_with("n5 off"), "{:?}", world.ends(1));
+    assert!(world.outcomes(1)[2].starts_with("n5 off"), "{:?}", world.outcomes(1));
 }
 
 #[test]
 fn a_member_of_an_older_version_is_given_up_when_it_says_nothing() {
-    let mut world = World::new(3, &config(ANY, ""));
+    let mut world = TestCluster::new(3, &config(ANY, ""));
     world.old = [NodeId(2)].into();
-    world.tell(NodeId(2), Event::Active(vec!["f".to_owned()]));
+    world.send_event(NodeId(2), Event::Active(vec!["f".to_owned()]));
     world.takes_ms = 100_000;
     world.fence(1, Request { timeout_ms: 80_000, ..request(3, Action::Off, true) });
     world.run(84_000);
@@ -157,24 +160,28 @@ fn a_member_of_an_older_version_is_given_up_when_it_says_nothing() {
 fn what_is_needless_never_cuts_the_power_later() {
     for at in [1, 2] {
         let devices = [("f", "pcmk_host_check=none|pcmk_delay_base=30s")];
-        let mut world = World::new(3, &config(&devices, ""));
-        world.tell(NodeId(at), Event::Active(vec!["f".to_owned()]));
+        let mut world = TestCluster::new(3, &config(&devices, ""));
+        world.send_event(NodeId(at), Event::Active(vec!["f".to_owned()]));
         members(&mut world, &[1, 2]);
         world.fence(1, request(3, Action::Reboot, true));
         world.run(10_000);
         let event = Event::Confirm { target: target(3), client: "stonith_admin".to_owned() };
-        world.tell(NodeId(2), event);
+        world.send_event(NodeId(2), event);
         world.run(60_000);
         assert_eq!(world.used, [""; 0], "by n{at}");
-        assert!(world.ends(1)[0].contains("an operator has confirmed"), "{:?}", world.ends(1));
+        assert!(
+            world.outcomes(1)[0].contains("an operator has confirmed"),
+            "{:?}",
+            world.outcomes(1)
+        );
     }
 }
 
 #[test]
 fn a_coordinator_that_starts_again_has_nobody_act_later() {
     let devices = [("f", "pcmk_host_check=none|pcmk_delay_base=30s")];
-    let mut world = World::new(3, &config(&devices, ""));
-    world.tell(NodeId(2), Event::Active(vec!["f".to_owned()]));
+    let mut world = TestCluster::new(3, &config(&devices, ""));
+    world.send_event(NodeId(2), Event::Active(vec!["f".to_owned()]));
     world.fence(1, request(3, Action::Reboot, true));
     world.run(1_000);
     world.restart(1, &config(&devices, ""));
@@ -182,25 +189,25 @@ fn a_coordinator_that_starts_again_has_nobody_act_later() {
     world.run(60_000);
     assert_eq!(world.used, [""; 0]);
     let why = "n3 stays: the node daemon that coordinated it was restarted";
-    assert_eq!(world.ends(2), [why]);
+    assert_eq!(world.outcomes(2), [why]);
 }
 
 #[test]
 fn a_target_that_starts_again_while_a_device_waits_its_delay_is_left_alone() {
     let devices = [("f", "pcmk_host_check=none|pcmk_delay_base=30s")];
-    let mut world = World::new(3, &config(&devices, ""));
+    let mut world = TestCluster::new(3, &config(&devices, ""));
     world.fence(1, request(3, Action::Reboot, true));
     world.run(1_000);
     world.boots.insert(NodeId(3), model::BootId(33));
     members(&mut world, &[1, 2, 3]);
     world.run(60_000);
     assert_eq!(world.used, [""; 0]);
-    assert_eq!(world.ends(2), ["n3 off: n3 has started again since"]);
+    assert_eq!(world.outcomes(2), ["n3 off: n3 has started again since"]);
 }
 
 #[test]
 fn a_target_that_asks_for_its_fencing_is_not_taken_for_one_that_started_again() {
-    let mut world = World::new(3, &config(ANY, ""));
+    let mut world = TestCluster::new(3, &config(ANY, ""));
     // The target has rebooted, but the other members have not noticed yet.
     let boot = Some(model::BootId(33));
     let request = request(3, Action::Reboot, false);
@@ -212,7 +219,7 @@ fn a_target_that_asks_for_its_fencing_is_not_taken_for_one_that_started_again() 
 
 #[test]
 fn a_device_that_fails_after_its_work_is_not_used_again() {
-    let mut world = World::new(3, &config(ANY, ""));
+    let mut world = TestCluster::new(3, &config(ANY, ""));
     world.answer = |_| Err("the connection was closed".to_owned());
     world.takes_ms = 10_000;
     world.fence(1, request(3, Action::Reboot, true));
@@ -221,19 +228,19 @@ fn a_device_that_fails_after_its_work_is_not_used_again() {
     members(&mut world, &[1, 2, 3]);
     world.run(60_000);
     assert_eq!(world.used, ["f reboot n3 on n1"]);
-    assert_eq!(world.ends(2), ["n3 off: n3 has started again since"]);
+    assert_eq!(world.outcomes(2), ["n3 off: n3 has started again since"]);
 }
 
 #[test]
 fn a_device_that_cannot_list_its_nodes_says_why_and_is_asked_again() {
-    let mut world = World::new(2, &config(&[("f", "ip=x")], ""));
+    let mut world = TestCluster::new(2, &config(&[("f", "ip=x")], ""));
     world.answer = |_| Err("login denied".to_owned());
     world.run(500);
     world.fence(1, request(2, Action::Off, true));
     world.run(5_000);
     let why = "'list' failed: login denied; 'status' of n2 failed: login denied";
     let wanted = format!("n2 stays: f on n1: {why}; f on n2: {why}");
-    assert_eq!(world.ends(1), [wanted]);
+    assert_eq!(world.outcomes(1), [wanted]);
     world.answer = |device| match device.action.as_str() {
         "list" => Ok("n1\nn2\n".to_owned()),
         "status" => Err("unknown action".to_owned()),
@@ -246,15 +253,15 @@ fn a_device_that_cannot_list_its_nodes_says_why_and_is_asked_again() {
 
 #[test]
 fn an_agent_that_did_not_describe_itself_is_asked_again() {
-    let mut world = World::new(2, &config(ANY, ""));
+    let mut world = TestCluster::new(2, &config(ANY, ""));
     for node in [1, 2] {
         let (agent, traits) = ("fence_x".to_owned(), Err("no metadata".to_owned()));
-        world.tell(NodeId(node), Event::Described { agent, traits });
+        world.send_event(NodeId(node), Event::Described { agent, traits });
     }
     world.fence(1, request(2, Action::Off, true));
     world.run(1_000);
     let wanted = "n2 stays: f on n1: no metadata; f on n2: no metadata";
-    assert_eq!(world.ends(1), [wanted]);
+    assert_eq!(world.outcomes(1), [wanted]);
     world.fence(1, request(2, Action::Off, true));
     world.run(1_000);
     assert_eq!(world.used, ["f off n2 on n1"]);
@@ -263,10 +270,10 @@ fn an_agent_that_did_not_describe_itself_is_asked_again() {
 #[test]
 fn who_wants_a_node_off_is_not_told_that_it_is_when_it_was_rebooted() {
     for (action, is_done) in [(Action::Off, false), (Action::Reboot, true)] {
-        let mut world = World::new(3, &config(ANY, ""));
+        let mut world = TestCluster::new(3, &config(ANY, ""));
         world.fence(1, request(3, Action::Reboot, true));
         let (client, request) = (Some(ClientId(7)), request(3, action, false));
-        world.tell(NodeId(2), Event::Fence { client, request });
+        world.send_event(NodeId(2), Event::Fence { client, request });
         world.run(1_000);
         assert_eq!(world.used, ["f reboot n3 on n1"]);
         assert_eq!(world.answers[&ClientId(7)].is_ok(), is_done, "{:?}", world.answers);
@@ -275,7 +282,7 @@ fn who_wants_a_node_off_is_not_told_that_it_is_when_it_was_rebooted() {
 
 #[test]
 fn an_operator_lets_a_fencing_go_on_that_another_member_holds() {
-    let mut world = World::new(3, &config(ANY, ""));
+    let mut world = TestCluster::new(3, &config(ANY, ""));
     world.fence(1, request(2, Action::Reboot, true));
     world.run(1_000);
     members(&mut world, &[1, 2, 3]);

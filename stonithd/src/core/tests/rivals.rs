@@ -2,13 +2,13 @@
 
 use model::NodeId;
 
-use crate::core::testing::{World, config, request, target};
+use crate::core::testing::{TestCluster, config, request, target};
 use crate::core::{Action, Event};
 
 const SLOW: &[(&str, &str)] = &[("f", "pcmk_host_check=none|pcmk_delay_base=2s")];
 
 /// Reconnects all nodes except `n4`.
-fn heal(world: &mut World) {
+fn heal(world: &mut TestCluster) {
     world.view(&[1, 2, 3].map(NodeId));
     for (one, other) in [(1, 2), (1, 3), (2, 3)] {
         world.connect(one, other);
@@ -17,8 +17,8 @@ fn heal(world: &mut World) {
 
 /// Returns a split cluster in which `n1` and `n2` both fence `n4`. `n2` starts `earlier_ms` before
 /// `n1`.
-fn two_coordinators(earlier_ms: u64) -> World {
-    let mut world = World::new(4, &config(SLOW, ""));
+fn two_coordinators(earlier_ms: u64) -> TestCluster {
+    let mut world = TestCluster::new(4, &config(SLOW, ""));
     world.split(&[1], &[2, 3]);
     world.takes_ms = 1_000;
     world.fence(2, request(4, Action::Reboot, true));
@@ -36,7 +36,7 @@ fn of_two_members_that_fence_the_same_node_one_does_it() {
         world.run(20_000);
         assert_eq!(world.used, [format!("f reboot n4 on n{by}")], "{earlier_ms} ms earlier");
         for member in [1, 2, 3] {
-            assert!(world.ends(member).iter().all(|end| end.starts_with("n4 off: f on")));
+            assert!(world.outcomes(member).iter().all(|end| end.starts_with("n4 off: f on")));
         }
     }
 }
@@ -53,7 +53,7 @@ fn who_let_another_member_go_first_goes_on_when_that_fails() {
 
 #[test]
 fn a_pair_that_meets_again_before_a_device_has_begun_lives_on() {
-    let mut world = World::new(2, &config(SLOW, ""));
+    let mut world = TestCluster::new(2, &config(SLOW, ""));
     world.split(&[1], &[2]);
     world.fence(1, request(2, Action::Reboot, true));
     world.fence(2, request(1, Action::Reboot, true));
@@ -61,7 +61,9 @@ fn a_pair_that_meets_again_before_a_device_has_begun_lives_on() {
     world.view(&[1, 2].map(NodeId));
     world.run(20_000);
     assert_eq!(world.used, [""; 0]);
-    assert!(world.ends(1).contains(&"n2 stays: n2 is back, and no device had begun".to_owned()));
+    assert!(
+        world.outcomes(1).contains(&"n2 stays: n2 is back, and no device had begun".to_owned())
+    );
     // A node that is a member at the time of the request is fenced.
     world.fence(1, request(2, Action::Reboot, true));
     world.run(5_000);
@@ -71,14 +73,14 @@ fn a_pair_that_meets_again_before_a_device_has_begun_lives_on() {
 #[test]
 fn what_the_cluster_wants_no_more_is_done_only_if_an_operator_wants_it() {
     for (operator, used) in [(None, 0), (Some(1), 1), (Some(3), 1)] {
-        let mut world = World::new(4, &config(SLOW, ""));
+        let mut world = TestCluster::new(4, &config(SLOW, ""));
         world.fence(2, request(4, Action::Reboot, true));
         world.run(500);
         if let Some(member) = operator {
             world.fence(member, request(4, Action::Reboot, false));
         }
         // Another node is now the DC, and its plan contains no fencing.
-        world.tell(NodeId(1), Event::Wanted([].into()));
+        world.send_event(NodeId(1), Event::Wanted([].into()));
         world.run(20_000);
         assert_eq!(world.used.len(), used, "{operator:?}: {:?}", world.used);
     }
@@ -86,23 +88,23 @@ fn what_the_cluster_wants_no_more_is_done_only_if_an_operator_wants_it() {
 
 #[test]
 fn a_device_that_has_begun_ends_its_work() {
-    let mut world = World::new(4, &config(SLOW, ""));
+    let mut world = TestCluster::new(4, &config(SLOW, ""));
     world.takes_ms = 5_000;
     world.fence(2, request(4, Action::Reboot, true));
     world.run(3_000);
-    world.tell(NodeId(1), Event::Wanted([].into()));
+    world.send_event(NodeId(1), Event::Wanted([].into()));
     world.run(20_000);
-    assert_eq!(world.ends(3), ["n4 off: f on n2 confirms 'reboot': Success"]);
+    assert_eq!(world.outcomes(3), ["n4 off: f on n2 confirms 'reboot': Success"]);
 }
 
 #[test]
 fn a_member_that_another_side_has_confirmed_off_is_not_off() {
     for is_seen_first in [true, false] {
-        let mut world = World::new(3, &config(SLOW, ""));
+        let mut world = TestCluster::new(3, &config(SLOW, ""));
         world.split(&[2, 3], &[1]);
         world.cut_off.insert(NodeId(1));
         let event = Event::Confirm { target: target(3), client: "stonith_admin".to_owned() };
-        world.tell(NodeId(1), event);
+        world.send_event(NodeId(1), event);
         world.cut_off.clear();
         if is_seen_first {
             world.view(&[1, 2, 3].map(NodeId));
@@ -114,7 +116,7 @@ fn a_member_that_another_side_has_confirmed_off_is_not_off() {
         for member in [1, 2, 3] {
             assert!(!world.fencers[&NodeId(member)].is_off(&target(3)), "{member} says so");
         }
-        assert!(world.ends(2).is_empty(), "{:?}", world.ends(2));
+        assert!(world.outcomes(2).is_empty(), "{:?}", world.outcomes(2));
         // A new request must run a device.
         world.fence(2, request(3, Action::Reboot, true));
         world.run(10_000);
@@ -124,7 +126,7 @@ fn a_member_that_another_side_has_confirmed_off_is_not_off() {
 
 #[test]
 fn a_member_that_is_cut_off_fences_nobody_later() {
-    let mut world = World::new(4, &config(SLOW, ""));
+    let mut world = TestCluster::new(4, &config(SLOW, ""));
     world.view(&[1, 2, 3].map(NodeId));
     world.fence(1, request(4, Action::Reboot, true));
     world.run(1_000);

@@ -2,7 +2,7 @@
 
 use model::{BootId, NodeId};
 
-use crate::core::testing::{World, config, request};
+use crate::core::testing::{TestCluster, config, request};
 use crate::core::{Action, ClientId, Event};
 
 const TWO: &[(&str, &str)] = &[("a", "pcmk_host_check=none"), ("b", "pcmk_host_check=none")];
@@ -11,8 +11,8 @@ const LEVELS: &str = "<fencing-topology><fencing-level id='l1' target='n3' index
     <fencing-level id='l2' target='n3' index='2' devices='b'/></fencing-topology>";
 
 /// Returns a cluster whose first device acts on the wrong host.
-fn world(more: &str) -> World {
-    let mut world = World::new(3, &config(TWO, more));
+fn world(more: &str) -> TestCluster {
+    let mut world = TestCluster::new(3, &config(TWO, more));
     world.wrong = ["a".to_owned()].into();
     world
 }
@@ -27,7 +27,7 @@ fn a_device_whose_target_goes_on_answering_has_failed_and_the_next_one_is_used()
         assert!(world.ended.is_empty(), "n3 has its time to go silent: {:?}", world.ended);
         world.run(60_000);
         assert_eq!(world.used, ["a reboot n3 on n1", "b reboot n3 on n1"]);
-        assert_eq!(world.ends(2), ["n3 off: b on n1 confirms 'reboot': Success"]);
+        assert_eq!(world.outcomes(2), ["n3 off: b on n1 confirms 'reboot': Success"]);
         assert!(world.warnings[0].starts_with("a on n1 confirms"), "{:?}", world.warnings);
     }
 }
@@ -37,7 +37,7 @@ fn without_another_device_the_reason_names_the_one_that_was_wrong() {
     let mut world = world("");
     world.wrong.insert("b".to_owned());
     let client = Some(ClientId(1));
-    world.tell(NodeId(1), Event::Fence { client, request: request(3, Action::Off, false) });
+    world.send_event(NodeId(1), Event::Fence { client, request: request(3, Action::Off, false) });
     world.run(200_000);
     let why = world.answers[&ClientId(1)].clone().unwrap_err();
     for words in ["a on n1 confirms 'off': Success, but n3 still answers;", "b on n1 confirms"] {
@@ -48,7 +48,7 @@ fn without_another_device_the_reason_names_the_one_that_was_wrong() {
 #[test]
 fn a_device_that_was_wrong_strikes_another_host_only_once() {
     let devices = [("a", "pcmk_host_check=none")];
-    let mut world = World::new(3, &config(&devices, ""));
+    let mut world = TestCluster::new(3, &config(&devices, ""));
     world.wrong = ["a".to_owned()].into();
     for by in [1, 2] {
         world.fence(by, request(3, Action::Reboot, true));
@@ -64,16 +64,16 @@ fn a_device_that_was_wrong_strikes_another_host_only_once() {
         world.run(100_000);
     }
     assert_eq!(world.used, ["a reboot n3 on n1"]);
-    let last = world.ends(1).pop().unwrap();
+    let last = world.outcomes(1).pop().unwrap();
     assert!(last.starts_with("n3 stays: a is not used, because n3 went on answering"), "{last}");
     // The administrator configures the correct outlet.
     world.wrong.clear();
-    let mended = config(&[("a", "pcmk_host_check=none|pcmk_host_map=n3:7")], "");
-    world.tell(NodeId(1), Event::Config(mended));
+    let fixed = config(&[("a", "pcmk_host_check=none|pcmk_host_map=n3:7")], "");
+    world.send_event(NodeId(1), Event::Config(fixed));
     world.fence(1, request(3, Action::Reboot, true));
     world.run(1_000);
     assert_eq!(world.used.len(), 2);
-    assert!(world.ends(1).pop().unwrap().starts_with("n3 off"));
+    assert!(world.outcomes(1).pop().unwrap().starts_with("n3 off"));
 }
 
 #[test]
@@ -86,12 +86,12 @@ fn people_can_try_a_device_that_was_wrong_or_say_that_it_is_right() {
         assert_eq!(world.used.len(), 2);
         world.wrong.clear();
         if forgets {
-            world.tell(NodeId(2), Event::Forget { target: Some("n3".to_owned()) });
+            world.send_event(NodeId(2), Event::Forget { target: Some("n3".to_owned()) });
         }
         world.fence(1, request(3, Action::Reboot, forgets));
         world.run(1_000);
         assert_eq!(world.used.len(), 3);
-        assert!(world.ends(2).pop().unwrap().starts_with("n3 off"));
+        assert!(world.outcomes(2).pop().unwrap().starts_with("n3 off"));
     }
 }
 
@@ -103,7 +103,7 @@ fn a_target_that_comes_back_in_another_boot_was_off() {
     // The target reboots so quickly that it never leaves the membership.
     world.boots.insert(NodeId(3), BootId(33));
     world.view(&[1, 2, 3].map(NodeId));
-    assert_eq!(world.ends(2), ["n3 off: a on n1 confirms 'reboot': Success"]);
+    assert_eq!(world.outcomes(2), ["n3 off: a on n1 confirms 'reboot': Success"]);
 }
 
 #[test]
@@ -115,7 +115,7 @@ fn nothing_waits_for_a_lost_node_or_a_host_outside_the_cluster() {
     outside.target.node = None;
     world.fence(2, outside);
     world.run(200);
-    assert_eq!(world.ends(1).len(), 2, "{:?}", world.ends(1));
+    assert_eq!(world.outcomes(1).len(), 2, "{:?}", world.outcomes(1));
 }
 
 #[test]
@@ -131,7 +131,7 @@ fn who_loses_its_storage_may_stay_a_member() {
             let text = config(TWO, "").to_xml_compact().replace("</primitive>", meta);
             for node in [1, 2, 3] {
                 let config = cib::parse(&text).unwrap().into();
-                world.tell(NodeId(node), Event::Config(config));
+                world.send_event(NodeId(node), Event::Config(config));
             }
         }
         for _ in 0..2 {
@@ -139,11 +139,11 @@ fn who_loses_its_storage_may_stay_a_member() {
             world.run(200);
         }
         assert_eq!(world.used, ["a off n3 on n1"; 2]);
-        assert_eq!(world.ends(2), ["n3 off: a on n1 confirms 'off': Success"; 2]);
+        assert_eq!(world.outcomes(2), ["n3 off: a on n1 confirms 'off': Success"; 2]);
         // Unfencing restores the target's storage access.
         world.fence(1, request(3, Action::On, false));
         world.run(200);
-        assert_eq!(world.ends(2).len(), 3, "{:?}", world.ends(2));
+        assert_eq!(world.outcomes(2).len(), 3, "{:?}", world.outcomes(2));
     }
 }
 
@@ -155,5 +155,5 @@ fn a_node_that_is_alone_and_fences_itself_in_vain_knows_it() {
     world.fence(1, request(1, Action::Off, true));
     world.run(200_000);
     assert_eq!(world.used, ["a off n1 on n1", "b off n1 on n1"]);
-    assert!(world.ends(1)[0].contains("but n1 still answers"), "{:?}", world.ends(1));
+    assert!(world.outcomes(1)[0].contains("but n1 still answers"), "{:?}", world.outcomes(1));
 }

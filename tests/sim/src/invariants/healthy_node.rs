@@ -47,7 +47,7 @@ pub(crate) struct Causes {
     faults: u64,
     last_fault_at: u64,
     harms: Vec<(NodeId, Harm)>,
-    touched: BTreeSet<NodeId>,
+    affected: BTreeSet<NodeId>,
     fencings: BTreeMap<NodeId, u64>,
     /// `true` if all resources were running when the cluster settled and only injected faults can
     /// change that.
@@ -57,7 +57,7 @@ pub(crate) struct Causes {
 impl Causes {
     /// Returns the record for the first start of a cluster.
     pub(crate) fn at_first_start(nodes: &[NodeId]) -> Self {
-        Self { faults: 1, touched: nodes.iter().copied().collect(), ..Self::default() }
+        Self { faults: 1, affected: nodes.iter().copied().collect(), ..Self::default() }
     }
 
     /// Clears all recorded faults and returns `true` if there were any.
@@ -71,7 +71,7 @@ impl Causes {
         self.last_fault_at = now;
         self.harms.push((node, harm));
         if matches!(harm, Harm::Serious | Harm::Absence) {
-            self.touch(node);
+            self.mark_affected(node);
         }
     }
 
@@ -81,17 +81,17 @@ impl Causes {
     }
 
     /// Marks `node` as affected by a fault that justifies fencing it.
-    pub(crate) fn touch(&mut self, node: NodeId) {
-        self.touched.insert(node);
+    pub(crate) fn mark_affected(&mut self, node: NodeId) {
+        self.affected.insert(node);
     }
 
     /// Marks `node` as affected if faults on other nodes may have cost it quorum.
     pub(crate) fn excuse_lost_quorum(&mut self, node: NodeId, nodes: usize) {
         let harmed = self.harms.iter().map(|(node, _)| *node);
-        let mut away: BTreeSet<NodeId> = harmed.filter(|node| self.is_touched(*node)).collect();
-        away.extend(&self.touched);
+        let mut away: BTreeSet<NodeId> = harmed.filter(|node| self.is_affected(*node)).collect();
+        away.extend(&self.affected);
         if 2 * away.len() >= nodes {
-            self.touch(node);
+            self.mark_affected(node);
         }
     }
 
@@ -99,9 +99,9 @@ impl Causes {
         self.harms.contains(&(node, harm))
     }
 
-    pub(super) fn is_touched(&self, node: NodeId) -> bool {
+    pub(super) fn is_affected(&self, node: NodeId) -> bool {
         let is_slightly_harmed = self.has(node, Harm::Slight) || self.has(node, Harm::Restart);
-        self.touched.contains(&node) || (is_slightly_harmed && self.faults > 1)
+        self.affected.contains(&node) || (is_slightly_harmed && self.faults > 1)
     }
 
     /// Returns the fault if the cluster was steady and has had exactly one fault since.
@@ -120,7 +120,7 @@ impl Causes {
 
     /// Records a fencing of `node` and checks it.
     pub(crate) fn check_fencing(&mut self, node: NodeId) -> Result<(), String> {
-        if !self.is_touched(node) {
+        if !self.is_affected(node) {
             return Err(format!("invariant 9: n{node} is fenced, but no fault has touched it"));
         }
         let fencings = self.fencings.entry(node).or_default();

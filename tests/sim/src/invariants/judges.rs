@@ -25,7 +25,7 @@ impl Causes {
         accused: NodeId,
         measure: &str,
     ) -> Result<(), String> {
-        if self.has(judge, Harm::Absence) && !self.is_touched(accused) {
+        if self.has(judge, Harm::Absence) && !self.is_affected(accused) {
             return Err(format!(
                 "invariant 11: n{judge} was paused or isolated and {measure} the healthy n{accused}"
             ));

@@ -2,7 +2,7 @@
 //!
 //! Invariant 8, that no core panics, is checked by [`run`](crate::run::run).
 
-pub(crate) mod afterwards;
+pub(crate) mod convergence;
 pub(crate) mod deadlines;
 pub(crate) mod healthy_node;
 pub(crate) mod judges;

@@ -31,7 +31,7 @@ pub(crate) fn check(
     }
     let resource = &operation.resource;
     for (there, host) in hosts.iter().filter(|(id, host)| **id != target && host.has_storage) {
-        if host.may_have(resource) {
+        if host.may_be_active(resource) {
             return Err(format!(
                 "invariant 2: a start of {resource} is sent to n{target} while it may be active on \
                  n{there}"

@@ -12,7 +12,7 @@ use crate::setting::RESOURCES;
 
 /// Checks that `node` has no possibly active resource when a device restores its storage access.
 pub(crate) fn check(node: NodeId, host: &Host) -> Result<(), String> {
-    let running = RESOURCES.into_iter().find(|id| host.may_have(&ResourceId::from(*id)));
+    let running = RESOURCES.into_iter().find(|id| host.may_be_active(&ResourceId::from(*id)));
     match running {
         Some(resource) if !host.has_storage && !host.is_cut_off_unnoticed => {
             Err(format!("invariant 2: n{node} is unfenced while {resource} may be active there"))

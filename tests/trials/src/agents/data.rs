@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 use std::process::{Child, Stdio};
 
-use super::PATIENCE;
+use super::STEP_TIMEOUT;
 use lab::cluster::Cluster;
 use lab::hosts::{LabError, io_error};
 
 /// The shell commands that write and read a service's data. They can run on any host.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Data {
+pub(super) struct DataCommands {
     /// The command that stores the number `$n`.
     pub(super) write: &'static str,
     /// The command that prints all stored numbers.
@@ -20,55 +20,56 @@ pub(super) struct Data {
 
 /// A client that continuously writes numbers and records the acknowledged ones.
 pub(super) struct Writer {
-    data: Data,
+    data: DataCommands,
     host: usize,
     child: Child,
 }
 
 /// The file in which the client records acknowledged numbers.
-const KEPT: &str = "/run/trial-kept";
+const ACKNOWLEDGED_FILE: &str = "/run/trial-kept";
 
 /// The file whose existence stops the client.
-const ENOUGH: &str = "/run/trial-enough";
+const STOP_FILE: &str = "/run/trial-enough";
 
 /// The number of writes that must be acknowledged before a fault, and again after it.
-const SOME: usize = 10;
+const WRITES_MIN: usize = 10;
 
 impl Writer {
     /// Starts a client on `host` that writes numbers from `last + 1`.
     pub(super) fn start(
         cluster: &Cluster,
-        data: Data,
+        data: DataCommands,
         host: usize,
         last: u32,
     ) -> Result<Self, LabError> {
         let line = format!(
-            "rm -f {KEPT} {ENOUGH}; n={last}; while [ ! -e {ENOUGH} ]; do n=$((n+1)); timeout 5 {} && \
-             echo $n >> {KEPT}; done",
+            "rm -f {ACKNOWLEDGED_FILE} {STOP_FILE}; n={last}; while [ ! -e {STOP_FILE} ]; do n=$((n+1)); timeout 5 {} && \
+             echo $n >> {ACKNOWLEDGED_FILE}; done",
             data.write
         );
         let mut command = cluster.command(host, &line)?;
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
         let child = command.spawn().map_err(io_error("start a client"))?;
         let writer = Self { data, host, child };
-        writer.wait_for(cluster, SOME)?;
+        writer.wait_for(cluster, WRITES_MIN)?;
         Ok(writer)
     }
 
     fn wait_for(&self, cluster: &Cluster, count: usize) -> Result<(), LabError> {
-        let is_enough = |said: &lab::Said| said.stdout.lines().count() >= count;
-        let line = format!("cat {KEPT}");
-        cluster.wait(self.host, PATIENCE, "numbers to be kept", is_enough, &line)
+        let is_enough = |said: &lab::CommandOutput| said.stdout.lines().count() >= count;
+        let line = format!("cat {ACKNOWLEDGED_FILE}");
+        cluster.wait(self.host, STEP_TIMEOUT, "numbers to be kept", is_enough, &line)
     }
 
     /// Waits for more writes, stops the client, and checks that every acknowledged number is
     /// stored.
     pub(super) fn finish(mut self, cluster: &Cluster) -> Result<(), LabError> {
-        let count = cluster.must(self.host, &format!("cat {KEPT}"))?.stdout.lines().count();
-        self.wait_for(cluster, count + SOME)?;
-        cluster.must(self.host, &format!("touch {ENOUGH}"))?;
+        let count =
+            cluster.must(self.host, &format!("cat {ACKNOWLEDGED_FILE}"))?.stdout.lines().count();
+        self.wait_for(cluster, count + WRITES_MIN)?;
+        cluster.must(self.host, &format!("touch {STOP_FILE}"))?;
         self.child.wait().map_err(io_error("wait for a client"))?;
-        let promised = cluster.must(self.host, &format!("cat {KEPT}"))?.stdout;
+        let promised = cluster.must(self.host, &format!("cat {ACKNOWLEDGED_FILE}"))?.stdout;
         let held = cluster.must(self.host, self.data.read)?.stdout;
         let held: BTreeSet<&str> = held.lines().collect();
         let lost: Vec<&str> = promised.lines().filter(|number| !held.contains(number)).collect();

@@ -15,13 +15,13 @@ use services::{SERVICES, Service};
 
 use crate::install::install;
 use lab::cluster::{Cluster, ClusterPlan};
+use lab::console::{note, out, own_arguments, report_error, run_in_lab};
 use lab::enter;
-use lab::face::{complain, note, out, own_arguments, run_in_lab};
 use lab::hosts::LabError;
 use lab::power::PowerSwitch;
 
 /// The timeout of each test step.
-const PATIENCE: Duration = Duration::from_secs(90);
+const STEP_TIMEOUT: Duration = Duration::from_secs(90);
 
 /// Tries real services under the agents of Debian's resource-agents. Needs root.
 ///
@@ -47,7 +47,7 @@ pub fn main(options: &Options) -> ExitCode {
     let installed = if enter::is_inside() { Ok(()) } else { install_packages(&services) };
     match installed.and_then(|()| crate::program::systole()) {
         Ok(program) => run_in_lab(&own_arguments(), false, || run(&services, &program)),
-        Err(error) => complain(&model::with_causes(&error)),
+        Err(error) => report_error(&model::with_causes(&error)),
     }
 }
 
@@ -103,7 +103,7 @@ fn run(services: &[Service], program: &Path) -> Result<bool, LabError> {
             note(&format!("{}: {why}", service.name));
             revive(&mut cluster)?;
             let status = cluster.run(0, "pcs status --full")?;
-            note(&status.both());
+            note(&status.combined());
         }
         clear(&mut cluster)?;
     }
@@ -121,7 +121,7 @@ fn try_one(cluster: &mut Cluster, service: &Service) -> Result<Outcome, LabError
     for line in service.create {
         cluster.must(0, line)?;
     }
-    let (home, _) = serves(cluster, service, 0, None)?;
+    let (home, _) = wait_for_service(cluster, service, 0, None)?;
     lab::bench::until_idle(cluster, 0)?;
 
     let count = cluster.lab.hosts().len();
@@ -130,18 +130,18 @@ fn try_one(cluster: &mut Cluster, service: &Service) -> Result<Outcome, LabError
         service.data.map(start).transpose()
     };
     let writer = client(cluster, home, 0)?;
-    cluster.must(home, service.harm)?;
+    cluster.must(home, service.break_command)?;
     let harmed = Instant::now();
     cluster.wait(
         0,
-        PATIENCE,
+        STEP_TIMEOUT,
         "the monitor to fail",
         |said| said.stdout.contains("Failcounts"),
         "pcs resource failcount show S",
     )?;
     let former = home;
-    let (home, recovery) = serves(cluster, service, 0, Some((harmed, None)))?;
-    keeps_data(cluster, service, writer, (former, home))?;
+    let (home, recovery) = wait_for_service(cluster, service, 0, Some((harmed, None)))?;
+    check_data_kept(cluster, service, writer, (former, home))?;
     lab::bench::until_idle(cluster, 0)?;
 
     let observer = (home + 1) % count;
@@ -149,16 +149,16 @@ fn try_one(cluster: &mut Cluster, service: &Service) -> Result<Outcome, LabError
     let name = cluster.lab.hosts()[home].name().to_owned();
     let lost = Instant::now();
     cluster.lab.host(&name)?.crash()?;
-    let (now, failover) = serves(cluster, service, observer, Some((lost, Some(home))))?;
+    let (now, failover) = wait_for_service(cluster, service, observer, Some((lost, Some(home))))?;
     cluster.reboot(home)?;
-    cluster.wait_online(observer, count, PATIENCE)?;
-    keeps_data(cluster, service, writer, (home, now))?;
+    cluster.wait_online(observer, count, STEP_TIMEOUT)?;
+    check_data_kept(cluster, service, writer, (home, now))?;
     Ok(Outcome::Works { recovery, failover })
 }
 
 /// Checks that a replicated service lost no data in a failover, and waits until the former host
 /// replicates from the new one.
-fn keeps_data(
+fn check_data_kept(
     cluster: &Cluster,
     service: &Service,
     writer: Option<Writer>,
@@ -170,12 +170,12 @@ fn keeps_data(
         return Ok(());
     }
     let what = "the former host to follow the new one";
-    cluster.wait(former, PATIENCE, what, |said| said.code == 0, data.follows)
+    cluster.wait(former, STEP_TIMEOUT, what, |said| said.code == 0, data.follows)
 }
 
 /// Waits until the service works on a host other than the lost one. Returns that host and the
 /// elapsed time.
-fn serves(
+fn wait_for_service(
     cluster: &Cluster,
     service: &Service,
     observer: usize,
@@ -184,7 +184,7 @@ fn serves(
     let (began, lost) = since.unwrap_or((Instant::now(), None));
     let resource = if service.promoted { "S-clone" } else { "S" };
     let mut said = String::new();
-    while began.elapsed() < PATIENCE {
+    while began.elapsed() < STEP_TIMEOUT {
         said = cluster.run(observer, &format!("crm_resource -W -r {resource}"))?.stdout;
         let active = said.lines().filter(|line| !service.promoted || line.ends_with("Promoted"));
         let names = active.filter_map(|line| line.split("is running on: ").nth(1));
@@ -192,15 +192,15 @@ fn serves(
         let hosts = cluster.lab.hosts();
         let home = hosts.iter().position(|host| names.first() == Some(&host.name()));
         if let Some(home) = home.filter(|home| Some(*home) != lost)
-            && cluster.run(home, service.works)?.code == 0
+            && cluster.run(home, service.health_check)?.code == 0
         {
             return Ok((home, began.elapsed()));
         }
-        lab::face::pause(Duration::from_millis(20));
+        lab::console::pause(Duration::from_millis(20));
     }
     Err(LabError::Command {
-        command: service.works.to_owned(),
-        reason: format!("the service does not work after {} s: {said}", PATIENCE.as_secs()),
+        command: service.health_check.to_owned(),
+        reason: format!("the service does not work after {} s: {said}", STEP_TIMEOUT.as_secs()),
     })
 }
 
@@ -211,7 +211,7 @@ fn revive(cluster: &mut Cluster) -> Result<(), LabError> {
             cluster.reboot(number)?;
         }
     }
-    cluster.wait_online(0, cluster.lab.hosts().len(), PATIENCE)
+    cluster.wait_online(0, cluster.lab.hosts().len(), STEP_TIMEOUT)
 }
 
 /// Removes all resources and failures before the next service is tested.

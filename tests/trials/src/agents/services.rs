@@ -1,7 +1,7 @@
 //! The services used to test resource agents. Each is configured as the resource `S` or the clone
 //! `S-clone`.
 
-use super::data::Data;
+use super::data::DataCommands;
 
 /// A service managed by one of the distribution's resource agents.
 #[derive(Clone, Copy, Debug)]
@@ -18,23 +18,23 @@ pub(super) struct Service {
     /// The commands that configure the resource, run once on one host.
     pub(super) create: &'static [&'static str],
     /// A command that succeeds on the service's host while the service works.
-    pub(super) works: &'static str,
+    pub(super) health_check: &'static str,
     /// The command that breaks the service on its host.
-    pub(super) harm: &'static str,
+    pub(super) break_command: &'static str,
     /// `true` if the test applies to the promoted instance of a clone.
     pub(super) promoted: bool,
     /// The commands that check for data loss, if the service replicates data.
-    pub(super) data: Option<Data>,
+    pub(super) data: Option<DataCommands>,
 }
 
-const PLAIN: Service = Service {
+const DEFAULTS: Service = Service {
     name: "",
     packages: &[],
     needs: "true",
     prepare: "true",
     create: &[],
-    works: "true",
-    harm: "true",
+    health_check: "true",
+    break_command: "true",
     promoted: false,
     data: None,
 };
@@ -83,9 +83,9 @@ pub(super) const SERVICES: &[Service] = &[
         create: &[
             "pcs resource create S ocf:heartbeat:IPaddr2 ip=172.25.0.100 cidr_netmask=24 op monitor interval=1s",
         ],
-        works: "ip -4 address show dev eth0 | grep -q 172.25.0.100/24",
-        harm: "ip address delete 172.25.0.100/24 dev eth0",
-        ..PLAIN
+        health_check: "ip -4 address show dev eth0 | grep -q 172.25.0.100/24",
+        break_command: "ip address delete 172.25.0.100/24 dev eth0",
+        ..DEFAULTS
     },
     Service {
         name: "IPaddr2-IPv6",
@@ -93,9 +93,9 @@ pub(super) const SERVICES: &[Service] = &[
         create: &[
             "pcs resource create S ocf:heartbeat:IPaddr2 ip=fd00::100 cidr_netmask=64 nic=eth0 op monitor interval=1s",
         ],
-        works: "ip -6 address show dev eth0 | grep -q fd00::100/64",
-        harm: "ip address delete fd00::100/64 dev eth0",
-        ..PLAIN
+        health_check: "ip -6 address show dev eth0 | grep -q fd00::100/64",
+        break_command: "ip address delete fd00::100/64 dev eth0",
+        ..DEFAULTS
     },
     Service {
         name: "IPsrcaddr",
@@ -103,18 +103,18 @@ pub(super) const SERVICES: &[Service] = &[
             "pcs resource create address ocf:heartbeat:IPaddr2 ip=172.25.0.100 cidr_netmask=24 --group G",
             "pcs resource create S ocf:heartbeat:IPsrcaddr ipaddress=172.25.0.100 cidr_netmask=24 destination=172.25.0.0/24 op monitor interval=1s --group G",
         ],
-        works: "ip route show 172.25.0.0/24 | grep -q 'src 172.25.0.100'",
-        harm: "ip route change 172.25.0.0/24 dev eth0 scope link",
-        ..PLAIN
+        health_check: "ip route show 172.25.0.0/24 | grep -q 'src 172.25.0.100'",
+        break_command: "ip route change 172.25.0.0/24 dev eth0 scope link",
+        ..DEFAULTS
     },
     Service {
         name: "Route",
         create: &[
             "pcs resource create S ocf:heartbeat:Route destination=10.99.0.0/24 device=eth0 gateway=172.25.0.254 op monitor interval=1s",
         ],
-        works: "ip route show 10.99.0.0/24 | grep -q 172.25.0.254",
-        harm: "ip route delete 10.99.0.0/24",
-        ..PLAIN
+        health_check: "ip route show 10.99.0.0/24 | grep -q 172.25.0.254",
+        break_command: "ip route delete 10.99.0.0/24",
+        ..DEFAULTS
     },
     Service {
         name: "Filesystem-loop",
@@ -124,9 +124,9 @@ pub(super) const SERVICES: &[Service] = &[
         create: &[
             "pcs resource create S ocf:heartbeat:Filesystem device=/var/lib/disk directory=/srv/data fstype=ext4 options=loop op monitor interval=1s",
         ],
-        works: "mountpoint -q /srv/data && touch /srv/data/file",
-        harm: "umount /srv/data",
-        ..PLAIN
+        health_check: "mountpoint -q /srv/data && touch /srv/data/file",
+        break_command: "umount /srv/data",
+        ..DEFAULTS
     },
     Service {
         name: "Filesystem-tmpfs",
@@ -135,9 +135,9 @@ pub(super) const SERVICES: &[Service] = &[
         create: &[
             "pcs resource create S ocf:heartbeat:Filesystem device=tmpfs directory=/srv/data fstype=tmpfs options=size=1M op monitor interval=1s",
         ],
-        works: "mountpoint -q /srv/data && touch /srv/data/file",
-        harm: "umount /srv/data",
-        ..PLAIN
+        health_check: "mountpoint -q /srv/data && touch /srv/data/file",
+        break_command: "umount /srv/data",
+        ..DEFAULTS
     },
     Service {
         name: "Filesystem-bind",
@@ -146,9 +146,9 @@ pub(super) const SERVICES: &[Service] = &[
         create: &[
             "pcs resource create S ocf:heartbeat:Filesystem device=/srv/source directory=/srv/data fstype=none options=bind op monitor interval=1s",
         ],
-        works: "test -e /srv/data/file",
-        harm: "umount /srv/data",
-        ..PLAIN
+        health_check: "test -e /srv/data/file",
+        break_command: "umount /srv/data",
+        ..DEFAULTS
     },
     Service {
         name: "apache",
@@ -157,9 +157,9 @@ pub(super) const SERVICES: &[Service] = &[
         create: &[
             "pcs resource create S ocf:heartbeat:apache configfile=/etc/apache2/apache2.conf httpd=/usr/sbin/apache2 statusurl=http://127.0.0.1/server-status op monitor interval=2s",
         ],
-        works: "curl -fso /dev/null http://127.0.0.1/",
-        harm: "kill $(cat /run/apache2/apache2.pid)",
-        ..PLAIN
+        health_check: "curl -fso /dev/null http://127.0.0.1/",
+        break_command: "kill $(cat /run/apache2/apache2.pid)",
+        ..DEFAULTS
     },
     Service {
         name: "nginx",
@@ -167,9 +167,9 @@ pub(super) const SERVICES: &[Service] = &[
         create: &[
             "pcs resource create S ocf:heartbeat:nginx configfile=/etc/nginx/nginx.conf httpd=/usr/sbin/nginx op monitor interval=2s",
         ],
-        works: "curl -fso /dev/null http://127.0.0.1/",
-        harm: "kill $(cat /run/nginx.pid)",
-        ..PLAIN
+        health_check: "curl -fso /dev/null http://127.0.0.1/",
+        break_command: "kill $(cat /run/nginx.pid)",
+        ..DEFAULTS
     },
     Service {
         name: "redis",
@@ -178,10 +178,10 @@ pub(super) const SERVICES: &[Service] = &[
         create: &[
             "pcs resource create S ocf:heartbeat:redis op monitor interval=3s op monitor role=Promoted interval=2s promotable notify=true",
         ],
-        works: "redis-cli set trial 1 | grep -q OK",
-        harm: "redis-cli shutdown nosave",
+        health_check: "redis-cli set trial 1 | grep -q OK",
+        break_command: "redis-cli shutdown nosave",
         promoted: true,
-        ..PLAIN
+        ..DEFAULTS
     },
     Service {
         name: "mariadb",
@@ -197,15 +197,15 @@ pub(super) const SERVICES: &[Service] = &[
             "pcs constraint colocation add address with Promoted S-clone",
             "pcs constraint order promote S-clone then start address",
         ],
-        works: "timeout 5 mysql -h 172.25.0.100 -u client -pclient trial -e 'replace into numbers values (0)'",
-        harm: "kill -9 $(cat /run/mysqld/mysqld.pid)",
+        health_check: "timeout 5 mysql -h 172.25.0.100 -u client -pclient trial -e 'replace into numbers values (0)'",
+        break_command: "kill -9 $(cat /run/mysqld/mysqld.pid)",
         promoted: true,
-        data: Some(Data {
+        data: Some(DataCommands {
             write: "mysql -h 172.25.0.100 -u client -pclient trial -e \"insert into numbers values ($n)\"",
             read: "mysql -h 172.25.0.100 -u client -pclient trial -Ne 'select n from numbers'",
             follows: "mysql -u follower -pfollower -e 'show slave status\\G' | grep -c '_Running: Yes' | grep -q 2",
         }),
-        ..PLAIN
+        ..DEFAULTS
     },
     Service {
         name: "exportfs",
@@ -215,9 +215,9 @@ pub(super) const SERVICES: &[Service] = &[
         create: &[
             "pcs resource create S ocf:heartbeat:exportfs clientspec=172.25.0.0/24 directory=/srv/data fsid=1 options=rw op monitor interval=2s",
         ],
-        works: "exportfs | grep -q /srv/data",
-        harm: "exportfs -u 172.25.0.0/24:/srv/data",
-        ..PLAIN
+        health_check: "exportfs | grep -q /srv/data",
+        break_command: "exportfs -u 172.25.0.0/24:/srv/data",
+        ..DEFAULTS
     },
     Service {
         name: "MailTo",
@@ -225,55 +225,55 @@ pub(super) const SERVICES: &[Service] = &[
         create: &[
             "pcs resource create S ocf:heartbeat:MailTo email=root subject=trial op monitor interval=1s",
         ],
-        works: "grep -q trial /var/mail/root",
-        harm: "rm /run/resource-agents/MailTo_S",
-        ..PLAIN
+        health_check: "grep -q trial /var/mail/root",
+        break_command: "rm /run/resource-agents/MailTo_S",
+        ..DEFAULTS
     },
     Service {
         name: "Delay",
         create: &[
             "pcs resource create S ocf:heartbeat:Delay startdelay=1 stopdelay=0 mondelay=0 op monitor interval=1s",
         ],
-        works: "test -e /run/resource-agents/Delay_S",
-        harm: "rm /run/resource-agents/Delay_S",
-        ..PLAIN
+        health_check: "test -e /run/resource-agents/Delay_S",
+        break_command: "rm /run/resource-agents/Delay_S",
+        ..DEFAULTS
     },
     Service {
         name: "Dummy",
         create: &[
             "pcs resource create S ocf:heartbeat:Dummy state=/run/S.state op monitor interval=1s",
         ],
-        works: "test -e /run/S.state",
-        harm: "rm /run/S.state",
-        ..PLAIN
+        health_check: "test -e /run/S.state",
+        break_command: "rm /run/S.state",
+        ..DEFAULTS
     },
     Service {
         name: "Stateful",
         create: &[
             "pcs resource create S ocf:pacemaker:Stateful state=/run/S.state op monitor interval=3s op monitor role=Promoted interval=1s promotable",
         ],
-        works: "grep -q Promoted /run/S.state",
-        harm: "rm /run/S.state",
+        health_check: "grep -q Promoted /run/S.state",
+        break_command: "rm /run/S.state",
         promoted: true,
-        ..PLAIN
+        ..DEFAULTS
     },
     Service {
         name: "anything",
         create: &[
             "pcs resource create S ocf:heartbeat:anything binfile=/usr/bin/sleep cmdline_options=1000000 pidfile=/run/S.pid op monitor interval=1s",
         ],
-        works: "kill -0 $(cat /run/S.pid)",
-        harm: "kill $(cat /run/S.pid)",
-        ..PLAIN
+        health_check: "kill -0 $(cat /run/S.pid)",
+        break_command: "kill $(cat /run/S.pid)",
+        ..DEFAULTS
     },
     Service {
         name: "symlink",
         create: &[
             "pcs resource create S ocf:heartbeat:symlink link=/etc/trial-link target=/etc/hostname op monitor interval=1s",
         ],
-        works: "test -L /etc/trial-link",
-        harm: "rm /etc/trial-link",
-        ..PLAIN
+        health_check: "test -L /etc/trial-link",
+        break_command: "rm /etc/trial-link",
+        ..DEFAULTS
     },
     Service {
         name: "named",
@@ -282,9 +282,9 @@ pub(super) const SERVICES: &[Service] = &[
         create: &[
             "pcs resource create S ocf:heartbeat:named named_user=bind named_config=/etc/bind/named.conf named_pidfile=/run/named/named.pid op monitor interval=2s",
         ],
-        works: "host localhost 127.0.0.1",
-        harm: "kill $(cat /run/named/named.pid)",
-        ..PLAIN
+        health_check: "host localhost 127.0.0.1",
+        break_command: "kill $(cat /run/named/named.pid)",
+        ..DEFAULTS
     },
     Service {
         name: "dhcpd",
@@ -293,26 +293,26 @@ pub(super) const SERVICES: &[Service] = &[
         create: &[
             "pcs resource create S ocf:heartbeat:dhcpd config=/etc/dhcp/trial.conf chrooted=false user=root group=root interface=eth0 op monitor interval=2s",
         ],
-        works: "ss -Hlun sport = :67 | grep -q 67",
-        harm: "kill $(pidof dhcpd)",
-        ..PLAIN
+        health_check: "ss -Hlun sport = :67 | grep -q 67",
+        break_command: "kill $(pidof dhcpd)",
+        ..DEFAULTS
     },
     Service {
         name: "SysInfo",
         create: &[
             "pcs resource create S ocf:pacemaker:SysInfo pidfile=/run/S.pid op monitor interval=1s",
         ],
-        works: "test -e /run/S.pid && attrd_updater -Q -n free_swap",
-        harm: "rm /run/S.pid",
-        ..PLAIN
+        health_check: "test -e /run/S.pid && attrd_updater -Q -n free_swap",
+        break_command: "rm /run/S.pid",
+        ..DEFAULTS
     },
     Service {
         name: "ClusterMon",
         create: &[
             "pcs resource create S ocf:pacemaker:ClusterMon update=1000 pidfile=/run/S.pid htmlfile=/run/S.html op monitor interval=1s",
         ],
-        works: "grep -q ser1 /run/S.html",
-        harm: "kill $(cat /run/S.pid); rm /run/S.html",
-        ..PLAIN
+        health_check: "grep -q ser1 /run/S.html",
+        break_command: "kill $(cat /run/S.pid); rm /run/S.html",
+        ..DEFAULTS
     },
 ];

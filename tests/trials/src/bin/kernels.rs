@@ -5,7 +5,7 @@ use std::process::ExitCode;
 
 use clap::{Args, Parser, Subcommand};
 use lab::LabError;
-use lab::face::{complain, own_arguments, run_in_lab};
+use lab::console::{own_arguments, report_error, run_in_lab};
 use trials::kernels::{
     balancer, imported_servers, keepalived, make_system, missing, package, power, services,
     storage, watchdog,
@@ -18,11 +18,11 @@ enum Command {
     /// Download a small Debian for the hosts (1 GB, some minutes)
     Make { directory: PathBuf },
     #[command(flatten)]
-    Story(Story),
+    Story(KernelTest),
 }
 
 #[derive(Debug, Subcommand)]
-enum Story {
+enum KernelTest {
     /// A director with the kernel's own balancer, IPVS, and its real servers
     Balancer(Hosts),
     /// Imported virtual servers send requests to the same real servers as keepalived
@@ -79,25 +79,31 @@ fn system(path: &str) -> Result<PathBuf, String> {
 fn main() -> ExitCode {
     match Command::parse() {
         Command::Make { directory } => {
-            make_system(&directory).map_or_else(|text| complain(&text), |()| ExitCode::SUCCESS)
+            make_system(&directory).map_or_else(|text| report_error(&text), |()| ExitCode::SUCCESS)
         }
-        Command::Story(story) => run_in_lab(&own_arguments(), true, || run(story).map(|()| true)),
+        Command::Story(test) => run_in_lab(&own_arguments(), true, || run(test).map(|()| true)),
     }
 }
 
-fn run(story: Story) -> Result<(), LabError> {
-    match story {
-        Story::Balancer(hosts) => balancer::tell(&hosts.directory, &hosts.package),
-        Story::ImportedServers(hosts) => imported_servers::tell(&hosts.directory, &hosts.package),
-        Story::Keepalived(hosts) => keepalived::tell(&hosts.directory, &hosts.package),
-        Story::Package { hosts, next } => {
-            package::tell(&hosts.directory, &hosts.package, next.as_ref().unwrap_or(&hosts.package))
+fn run(test: KernelTest) -> Result<(), LabError> {
+    match test {
+        KernelTest::Balancer(hosts) => balancer::run_test(&hosts.directory, &hosts.package),
+        KernelTest::ImportedServers(hosts) => {
+            imported_servers::run_test(&hosts.directory, &hosts.package)
         }
-        Story::Power(hosts) => power::tell(&hosts.directory, &hosts.package),
-        Story::Services { hosts, name } => {
-            services::tell(&hosts.directory, &hosts.package, &name.unwrap_or_default())
+        KernelTest::Keepalived(hosts) => keepalived::run_test(&hosts.directory, &hosts.package),
+        KernelTest::Package { hosts, next } => package::run_test(
+            &hosts.directory,
+            &hosts.package,
+            next.as_ref().unwrap_or(&hosts.package),
+        ),
+        KernelTest::Power(hosts) => power::run_test(&hosts.directory, &hosts.package),
+        KernelTest::Services { hosts, name } => {
+            services::run_test(&hosts.directory, &hosts.package, &name.unwrap_or_default())
         }
-        Story::Storage { hosts, times } => storage::tell(&hosts.directory, &hosts.package, times),
-        Story::Watchdog(hosts) => watchdog::tell(&hosts.directory, &hosts.package),
+        KernelTest::Storage { hosts, times } => {
+            storage::run_test(&hosts.directory, &hosts.package, times)
+        }
+        KernelTest::Watchdog(hosts) => watchdog::run_test(&hosts.directory, &hosts.package),
     }
 }

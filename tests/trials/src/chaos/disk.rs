@@ -12,7 +12,7 @@ const DISK_MB: usize = 48;
 
 /// Mounts a small tmpfs for the cluster state of a host that has not booted yet. Its contents
 /// survive the host's power losses.
-pub(super) fn give_disk(lab: &Path, host: &str) -> Result<(), LabError> {
+pub(super) fn mount_disk(lab: &Path, host: &str) -> Result<(), LabError> {
     let disk = disk_of(lab, host);
     fs::create_dir_all(&disk).map_err(io_error(format!("make {}", disk.display())))?;
     let size = format!("size={DISK_MB}m,mode=755");

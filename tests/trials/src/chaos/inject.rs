@@ -68,7 +68,7 @@ impl Injection {
         match self.fault {
             Fault::PowerLoss => {
                 let name = host.to_string();
-                bed.cluster.lab.host(&name)?.crash_and(|| bed.journal.lost(&name))?
+                bed.cluster.lab.host(&name)?.crash_and(|| bed.journal.record_host_lost(&name))?
             }
             Fault::CutCable | Fault::BriefCut => bed.host(host).cut(0),
             Fault::UnevenCut => self.cut_unevenly(bed),
@@ -201,7 +201,7 @@ impl Injection {
                 return fs::remove_file(self.ballast(bed)).map_err(io_error("empty a disk"));
             }
             _ if !self.is_same_boot(bed) => Ok(()),
-            Fault::CutCable | Fault::BriefCut => bed.host(self.host).mend(0),
+            Fault::CutCable | Fault::BriefCut => bed.host(self.host).reconnect(0),
             Fault::UnevenCut
             | Fault::HearsNothing
             | Fault::IsNotHeard

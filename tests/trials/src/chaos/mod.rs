@@ -28,8 +28,8 @@ use self::report::Totals;
 use self::round::{Abort, Runner};
 use self::scenario::Scenario;
 use self::testbed::Testbed;
+use lab::console::{note, out, own_arguments, report_error, run_in_lab};
 use lab::enter;
-use lab::face::{complain, note, out, own_arguments, run_in_lab};
 use lab::hosts::LabError;
 
 /// The cluster sizes to test if `--nodes` is not given.
@@ -69,7 +69,7 @@ pub struct Options {
 pub fn main(options: Options) -> ExitCode {
     let program = match options.program.clone().map_or_else(crate::program::systole, Ok) {
         Ok(program) => program,
-        Err(error) => return complain(&model::with_causes(&error)),
+        Err(error) => return report_error(&model::with_causes(&error)),
     };
     let mut all_well = true;
     for nodes in options.nodes.map_or(SIZES.to_vec(), |nodes| vec![nodes]) {
@@ -113,7 +113,7 @@ fn run(options: &Options, nodes: u8, program: &Path) -> Result<bool, LabError> {
                 note(&runner.bed.output(HostId(0), "pcs status"));
                 runner.bed.keep_disks();
                 note(&format!("The hosts' logs are in {}.", enter::directory().display()));
-                note(&format!("To repeat the round: {}", options.repetition(nodes, round)));
+                note(&format!("To repeat the round: {}", options.reproduce_command(nodes, round)));
                 break; // later rounds would only repeat it
             }
             Err(Abort::Lab(error)) => return Err(error),
@@ -125,7 +125,7 @@ fn run(options: &Options, nodes: u8, program: &Path) -> Result<bool, LabError> {
 
 impl Options {
     /// Returns the command line that reproduces the faults of a round.
-    fn repetition(&self, nodes: u8, round: u32) -> String {
+    fn reproduce_command(&self, nodes: u8, round: u32) -> String {
         let fault = FAULTS.iter().find(|(fault, ..)| Some(*fault) == self.fault);
         let fault = fault.map(|(_, name, _)| format!(" --fault {name}")).unwrap_or_default();
         let program = self.program.as_ref().map(|path| format!(" --program {}", path.display()));

@@ -8,10 +8,10 @@ use super::fault::Fault;
 use super::inject::{Injection, NODE_DAEMON};
 use super::judge::Judge;
 use super::observer::Observer;
-use super::scenario::{DEVICE_DELAY, Device, Scenario, Step, Strike, TOKEN_MS, Victim};
+use super::scenario::{DEVICE_DELAY, Device, PlannedFault, Scenario, Step, TOKEN_MS, Victim};
 use super::testbed::Testbed;
 use super::violation::{Symptom, Violation};
-use lab::face::pause;
+use lab::console::pause;
 use lab::hosts::{LabError, io_error};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
@@ -45,7 +45,7 @@ pub(super) struct Record {
     /// The events, each with the time at which it was observed, relative to the start of the round.
     pub(super) timeline: Vec<(Duration, Event)>,
     /// The injected faults, each with its host and the recovery step that triggered it, if any.
-    pub(super) faults: Vec<(HostId, Strike, Option<Step>)>,
+    pub(super) faults: Vec<(HostId, PlannedFault, Option<Step>)>,
 }
 
 /// The cluster under test and the state that persists between rounds.
@@ -118,7 +118,7 @@ struct Round<'a> {
     promoted: HostId,
     injections: Vec<Injection>,
     /// The second fault and the step that triggers it, until the fault is injected.
-    awaited: Option<(Step, Strike)>,
+    awaited: Option<(Step, PlannedFault)>,
     /// The observed recovery steps not yet compared with the trigger of the second fault.
     steps: VecDeque<(Step, HostId)>,
     /// The scheduled boot time of each powered-off host.
@@ -191,7 +191,7 @@ impl Round<'_> {
         power.slow_down(delay_if(Device::Slow))?;
         power.act_late(delay_if(Device::Late))?;
         if let Device::Failing(duration) = device {
-            power.break_down(true)?;
+            power.set_broken(true)?;
             self.device_fails_until = Some(Instant::now() + duration);
         }
         Ok(())
@@ -219,7 +219,7 @@ impl Round<'_> {
 
     /// Injects a fault into its victim, or into the next running host. `at` is the triggering step
     /// and its host.
-    fn strike(&mut self, strike: Strike, at: Option<(Step, HostId)>) -> Result<(), Abort> {
+    fn strike(&mut self, strike: PlannedFault, at: Option<(Step, HostId)>) -> Result<(), Abort> {
         let wanted = match strike.victim {
             Victim::Host(host) => Some(host),
             Victim::Dc => Some(self.runner.dc),
@@ -231,7 +231,7 @@ impl Round<'_> {
         let mut candidates =
             bed.hosts().cycle().skip(wanted.map_or(0, |host| host.0)).take(bed.hosts().count());
         let Some(host) = candidates.find(|host| bed.host(*host).is_up()) else { return Ok(()) };
-        let Strike { fault, duration, .. } = strike;
+        let PlannedFault { fault, duration, .. } = strike;
         self.announce(Event::FaultBegan { host, fault })?;
         self.record.faults.push((host, strike, at.map(|(step, _)| step)));
         if fault == Fault::HungExecutor {
@@ -270,11 +270,11 @@ impl Round<'_> {
             self.calm_since = Instant::now();
         }
         if self.device_fails_until.take_if(|until| Instant::now() >= *until).is_some() {
-            self.runner.bed.power.break_down(false).map_err(io_error("set the power switch"))?;
+            self.runner.bed.power.set_broken(false).map_err(io_error("set the power switch"))?;
             self.calm_since = Instant::now();
         }
         self.boot_hosts()?;
-        self.operate();
+        self.undo_operator_actions();
         Ok(())
     }
 
@@ -297,7 +297,7 @@ impl Round<'_> {
     /// Starts stopped nodes and ends maintenance mode once the timed faults are over.
     ///
     /// This runs repeatedly, because a command can fail or take effect late.
-    fn operate(&mut self) {
+    fn undo_operator_actions(&mut self) {
         let is_busy = self.injections.iter().any(|injection| !injection.fault.is_permanent());
         if is_busy || Instant::now() < self.next_operation {
             return;

@@ -102,7 +102,7 @@ pub(super) enum Victim {
 
 /// A planned fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Strike {
+pub(super) struct PlannedFault {
     pub(super) fault: Fault,
     pub(super) victim: Victim,
     pub(super) duration: Duration,
@@ -114,11 +114,11 @@ pub(super) struct Scenario {
     pub(super) device: Device,
     /// The time for which a fenced host stays off.
     pub(super) boot_delay: Duration,
-    pub(super) first: Strike,
+    pub(super) first: PlannedFault,
     /// A fault that begins together with the first one.
-    pub(super) simultaneous: Option<Strike>,
+    pub(super) simultaneous: Option<PlannedFault>,
     /// A fault triggered by a recovery step.
-    pub(super) second: Option<(Step, Strike)>,
+    pub(super) second: Option<(Step, PlannedFault)>,
 }
 
 impl Scenario {
@@ -191,7 +191,7 @@ impl Random {
         self.pick(&weighted)
     }
 
-    fn strike(&mut self, fault: Fault, victim: Victim, shortest_ms: u64) -> Strike {
+    fn strike(&mut self, fault: Fault, victim: Victim, shortest_ms: u64) -> PlannedFault {
         let duration = match fault {
             Fault::BriefCut | Fault::UnevenCut => self.millis(TOKEN_MS - 150, TOKEN_MS + 150),
             Fault::KilledDaemon | Fault::KilledExecutor => Duration::ZERO,
@@ -207,7 +207,7 @@ impl Random {
             _ if self.below(2) == 0 => self.millis(shortest_ms, 5 * TOKEN_MS / 2),
             _ => self.millis(shortest_ms, 6 * TOKEN_MS),
         };
-        Strike { fault, victim, duration }
+        PlannedFault { fault, victim, duration }
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use super::disk::{give_disk, keep_disk};
+use super::disk::{keep_disk, mount_disk};
 use super::event::{HostId, Resource};
 use super::judge::Judge;
 use super::observer::Observer;
@@ -39,10 +39,11 @@ impl Testbed {
         let noted = journal.clone();
         // Record each power-off in the journal. Otherwise a failover would look like a resource
         // that is active twice.
-        let power = PowerSwitch::install(&directory, move |host| drop(noted.lost(host)))?;
+        let power =
+            PowerSwitch::install(&directory, move |host| drop(noted.record_host_lost(host)))?;
         power.record_in(journal.path()).map_err(io_error("connect the switch to the journal"))?;
         for host in HostId::all(nodes.into()) {
-            give_disk(&directory, &host.to_string())?;
+            mount_disk(&directory, &host.to_string())?;
         }
         let plan = ClusterPlan { nodes, links: 1, token_ms: Some(TOKEN_MS), own_agents: false };
         let cluster = Cluster::boot(plan, program, &directory)?;

@@ -8,11 +8,13 @@ use std::net::{Ipv4Addr, SocketAddr, TcpStream};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use super::{KernelHost, PATIENCE, authenticate, boot_all, home, must, until};
+use super::{
+    COMMAND_TIMEOUT, KernelHost, authenticate, boot_all, run_ok, until, wait_for_active_host,
+};
 use lab::cluster::PASSWORD;
-use lab::face::{out, pause};
+use lab::console::{out, pause};
 use lab::hosts::{LabError, io_error, run};
-use lab::web_client::ask;
+use lab::web_client::fetch_page;
 
 /// The virtual address to which clients connect.
 const ADDRESS: SocketAddr =
@@ -72,14 +74,14 @@ const TABLES: [(&str, &[&str]); 4] = [
 ];
 
 /// Boots the hosts and tests all forwarding methods.
-pub fn tell(system: &Path, package: &Path) -> Result<(), LabError> {
+pub fn run_test(system: &Path, package: &Path) -> Result<(), LabError> {
     out("booting two directors (ser1, ser2) and two real servers (ser3, ser4)");
     let mut hosts = boot_all(4, system, &lab::enter::directory())?;
     for host in &mut hosts {
         install(host, package)?;
     }
     for host in &mut hosts[2..] {
-        must(host, "systemctl start www80 www81")?;
+        run_ok(host, "systemctl start www80 www81")?;
     }
     authenticate(&mut hosts[0], "ser1 ser2 ser3 ser4")?;
     for line in [
@@ -87,15 +89,15 @@ pub fn tell(system: &Path, package: &Path) -> Result<(), LabError> {
         "pcs cluster enable --all",
         "pcs cluster start --all --wait",
     ] {
-        must(&mut hosts[0], line)?;
+        run_ok(&mut hosts[0], line)?;
     }
     for line in CREATE {
-        must(&mut hosts[0], line)?;
+        run_ok(&mut hosts[0], line)?;
     }
     let home = direct(&mut hosts)?;
-    let home = keep(&mut hosts, home)?;
+    let home = test_connection_sync(&mut hosts, home)?;
     tunnel(&mut hosts, home)?;
-    translate(&mut hosts, home)?;
+    test_nat(&mut hosts, home)?;
     tables(&mut hosts, home)
 }
 
@@ -103,21 +105,25 @@ pub fn tell(system: &Path, package: &Path) -> Result<(), LabError> {
 fn install(host: &mut KernelHost, package: &Path) -> Result<(), LabError> {
     let copied = fs::copy(package, host.shared().join("systole.deb"));
     copied.map_err(io_error("give the package to a host"))?;
-    must(host, &INSTALL.replace("@PASSWORD@", PASSWORD)).map(drop)
+    run_ok(host, &INSTALL.replace("@PASSWORD@", PASSWORD)).map(drop)
 }
 
 /// Waits until exactly the given servers respond.
-fn answered_by(hosts: &mut [KernelHost], home: usize, servers: &[&str]) -> Result<(), LabError> {
+fn wait_for_servers(
+    hosts: &mut [KernelHost],
+    home: usize,
+    servers: &[&str],
+) -> Result<(), LabError> {
     let wanted: BTreeSet<String> = servers.iter().map(|name| (*name).to_owned()).collect();
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + COMMAND_TIMEOUT;
     loop {
-        let answers: Option<BTreeSet<String>> = (0..8).map(|_| ask(ADDRESS).ok()).collect();
+        let answers: Option<BTreeSet<String>> = (0..8).map(|_| fetch_page(ADDRESS).ok()).collect();
         if answers.as_ref() == Some(&wanted) {
             return Ok(());
         }
         if Instant::now() > deadline {
             let status = "pcs status --full; pcs director status; cat /proc/net/ip_vs; ip address";
-            let reason = format!("answered by {answers:?}\n{}", must(&mut hosts[home], status)?);
+            let reason = format!("answered by {answers:?}\n{}", run_ok(&mut hosts[home], status)?);
             return Err(LabError::Command {
                 command: format!("ask {}", servers.join(" ")),
                 reason,
@@ -129,13 +135,13 @@ fn answered_by(hosts: &mut [KernelHost], home: usize, servers: &[&str]) -> Resul
 
 fn direct(hosts: &mut [KernelHost]) -> Result<usize, LabError> {
     out("direct routing: both servers answer, and only the director says that it has the address");
-    let home = home(&mut hosts[..2])?;
-    answered_by(hosts, home, &["ser3", "ser4"])?;
-    let hardware = must(&mut hosts[home], "cat /sys/class/net/eth0/address")?;
+    let home = wait_for_active_host(&mut hosts[..2])?;
+    wait_for_servers(hosts, home, &["ser3", "ser4"])?;
+    let hardware = run_ok(&mut hosts[home], "cat /sys/class/net/eth0/address")?;
     for _ in 0..5 {
         run("ip", &["neighbour", "flush", "dev", "br0"])?;
         // Trigger ARP resolution, which records the host that replies first.
-        let _answer = ask(ADDRESS);
+        let _answer = fetch_page(ADDRESS);
         let known = run("ip", &["neighbour", "show", "172.25.0.100"])?;
         if !known.contains(hardware.trim()) {
             return Err(LabError::Journal(format!("a real server says that it has it: {known}")));
@@ -144,34 +150,34 @@ fn direct(hosts: &mut [KernelHost]) -> Result<usize, LabError> {
     let rates =
         "pcs director status | awk '$2 == \"up\" && $6 > 0 { found = 1 } END { exit !found }'";
     let began = Instant::now();
-    while hosts[home].run(rates, PATIENCE)?.code != 0 {
-        if began.elapsed() > PATIENCE {
-            return Err(LabError::Journal(must(&mut hosts[home], "pcs director status")?));
+    while hosts[home].run(rates, COMMAND_TIMEOUT)?.code != 0 {
+        if began.elapsed() > COMMAND_TIMEOUT {
+            return Err(LabError::Journal(run_ok(&mut hosts[home], "pcs director status")?));
         }
-        answered_by(hosts, home, &["ser3", "ser4"])?;
+        wait_for_servers(hosts, home, &["ser3", "ser4"])?;
     }
-    out(must(&mut hosts[home], "pcs director status")?.trim_end());
+    out(run_ok(&mut hosts[home], "pcs director status")?.trim_end());
     out("  a server is drained; another one ends and comes back");
-    must(&mut hosts[0], "pcs director drain web 172.25.0.3")?;
-    answered_by(hosts, home, &["ser4"])?;
-    must(&mut hosts[0], "pcs director enable web 172.25.0.3")?;
-    answered_by(hosts, home, &["ser3", "ser4"])?;
-    must(&mut hosts[3], "systemctl stop www80")?;
-    answered_by(hosts, home, &["ser3"])?;
-    must(&mut hosts[3], "systemctl start www80")?;
-    answered_by(hosts, home, &["ser3", "ser4"])?;
+    run_ok(&mut hosts[0], "pcs director drain web 172.25.0.3")?;
+    wait_for_servers(hosts, home, &["ser4"])?;
+    run_ok(&mut hosts[0], "pcs director enable web 172.25.0.3")?;
+    wait_for_servers(hosts, home, &["ser3", "ser4"])?;
+    run_ok(&mut hosts[3], "systemctl stop www80")?;
+    wait_for_servers(hosts, home, &["ser3"])?;
+    run_ok(&mut hosts[3], "systemctl start www80")?;
+    wait_for_servers(hosts, home, &["ser3", "ser4"])?;
     out("  clients stay with a server where they are asked to");
-    must(&mut hosts[0], "pcs resource update web persistence=60s")?;
+    run_ok(&mut hosts[0], "pcs resource update web persistence=60s")?;
     until(&mut hosts[home], "grep -q 'persistent 60' /proc/net/ip_vs")?;
-    let first = ask(ADDRESS).map_err(io_error("ask"))?;
-    answered_by(hosts, home, &[&first])?;
-    must(&mut hosts[0], "pcs resource update web persistence=")?;
-    answered_by(hosts, home, &["ser3", "ser4"])?;
+    let first = fetch_page(ADDRESS).map_err(io_error("ask"))?;
+    wait_for_servers(hosts, home, &[&first])?;
+    run_ok(&mut hosts[0], "pcs resource update web persistence=")?;
+    wait_for_servers(hosts, home, &["ser3", "ser4"])?;
     Ok(home)
 }
 
 /// Requests the page over an existing keep-alive connection.
-fn ask_again(stream: &mut TcpStream) -> std::io::Result<String> {
+fn request_on_stream(stream: &mut TcpStream) -> std::io::Result<String> {
     stream.write_all(b"GET / HTTP/1.1\r\nHost: web\r\n\r\n")?;
     let (mut text, mut part) = (String::new(), [0; 1024]);
     while !text.split_once("\r\n\r\n").is_some_and(|(_, body)| body.ends_with('\n')) {
@@ -183,31 +189,31 @@ fn ask_again(stream: &mut TcpStream) -> std::io::Result<String> {
     Ok(text.split_once("\r\n\r\n").map_or("", |(_, body)| body).trim().to_owned())
 }
 
-fn keep(hosts: &mut [KernelHost], home: usize) -> Result<usize, LabError> {
+fn test_connection_sync(hosts: &mut [KernelHost], home: usize) -> Result<usize, LabError> {
     out("the active director loses its power while a client is connected");
     let other = 1 - home;
     let mut stream = TcpStream::connect(ADDRESS).map_err(io_error("connect"))?;
-    stream.set_read_timeout(Some(PATIENCE)).map_err(io_error("connect"))?;
-    let server = ask_again(&mut stream).map_err(io_error("ask"))?;
+    stream.set_read_timeout(Some(COMMAND_TIMEOUT)).map_err(io_error("connect"))?;
+    let server = request_on_stream(&mut stream).map_err(io_error("ask"))?;
     let port = stream.local_addr().map_err(io_error("connect"))?.port();
     let told = format!("grep -q 'AC1900FE {port:04X} AC190064' /proc/net/ip_vs_conn");
-    let deadline = Instant::now() + PATIENCE;
-    while hosts[other].run(&told, PATIENCE)?.code != 0 {
+    let deadline = Instant::now() + COMMAND_TIMEOUT;
+    while hosts[other].run(&told, COMMAND_TIMEOUT)?.code != 0 {
         if Instant::now() > deadline {
-            let known = must(&mut hosts[other], "cat /proc/net/ip_vs_conn; pcs status --full")?;
+            let known = run_ok(&mut hosts[other], "cat /proc/net/ip_vs_conn; pcs status --full")?;
             return Err(LabError::Journal(format!("the connection is not known:\n{known}")));
         }
         // IPVS synchronizes a connection again after more packets, so send another request.
-        ask_again(&mut stream).map_err(io_error("ask"))?;
+        request_on_stream(&mut stream).map_err(io_error("ask"))?;
     }
     let former = hosts[home].boot_id();
     hosts[home].power_off();
-    let again = ask_again(&mut stream).map_err(io_error("ask on the same connection"))?;
+    let again = request_on_stream(&mut stream).map_err(io_error("ask on the same connection"))?;
     if again != server {
         return Err(LabError::Journal(format!("{server} answered, and then {again}")));
     }
     out("  its connection goes on with the other director");
-    answered_by(hosts, other, &["ser3", "ser4"])?;
+    wait_for_servers(hosts, other, &["ser3", "ser4"])?;
     hosts[home].switch_on()?;
     hosts[home].wait_for_boot(former.as_deref())?;
     until(&mut hosts[other], "pcs status nodes | grep -q ' Online: ser1 ser2 ser3 ser4'")?;
@@ -216,22 +222,22 @@ fn keep(hosts: &mut [KernelHost], home: usize) -> Result<usize, LabError> {
 
 fn tunnel(hosts: &mut [KernelHost], home: usize) -> Result<(), LabError> {
     out("tunnels: both servers answer");
-    must(&mut hosts[home], "pcs resource update accept forward=tun")?;
-    must(&mut hosts[home], "pcs resource update web forward=tun")?;
+    run_ok(&mut hosts[home], "pcs resource update accept forward=tun")?;
+    run_ok(&mut hosts[home], "pcs resource update web forward=tun")?;
     until(&mut hosts[home], "grep -q Tunnel /proc/net/ip_vs")?;
     until(&mut hosts[2], "ip address show tunl0 | grep -q 172.25.0.100")?;
     until(&mut hosts[3], "ip address show tunl0 | grep -q 172.25.0.100")?;
-    answered_by(hosts, home, &["ser3", "ser4"])
+    wait_for_servers(hosts, home, &["ser3", "ser4"])
 }
 
-fn translate(hosts: &mut [KernelHost], home: usize) -> Result<(), LabError> {
+fn test_nat(hosts: &mut [KernelHost], home: usize) -> Result<(), LabError> {
     out("address translation: both servers answer, or somebody who says sorry");
-    must(&mut hosts[home], "pcs resource disable accept && pcs status wait")?;
+    run_ok(&mut hosts[home], "pcs resource disable accept && pcs status wait")?;
     for host in &mut hosts[2..] {
         let clean = "! ip address | grep -q 172.25.0.100 && grep -q 0 /proc/sys/net/ipv4/conf/all/arp_ignore";
         until(host, clean)?;
         // Route replies through the director, although the client is on the same network.
-        must(
+        run_ok(
             host,
             "for file in /proc/sys/net/ipv4/conf/*/accept_redirects; do echo 0 > $file; done
              ip route add 172.25.0.254 via 172.25.0.99",
@@ -239,23 +245,23 @@ fn translate(hosts: &mut [KernelHost], home: usize) -> Result<(), LabError> {
     }
     let gateway =
         "pcs resource create gateway ocf:heartbeat:IPaddr2 ip=172.25.0.99 --group web-group";
-    must(&mut hosts[home], gateway)?;
-    must(&mut hosts[home], "pcs resource update web forward=nat sorry=172.25.0.4:81")?;
+    run_ok(&mut hosts[home], gateway)?;
+    run_ok(&mut hosts[home], "pcs resource update web forward=nat sorry=172.25.0.4:81")?;
     until(&mut hosts[home], "grep -q Masq /proc/net/ip_vs")?;
-    answered_by(hosts, home, &["ser3", "ser4"])?;
+    wait_for_servers(hosts, home, &["ser3", "ser4"])?;
     for host in &mut hosts[2..] {
-        must(host, "systemctl stop www80")?;
+        run_ok(host, "systemctl stop www80")?;
     }
-    answered_by(hosts, home, &["sorry"])?;
-    must(&mut hosts[2], "systemctl start www80")?;
-    answered_by(hosts, home, &["ser3"])
+    wait_for_servers(hosts, home, &["sorry"])?;
+    run_ok(&mut hosts[2], "systemctl start www80")?;
+    wait_for_servers(hosts, home, &["ser3"])
 }
 
 fn tables(hosts: &mut [KernelHost], home: usize) -> Result<(), LabError> {
     out("all schedulers, protocols and marks reach the kernel");
     let host = &mut hosts[home];
     let mut contains = |line: &str, texts: &[&str]| -> Result<(), LabError> {
-        must(host, line)?;
+        run_ok(host, line)?;
         texts.iter().try_for_each(|text| until(host, &format!("grep -q '{text}' /proc/net/ip_vs")))
     };
     for name in ["wrr", "lc", "wlc", "lblc", "lblcr", "sh", "dh", "sed", "nq", "mh", "rr"] {
@@ -266,7 +272,7 @@ fn tables(hosts: &mut [KernelHost], home: usize) -> Result<(), LabError> {
         contains(line, texts)?;
     }
     for id in ["names", "marked", "six", "web"] {
-        must(&mut hosts[home], &format!("pcs director delete {id}"))?;
+        run_ok(&mut hosts[home], &format!("pcs director delete {id}"))?;
     }
     // An empty IPVS table has only its three header lines.
     until(&mut hosts[home], "[ $(wc -l < /proc/net/ip_vs) = 3 ]")

@@ -11,11 +11,11 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use super::keepalived::RealServer;
-use super::{KernelHost, authenticate, boot_all, must, traced, until};
+use super::{KernelHost, authenticate, boot_all, run_ok, traced, until};
 use lab::cluster::PASSWORD;
-use lab::face::{out, pause};
+use lab::console::{out, pause};
 use lab::hosts::LabError;
-use lab::web_client::ask;
+use lab::web_client::fetch_page;
 use lab::web_server::WebServer;
 
 /// The test cases: a name, the virtual server's settings, and the settings of both real servers.
@@ -89,14 +89,14 @@ type Responses = Vec<BTreeSet<String>>;
 ///
 /// # Errors
 /// Returns an error if a host fails, or an error that lists the test cases that differ.
-pub fn tell(system: &Path, package: &Path) -> Result<(), LabError> {
+pub fn run_test(system: &Path, package: &Path) -> Result<(), LabError> {
     out("booting two directors");
     let mut hosts = boot_all(2, system, &lab::enter::directory())?;
     for (node, host) in hosts.iter_mut().enumerate() {
         traced::install(host, package)?;
         for (name, of) in [("keepalived", node), ("ser1", 0), ("ser2", 1)] {
             let text = configuration(of);
-            must(host, &format!("cat > /etc/keepalived/{name}.conf <<'END'\n{text}END\nsync"))?;
+            run_ok(host, &format!("cat > /etc/keepalived/{name}.conf <<'END'\n{text}END\nsync"))?;
         }
     }
     let networks = SERVERS.into_iter().map(RealServer::new).collect::<Result<Vec<_>, _>>()?;
@@ -125,7 +125,7 @@ pub fn tell(system: &Path, package: &Path) -> Result<(), LabError> {
             }
         }
         for host in &mut hosts {
-            must(host, "systemctl stop keepalived")?;
+            run_ok(host, "systemctl stop keepalived")?;
         }
     }
     if !differences.is_empty() {
@@ -177,11 +177,11 @@ fn change_directors(
             let import = format!(
                 "cd /etc/keepalived && echo {PASSWORD} | pcs import --apply ser1=ser1.conf ser2=ser2.conf && sync"
             );
-            must(&mut hosts[0], &import).map(drop)
+            run_ok(&mut hosts[0], &import).map(drop)
         }
-        Event::Begin => hosts.iter_mut().try_for_each(|host| must(host, start).map(drop)),
-        Event::DirectorStops => must(&mut hosts[0], stop).map(drop),
-        Event::DirectorStarts => must(&mut hosts[0], start).map(drop),
+        Event::Begin => hosts.iter_mut().try_for_each(|host| run_ok(host, start).map(drop)),
+        Event::DirectorStops => run_ok(&mut hosts[0], stop).map(drop),
+        Event::DirectorStarts => run_ok(&mut hosts[0], start).map(drop),
         Event::PowerOff => {
             hosts[0].power_off();
             Ok(())
@@ -215,7 +215,7 @@ fn settle(expected: Option<&Responses>) -> Responses {
 fn responses() -> Responses {
     let of_row = |port| {
         let address = SocketAddr::from(([172, 25, 0, 100], port));
-        (0..REQUESTS).map(|_| ask(address).unwrap_or_else(|_| "none".to_owned())).collect()
+        (0..REQUESTS).map(|_| fetch_page(address).unwrap_or_else(|_| "none".to_owned())).collect()
     };
     (FIRST_PORT..).take(ROWS.len()).map(of_row).collect()
 }

@@ -11,11 +11,11 @@ use std::time::{Duration, Instant};
 
 use nix::sched::{CloneFlags, setns, unshare};
 
-use super::{KernelHost, PATIENCE, authenticate, boot_all, must, traced, until};
+use super::{COMMAND_TIMEOUT, KernelHost, authenticate, boot_all, run_ok, traced, until};
 use lab::bench::Table;
-use lab::face::{out, pause};
+use lab::console::{out, pause};
 use lab::hosts::{LabError, io_error, ip, run};
-use lab::web_client::{WebClient, ask};
+use lab::web_client::{WebClient, fetch_page};
 use lab::web_server::WebServer;
 
 const ADDRESS: SocketAddr = SocketAddr::V4(SocketAddrV4::new(Ipv4Addr::new(172, 25, 0, 100), 80));
@@ -74,7 +74,7 @@ const DIRECTORS: [(&str, &str, &str); 2] = [
 ];
 
 /// Boots a host and measures each director on it in turn.
-pub fn tell(system: &Path, package: &Path) -> Result<(), LabError> {
+pub fn run_test(system: &Path, package: &Path) -> Result<(), LabError> {
     out("booting a director");
     let mut hosts = boot_all(1, system, &lab::enter::directory())?;
     let host = &mut hosts[0];
@@ -82,24 +82,24 @@ pub fn tell(system: &Path, package: &Path) -> Result<(), LabError> {
     run("sysctl", &["-qw", "net.ipv4.tcp_tw_reuse=1"])?;
     let mut servers = [RealServer::new(201)?, RealServer::new(202)?];
     traced::install(host, package)?;
-    must(host, CONFIGURE)?;
+    run_ok(host, CONFIGURE)?;
     authenticate(host, "ser1")?;
     for line in FORM {
-        must(host, line)?;
+        run_ok(host, line)?;
     }
     let mut table = Table::default();
     for turn in 0..TURNS {
         for (name, start, stop) in DIRECTORS {
             out(&format!("  turn {} of {TURNS}: {name}", turn + 1));
-            must(host, start)?;
-            both_answer()?;
-            cost(host, name, &mut table)?;
+            run_ok(host, start)?;
+            wait_for_both_servers()?;
+            measure_cpu(host, name, &mut table)?;
             for loss in 0..LOSSES {
                 // Spread the failures evenly over the check interval across all runs.
                 pause(INTERVAL * (loss * TURNS + turn) / (LOSSES * TURNS));
-                table.row(&format!("{name}_fails_for_ms")).add_ms(lose(&mut servers[0])?);
+                table.row(&format!("{name}_fails_for_ms")).add_ms(measure_outage(&mut servers[0])?);
             }
-            must(host, stop)?;
+            run_ok(host, stop)?;
             until(host, "[ $(wc -l < /proc/net/ip_vs) = 3 ]")?;
         }
     }
@@ -108,7 +108,7 @@ pub fn tell(system: &Path, package: &Path) -> Result<(), LabError> {
 }
 
 /// Measures the host's total CPU time when idle and under maximum load.
-fn cost(host: &KernelHost, name: &str, table: &mut Table) -> Result<(), LabError> {
+fn measure_cpu(host: &KernelHost, name: &str, table: &mut Table) -> Result<(), LabError> {
     let before = host.processor_time();
     pause(WINDOW);
     let idle = host.processor_time().saturating_sub(before);
@@ -117,7 +117,7 @@ fn cost(host: &KernelHost, name: &str, table: &mut Table) -> Result<(), LabError
         let client = || {
             let mut answered = 0;
             while began.elapsed() < WINDOW {
-                answered += u32::from(ask(ADDRESS).is_ok());
+                answered += u32::from(fetch_page(ADDRESS).is_ok());
             }
             answered
         };
@@ -137,7 +137,7 @@ fn cost(host: &KernelHost, name: &str, table: &mut Table) -> Result<(), LabError
 }
 
 /// Stops and restarts a real server, and returns how long requests failed.
-fn lose(server: &mut RealServer) -> Result<Duration, LabError> {
+fn measure_outage(server: &mut RealServer) -> Result<Duration, LabError> {
     let client = WebClient::start(ADDRESS);
     let ended = Instant::now();
     server.web = None;
@@ -145,14 +145,15 @@ fn lose(server: &mut RealServer) -> Result<Duration, LabError> {
     pause(INTERVAL * 3);
     let last = client.last_failure(ended);
     server.start()?;
-    both_answer()?;
+    wait_for_both_servers()?;
     Ok(last.ok_or_else(|| LabError::Journal("no request has failed".to_owned()))? - ended)
 }
 
-fn both_answer() -> Result<(), LabError> {
+fn wait_for_both_servers() -> Result<(), LabError> {
     let began = Instant::now();
-    while began.elapsed() < PATIENCE {
-        if ask(ADDRESS).is_ok_and(|one| ask(ADDRESS).is_ok_and(|other| one != other)) {
+    while began.elapsed() < COMMAND_TIMEOUT {
+        if fetch_page(ADDRESS).is_ok_and(|one| fetch_page(ADDRESS).is_ok_and(|other| one != other))
+        {
             return Ok(());
         }
         pause(Duration::from_millis(20));

@@ -26,32 +26,32 @@ use std::time::{Duration, Instant};
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 
-use lab::cluster::{PASSWORD, Said};
+use lab::cluster::{CommandOutput, PASSWORD};
+use lab::console::pause;
 use lab::enter::find_program;
-use lab::face::pause;
 use lab::hosts::{HostPlan, LabError, io_error, ip, run};
 
 /// The kernel binary from Debian's `user-mode-linux` package.
 const KERNEL: &str = "linux.uml";
 
 /// The marker file that [`make_system`] creates when it has finished.
-const COMPLETE: &str = "made-for-the-lab";
+const COMPLETE_MARKER: &str = "made-for-the-lab";
 
 /// The boot timeout. Booting systemd takes 15 s on an idle machine and minutes on a busy one.
 const BOOT_TIME_MAX: Duration = Duration::from_secs(900);
 
 /// The timeout for a command. It is long because User-Mode Linux is slow and the machine may be
 /// busy.
-const PATIENCE: Duration = Duration::from_secs(600);
+const COMMAND_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// The interval at which waits poll for completion.
-const INTERVAL: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The size of a host's main disk, which is a sparse file.
-const DISK: &str = "4G";
+const DISK_SIZE: &str = "4G";
 
 /// The size in bytes of a host's second, initially empty disk, `/dev/ubdb`.
-const DATA: u64 = 256 << 20;
+const DATA_DISK_BYTES: u64 = 256 << 20;
 
 /// Returns a missing prerequisite and how to install it, or `None` if the tests can run.
 pub fn missing(system: &Path) -> Option<String> {
@@ -68,7 +68,7 @@ pub fn missing(system: &Path) -> Option<String> {
     if !Path::new("/dev/net/tun").exists() {
         return Some("this machine has no /dev/net/tun; load the module tun".to_owned());
     }
-    (!system.join(COMPLETE).exists()).then(|| {
+    (!system.join(COMPLETE_MARKER).exists()).then(|| {
         format!(
             "{0} has no system for the hosts; 'cargo run --bin kernels -- make {0}' downloads \
              one (1 GB, some minutes)",
@@ -137,8 +137,9 @@ pub fn boot_all(count: u8, system: &Path, directory: &Path) -> Result<Vec<Kernel
         write("hosts", &format!("127.0.0.1 localhost\n{names}"))?;
         write("serve.sh", include_str!("serve.sh"))?;
         let disk = directory.join("disk").display().to_string();
-        run("mkfs.ext4", &["-q", "-F", disk.as_str(), DISK])?;
-        let data = fs::File::create(directory.join("data")).and_then(|file| file.set_len(DATA));
+        run("mkfs.ext4", &["-q", "-F", disk.as_str(), DISK_SIZE])?;
+        let data =
+            fs::File::create(directory.join("data")).and_then(|file| file.set_len(DATA_DISK_BYTES));
         data.map_err(io_error("make a second disk"))?;
         let system = system.to_owned();
         ip(&format!("tuntap add tap-{name} mode tap"))?;
@@ -173,7 +174,7 @@ impl KernelHost {
     }
 
     /// Returns the host's console output since it was powered on.
-    pub fn said(&self) -> String {
+    pub fn output(&self) -> String {
         String::from_utf8_lossy(&fs::read(self.console()).unwrap_or_default()).into_owned()
     }
 
@@ -271,12 +272,12 @@ impl KernelHost {
     /// # Errors
     /// Returns an error if the host is still running after the timeout.
     pub fn wait_for_end(&mut self) -> Result<(), LabError> {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + COMMAND_TIMEOUT;
         while !self.is_off() {
             if Instant::now() > deadline {
                 return Err(LabError::Journal(format!("{} does not switch itself off", self.name)));
             }
-            pause(INTERVAL);
+            pause(POLL_INTERVAL);
         }
         self.power_off();
         Ok(())
@@ -299,11 +300,11 @@ impl KernelHost {
                 return Ok(boot);
             }
             if Instant::now() > deadline {
-                let said: Vec<String> = self.said().lines().map(str::to_owned).collect();
-                let reason = said[said.len().saturating_sub(20)..].join("\n");
+                let output: Vec<String> = self.output().lines().map(str::to_owned).collect();
+                let reason = output[output.len().saturating_sub(20)..].join("\n");
                 return Err(LabError::Boot { host: self.name.clone(), reason });
             }
-            pause(INTERVAL);
+            pause(POLL_INTERVAL);
         }
     }
 
@@ -311,7 +312,7 @@ impl KernelHost {
     ///
     /// # Errors
     /// Returns an error if the command times out, for example because the host went down.
-    pub fn run(&mut self, line: &str, patience: Duration) -> Result<Said, LabError> {
+    pub fn run(&mut self, line: &str, timeout: Duration) -> Result<CommandOutput, LabError> {
         self.commands += 1;
         let (shared, number) = (self.shared(), self.commands);
         let file = |kind: &str| shared.join(format!("{kind}-{number}"));
@@ -321,17 +322,22 @@ impl KernelHost {
         loop {
             let end = fs::read_to_string(file("end"));
             if let Some(code) = end.ok().and_then(|text| text.trim().parse().ok()) {
-                let said = fs::read(file("out")).unwrap_or_default();
-                let stdout = String::from_utf8_lossy(&said).into_owned();
-                return Ok(Said { stdout, stderr: String::new(), code, took: began.elapsed() });
-            }
-            if began.elapsed() > patience {
-                return Err(LabError::Command {
-                    command: line.to_owned(),
-                    reason: format!("{} has not answered for {} s", self.name, patience.as_secs()),
+                let output = fs::read(file("out")).unwrap_or_default();
+                let stdout = String::from_utf8_lossy(&output).into_owned();
+                return Ok(CommandOutput {
+                    stdout,
+                    stderr: String::new(),
+                    code,
+                    took: began.elapsed(),
                 });
             }
-            pause(INTERVAL);
+            if began.elapsed() > timeout {
+                return Err(LabError::Command {
+                    command: line.to_owned(),
+                    reason: format!("{} has not answered for {} s", self.name, timeout.as_secs()),
+                });
+            }
+            pause(POLL_INTERVAL);
         }
     }
 }
@@ -344,10 +350,10 @@ impl Drop for KernelHost {
 
 /// Repeats a command line until it succeeds.
 fn until(host: &mut KernelHost, line: &str) -> Result<(), LabError> {
-    let deadline = Instant::now() + PATIENCE;
-    while host.run(line, PATIENCE)?.code != 0 {
+    let deadline = Instant::now() + COMMAND_TIMEOUT;
+    while host.run(line, COMMAND_TIMEOUT)?.code != 0 {
         if Instant::now() > deadline {
-            let reason = must(host, "pcs status --full; pcs status history | tail -n 40")?;
+            let reason = run_ok(host, "pcs status --full; pcs status history | tail -n 40")?;
             return Err(LabError::Command { command: line.to_owned(), reason });
         }
         pause(Duration::from_millis(200));
@@ -356,16 +362,16 @@ fn until(host: &mut KernelHost, line: &str) -> Result<(), LabError> {
 }
 
 /// Waits until a host holds the cluster's virtual address, and returns that host's index.
-fn home(hosts: &mut [KernelHost]) -> Result<usize, LabError> {
-    let deadline = Instant::now() + PATIENCE;
+fn wait_for_active_host(hosts: &mut [KernelHost]) -> Result<usize, LabError> {
+    let deadline = Instant::now() + COMMAND_TIMEOUT;
     while Instant::now() < deadline {
         for (number, host) in hosts.iter_mut().enumerate() {
-            if host.run("ip address show eth0 | grep -q 172.25.0.100", PATIENCE)?.code == 0 {
+            if host.run("ip address show eth0 | grep -q 172.25.0.100", COMMAND_TIMEOUT)?.code == 0 {
                 return Ok(number);
             }
         }
     }
-    Err(LabError::Journal(must(&mut hosts[0], "pcs status --full")?))
+    Err(LabError::Journal(run_ok(&mut hosts[0], "pcs status --full")?))
 }
 
 /// Runs `pcs host auth` until it succeeds, because the first attempt may time out on a busy host.
@@ -374,11 +380,12 @@ fn authenticate(host: &mut KernelHost, names: &str) -> Result<(), LabError> {
 }
 
 /// Runs a command that must succeed, and returns its output.
-fn must(host: &mut KernelHost, line: &str) -> Result<String, LabError> {
-    let said = host.run(line, PATIENCE)?;
-    if said.code == 0 {
-        return Ok(said.stdout);
+fn run_ok(host: &mut KernelHost, line: &str) -> Result<String, LabError> {
+    let output = host.run(line, COMMAND_TIMEOUT)?;
+    if output.code == 0 {
+        return Ok(output.stdout);
     }
-    let reason = format!("exit status {} on {}\n{}", said.code, host.name(), said.stdout.trim());
+    let reason =
+        format!("exit status {} on {}\n{}", output.code, host.name(), output.stdout.trim());
     Err(LabError::Command { command: line.to_owned(), reason })
 }

@@ -6,9 +6,9 @@
 use std::fs;
 use std::path::Path;
 
-use super::{KernelHost, authenticate, boot_all, must, until};
+use super::{KernelHost, authenticate, boot_all, run_ok, until};
 use lab::cluster::PASSWORD;
-use lab::face::out;
+use lab::console::out;
 use lab::hosts::{LabError, io_error};
 
 /// The commands that follow `pcs host auth` in `docs/install.md`, in the same order.
@@ -47,7 +47,7 @@ const PROCESS: &str = "systemctl show -P MainPID web; systemctl show -P ActiveEn
 
 /// Boots two hosts, then installs, upgrades and removes the package. `next` is the package to
 /// upgrade to.
-pub fn tell(system: &Path, package: &Path, next: &Path) -> Result<(), LabError> {
+pub fn run_test(system: &Path, package: &Path, next: &Path) -> Result<(), LabError> {
     out("booting two hosts and installing the package");
     let mut hosts = boot_all(2, system, &lab::enter::directory())?;
     for host in &mut hosts {
@@ -55,9 +55,9 @@ pub fn tell(system: &Path, package: &Path, next: &Path) -> Result<(), LabError> 
             fs::copy(file, host.shared().join(name))
                 .map_err(io_error("give a package to a host"))?;
         }
-        must(host, "apt-get install -y /lab/systole.deb")?;
-        must(host, &format!("printf '{PASSWORD}\\n{PASSWORD}\\n' | passwd hacluster"))?;
-        must(host, WEB)?;
+        run_ok(host, "apt-get install -y /lab/systole.deb")?;
+        run_ok(host, &format!("printf '{PASSWORD}\\n{PASSWORD}\\n' | passwd hacluster"))?;
+        run_ok(host, WEB)?;
     }
     form(&mut hosts)?;
     upgrade(&mut hosts)?;
@@ -72,36 +72,36 @@ fn form(hosts: &mut [KernelHost]) -> Result<(), LabError> {
     out("forming a cluster by the commands of docs/install.md");
     authenticate(&mut hosts[0], "ser1 ser2")?;
     for line in FORM {
-        must(&mut hosts[0], line)?;
+        run_ok(&mut hosts[0], line)?;
     }
     for service in ["corosync", "pacemaker", "pcsd"] {
         until(&mut hosts[0], &format!("pcs status | grep -q '  {service}: active/enabled'"))?;
-        must(&mut hosts[1], &format!("systemctl status {service}"))?;
+        run_ok(&mut hosts[1], &format!("systemctl status {service}"))?;
     }
-    must(&mut hosts[0], "pcs resource create web systemd:web op monitor interval=10s")?;
-    must(&mut hosts[0], "pcs resource group add webgroup ClusterIP web")?;
+    run_ok(&mut hosts[0], "pcs resource create web systemd:web op monitor interval=10s")?;
+    run_ok(&mut hosts[0], "pcs resource group add webgroup ClusterIP web")?;
     // Move the service to ser1. It stays there after the standby ends.
-    must(&mut hosts[0], "pcs node standby ser2 && pcs status wait && pcs node unstandby ser2")?;
+    run_ok(&mut hosts[0], "pcs node standby ser2 && pcs status wait && pcs node unstandby ser2")?;
     until(&mut hosts[0], RUNS)
 }
 
 fn upgrade(hosts: &mut [KernelHost]) -> Result<(), LabError> {
     out("installing a second package on one host after the other");
-    let before = must(&mut hosts[0], PROCESS)?;
+    let before = run_ok(&mut hosts[0], PROCESS)?;
     for host in &mut *hosts {
-        must(host, REPACK)?;
+        run_ok(host, REPACK)?;
         let daemons = "systemctl show -P MainPID pacemaker systole-lrmd pcsd";
-        let old = must(host, daemons)?;
-        must(host, "apt-get install -y /root/next.deb")?;
+        let old = run_ok(host, daemons)?;
+        run_ok(host, "apt-get install -y /root/next.deb")?;
         until(host, "pcs status nodes | grep -q ' Online: ser1 ser2'")?;
-        let new = must(host, daemons)?;
+        let new = run_ok(host, daemons)?;
         if old.split_whitespace().any(|old| new.split_whitespace().any(|new| old == new)) {
             let text = format!("a daemon of {} still runs the old program", host.name());
             return Err(LabError::Journal(text));
         }
     }
-    must(&mut hosts[0], "pcs status wait")?;
-    let after = must(&mut hosts[0], PROCESS)?;
+    run_ok(&mut hosts[0], "pcs status wait")?;
+    let after = run_ok(&mut hosts[0], PROCESS)?;
     if before == after {
         return Ok(());
     }
@@ -110,14 +110,14 @@ fn upgrade(hosts: &mut [KernelHost]) -> Result<(), LabError> {
 
 fn fail_over(hosts: &mut [KernelHost]) -> Result<(), LabError> {
     out("restarting D-Bus, killing the service, and taking the power from its host");
-    let before = must(&mut hosts[0], PROCESS)?;
-    must(&mut hosts[0], "systemctl restart dbus")?;
+    let before = run_ok(&mut hosts[0], PROCESS)?;
+    run_ok(&mut hosts[0], "systemctl restart dbus")?;
     until(&mut hosts[0], "pcs status wait")?;
-    if must(&mut hosts[0], PROCESS)? != before {
+    if run_ok(&mut hosts[0], PROCESS)? != before {
         return Err(LabError::Journal("the service ended with D-Bus".to_owned()));
     }
     // The executor detects this failure only if it has reconnected to the new D-Bus.
-    must(&mut hosts[0], "systemctl kill --signal=KILL web")?;
+    run_ok(&mut hosts[0], "systemctl kill --signal=KILL web")?;
     until(&mut hosts[0], "pcs resource failcount show web | grep -q 'ser1: 1'")?;
     until(&mut hosts[0], RUNS)?;
     let former = hosts[0].boot_id();
@@ -135,7 +135,7 @@ fn restart(hosts: &mut [KernelHost]) -> Result<(), LabError> {
     let stopped = hosts[1].shared().join("stopped");
     // Power off instead of rebooting, because User-Mode Linux cannot reopen its tap device on a
     // reboot.
-    must(&mut hosts[1], "rm -f /lab/stopped && systemctl poweroff")?;
+    run_ok(&mut hosts[1], "rm -f /lab/stopped && systemctl poweroff")?;
     until(&mut hosts[0], RUNS)?;
     let addresses = fs::read_to_string(&stopped).unwrap_or_default();
     if addresses.trim() != "1" {
@@ -150,10 +150,10 @@ fn restart(hosts: &mut [KernelHost]) -> Result<(), LabError> {
 
 fn remove(hosts: &mut [KernelHost]) -> Result<(), LabError> {
     out("removing the package from the host that runs the service, then its configuration");
-    must(&mut hosts[1], "apt-get remove -y systole")?;
+    run_ok(&mut hosts[1], "apt-get remove -y systole")?;
     until(&mut hosts[0], RUNS)?;
-    must(&mut hosts[1], "test -e /var/lib/pacemaker/cib/cib.xml && apt-get purge -y systole")?;
-    let left = must(
+    run_ok(&mut hosts[1], "test -e /var/lib/pacemaker/cib/cib.xml && apt-get purge -y systole")?;
+    let left = run_ok(
         &mut hosts[1],
         "find /etc /usr /var/lib /var/log -xdev \\( -name '*pacemaker*' -o -name '*pcsd*' -o -name '*corosync*' \\)",
     )?;

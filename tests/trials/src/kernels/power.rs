@@ -4,13 +4,13 @@
 use std::path::Path;
 use std::time::SystemTime;
 
-use super::{authenticate, boot_all, must, traced, until};
-use lab::face::out;
+use super::{authenticate, boot_all, run_ok, traced, until};
+use lab::console::out;
 use lab::hosts::LabError;
 use lab::power::PowerSwitch;
 
 /// Boots two hosts with a power switch and disconnects the active one from the network.
-pub fn tell(system: &Path, package: &Path) -> Result<(), LabError> {
+pub fn run_test(system: &Path, package: &Path) -> Result<(), LabError> {
     let lab = lab::enter::directory();
     let _switch = PowerSwitch::install(&lab, |host| out(&format!("  {host} has lost its power")))?;
     out("booting two hosts");
@@ -26,17 +26,17 @@ pub fn tell(system: &Path, package: &Path) -> Result<(), LabError> {
         "pcs stonith create power fence_lab",
         "pcs resource create one systemd:tick",
     ] {
-        must(&mut hosts[0], line)?;
+        run_ok(&mut hosts[0], line)?;
     }
-    let home = traced::home(&mut hosts, SystemTime::UNIX_EPOCH)?;
+    let home = traced::wait_for_start(&mut hosts, SystemTime::UNIX_EPOCH)?;
     let (next, name) = (1 - home, hosts[home].name().to_owned());
     until(&mut hosts[next], "pcs status | grep -q 'power.*Started'")?;
     let former = hosts[home].boot_id();
     out(&format!("{name}, which runs the resource, is no longer heard"));
     let cut = SystemTime::now();
-    must(&mut hosts[home], "ip link set eth0 down")?;
-    traced::home(&mut hosts, cut)?;
-    let (ended, began) = traced::change(&hosts[home], &hosts[next])?;
+    run_ok(&mut hosts[home], "ip link set eth0 down")?;
+    traced::wait_for_start(&mut hosts, cut)?;
+    let (ended, began) = traced::failover_times(&hosts[home], &hosts[next])?;
     if !hosts[home].is_off() {
         return Err(LabError::Journal(format!("the kernel of {name} still runs")));
     }

@@ -6,8 +6,8 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use super::{KernelHost, PATIENCE, authenticate, boot_all, must, traced, until};
-use lab::face::{out, pause};
+use super::{COMMAND_TIMEOUT, KernelHost, authenticate, boot_all, run_ok, traced, until};
+use lab::console::{out, pause};
 use lab::hosts::LabError;
 
 /// A service in the resource group `S`, which has the virtual address 172.25.0.100.
@@ -17,16 +17,16 @@ struct Service {
     prepare: &'static str,
     create: &'static [&'static str],
     /// A command that succeeds on the client while the service works.
-    uses: &'static str,
+    client_check: &'static str,
     /// The command that breaks the service on its host.
-    harm: &'static str,
+    break_command: &'static str,
 }
 
 const ADDRESS: &str = "pcs resource create address ocf:heartbeat:IPaddr2 ip=172.25.0.100 --group S";
 
 /// A script that writes a typical keepalived setup. Its check restarts haproxy and releases the
 /// address if that fails.
-const OLD_PAIR: &str = "\
+const KEEPALIVED_SETUP: &str = "\
 mkdir -p /root/old && cd /root/old
 echo 'pidof haproxy || { systemctl start haproxy; sleep 3; pidof haproxy || systemctl stop keepalived; }' > check.sh
 for priority in 100 90; do cat > $priority.conf <<END
@@ -61,9 +61,9 @@ const SERVICES: [Service; 4] = [
              options=rw op monitor interval=10s --group S",
             ADDRESS,
         ],
-        uses: "umount -fl /mnt 2>/dev/null; timeout 30 mount -t nfs4 -o soft,timeo=20 172.25.0.100:/ /mnt && \
+        client_check: "umount -fl /mnt 2>/dev/null; timeout 30 mount -t nfs4 -o soft,timeo=20 172.25.0.100:/ /mnt && \
                grep -q served /mnt/text",
-        harm: "exportfs -u 172.25.0.0/24:/srv/files",
+        break_command: "exportfs -u 172.25.0.0/24:/srv/files",
     },
     Service {
         name: "iSCSITarget, iSCSILogicalUnit",
@@ -77,19 +77,19 @@ const SERVICES: [Service; 4] = [
              target_iqn=iqn.2020-01.test.lab:blocks --no-default-ops op monitor interval=10s timeout=300s --group S",
             ADDRESS,
         ],
-        uses: "timeout 10 iscsi-readcapacity16 -s iscsi://172.25.0.100/iqn.2020-01.test.lab:blocks/1 | grep -q 16777216",
-        harm: "tgtadm --lld iscsi --mode target --op delete --force --tid 1",
+        client_check: "timeout 10 iscsi-readcapacity16 -s iscsi://172.25.0.100/iqn.2020-01.test.lab:blocks/1 | grep -q 16777216",
+        break_command: "tgtadm --lld iscsi --mode target --op delete --force --tid 1",
     },
     Service {
         name: "systemd:haproxy",
         prepare: "printf '%s\\n' 'defaults' ' mode http' ' timeout client 5s' 'frontend web' ' bind *:80' ' monitor-uri /alive' \
                   > /etc/haproxy/haproxy.cfg",
         create: &[
-            OLD_PAIR,
+            KEEPALIVED_SETUP,
             "cd /root/old && pcs import --apply ser1=100.conf ser2=90.conf check.sh",
         ],
-        uses: "curl -fso /dev/null --max-time 5 http://172.25.0.100/alive",
-        harm: "systemctl kill --signal=KILL haproxy",
+        client_check: "curl -fso /dev/null --max-time 5 http://172.25.0.100/alive",
+        break_command: "systemctl kill --signal=KILL haproxy",
     },
     Service {
         name: "systemd:apache2",
@@ -98,8 +98,8 @@ const SERVICES: [Service; 4] = [
             "pcs resource create apache systemd:apache2 op monitor interval=10s --group S",
             ADDRESS,
         ],
-        uses: "curl -fso /dev/null --max-time 5 http://172.25.0.100/",
-        harm: "systemctl kill --signal=KILL apache2",
+        client_check: "curl -fso /dev/null --max-time 5 http://172.25.0.100/",
+        break_command: "systemctl kill --signal=KILL apache2",
     },
 ];
 
@@ -109,7 +109,7 @@ const DEFAULTS: [&str; 2] =
     ["pcs property set stonith-enabled=false", "pcs resource op defaults update timeout=300s"];
 
 /// Boots two hosts and a client, and tests each service whose name contains `word`.
-pub fn tell(system: &Path, package: &Path, word: &str) -> Result<(), LabError> {
+pub fn run_test(system: &Path, package: &Path, word: &str) -> Result<(), LabError> {
     let chosen: Vec<&Service> = SERVICES.iter().filter(|one| one.name.contains(word)).collect();
     if chosen.is_empty() {
         let names = SERVICES.map(|service| service.name).join("; ");
@@ -130,7 +130,7 @@ pub fn tell(system: &Path, package: &Path, word: &str) -> Result<(), LabError> {
     .iter()
     .chain(&DEFAULTS)
     {
-        must(&mut hosts[0], line)?;
+        run_ok(&mut hosts[0], line)?;
     }
     out("| agent | back after a failed monitor | back after the loss of its host |");
     out("|---|---|---|");
@@ -154,53 +154,54 @@ fn try_one(
     service: &Service,
 ) -> Result<(Duration, Duration), LabError> {
     for host in &mut *hosts {
-        must(host, service.prepare)?;
+        run_ok(host, service.prepare)?;
     }
     for line in service.create {
-        must(&mut hosts[0], line)?;
+        run_ok(&mut hosts[0], line)?;
     }
     until(&mut hosts[0], "pcs status wait")?;
-    used(hosts, client, service)?;
+    wait_until_usable(hosts, client, service)?;
 
-    let home = super::home(hosts)?;
+    let home = super::wait_for_active_host(hosts)?;
     let name = hosts[home].name().to_owned();
     let harmed = Instant::now();
-    must(&mut hosts[home], service.harm)?;
+    run_ok(&mut hosts[home], service.break_command)?;
     until(&mut hosts[home], &format!("pcs resource failcount | grep -q '{name}: 1'"))?;
-    used(hosts, client, service)?;
+    wait_until_usable(hosts, client, service)?;
     let recovery = harmed.elapsed();
     until(&mut hosts[home], "pcs status wait")?;
 
-    let home = super::home(hosts)?;
+    let home = super::wait_for_active_host(hosts)?;
     let (next, former) = (1 - home, hosts[home].boot_id());
     let lost = Instant::now();
     hosts[home].power_off();
-    used(&mut hosts[next..=next], client, service)?;
+    wait_until_usable(&mut hosts[next..=next], client, service)?;
     let failover = lost.elapsed();
     hosts[home].switch_on()?;
     hosts[home].wait_for_boot(former.as_deref())?;
     until(&mut hosts[next], "pcs status nodes | grep -q ' Online: ser1 ser2'")?;
-    must(&mut hosts[next], "pcs resource delete S")?;
+    run_ok(&mut hosts[next], "pcs resource delete S")?;
     until(&mut hosts[next], "pcs status wait")?;
     Ok((recovery, failover))
 }
 
 /// Waits until the client can use the service.
-fn used(
+fn wait_until_usable(
     hosts: &mut [KernelHost],
     client: &mut KernelHost,
     service: &Service,
 ) -> Result<(), LabError> {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + COMMAND_TIMEOUT;
     loop {
-        let said = client.run(service.uses, PATIENCE)?;
+        let said = client.run(service.client_check, COMMAND_TIMEOUT)?;
         if said.code == 0 {
             return Ok(());
         }
         if Instant::now() > deadline {
-            let status = must(&mut hosts[0], "pcs status --full; pcs status history | tail -n 40")?;
+            let status =
+                run_ok(&mut hosts[0], "pcs status --full; pcs status history | tail -n 40")?;
             let reason = format!("{}\n{status}", said.stdout);
-            return Err(LabError::Command { command: service.uses.to_owned(), reason });
+            return Err(LabError::Command { command: service.client_check.to_owned(), reason });
         }
         pause(Duration::from_millis(100));
     }

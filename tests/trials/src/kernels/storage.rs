@@ -3,8 +3,8 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use super::{KernelHost, authenticate, boot_all, home, must, traced, until};
-use lab::face::out;
+use super::{KernelHost, authenticate, boot_all, run_ok, traced, until, wait_for_active_host};
+use lab::console::out;
 use lab::hosts::LabError;
 use lab::power::PowerSwitch;
 
@@ -118,7 +118,7 @@ wc -l < /root/wanted
 comm -23 /root/wanted /root/found | wc -l"#;
 
 /// Boots two hosts and a client, and powers off the active host `failovers` times.
-pub fn tell(system: &Path, package: &Path, failovers: u32) -> Result<(), LabError> {
+pub fn run_test(system: &Path, package: &Path, failovers: u32) -> Result<(), LabError> {
     let lab = lab::enter::directory();
     let _switch = PowerSwitch::install(&lab, |_| ())?;
     out("booting two hosts and a client");
@@ -126,12 +126,12 @@ pub fn tell(system: &Path, package: &Path, failovers: u32) -> Result<(), LabErro
     let mut client = hosts.pop().ok_or_else(|| LabError::Journal("no client".to_owned()))?;
     for host in &mut hosts {
         traced::install(host, package)?;
-        must(host, PREPARE)?;
+        run_ok(host, PREPARE)?;
     }
     out("making the replicated disk");
-    must(&mut hosts[0], FILL)?;
+    run_ok(&mut hosts[0], FILL)?;
     for host in &mut hosts {
-        must(host, LEAVE)?;
+        run_ok(host, LEAVE)?;
     }
     authenticate(&mut hosts[0], "ser1 ser2")?;
     for line in [
@@ -142,11 +142,11 @@ pub fn tell(system: &Path, package: &Path, failovers: u32) -> Result<(), LabErro
     .iter()
     .chain(&CREATE)
     {
-        must(&mut hosts[0], line)?;
+        run_ok(&mut hosts[0], line)?;
     }
     until(&mut hosts[0], ALL_RUN)?;
     recover_from_failures(&mut hosts)?;
-    must(&mut client, WRITE)?;
+    run_ok(&mut client, WRITE)?;
     out("a client writes to the database; its host loses the power again and again");
     let mut longest = Duration::ZERO;
     for number in 1..=failovers {
@@ -154,7 +154,7 @@ pub fn tell(system: &Path, package: &Path, failovers: u32) -> Result<(), LabErro
         out(&format!("  {number}: the next row was written after {:.1} s", outage.as_secs_f64()));
         longest = longest.max(outage);
     }
-    let compared = must(&mut client, COMPARE)?;
+    let compared = run_ok(&mut client, COMPARE)?;
     let mut numbers = compared.split_whitespace();
     let (rows, lost) = (numbers.next().unwrap_or("?"), numbers.next().unwrap_or("?"));
     let line = format!(
@@ -169,32 +169,32 @@ pub fn tell(system: &Path, package: &Path, failovers: u32) -> Result<(), LabErro
 /// recovers both.
 fn recover_from_failures(hosts: &mut [KernelHost]) -> Result<(), LabError> {
     let has_failed = |id: &str| format!("pcs resource failcount show {id} | grep -q ^Failcounts");
-    let home = home(hosts)?;
-    must(&mut hosts[1 - home], "drbdadm down data")?;
+    let home = wait_for_active_host(hosts)?;
+    run_ok(&mut hosts[1 - home], "drbdadm down data")?;
     let home = &mut hosts[home];
     until(home, &has_failed("data"))?;
     until(home, REPLICATES)?;
     out("  DRBD was taken down on one host, and replicates again");
     // A volume cannot be deactivated while it is mounted.
-    must(home, "pcs resource disable files --wait=600")?;
-    must(home, "vgchange -an vol")?;
+    run_ok(home, "pcs resource disable files --wait=600")?;
+    run_ok(home, "vgchange -an vol")?;
     until(home, &has_failed("volumes"))?;
     until(home, "lvs --noheadings -o lv_active vol | grep -q active")?;
     out("  the volumes were deactivated, and are active again");
     for line in ["pcs resource enable files", "pcs resource cleanup", "pcs status wait"] {
-        must(home, line)?;
+        run_ok(home, line)?;
     }
     until(home, ALL_RUN)
 }
 
 /// Powers off the database's host and returns the time during which no row was written.
 fn fail_over(hosts: &mut [KernelHost], client: &mut KernelHost) -> Result<Duration, LabError> {
-    let home = home(hosts)?;
+    let home = wait_for_active_host(hosts)?;
     let (next, former) = (1 - home, hosts[home].boot_id());
     let began = Instant::now();
     hosts[home].power_off();
     until(&mut hosts[next], "ip address show eth0 | grep -q 172.25.0.100")?;
-    must(
+    run_ok(
         client,
         "rows=$(wc -l < /root/acknowledged); until [ $(wc -l < /root/acknowledged) -gt $rows ]; do sleep 0.05; done",
     )?;

@@ -4,9 +4,9 @@ use std::fs;
 use std::path::Path;
 use std::time::{Duration, Instant, SystemTime};
 
-use super::{KernelHost, PATIENCE, must};
+use super::{COMMAND_TIMEOUT, KernelHost, run_ok};
 use lab::cluster::PASSWORD;
-use lab::face::pause;
+use lab::console::pause;
 use lab::hosts::{LabError, io_error};
 
 /// A script that installs the package and the `tick` unit, and sets the pcsd password.
@@ -35,7 +35,7 @@ pub(super) fn install(host: &mut KernelHost, package: &Path) -> Result<(), LabEr
     copied.map_err(io_error("give the package to a host"))?;
     let written = fs::write(host.shared().join("tick.sh"), TICK);
     written.map_err(io_error("give the resource to a host"))?;
-    must(host, &INSTALL.replace("@PASSWORD@", PASSWORD)).map(drop)
+    run_ok(host, &INSTALL.replace("@PASSWORD@", PASSWORD)).map(drop)
 }
 
 /// Returns the time at which the resource last wrote the marker file `kind` on a host.
@@ -44,8 +44,11 @@ fn trace(host: &KernelHost, kind: &str) -> Option<SystemTime> {
 }
 
 /// Waits until the resource has started on some host after `since`, and returns that host's index.
-pub(super) fn home(hosts: &mut [KernelHost], since: SystemTime) -> Result<usize, LabError> {
-    let deadline = Instant::now() + PATIENCE;
+pub(super) fn wait_for_start(
+    hosts: &mut [KernelHost],
+    since: SystemTime,
+) -> Result<usize, LabError> {
+    let deadline = Instant::now() + COMMAND_TIMEOUT;
     while Instant::now() < deadline {
         let began = |host: &KernelHost| trace(host, "began").is_some_and(|at| at > since);
         if let Some(number) = hosts.iter().position(began) {
@@ -68,7 +71,7 @@ pub(super) fn home(hosts: &mut [KernelHost], since: SystemTime) -> Result<usize,
 ///
 /// # Errors
 /// Returns an error if the resource ran on both hosts at once.
-pub(super) fn change(
+pub(super) fn failover_times(
     from: &KernelHost,
     to: &KernelHost,
 ) -> Result<(SystemTime, SystemTime), LabError> {

@@ -7,8 +7,8 @@
 use std::path::Path;
 use std::time::{Duration, SystemTime};
 
-use super::{KernelHost, authenticate, boot_all, must, traced, until};
-use lab::face::{out, pause};
+use super::{KernelHost, authenticate, boot_all, run_ok, traced, until};
+use lab::console::{out, pause};
 use lab::hosts::LabError;
 
 /// A script that loads `softdog`, the software watchdog.
@@ -28,14 +28,14 @@ const PAIR_WATCHDOG_SECONDS: u64 = 25;
 const HANG: &str = "kill -STOP $(systemctl show -P MainPID pacemaker)";
 
 /// The kernel messages for a reset by the watchdog and for a reset by the sbd daemon.
-const ENDINGS: [&str; 2] = ["softdog: Initiating panic", "sysrq: Resetting"];
+const RESET_MESSAGES: [&str; 2] = ["softdog: Initiating panic", "sysrq: Resetting"];
 
 /// Boots three hosts, installs the package, and tests a two-node and then a three-node cluster.
-pub fn tell(system: &Path, package: &Path) -> Result<(), LabError> {
+pub fn run_test(system: &Path, package: &Path) -> Result<(), LabError> {
     out("booting three hosts");
     let mut hosts = boot_all(3, system, &lab::enter::directory())?;
     for host in &mut hosts {
-        must(host, WATCHDOG)?;
+        run_ok(host, WATCHDOG)?;
         traced::install(host, package)?;
     }
     authenticate(&mut hosts[0], "ser1 ser2 ser3")?;
@@ -52,7 +52,7 @@ pub fn tell(system: &Path, package: &Path) -> Result<(), LabError> {
              kill -KILL $(systemctl show -P MainPID pacemaker)",
         ),
     ] {
-        home = lose(&mut hosts, home, what, line)?;
+        home = break_node_daemon(&mut hosts, home, what, line)?;
     }
     out("both hosts were reset, and nothing ran twice");
     Ok(())
@@ -70,9 +70,9 @@ fn form(hosts: &mut [KernelHost], setup: &str, sbd: &str) -> Result<usize, LabEr
         "pcs cluster start --all --wait",
         "pcs resource create one systemd:tick meta resource-stickiness=100",
     ] {
-        must(&mut hosts[0], line)?;
+        run_ok(&mut hosts[0], line)?;
     }
-    traced::home(hosts, began)
+    traced::wait_for_start(hosts, began)
 }
 
 fn names(hosts: &[KernelHost]) -> String {
@@ -94,8 +94,8 @@ fn try_pair(hosts: &mut [KernelHost]) -> Result<(), LabError> {
     // Stop ser1, the tie breaker, last, so that the resource ends up on ser2.
     leave(hosts, 1)?;
     leave(hosts, 0)?;
-    lose(hosts, 1, "hangs", HANG)?;
-    must(&mut hosts[0], "pcs cluster destroy --all")?;
+    break_node_daemon(hosts, 1, "hangs", HANG)?;
+    run_ok(&mut hosts[0], "pcs cluster destroy --all")?;
     authenticate(&mut hosts[0], "ser1 ser2 ser3")
 }
 
@@ -103,7 +103,7 @@ fn try_pair(hosts: &mut [KernelHost]) -> Result<(), LabError> {
 /// restarted.
 fn restart_daemons(hosts: &mut [KernelHost], home: usize) -> Result<(), LabError> {
     let process = "systemctl show -P MainPID tick";
-    let before = must(&mut hosts[home], process)?;
+    let before = run_ok(&mut hosts[home], process)?;
     let kills = ["pacemaker", "systole-lrmd", "pcsd", "sbd", "sbd pacemaker"]
         .map(|units| format!("kill -KILL $(systemctl show -P MainPID {units})"));
     let reinstall = "dpkg --force-depends -i /lab/systole.deb".to_owned();
@@ -111,12 +111,12 @@ fn restart_daemons(hosts: &mut [KernelHost], home: usize) -> Result<(), LabError
         for line in kills.iter().chain([&reinstall]) {
             wait_for_all(hosts)?;
             out(&format!("  {}: {line}", hosts[number].name()));
-            must(&mut hosts[number], line)?;
+            run_ok(&mut hosts[number], line)?;
         }
     }
     wait_for_all(hosts)?;
     outlast_watchdogs(hosts)?;
-    if must(&mut hosts[home], process)? != before {
+    if run_ok(&mut hosts[home], process)? != before {
         return Err(LabError::Journal("the resource was restarted with a daemon".to_owned()));
     }
     Ok(())
@@ -127,17 +127,17 @@ fn restart_daemons(hosts: &mut [KernelHost], home: usize) -> Result<(), LabError
 fn leave(hosts: &mut [KernelHost], leaver: usize) -> Result<(), LabError> {
     let stayer = 1 - leaver;
     out(&format!("  {} stops pacemaker, and then shuts down", hosts[leaver].name()));
-    must(&mut hosts[leaver], "systemctl stop pacemaker")?;
+    run_ok(&mut hosts[leaver], "systemctl stop pacemaker")?;
     until(&mut hosts[stayer], "systemctl is-active tick")?;
     outlast_watchdogs(hosts)?;
-    must(&mut hosts[leaver], "systemctl start pacemaker")?;
+    run_ok(&mut hosts[leaver], "systemctl start pacemaker")?;
     wait_for_all(hosts)?;
     let former = hosts[leaver].boot_id();
     // User-Mode Linux cannot reboot itself.
-    must(&mut hosts[leaver], "systemctl poweroff")?;
+    run_ok(&mut hosts[leaver], "systemctl poweroff")?;
     hosts[leaver].wait_for_end()?;
     outlast_watchdogs(&hosts[stayer..=stayer])?;
-    must(&mut hosts[stayer], "systemctl is-active tick")?;
+    run_ok(&mut hosts[stayer], "systemctl is-active tick")?;
     hosts[leaver].switch_on()?;
     hosts[leaver].wait_for_boot(former.as_deref())?;
     wait_for_all(hosts)
@@ -153,21 +153,26 @@ fn outlast_watchdogs(hosts: &[KernelHost]) -> Result<(), LabError> {
 }
 
 fn was_reset(host: &KernelHost) -> bool {
-    let said = host.said();
-    ENDINGS.iter().any(|ending| said.contains(ending))
+    let said = host.output();
+    RESET_MESSAGES.iter().any(|ending| said.contains(ending))
 }
 
 /// Breaks the node daemon on the resource's host, and returns the index of the host that takes
 /// over.
-fn lose(hosts: &mut [KernelHost], home: usize, what: &str, line: &str) -> Result<usize, LabError> {
+fn break_node_daemon(
+    hosts: &mut [KernelHost],
+    home: usize,
+    what: &str,
+    line: &str,
+) -> Result<usize, LabError> {
     let name = hosts[home].name().to_owned();
     let former = hosts[home].boot_id();
     out(&format!("the node daemon of {name}, which runs the resource, {what}"));
     let broken = SystemTime::now();
-    must(&mut hosts[home], line)?;
-    let next = traced::home(hosts, broken)?;
+    run_ok(&mut hosts[home], line)?;
+    let next = traced::wait_for_start(hosts, broken)?;
     let seconds = |at: SystemTime| at.duration_since(broken).unwrap_or_default().as_secs_f64();
-    let (ended, began) = traced::change(&hosts[home], &hosts[next])?;
+    let (ended, began) = traced::failover_times(&hosts[home], &hosts[next])?;
     if !was_reset(&hosts[home]) {
         return Err(LabError::Journal(format!(
             "neither the watchdog nor the sbd daemon of {name} has stopped its kernel"

@@ -12,7 +12,7 @@ fn formed(nodes: u32, seed: u64) -> Net {
     net.delay_ms_max = [1, 5, 20][usize::try_from(seed % 3).unwrap()];
     for id in 1..=nodes {
         net.start(id, false);
-        let ms = net.dice(100);
+        let ms = net.random_below(100);
         net.run(ms);
     }
     net.run(2_000);
@@ -27,7 +27,7 @@ fn formed(nodes: u32, seed: u64) -> Net {
 fn harms_a_bystander(seed: u64, fault: impl Fn(&mut Net, u32, &[u32])) -> bool {
     let nodes = 3 + u32::try_from(seed / 3 % 3).unwrap();
     let mut net = formed(nodes, seed);
-    let faulty = 1 + u32::try_from(net.dice(nodes.into())).unwrap();
+    let faulty = 1 + u32::try_from(net.random_below(nodes.into())).unwrap();
     let healthy: Vec<u32> = (1..=nodes).filter(|id| *id != faulty).collect();
     fault(&mut net, faulty, &healthy);
     net.heal();
@@ -61,7 +61,7 @@ fn outage(inbound: bool, outbound: bool) -> impl Fn(&mut Net, u32, &[u32]) {
         }
         net.run(750);
         for peer in healthy {
-            let ms = net.dice(200);
+            let ms = net.random_below(200);
             net.run(ms);
             net.cut.retain(|(from, to, _)| from != peer && to != peer);
         }
@@ -100,7 +100,7 @@ fn a_lossy_cable_costs_no_other_node_its_place() {
             net.heal();
             for peer in healthy {
                 for (from, to) in [(faulty, *peer), (*peer, faulty)] {
-                    if net.dice(100) < 75 {
+                    if net.random_below(100) < 75 {
                         net.cut_one_way(from, to);
                     }
                 }
@@ -114,7 +114,7 @@ fn a_lossy_cable_costs_no_other_node_its_place() {
 #[test]
 fn a_pause_of_about_a_token_costs_no_other_node_its_place() {
     let pause = |net: &mut Net, faulty, _: &[u32]| {
-        let ms = 880 + net.dice(140);
+        let ms = 880 + net.random_below(140);
         net.pause(faulty, ms);
     };
     assert_eq!(failing_seed(pause), None);
@@ -173,7 +173,7 @@ fn a_node_without_quorum_takes_the_majority_back_at_once() {
         net.run(250);
         let now = net.now;
         let group = &net.host(1).group;
-        let holds = group.peers.iter().any(|(node, peer)| !group.is_taken(now, *node, peer));
+        let holds = group.peers.iter().any(|(node, peer)| !group.is_eligible(now, *node, peer));
         assert!(!holds, "round {round}");
         net.run(5_000);
     }
@@ -215,9 +215,9 @@ fn a_node_that_was_given_up_listens_before_it_is_alone() {
     };
     let listens = Some(Effect::Listen { ms: 350 });
     assert_eq!(first_effect(|net| net.cut_one_way(1, 2)), listens);
-    assert_eq!(first_effect(|net| net.tell(1, Event::Stuck(true))), listens);
+    assert_eq!(first_effect(|net| net.handle_event(1, Event::Stuck(true))), listens);
     assert!(matches!(first_effect(|net| net.crash(2)), Some(Effect::View(_))));
-    let leave = |net: &mut Net| net.tell(2, Event::LeaveRequested);
+    let leave = |net: &mut Net| net.handle_event(2, Event::LeaveRequested);
     assert!(matches!(first_effect(leave), Some(Effect::View(_))));
 }
 

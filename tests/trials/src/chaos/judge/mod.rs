@@ -65,7 +65,7 @@ impl Judge {
             Event::FenceRequested { by, target } => {
                 self.causes.request(by, target.ok_or(Violation::FencingWithoutTarget { by })?)?;
             }
-            Event::Fenced { target, .. } => self.causes.spend(target)?,
+            Event::Fenced { target, .. } => self.causes.attribute_fencing(target)?,
             Event::PoweredOff { host } => {
                 self.instances.retain(|(_, other), _| *other != host);
                 self.off.insert(host);
@@ -231,7 +231,7 @@ impl Causes {
     ///
     /// Each failed caller of the fence agent permits one repetition, because the result of its call
     /// may be lost.
-    fn spend(&mut self, target: HostId) -> Result<(), Violation> {
+    fn attribute_fencing(&mut self, target: HostId) -> Result<(), Violation> {
         let unspent =
             self.failures_of(target).into_iter().find(|index| !self.spent.contains(index));
         if let Some(index) = unspent {

@@ -1,0 +1,229 @@
+//! Adjusts the status section for the scheduler in cases where the real state would lead to a wrong
+//! plan.
+
+use std::sync::Arc;
+
+use cib::Element;
+use model::{AgentAction, NodeId};
+
+use super::controller::Controller;
+use super::entry::RecordState;
+use super::history::find_mut;
+use super::interface::Duty;
+use super::state::{QuarantineStage, SHUTDOWN};
+use super::status::{self, Presence, StatusChange, is_last_failure};
+use super::unresponsive::Treatment;
+
+impl Controller {
+    /// Returns the status section to use as the scheduler's input.
+    ///
+    /// The scheduler assumes that an unresponsive member has just started and runs nothing, and
+    /// would start its resources elsewhere. Such a member is therefore shown in maintenance: its
+    /// resources are left alone, nothing new is placed on it, and a resource in an unknown state
+    /// starts only after it has been probed there too. A node in maintenance may leave with its
+    /// resources running, so its shutdown request is hidden until it responds. After a deadline,
+    /// the member gets another [`Treatment`].
+    ///
+    /// A node that was partitioned or paused stops its resources, and may rejoin before it has
+    /// finished. If such a resource runs elsewhere by then, the scheduler would stop both copies as
+    /// multiply active. The stopping copy is therefore shown as stopped. This is safe because the
+    /// executor runs one operation at a time per resource, so any planned action follows the stop,
+    /// and a failed stop triggers a new plan.
+    ///
+    /// A fence device that cuts off storage leaves its target in the membership. The target's
+    /// resources run elsewhere, and each plan would restart them as multiply active. The target is
+    /// therefore shown as down. [`super::quarantine`] describes a target that was lost and has
+    /// returned.
+    pub(super) fn status_for_planning(&self) -> Arc<Element> {
+        let mut section = Arc::clone(self.status());
+        for (node, member) in self.members.all().filter(|(_, member)| member.is_silent()) {
+            let (presence, flag) = match self.treatment(node, member) {
+                Treatment::Wait => (Presence::Member(member.since()), Some("maintenance")),
+                Treatment::Fence => (Presence::Member(member.since()), Some("terminate")),
+                Treatment::Ignore => (Presence::Down, None),
+            };
+            let section = Arc::make_mut(&mut section);
+            status::apply(section, &StatusChange::Node { node, name: self.name(node), presence });
+            let flag = flag.map(|name| (name, Some("true".to_owned())));
+            for (name, value) in flag.into_iter().chain([(SHUTDOWN, None)]) {
+                let (set, name) = (None, name.to_owned());
+                status::apply(section, &StatusChange::Attribute { node, set, name, value });
+            }
+        }
+        // A lost node's shutdown request can arrive before the node rejoins. The scheduler would
+        // then consider the node cleanly stopped.
+        let absent = self.attributes.nodes().filter(|node| !self.view.members.contains_key(node));
+        for node in absent.filter(|node| self.attributes.get(*node, SHUTDOWN).is_some()) {
+            let (set, name, value) = (None, SHUTDOWN.to_owned(), None);
+            status::apply(
+                Arc::make_mut(&mut section),
+                &StatusChange::Attribute { node, set, name, value },
+            );
+        }
+        let is_out = |node: &NodeId| self.is_cut_off(*node) || self.is_quarantined(*node);
+        for node in self.view.members.keys().copied().filter(is_out) {
+            let section = Arc::make_mut(&mut section);
+            if self.quarantines.stage(node).is_some_and(|stage| *stage != QuarantineStage::Stopping)
+            {
+                let (set, name, value) = (None, "standby".to_owned(), Some("true".to_owned()));
+                status::apply(section, &StatusChange::Attribute { node, set, name, value });
+                continue;
+            }
+            let (name, presence) = (self.name(node), Presence::Down);
+            status::apply(section, &StatusChange::ForgetHistory { node });
+            status::apply(section, &StatusChange::Node { node, name, presence });
+        }
+        let options = self.config.options();
+        let stops_resources = match options.no_quorum_policy.as_str() {
+            "ignore" | "freeze" => false,
+            "fence" | "suicide" => !(options.fencing && self.had_quorum),
+            _ => true,
+        };
+        if self.duty() == Duty::Coordinator && !self.view.quorate && stops_resources {
+            // A stop in this partition must not wait for a stop on a node that can be neither
+            // reached nor fenced.
+            let absent = self.nodelist.keys().filter(|node| !self.view.members.contains_key(*node));
+            for node in absent.copied().filter(|node| self.history_of(*node).is_some()) {
+                status::apply(Arc::make_mut(&mut section), &StatusChange::ForgetHistory { node });
+            }
+        }
+        // A pending start has replaced the stop in the history, so an older failure would count as the last result,
+        // and each new plan would restart the resource.
+        for key in self.in_flight.keys().filter(|key| key.is(&AgentAction::Start)) {
+            let resource = key.resource.as_str();
+            let has_failure = history(&section, key.node, resource)
+                .is_some_and(|all| all.children().any(is_last_failure));
+            if has_failure
+                && let Some(history) = history_mut(Arc::make_mut(&mut section), key.node, resource)
+            {
+                history.retain_children(|entry| !is_last_failure(entry));
+            }
+        }
+        let stopping =
+            self.found_stopping().filter(|(_, resource)| self.clone_of(resource).is_none());
+        for (node, resource) in stopping.chain(self.second_copies()) {
+            if self.is_active_elsewhere(node, resource) {
+                let uuid = &self.identity.uuid;
+                show_stopped(Arc::make_mut(&mut section), node, resource, uuid);
+            }
+        }
+        section
+    }
+
+    /// Returns `true` if a member was fenced by a device that leaves it running, such as a storage
+    /// fence.
+    pub(super) fn is_cut_off(&self, node: NodeId) -> bool {
+        self.records.get(node).is_some_and(|record| {
+            record.state == RecordState::Fenced
+                && record.stays
+                && self.view.has_boot(node, record.boot)
+        })
+    }
+
+    /// Returns the node and resource of each stop that was already in progress when its node
+    /// joined.
+    fn found_stopping(&self) -> impl Iterator<Item = (NodeId, &str)> {
+        self.in_flight
+            .iter()
+            .filter(|(key, under_way)| key.is(&AgentAction::Stop) && under_way.is_adopted())
+            .map(|(key, _)| (key.node, key.resource.as_str()))
+    }
+
+    /// Returns the clone or bundle that lets a resource be active on several nodes.
+    pub(super) fn clone_of(&self, resource: &str) -> Option<&Element> {
+        let is_copier = |e: &&Element| matches!(e.name(), "clone" | "master" | "bundle");
+        let resources = self.config.document().and_then(|c| c.at(&["configuration", "resources"]));
+        let mut copiers = resources.into_iter().flat_map(Element::descendants).filter(is_copier);
+        copiers.find(|copier| copier.descendants().any(|e| e.id() == Some(resource)))
+    }
+
+    fn is_active_elsewhere(&self, node: NodeId, resource: &str) -> bool {
+        let mut others = self.view.members.keys().filter(|member| **member != node);
+        others.any(|member| is_active(self.status(), *member, resource))
+    }
+}
+
+/// Returns `true` if the last operation of a resource on a node shows that it is active.
+pub fn is_active(section: &Element, node: NodeId, resource: &str) -> bool {
+    let last = history(section, node, resource).and_then(|history| newest(history, indicates_role));
+    last.is_some_and(|last| {
+        matches!(
+            (last.get("operation").unwrap_or_default(), last.get("rc-code")),
+            ("start" | "demote" | "migrate_from" | "monitor" | "promote", Some("0"))
+                | ("monitor", Some("8"))
+        )
+    })
+}
+
+/// Returns `true` unless the last operation of each resource in a node's `<lrm>` element shows that it is stopped.
+pub(super) fn may_be_active(lrm: &Element) -> bool {
+    let is_stopped = |last: &Element| {
+        let result = (last.get("operation").unwrap_or_default(), last.get("rc-code"));
+        let is_probe = last.get("interval") == Some("0");
+        // 7 is "not running", and 5 is "not installed".
+        matches!(result, ("stop", Some("0")) | ("monitor", Some("7")))
+            || (is_probe && result == ("monitor", Some("5")))
+    };
+    let histories = lrm.descendants().filter(|one| one.name() == "lrm_resource");
+    histories.filter_map(|history| newest(history, indicates_role)).any(|last| !is_stopped(last))
+}
+
+/// Returns `true` if any operation of a resource has ended on a node.
+pub(super) fn has_history(section: &Element, node: NodeId, resource: &str) -> bool {
+    history(section, node, resource)
+        .is_some_and(|history| newest(history, indicates_role).is_some())
+}
+
+/// Returns the operation history of a resource on a node.
+fn history<'a>(section: &'a Element, node: NodeId, resource: &str) -> Option<&'a Element> {
+    let id = node.to_string();
+    let state = section.children().find(|state| state.id() == Some(&id))?;
+    status::history_of(state, resource)
+}
+
+fn history_mut<'a>(
+    section: &'a mut Element,
+    node: NodeId,
+    resource: &str,
+) -> Option<&'a mut Element> {
+    let id = node.to_string();
+    let all =
+        find_mut(section, |state| state.id() == Some(&id))?.at_mut(&["lrm", "lrm_resources"])?;
+    find_mut(all, |one| one.id() == Some(resource))
+}
+
+fn call_id(entry: &Element) -> i64 {
+    entry.get("call-id").and_then(|number| number.parse().ok()).unwrap_or(-1)
+}
+
+/// Returns the most recently completed operation for which `counts` returns `true`.
+fn newest(history: &Element, counts: impl Fn(&Element) -> bool) -> Option<&Element> {
+    let entries = history.children_named("lrm_rsc_op").filter(|entry| counts(entry));
+    entries.max_by_key(|entry| call_id(entry))
+}
+
+/// Returns `true` if the operation's result shows whether the resource is active. Agent-specific
+/// actions, such as a backup, do not.
+fn indicates_role(entry: &Element) -> bool {
+    !matches!(AgentAction::from(entry.get("operation").unwrap_or_default()), AgentAction::Other(_))
+}
+
+/// Replaces the history of a resource on a node with a successful stop.
+fn show_stopped(section: &mut Element, node: NodeId, resource: &str, uuid: &str) {
+    let last = history(section, node, resource).and_then(|history| newest(history, |_| true));
+    let Some(mut stop) = last.cloned() else { return };
+    stop.set("id", format!("{resource}_last_0"));
+    stop.set("operation_key", format!("{resource}_stop_0"));
+    stop.set("operation", "stop");
+    stop.set("interval", "0");
+    stop.set("call-id", (call_id(&stop) + 1).to_string());
+    stop.set("rc-code", "0");
+    stop.set("op-status", "0");
+    let key = format!("0:0:0:{uuid}");
+    stop.set("transition-magic", format!("0:0;{key}"));
+    stop.set("transition-key", key);
+    if let Some(history) = history_mut(section, node, resource) {
+        history.retain_children(|_| false);
+        history.push(stop);
+    }
+}

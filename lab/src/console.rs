@@ -1,0 +1,59 @@
+//! Helpers shared by the lab's commands: printing, sleeping and entering a lab.
+
+use std::ffi::OsString;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use crate::enter;
+use crate::hosts::LabError;
+
+/// Prints a result line to stdout.
+#[allow(clippy::print_stdout, reason = "a demo and a benchmark speak")]
+pub fn out(text: &str) {
+    println!("{text}");
+}
+
+/// Prints a progress line to stderr.
+#[allow(clippy::print_stderr, reason = "a demo and a benchmark speak")]
+pub fn note(text: &str) {
+    eprintln!("{text}");
+}
+
+/// Prints an error and returns a failure exit code.
+pub fn report_error(text: &str) -> ExitCode {
+    note(text);
+    ExitCode::FAILURE
+}
+
+/// Blocks the current thread for the given time.
+#[allow(clippy::disallowed_methods, reason = "the lab has no executor to block")]
+pub fn pause(time: Duration) {
+    std::thread::sleep(time);
+}
+
+/// Returns the arguments of this process, without the program name.
+pub fn own_arguments() -> Vec<OsString> {
+    std::env::args_os().skip(1).collect()
+}
+
+/// Runs `inside` in a new lab by re-executing this program there with `arguments`.
+///
+/// `inside` returns `true` on success. If `keep_failed` is set, the hosts' disks are kept after a
+/// failure.
+pub fn run_in_lab(
+    arguments: &[OsString],
+    keep_failed: bool,
+    inside: impl FnOnce() -> Result<bool, LabError>,
+) -> ExitCode {
+    let exit_code = |is_good| if is_good { ExitCode::SUCCESS } else { ExitCode::FAILURE };
+    if enter::is_inside() {
+        return inside().map_or_else(|error| report_error(&model::with_causes(&error)), exit_code);
+    }
+    if let Err(error) = enter::check() {
+        return report_error(&error.to_string());
+    }
+    match std::env::current_exe().and_then(|own| enter::run_inside(&own, arguments, keep_failed)) {
+        Ok(status) => exit_code(status.success()),
+        Err(error) => report_error(&format!("cannot make the lab: {error}")),
+    }
+}

@@ -1,0 +1,262 @@
+//! Executor state in `/run/systole` that survives a restart: operations in progress, start
+//! parameters and the highest authority.
+
+use std::fs;
+use std::io;
+use std::os::unix::fs::DirBuilderExt as _;
+use std::path::{Path, PathBuf};
+
+use exec::files::{self, FileOptions};
+use exec::{Finished, Program};
+use model::{Authority, Operation, ResourceId};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
+
+use crate::core::Started;
+use crate::paths::Paths;
+
+/// The operation that a runner must execute.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Request {
+    pub(crate) call_id: i64,
+    pub(crate) operation: Operation,
+    pub(crate) program: Program,
+    /// The time at which the request was created, in milliseconds of the monotonic clock.
+    pub(crate) began_ms: u64,
+}
+
+/// The identity of a runner or agent process: its PID and start time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Runner {
+    pub(crate) pid: u32,
+    pub(crate) start_ticks: u64,
+}
+
+impl Runner {
+    /// Returns the identity of the current process.
+    pub(crate) fn own() -> Self {
+        let pid = std::process::id();
+        Self { pid, start_ticks: exec::supervise::start_ticks(pid).unwrap_or(0) }
+    }
+
+    pub(crate) fn is_alive(self) -> bool {
+        exec::supervise::is_alive(self.pid, self.start_ticks)
+    }
+}
+
+/// The directory of one operation.
+///
+/// These files are created atomically, in order: `request.json`, `runner.json`, `agent.json` (the
+/// agent's PID) and `result.json`.
+#[derive(Clone, Debug)]
+pub(crate) struct OperationDir {
+    directory: PathBuf,
+}
+
+impl OperationDir {
+    pub(crate) fn at(directory: PathBuf) -> Self {
+        Self { directory }
+    }
+
+    pub(crate) fn of(paths: &Paths, call_id: i64) -> Self {
+        Self::at(paths.operations().join(call_id.to_string()))
+    }
+
+    pub(crate) fn directory(&self) -> &Path {
+        &self.directory
+    }
+
+    /// Creates the directory and writes the request. Only root can read the directory, because
+    /// parameters may contain passwords.
+    ///
+    /// # Errors
+    /// Fails if the directory already exists, because it may hold the result of a different
+    /// request.
+    pub(crate) fn create(&self, request: &Request) -> io::Result<()> {
+        let mut directory = fs::DirBuilder::new();
+        directory.mode(0o700);
+        match directory.create(&self.directory) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {
+                directory.recursive(true).create(&self.directory)?;
+            }
+            created => created?,
+        }
+        write_json(&self.directory.join("request.json"), request)
+    }
+
+    pub(crate) fn request(&self) -> io::Result<Option<Request>> {
+        read_json(&self.directory.join("request.json"))
+    }
+
+    /// Claims the request for `runner`. Returns `false` if it is already claimed, so that a request
+    /// runs only once.
+    pub(crate) fn claim(&self, runner: Runner) -> io::Result<bool> {
+        let draft = self.directory.join(format!("runner.{}", runner.pid));
+        write_json(&draft, &runner)?;
+        let claimed = fs::hard_link(&draft, self.directory.join("runner.json"));
+        fs::remove_file(&draft)?;
+        match claimed {
+            Ok(()) => Ok(true),
+            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Ok(false),
+            Err(error) => Err(error),
+        }
+    }
+
+    pub(crate) fn runner(&self) -> io::Result<Option<Runner>> {
+        read_json(&self.directory.join("runner.json"))
+    }
+
+    pub(crate) fn record_agent_pid(&self, pid: u32) -> io::Result<()> {
+        let start_ticks = exec::supervise::start_ticks(pid).unwrap_or(0);
+        write_json(&self.directory.join("agent.json"), &Runner { pid, start_ticks })
+    }
+
+    pub(crate) fn agent(&self) -> io::Result<Option<Runner>> {
+        read_json(&self.directory.join("agent.json"))
+    }
+
+    pub(crate) fn finish(&self, finished: &Finished) -> io::Result<()> {
+        write_json(&self.directory.join("result.json"), finished)
+    }
+
+    pub(crate) fn result(&self) -> io::Result<Option<Finished>> {
+        read_json(&self.directory.join("result.json"))
+    }
+
+    /// Renames the directory of an unreadable operation so that its call ID can be reused.
+    pub(crate) fn set_aside(&self) -> io::Result<()> {
+        let mut name = self.directory.file_name().unwrap_or_default().to_owned();
+        name.push(".unreadable");
+        let aside = Self::at(self.directory.with_file_name(name));
+        aside.discard()?;
+        fs::rename(&self.directory, aside.directory)
+    }
+
+    /// Removes the directory. Succeeds if it does not exist.
+    pub(crate) fn discard(&self) -> io::Result<()> {
+        match fs::remove_dir_all(&self.directory) {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
+            _ => Ok(()),
+        }
+    }
+}
+
+/// Returns the operations left by a previous executor, sorted by call ID.
+pub(crate) fn leftover_operations(paths: &Paths) -> io::Result<Vec<(i64, OperationDir)>> {
+    let entries = match fs::read_dir(paths.operations()) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
+        entries => entries?,
+    };
+    let mut calls = Vec::new();
+    for entry in entries {
+        let entry = entry?;
+        if let Some(call_id) = entry.file_name().to_str().and_then(|name| name.parse().ok()) {
+            calls.push((call_id, OperationDir::at(entry.path())));
+        }
+    }
+    calls.sort_by_key(|(call_id, _)| *call_id);
+    Ok(calls)
+}
+
+/// Stores a resource's start parameters, or deletes them if `started` is `None`.
+pub(crate) fn store_start_parameters(
+    paths: &Paths,
+    resource: &ResourceId,
+    started: Option<&Started>,
+) -> io::Result<()> {
+    let directory = paths.started();
+    let file = directory.join(file_name(resource));
+    match started {
+        Some(started) => {
+            fs::DirBuilder::new().recursive(true).mode(0o700).create(&directory)?;
+            write_json(&file, &(resource, &started.agent, &started.parameters))
+        }
+        None => match fs::remove_file(file) {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
+            _ => Ok(()),
+        },
+    }
+}
+
+/// Returns the start parameters stored by previous executors. Unreadable files are logged and
+/// skipped.
+pub(crate) fn stored_start_parameters(paths: &Paths) -> Vec<(ResourceId, Started)> {
+    let Ok(entries) = fs::read_dir(paths.started()) else { return Vec::new() };
+    let mut all = Vec::new();
+    for entry in entries.flatten() {
+        match read_json(&entry.path()) {
+            Ok(Some((resource, agent, parameters))) => {
+                all.push((resource, Started { agent, parameters }));
+            }
+            Ok(None) => {}
+            Err(error) => tracing::warn!(file = %entry.path().display(), %error, "unreadable"),
+        }
+    }
+    all.sort_by(|a: &(ResourceId, Started), b| a.0.cmp(&b.0));
+    all
+}
+
+/// Stores the highest authority for the next executor.
+pub(crate) fn store_authority(paths: &Paths, authority: Authority) -> io::Result<()> {
+    write_json(&paths.authority(), &authority)
+}
+
+/// Returns the authority that an earlier executor has stored.
+pub(crate) fn stored_authority(paths: &Paths) -> io::Result<Option<Authority>> {
+    read_json(&paths.authority())
+}
+
+/// Returns a safe file name for a resource. IDs come from the CIB, so unusual characters are
+/// percent-encoded.
+fn file_name(resource: &ResourceId) -> String {
+    let mut name = String::new();
+    for byte in resource.as_str().bytes() {
+        if byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'-' | b':') {
+            name.push(char::from(byte));
+        } else {
+            name.push_str(&format!("%{byte:02x}"));
+        }
+    }
+    name.push_str(".json");
+    name
+}
+
+fn write_json(path: &Path, value: &impl Serialize) -> io::Result<()> {
+    files::replace(path, &serde_json::to_vec(value)?, FileOptions::RUNTIME)
+}
+
+fn read_json<T: DeserializeOwned>(path: &Path) -> io::Result<Option<T>> {
+    match fs::read(path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        bytes => Ok(Some(serde_json::from_slice(&bytes?)?)),
+    }
+}
+
+/// Returns the system-wide monotonic clock in milliseconds.
+pub(crate) fn monotonic_ms() -> u64 {
+    let now = nix::time::clock_gettime(nix::time::ClockId::CLOCK_MONOTONIC)
+        .map(std::time::Duration::from)
+        .unwrap_or_default();
+    u64::try_from(now.as_millis()).unwrap_or(u64::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::paths::Paths;
+
+    #[test]
+    fn an_operation_that_cannot_be_read_leaves_its_result_to_no_other() {
+        let root = tempfile::tempdir().unwrap();
+        let paths = Paths { run: root.path().into(), ..Paths::default() };
+        let call = OperationDir::of(&paths, 1);
+        fs::create_dir_all(call.directory()).unwrap();
+        fs::write(call.directory().join("request.json"), "of another version").unwrap();
+        fs::write(call.directory().join("result.json"), "{}").unwrap();
+        let left = leftover_operations(&paths).unwrap();
+        let [(1, unreadable)] = left.as_slice() else { panic!("{left:?}") };
+        assert!(unreadable.request().is_err());
+        unreadable.set_aside().unwrap();
+        assert!(leftover_operations(&paths).unwrap().is_empty());
+        assert_eq!(call.result().unwrap(), None);
+    }
+}

@@ -1,0 +1,136 @@
+//! Bookkeeping for the membership state machine: local pauses, the rate limit for extra heartbeats,
+//! and recent warnings.
+
+use std::collections::VecDeque;
+
+use model::Monotonic;
+
+use super::event::Warning;
+
+const HOUR_MS: u64 = 3_600_000;
+
+/// The longest pause of the heartbeat thread in each hour of the last day.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Pauses(VecDeque<(u64, u64)>);
+
+impl Pauses {
+    pub(super) fn note(&mut self, now: Monotonic, late_ms: u64) {
+        let hour = now.0 / HOUR_MS;
+        match self.0.back_mut() {
+            Some((last, longest)) if *last == hour => *longest = late_ms.max(*longest),
+            _ => self.0.push_back((hour, late_ms)),
+        }
+        while self.0.front().is_some_and(|(first, _)| *first + 24 < hour) {
+            self.0.pop_front();
+        }
+    }
+
+    pub(super) fn longest_ms(&self) -> u64 {
+        self.0.iter().map(|(_, longest)| *longest).max().unwrap_or(0)
+    }
+}
+
+/// A token bucket for heartbeats sent in addition to the regular ones.
+///
+/// Forming a view takes about four. The limit keeps an unstable network from causing a packet
+/// storm.
+#[derive(Clone, Debug)]
+pub(super) struct SendBudget {
+    left: u64,
+    filled_at: Monotonic,
+}
+
+const BUDGET_MAX: u64 = 20;
+const BUDGET_REFILL_MS: u64 = 5;
+
+impl SendBudget {
+    pub(super) fn new(now: Monotonic) -> Self {
+        Self { left: BUDGET_MAX, filled_at: now }
+    }
+
+    /// Consumes one unit of the budget. Returns `false` if the budget is exhausted.
+    pub(super) fn take(&mut self, now: Monotonic) -> bool {
+        let refills = now.since(self.filled_at) / BUDGET_REFILL_MS;
+        self.left = (self.left + refills).min(BUDGET_MAX);
+        self.filled_at = self.filled_at + refills * BUDGET_REFILL_MS;
+        let some = self.left > 0;
+        self.left = self.left.saturating_sub(1);
+        some
+    }
+
+    /// Returns the time of the next refill.
+    pub(super) fn next_at(&self, now: Monotonic) -> Monotonic {
+        (self.filled_at + BUDGET_REFILL_MS).max(now + 1)
+    }
+}
+
+/// The recently emitted warnings, used to limit each to one log line per minute.
+#[derive(Clone, Debug, Default)]
+pub(super) struct RecentWarnings(Vec<(Warning, Monotonic)>);
+
+const WARN_AGAIN_MS: u64 = 60_000;
+
+/// The maximum number of remembered warnings. The limit is needed because incoming packets can
+/// claim many node IDs.
+const WARNINGS_MAX: usize = 100;
+
+impl RecentWarnings {
+    pub(super) fn insert_if_new(&mut self, now: Monotonic, warning: &Warning) -> bool {
+        self.0.retain(|(_, at)| now.since(*at) < WARN_AGAIN_MS);
+        let known = self.0.iter().any(|(known, _)| known.is_same_problem(warning));
+        if known || self.0.len() >= WARNINGS_MAX {
+            return false;
+        }
+        self.0.push((warning.clone(), now));
+        true
+    }
+
+    pub(super) fn forget(&mut self) {
+        self.0.clear();
+    }
+
+    /// Removes resolved warnings, so that the status no longer shows them and a recurrence is
+    /// logged.
+    pub(super) fn remove_resolved(&mut self, is_over: impl Fn(&Warning) -> bool) {
+        self.0.retain(|(warning, _)| !is_over(warning));
+    }
+
+    /// Returns the warnings emitted in the last minute.
+    pub(super) fn current(&self, now: Monotonic) -> impl Iterator<Item = &Warning> {
+        self.0.iter().filter(move |(_, at)| now.since(*at) < WARN_AGAIN_MS).map(|(w, _)| w)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_longest_pause_is_that_of_the_last_day() {
+        let mut pauses = Pauses::default();
+        pauses.note(Monotonic(0), 700);
+        pauses.note(Monotonic(HOUR_MS), 50);
+        assert_eq!(pauses.longest_ms(), 700);
+        pauses.note(Monotonic(25 * HOUR_MS), 1);
+        assert_eq!(pauses.longest_ms(), 50);
+    }
+
+    #[test]
+    fn the_budget_runs_out_and_fills_again() {
+        let mut budget = SendBudget::new(Monotonic(0));
+        assert_eq!((0..100).filter(|_| budget.take(Monotonic(0))).count(), 20);
+        assert_eq!(budget.next_at(Monotonic(0)), Monotonic(5));
+        assert!(budget.take(Monotonic(5)));
+        assert!(!budget.take(Monotonic(5)));
+    }
+
+    #[test]
+    fn the_same_warning_comes_once_a_minute() {
+        let mut warned = RecentWarnings::default();
+        let warning = Warning::SelfNotInNodelist;
+        assert!(warned.insert_if_new(Monotonic(0), &warning));
+        assert!(!warned.insert_if_new(Monotonic(59_999), &warning));
+        assert!(warned.insert_if_new(Monotonic(60_000), &warning));
+        assert_eq!(warned.current(Monotonic(60_001)).count(), 1);
+    }
+}

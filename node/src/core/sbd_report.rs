@@ -1,0 +1,163 @@
+//! Builds this node's health reports for sbd, and the watchdog guarantee that it gives to the other
+//! nodes.
+
+use std::time::Duration;
+
+use membership::heartbeat::Silence;
+use model::{NodeId, View};
+use sbd::core::ClusterState;
+use sbd::report;
+use stonithd::core::{Record, State, WatchdogGuarantee};
+
+use super::interface::Input;
+use super::node_core::NodeCore;
+
+/// The interval between reports. Several fit into the shortest watchdog timeout.
+const REPORT_INTERVAL: Duration = Duration::from_millis(250);
+
+/// The retry interval after a report was withheld. It is short because the watchdog may be close to
+/// expiry after a stall.
+const RETRY_INTERVAL: Duration = Duration::from_millis(30);
+
+/// The stall duration above which the other nodes may have declared this node lost without its
+/// knowledge.
+const STANDSTILL: Duration = Duration::from_secs(1);
+
+/// The time needed to process the possibly stale input that arrived during a stall.
+const SETTLING: Duration = Duration::from_millis(200);
+
+/// The safety margin in the watchdog guarantee. It covers a view that is stale by [`STANDSTILL`]
+/// and up to a second of flushing disks before the reset.
+const ALLOWANCE_MS: u64 = 2_500;
+
+/// Produces the reports for sbd. All times are relative to the start of the node daemon.
+#[derive(Debug, Default)]
+pub struct SbdReporter {
+    /// The time of the last report.
+    last_report: Option<Duration>,
+    /// The end of the last stall.
+    stall_ended: Duration,
+    /// `true` if the last report was withheld.
+    is_withheld: bool,
+}
+
+impl SbdReporter {
+    /// Returns `true` if it is time for [`Self::report`].
+    pub fn is_due(&self, now: Duration) -> bool {
+        let pause = if self.is_withheld { RETRY_INTERVAL } else { REPORT_INTERVAL };
+        self.last_report.is_none_or(|last_report| now.saturating_sub(last_report) >= pause)
+    }
+
+    /// Returns this node's cluster state, or `None` if its view may be stale. `two_node` is `true`
+    /// if each of two nodes has quorum alone.
+    pub fn report(
+        &mut self,
+        now: Duration,
+        core: &NodeCore,
+        two_node: bool,
+        silence: Option<Silence>,
+    ) -> Option<ClusterState> {
+        if self.last_report.is_some_and(|last_report| now.saturating_sub(last_report) >= STANDSTILL)
+        {
+            self.stall_ended = now;
+        }
+        self.last_report = Some(now);
+        let (view, me) = (core.view(), core.settings().me);
+        let may_be_split = two_node && !core.is_safe_sole_voter();
+        let awake = now.saturating_sub(self.stall_ended);
+        self.is_withheld = !silence.is_some_and(|silence| is_current(view.number, silence, awake));
+        (!self.is_withheld).then(|| state(view, me, may_be_split, &core.fencer().records()))
+    }
+}
+
+/// Returns the input that announces how soon this host's watchdog resets it after it loses the
+/// cluster.
+pub fn watchdog_guarantee(guard: report::Protection, token_ms: u64) -> Input {
+    match guard {
+        report::Protection::Disks => {
+            Input::Guarded { watchdog_ms: 0, ends_after_ms: WatchdogGuarantee::NEVER }
+        }
+        report::Protection::Watchdog { seconds, delay_seconds } => {
+            let watchdog_ms = u64::from(seconds) * 1_000;
+            let delay_ms = u64::from(delay_seconds) * 1_000;
+            let ends_after_ms = watchdog_ms + delay_ms + 2 * token_ms + ALLOWANCE_MS;
+            Input::Guarded { watchdog_ms, ends_after_ms }
+        }
+    }
+}
+
+/// Returns `true` if the view is still valid. All members must have sent recent heartbeats, and a
+/// majority must have done so since the last stall.
+fn is_current(view: u64, silence: Silence, awake: Duration) -> bool {
+    let longest = Duration::from_millis(silence.token_ms) + STANDSTILL;
+    silence.view == view
+        && Duration::from_millis(silence.all_ms) <= longest
+        && Duration::from_millis(silence.majority_ms) <= awake.saturating_sub(SETTLING)
+}
+
+/// Returns the cluster state to report to sbd. `may_be_split` is `true` if both this node and its
+/// peer can have quorum alone.
+fn state(view: &View, me: NodeId, may_be_split: bool, fencings: &[&Record]) -> ClusterState {
+    let boot = view.members.get(&me).map(|member| member.boot);
+    let is_for_us = |record: &&&Record| {
+        let request = &record.request;
+        record.state == State::Pending
+            && request.action.ends_boot()
+            && request.target.node == Some(me)
+            && request.target.boot == boot
+    };
+    if let Some(record) = fencings.iter().find(is_for_us) {
+        return ClusterState::Lost(format!("{} has this node fenced", record.origin));
+    }
+    if !view.quorate {
+        return ClusterState::Lost("this node has no quorum".to_owned());
+    }
+    if may_be_split && view.members.len() < 2 {
+        return ClusterState::Lost("the other node of the pair is lost".to_owned());
+    }
+    ClusterState::Healthy
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn silence(majority_ms: u64, all_ms: u64) -> Silence {
+        Silence { view: 7, token_ms: 1_000, majority_ms, all_ms }
+    }
+
+    #[test]
+    fn a_node_that_stood_still_is_vouched_for_as_soon_as_it_has_heard_the_others_again() {
+        let is_current =
+            |silence, awake_ms| is_current(7, silence, Duration::from_millis(awake_ms));
+        assert!(is_current(silence(100, 100), 60_000));
+        let why = "they were heard before the standstill, or read late";
+        assert!(!is_current(silence(100, 100), 250), "{why}");
+        assert!(is_current(silence(100, 100), 300));
+        assert!(is_current(silence(100, 900), 300), "a member may have died meanwhile");
+        assert!(
+            !is_current(Silence { view: 8, ..silence(100, 100) }, 60_000),
+            "another view holds"
+        );
+        let why = "only its own lateness keeps it from losing one";
+        assert!(!is_current(silence(100, 2_001), 60_000), "{why}");
+    }
+
+    #[test]
+    fn a_node_lives_on_while_a_dead_member_has_not_had_its_token() {
+        let raised = Silence { token_ms: 10_000, ..silence(100, 6_000) };
+        assert!(is_current(7, raised, Duration::from_secs(60)));
+        assert!(is_current(7, raised, Duration::from_secs(1)), "it stood still for a moment");
+        assert!(!is_current(7, silence(100, 6_000), Duration::from_secs(60)));
+    }
+
+    #[test]
+    fn a_node_is_vouched_for_while_it_has_quorum_and_is_no_half_of_a_pair() {
+        let view = |quorate| View { quorate, ..View::default() };
+        let is_whole =
+            |view: &View, split| state(view, NodeId(1), split, &[]) == ClusterState::Healthy;
+        assert!(is_whole(&view(true), false));
+        assert!(!is_whole(&view(true), true));
+        assert!(!is_whole(&view(false), false));
+    }
+}

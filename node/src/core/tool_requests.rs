@@ -1,0 +1,528 @@
+//! Handles requests from tools, either locally or by forwarding them to the DC. Every request gets
+//! a response, even if a link breaks, the DC changes or the replicated log stops.
+//!
+//! A forwarded request keeps its ID while the DC stays the same, so it can be resent after a link
+//! failure and the DC can detect the duplicate. IDs start at a random value so that responses to an
+//! earlier incarnation of this daemon do not match new requests.
+
+use crmd::core::attributes;
+use crmd::core::interface::{Cleanup, Duty};
+use crmd::core::{self as controller, Now};
+use membership::raft::Offer;
+use model::{ExitCode, NodeId, OperationName, ResourceId};
+
+use super::interface::{LogProgress, Output};
+use super::message::{
+    Action, Ask, Change, Outcome, PeerMessage, Requester, Target, ToolId, ToolRequest,
+};
+use super::node_core::NodeCore;
+use super::work::{StoreOperation, Task};
+use super::{size, take_over};
+
+impl NodeCore {
+    pub(super) fn handle_tool_request(
+        &mut self,
+        now: Now,
+        id: ToolId,
+        request: ToolRequest,
+        out: &mut Vec<Output>,
+    ) {
+        match request {
+            ToolRequest::Change(change) => self.route_request(now, id, Ask::Change(change), out),
+            ToolRequest::Act { caller: _, action: Action::Leave { all } } => {
+                self.leaving.shutdown_for_tool(now.monotonic, id, all);
+            }
+            ToolRequest::Act { caller: _, action: Action::ExpectVotes { votes } } => {
+                let outcome = self.expect_votes(votes, out);
+                out.push(Output::Reply { id, outcome });
+            }
+            ToolRequest::Act { caller, action: Action::Unblock } => {
+                if let Some(outcome) = self.unblock(now, id, caller.client, out) {
+                    out.push(Output::Reply { id, outcome });
+                }
+            }
+            ToolRequest::Act { caller, action: Action::Recover { lost } } => {
+                if let Some(outcome) = self.recover(now, id, caller.client, &lost) {
+                    out.push(Output::Reply { id, outcome });
+                }
+            }
+            ToolRequest::Act { caller, action: Action::Fence(wish) } => {
+                self.fence_for_tool(now, id, caller.client, wish);
+            }
+            ToolRequest::Act { caller, action: Action::ConfirmOff { target } } => {
+                let outcome = self.confirm_off(now, caller.client, &target);
+                out.push(Output::Reply { id, outcome });
+            }
+            ToolRequest::Act { caller: _, action: Action::ForgetFencings { target } } => {
+                self.notify_fencer(now, stonithd::core::Event::Forget { target });
+                out.push(Output::Reply { id, outcome: Outcome::done() });
+            }
+            ToolRequest::Act { caller: _, action } => {
+                self.route_request(now, id, Ask::Act(action), out)
+            }
+            ToolRequest::Attributes { caller: _, changes } => {
+                for change in changes {
+                    self.notify_attributes(now, attributes::Event::Set(change));
+                }
+                out.push(Output::Reply { id, outcome: Outcome::done() });
+            }
+        }
+    }
+
+    /// Executes a local tool's request if this node is the DC or coordinator, and otherwise
+    /// forwards it to the DC.
+    fn route_request(&mut self, now: Now, id: ToolId, what: Ask, out: &mut Vec<Output>) {
+        if let Ask::Change(change) = &what
+            && let Err(outcome) = size::admit_text(&change.xml)
+        {
+            out.push(Output::Reply { id, outcome });
+            return;
+        }
+        let me = self.settings.me;
+        match self.duty() {
+            Duty::Dc | Duty::Coordinator => {
+                self.execute_request(now, Requester::Tool(id), what, me, out);
+            }
+            Duty::Member => match self.dc() {
+                Some(dc) if dc != me => {
+                    let until = match &what {
+                        Ask::Act(Action::WaitIdle { timeout_ms }) => {
+                            Some(now.monotonic + *timeout_ms)
+                        }
+                        Ask::Change(_) | Ask::Act(_) => None,
+                    };
+                    let id = self.pending_requests.forward(id, what.clone(), until);
+                    self.send(dc, PeerMessage::Ask { id, what }, out);
+                }
+                Some(_) | None => {
+                    let outcome = self.no_dc_outcome();
+                    out.push(Output::Reply { id, outcome });
+                }
+            },
+        }
+    }
+
+    /// Returns the error for a request that cannot be handled because there is no DC. The message
+    /// names the reason and any missing nodes.
+    pub(super) fn no_dc_outcome(&self) -> Outcome {
+        if let Some(reason) = self.log_stopped() {
+            return Outcome::refused(
+                ExitCode::IoErr,
+                format!("this node takes no part in the log: {reason}"),
+            );
+        }
+        let missing: Vec<&str> = self
+            .settings
+            .nodelist
+            .iter()
+            .filter(|(id, _)| !self.view.members.contains_key(id))
+            .map(|(_, name)| name.as_str())
+            .collect();
+        if self.is_survivor() {
+            let text = format!(
+                "{} must be confirmed off before the configuration can change; nothing was done, \
+                 'pcs status' says how that stands",
+                missing.join(", ")
+            );
+            return Outcome::refused(ExitCode::NoDc, text);
+        }
+        if self.view.quorate {
+            return Outcome::refused(
+                ExitCode::NoDc,
+                "no DC is elected yet; nothing was done, try again in a moment",
+            );
+        }
+        Outcome::refused(
+            ExitCode::Quorum,
+            format!(
+                "this partition has no quorum ({} missing); nothing was done",
+                if missing.is_empty() { "votes are".to_owned() } else { missing.join(", ") }
+            ),
+        )
+    }
+
+    /// Executes a request as the DC or coordinator.
+    pub(super) fn execute_request(
+        &mut self,
+        now: Now,
+        requester: Requester,
+        what: Ask,
+        from: NodeId,
+        out: &mut Vec<Output>,
+    ) {
+        if self.is_dc_unconfirmed() {
+            return self.postponed.push_request(requester, what, from);
+        }
+        if self.duty() == Duty::Member {
+            let outcome = self.no_dc_outcome();
+            return self.respond(requester, outcome, out);
+        }
+        match what {
+            Ask::Change(change) => {
+                self.with_store(now, StoreOperation::Change { requester, change, from }, out);
+            }
+            Ask::Act(Action::Leave { all }) => {
+                self.handle_leave_request(now, requester, from, all, out)
+            }
+            Ask::Act(Action::Cleanup(target)) => {
+                self.clean_up_history(now, requester, &target, true, out);
+            }
+            Ask::Act(Action::Refresh(target)) => {
+                self.clean_up_history(now, requester, &target, false, out);
+            }
+            Ask::Act(Action::Fail(target)) => self.fail(now, requester, &target, out),
+            Ask::Act(Action::Decide(wanted)) => {
+                self.decide_without_quorum(now, requester, wanted, out)
+            }
+            Ask::Act(Action::WaitIdle { timeout_ms }) => {
+                self.pending_requests.wait_idle(requester, now.monotonic + timeout_ms);
+            }
+            Ask::Act(
+                Action::ExpectVotes { .. }
+                | Action::Unblock
+                | Action::Recover { .. }
+                | Action::Fence(_)
+                | Action::ConfirmOff { .. }
+                | Action::ForgetFencings { .. },
+            ) => {
+                let text = "this is a matter of each node itself, no question for the DC";
+                self.respond(requester, Outcome::refused(ExitCode::Usage, text), out);
+            }
+        }
+    }
+
+    /// Starts a job that applies a change to a copy of the configuration and proposes the result to
+    /// the replicated log.
+    pub(super) fn change(
+        &mut self,
+        now: Now,
+        requester: Requester,
+        change: Change,
+        from: NodeId,
+        out: &mut Vec<Output>,
+    ) {
+        if self.duty() != Duty::Dc {
+            let outcome = self.no_dc_outcome();
+            return self.respond(requester, outcome, out);
+        }
+        let is_allowed = if change.action == take_over::ACTION {
+            self.may_take_over(from)
+        } else {
+            self.may_configure(now)
+        };
+        if let Err(outcome) = is_allowed {
+            return self.respond(requester, outcome, out);
+        }
+        let client = format!("{}/{}", self.name_of(from), change.caller.client);
+        self.start_task(now, Task::Change { requester, change, from, client, time: now.wall }, out);
+    }
+
+    /// Responds to a change request that has no effect. If an earlier change is still uncommitted,
+    /// the response waits for it, because that change may yet be rejected.
+    pub(super) fn respond_unchanged(
+        &mut self,
+        requester: Requester,
+        outcome: Outcome,
+        out: &mut Vec<Output>,
+    ) {
+        match self.requests.waiting_for_last_change() {
+            Some(also) => also.push((requester, outcome)),
+            None => self.respond(requester, outcome, out),
+        }
+    }
+
+    fn node_named(&self, name: &str) -> Option<NodeId> {
+        let by_name = self.settings.nodelist.iter().find(|(_, known)| known.as_str() == name);
+        by_name.map(|(id, _)| *id).or_else(|| {
+            let id = NodeId(name.parse().ok()?);
+            self.settings.nodelist.contains_key(&id).then_some(id)
+        })
+    }
+
+    fn unknown_node(&self, name: &str) -> Outcome {
+        let known: Vec<&str> = self.settings.nodelist.values().map(|n| n.as_str()).collect();
+        Outcome::refused(
+            ExitCode::NoHost,
+            format!("node '{name}' is unknown; this cluster has {}", known.join(", ")),
+        )
+    }
+
+    fn clean_up_history(
+        &mut self,
+        now: Now,
+        requester: Requester,
+        target: &Target,
+        only_failed: bool,
+        out: &mut Vec<Output>,
+    ) {
+        let node = match &target.node {
+            Some(name) => match self.node_named(name) {
+                Some(node) => Some(node),
+                None => {
+                    let outcome = self.unknown_node(name);
+                    return self.respond(requester, outcome, out);
+                }
+            },
+            None => None,
+        };
+        if let Some(resource) = &target.resource
+            && self.store.committed().find_id(resource.as_str()).is_none()
+            && !self.has_history(resource)
+        {
+            let text = format!("resource '{resource}' is not in the configuration");
+            return self.respond(requester, Outcome::refused(ExitCode::NoSuch, text), out);
+        }
+        let operation = target.operation.clone();
+        let operation =
+            operation.map(|(action, ms)| OperationName::new(action, ms.unwrap_or_default()));
+        let cleanup = Cleanup { resource: target.resource.clone(), node, operation, only_failed };
+        self.notify_controller(now, controller::Event::Cleanup(cleanup));
+        self.respond(requester, Outcome::done(), out);
+    }
+
+    /// Returns `true` if any node has an operation history for `resource`. The history is the only
+    /// trace of a resource that was deleted after a failed stop.
+    fn has_history(&self, resource: &ResourceId) -> bool {
+        let nodes = self.controller.status().children();
+        let histories = nodes.filter_map(|node| node.at(&["lrm", "lrm_resources"]));
+        histories.flat_map(cib::Element::children).any(|one| one.id() == Some(resource.as_str()))
+    }
+
+    fn fail(&mut self, now: Now, requester: Requester, target: &Target, out: &mut Vec<Output>) {
+        let Some(name) = &target.node else {
+            let text = "which node? name it with --node";
+            return self.respond(requester, Outcome::refused(ExitCode::Usage, text), out);
+        };
+        let Some(node) = self.node_named(name) else {
+            let outcome = self.unknown_node(name);
+            return self.respond(requester, outcome, out);
+        };
+        let Some(resource) = target.resource.clone() else {
+            let text = "which resource? name it with --resource";
+            return self.respond(requester, Outcome::refused(ExitCode::Usage, text), out);
+        };
+        self.notify_controller(now, controller::Event::Fail { node, resource });
+        self.respond(requester, Outcome::done(), out);
+    }
+
+    /// Responds to `WaitIdle` requests that have completed or timed out. A plain member forwards
+    /// them instead, because only the DC or coordinator knows about transitions.
+    pub(super) fn respond_to_idle_waiters(&mut self, now: Now, out: &mut Vec<Output>) {
+        let decides = self.duty() != Duty::Member;
+        if decides {
+            self.pending_requests.wait_here();
+        } else if self.pending_requests.has_idle_waiters() {
+            let dc = self.dc().filter(|dc| *dc != self.settings.me);
+            for (id, what) in self.pending_requests.wait_elsewhere(now.monotonic) {
+                if let Some(dc) = dc {
+                    self.send(dc, PeerMessage::Ask { id, what }, out);
+                }
+            }
+        }
+        let idle = decides && self.controller.is_idle() && !self.is_dc_unconfirmed();
+        let asked = self.pending_requests.has_idle_waiters();
+        let waited = self.pending_requests.take_idle_waiters(idle, now.monotonic);
+        let late = self.pending_requests.take_late(now.monotonic);
+        if waited.is_empty() && late.is_empty() {
+            return;
+        }
+        // Computing the obstacles formats a sentence for each of possibly thousands of operations,
+        // so do it only when a response is due.
+        let obstacles = if decides && asked { self.obstacles(now) } else { String::new() };
+        let busy = "the cluster is still working on it";
+        let still_busy =
+            || Outcome { xml: obstacles.clone(), ..Outcome::refused(ExitCode::Timeout, busy) };
+        for requester in waited {
+            let done = || Outcome { xml: obstacles.clone(), ..Outcome::done() };
+            self.respond(requester, if idle { done() } else { still_busy() }, out);
+        }
+        for id in late {
+            out.push(Output::Reply { id, outcome: still_busy() });
+        }
+    }
+
+    /// Returns the conditions that the DC is waiting for as XML that any node can display, or an
+    /// empty string if there are none.
+    fn obstacles(&self, now: Now) -> String {
+        let waiting = self.waiting(now);
+        if waiting.is_empty() {
+            return String::new();
+        }
+        let mut all = cib::Element::new("waiting");
+        for text in waiting {
+            all.push(cib::Element::new("obstacle").with("text", text));
+        }
+        all.to_xml()
+    }
+
+    /// Sends a response to another node and caches it for resending after a link failure.
+    pub(super) fn respond_to_peer(
+        &mut self,
+        node: NodeId,
+        id: u64,
+        outcome: Outcome,
+        out: &mut Vec<Output>,
+    ) {
+        self.pending_requests.cache_response(node, id, outcome.clone());
+        self.send_response(node, id, outcome, out);
+    }
+
+    pub(super) fn send_response(
+        &self,
+        to: NodeId,
+        id: u64,
+        outcome: Outcome,
+        out: &mut Vec<Output>,
+    ) {
+        let applied = self.consensus.applied_index();
+        self.send(to, PeerMessage::Answer { id, outcome, applied }, out);
+    }
+
+    /// Returns the log entry that queries must wait for, and the one that the configuration has reached.
+    ///
+    /// A change is committed when a majority has it on disk, and the disk of this node may be slower.
+    pub fn log_progress(&self) -> LogProgress {
+        // The DC need not wait, because it acknowledges a change only after applying it. A stopped
+        // log never catches up.
+        let is_follower = self.duty() != Duty::Dc && self.log_stopped().is_none();
+        let committed = self.consensus.committed_index().max(self.pending_requests.dc_applied());
+        LogProgress {
+            committed: if is_follower { committed } else { 0 },
+            applied: (!self.jobs.is_behind()).then(|| self.consensus.applied_index()),
+        }
+    }
+
+    /// Resends cached responses to a node after a reconnection.
+    pub(super) fn resend_responses(&self, to: NodeId, out: &mut Vec<Output>) {
+        for (id, outcome) in self.pending_requests.responses(to) {
+            self.send_response(to, id, outcome.clone(), out);
+        }
+    }
+
+    /// Resends pending requests to the DC after a reconnection or a change of DC.
+    pub(super) fn resend_requests(&self, dc: NodeId, out: &mut Vec<Output>) {
+        for (id, what) in self.pending_requests.forwarded() {
+            self.send(dc, PeerMessage::Ask { id, what: what.clone() }, out);
+        }
+    }
+
+    /// Handles a request from another node. A duplicate is not executed again.
+    pub(super) fn handle_peer_request(
+        &mut self,
+        now: Now,
+        from: NodeId,
+        id: u64,
+        what: Ask,
+        out: &mut Vec<Output>,
+    ) {
+        let requester = Requester::Peer { node: from, id };
+        let answer = self.pending_requests.responses(from).find(|(number, _)| *number == id);
+        if let Some((_, outcome)) = answer {
+            return self.send_response(from, id, outcome.clone(), out);
+        }
+        let is_under_way = self.postponed.is_awaited_by(&requester)
+            || self.pending_requests.is_idle_waiter(&requester)
+            || self.jobs.is_awaited_by(&requester)
+            || self.requests.is_awaited_by(&requester);
+        if !is_under_way {
+            self.execute_request(now, requester, what, from, out);
+        }
+    }
+
+    /// Passes the DC's response to the tool that sent the request.
+    pub(super) fn handle_dc_response(&mut self, id: u64, outcome: Outcome, out: &mut Vec<Output>) {
+        if let Some(id) = self.pending_requests.take_forwarded(id) {
+            let outcome = match self.log_stopped() {
+                // A retry would not help, because this node no longer receives configuration
+                // updates.
+                Some(reason) if outcome.code == ExitCode::Old => Outcome::refused(
+                    ExitCode::IoErr,
+                    format!(
+                        "the configuration that this node has is old, since it takes no part in \
+                         the log ({reason}); nothing was done, do it on another node"
+                    ),
+                ),
+                Some(_) | None => outcome,
+            };
+            out.push(Output::Reply { id, outcome });
+        }
+    }
+
+    /// Handles a change or loss of the DC. Read-only requests are resent. Other pending requests
+    /// fail, because their outcome is unknown.
+    pub(super) fn redirect_pending_requests(&mut self, now: Now, out: &mut Vec<Output>) {
+        for id in self.pending_requests.dc_changed(now.monotonic) {
+            let text =
+                "the DC was lost meanwhile; look whether the change is there, then try again";
+            let outcome = Outcome::refused(ExitCode::Indeterminate, text);
+            out.push(Output::Reply { id, outcome });
+        }
+        if let Some(dc) = self.dc().filter(|dc| *dc != self.settings.me) {
+            self.resend_requests(dc, out);
+        }
+    }
+
+    /// Checks that the existing `cib.xml` offered by node `from` should become the cluster's
+    /// configuration.
+    ///
+    /// # Errors
+    /// Returns `Old` if the cluster is already configured. Returns `TempFail`, which the caller
+    /// should retry, if another member has or may have a newer file.
+    pub(super) fn may_take_over(&self, from: NodeId) -> Result<(), Outcome> {
+        if !take_over::is_unconfigured(self.store.head()) {
+            let text = "the cluster has a configuration already";
+            return Err(Outcome::refused(ExitCode::Old, text));
+        }
+        self.newer_offer(from)
+            .map_or(Ok(()), |text| Err(Outcome::refused(ExitCode::TempFail, text)))
+    }
+
+    /// Delays the first change to a new cluster while a member is about to offer its existing
+    /// `cib.xml`. After that change, the offer would be rejected.
+    fn may_configure(&mut self, now: Now) -> Result<(), Outcome> {
+        let head = self.store.head();
+        let present = Some(take_over::offer(cib::Version::of(head)));
+        let has_offer = |node: &&NodeId| {
+            !self.offers_refused.contains(node) && self.offer_of(**node).flatten() > present
+        };
+        let awaited =
+            self.view.members.keys().find(has_offer).filter(|_| take_over::is_unconfigured(head));
+        let Some(name) = awaited.map(|node| self.name_of(*node)) else { return Ok(()) };
+        if now.monotonic.since(*self.offer_awaited_since.get_or_insert(now.monotonic))
+            >= take_over::TIMEOUT_MS
+        {
+            return Ok(());
+        }
+        let text = format!(
+            "the cluster is taking over the cib.xml of {name}; nothing was done, try again in a moment"
+        );
+        Err(Outcome::refused(ExitCode::TempFail, text))
+    }
+
+    /// Returns the version of the `cib.xml` that a node had before the replicated log was created.
+    /// The outer `None` means that the node has not reported yet.
+    fn offer_of(&self, node: NodeId) -> Option<Option<Offer>> {
+        if node == self.settings.me {
+            return Some(self.settings.existing_cib_version.map(take_over::offer));
+        }
+        self.consensus.offer_of(node)
+    }
+
+    /// Returns a reason to wait if another member has, or may have, a newer `cib.xml` than node
+    /// `from`.
+    fn newer_offer(&self, from: NodeId) -> Option<String> {
+        let own = self.offer_of(from).flatten();
+        let others = self.view.members.keys().filter(|node| **node != from);
+        others.filter(|node| !self.offers_refused.contains(node)).find_map(|node| {
+            let name = self.name_of(*node);
+            match self.offer_of(*node) {
+                None => Some(format!("{name} has not said yet which configuration it has")),
+                // If the versions are equal, the lower node ID wins.
+                Some(theirs @ Some(_)) if (theirs, from) > (own, *node) => {
+                    Some(format!("{name} has a newer configuration"))
+                }
+                Some(_) => None,
+            }
+        })
+    }
+}

@@ -1,0 +1,186 @@
+//! Reports this node's health to the sbd daemon (`sbd watch`).
+//!
+//! A node daemon that hangs or exits sends no reports, and sbd treats it as unhealthy.
+
+use std::time::Duration;
+
+use corosync_conf::Conf;
+use membership::heartbeat::Silence;
+use model::Paths;
+use sbd::core::ClusterState;
+use sbd::report;
+
+use crate::core::sbd_report::{self, SbdReporter};
+use crate::core::{Input, NodeCore};
+
+/// The retry interval for notifying sbd of a graceful leave.
+const LEAVE_RETRY_INTERVAL: Duration = Duration::from_millis(50);
+
+/// The timeout for notifying sbd of a graceful leave. If sbd hangs for longer, its watchdog resets
+/// the host.
+const LEAVE_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The node daemon's client for the local sbd daemon.
+#[derive(Debug)]
+pub(super) struct SbdClient {
+    paths: Paths,
+    /// `true` if `two_node` is set, so that each of the two nodes has quorum alone.
+    two_node: bool,
+    /// The token timeout and sbd settings from which the last announced watchdog guarantee was
+    /// computed.
+    announced: Option<(u64, report::Protection)>,
+    reporter: SbdReporter,
+    /// The last saved list of nodes that cannot be fenced through a shared disk.
+    unguarded: Option<Vec<String>>,
+}
+
+impl SbdClient {
+    pub(super) fn new(paths: &Paths, conf: &Conf) -> Self {
+        Self {
+            paths: paths.clone(),
+            two_node: conf.quorum.two_node,
+            announced: None,
+            reporter: SbdReporter::default(),
+            unguarded: None,
+        }
+    }
+
+    pub(super) fn configure(&mut self, conf: &Conf) {
+        self.two_node = conf.quorum.two_node;
+    }
+
+    /// Returns `true` if it is time for [`Self::report`].
+    pub(super) fn is_due(&self, now: Duration) -> bool {
+        self.reporter.is_due(now)
+    }
+
+    /// Reports this node's cluster state to sbd. `silence` is the time since the members' last
+    /// heartbeats.
+    pub(super) fn report(&mut self, now: Duration, core: &NodeCore, silence: Option<Silence>) {
+        self.note_unguarded(core.fencer().unguarded());
+        if let Some(state) = self.reporter.report(now, core, self.two_node, silence) {
+            self.send_state(&state);
+        }
+    }
+
+    /// Returns the watchdog guarantee to announce, or `None` if there is nothing new.
+    ///
+    /// An earlier incarnation's guarantee expires when this daemon becomes a member. `token_ms` is
+    /// the current token timeout.
+    pub(super) fn new_guarantee(&mut self, core: &NodeCore, token_ms: u64) -> Option<Input> {
+        if !core.view().members.contains_key(&core.settings().me) {
+            return None;
+        }
+        let guard = report::guard(&self.paths)?;
+        let former = self.announced.replace((token_ms, guard));
+        if core.fencer().is_guarded() && former == self.announced {
+            return None;
+        }
+        Some(sbd_report::watchdog_guarantee(guard, token_ms))
+    }
+
+    /// Saves the nodes that run no sbd daemon, so that `sbd message` can refuse to target them.
+    fn note_unguarded(&mut self, nodes: Vec<String>) {
+        if self.unguarded.as_ref() == Some(&nodes) {
+            return;
+        }
+        match report::note_unguarded(&self.paths, &nodes) {
+            Ok(()) => self.unguarded = Some(nodes),
+            Err(error) => tracing::warn!(%error, "cannot note which nodes run no sbd daemon"),
+        }
+    }
+
+    /// Notifies sbd after this node has left, and retries until sbd confirms. Otherwise sbd would
+    /// reset the host.
+    ///
+    /// If `in_order` is `false`, sbd is not notified, because the other nodes rely on the reset.
+    pub(super) async fn end(&self, in_order: bool) {
+        let until_noted = async {
+            while !report::send_left(&self.paths) {
+                tokio::time::sleep(LEAVE_RETRY_INTERVAL).await;
+            }
+        };
+        if in_order && tokio::time::timeout(LEAVE_TIMEOUT, until_noted).await.is_err() {
+            tracing::warn!(
+                "sbd does not answer: it may reset this host, although the cluster was left in order"
+            );
+        }
+        // Clear the list, because it cannot be kept up to date outside the cluster.
+        let _noted = report::note_unguarded(&self.paths, &[]);
+    }
+
+    fn send_state(&self, state: &ClusterState) {
+        // Most hosts do not run sbd, so this is not a warning.
+        if let Err(error) = report::send_state(&self.paths, state) {
+            tracing::trace!(%error, "nobody guards this host");
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::net::UnixDatagram;
+
+    use corosync_conf::Conf;
+    use model::{NodeId, Paths};
+
+    use super::SbdClient;
+    use crate::core::Input;
+    use crate::core::testing::{Cluster, FENCED};
+
+    /// Returns the paths of a test host below `root`, and its corosync.conf.
+    fn host(root: &tempfile::TempDir) -> (Paths, Conf) {
+        let paths = Paths::under(Some(root.path().into()));
+        std::fs::create_dir_all(paths.run_dir()).expect("made");
+        let text =
+            "totem {\n version: 2\n}\nnodelist {\n node {\n ring0_addr: ::1\n nodeid: 1\n }\n}\n";
+        (paths, corosync_conf::load(text, "corosync.conf").expect("a configuration"))
+    }
+
+    #[test]
+    fn the_others_know_of_a_watchdog_as_soon_as_a_new_life_of_the_node_daemon_is_a_member() {
+        let root = tempfile::tempdir().expect("a directory");
+        let (paths, conf) = host(&root);
+        let mut cluster = Cluster::with(3, FENCED, &[]);
+        let me = cluster.follower();
+        for (text, delay_ms) in [("5", 0), ("5 3", 3_000)] {
+            std::fs::write(paths.run_dir().join("sbd-guard"), text).expect("written");
+            let mut vouching = SbdClient::new(&paths, &conf);
+            let mut new_guarantee = |cluster: &mut Cluster, token_ms| {
+                let input = vouching.new_guarantee(cluster.core(me), token_ms)?;
+                let Input::Guarded { ends_after_ms, .. } = input else { panic!("{input:?}") };
+                cluster.input(me, input);
+                Some(ends_after_ms)
+            };
+            assert_eq!(new_guarantee(&mut cluster, 1_000), Some(9_500 + delay_ms));
+            assert_eq!(new_guarantee(&mut cluster, 1_000), None, "they know it");
+            assert_eq!(
+                new_guarantee(&mut cluster, 10_000),
+                Some(27_500 + delay_ms),
+                "it lives longer now"
+            );
+            std::fs::write(paths.run_dir().join("sbd-guard"), "9").expect("written");
+            let why = "sbd was started again with another time";
+            assert_eq!(new_guarantee(&mut cluster, 10_000), Some(31_500), "{why}");
+            cluster.kill_daemon(me);
+            cluster.start(me, false);
+            assert_eq!(new_guarantee(&mut cluster, 10_000), None, "it is no member yet");
+            cluster.view(&[1, 2, 3].map(NodeId), true);
+        }
+    }
+
+    #[tokio::test]
+    async fn the_watchdog_stays_on_when_a_node_goes_that_may_still_run_resources() {
+        let root = tempfile::tempdir().expect("a directory");
+        let (paths, conf) = host(&root);
+        let socket = UnixDatagram::bind(sbd::report::socket(&paths)).expect("bound");
+        socket.set_nonblocking(true).expect("set");
+        let vouching = SbdClient::new(&paths, &conf);
+        let mut buffer = [0; 100];
+        vouching.end(false).await;
+        assert!(socket.recv(&mut buffer).is_err(), "it is told nothing");
+        vouching.end(true).await;
+        let length = socket.recv(&mut buffer).expect("it is told");
+        assert!(buffer[..length].starts_with(b"left "));
+    }
+}

@@ -1,0 +1,145 @@
+//! One-time tasks after the daemon starts: offer an existing `cib.xml` to the cluster and apply
+//! `PCMK_node_start_state`. The executor connection waits for them where necessary.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use cib::Element;
+use exec::files::{self, FileOptions};
+use exec::pacemaker::StartState;
+use model::{ExitCode, NodeId, NodeName, Paths};
+use tokio::sync::{mpsc, oneshot};
+
+use crate::core::message::{Caller, Change};
+use crate::core::take_over::TIMEOUT_MS;
+
+use super::existing_cib::{self, ExistingCib};
+use super::publisher::Published;
+use super::tools::ToolInput;
+
+/// The inputs of the one-time startup tasks.
+#[derive(Debug)]
+pub(super) struct StartupTasks {
+    pub(super) me: NodeId,
+    pub(super) name: NodeName,
+    pub(super) found: ExistingCib,
+    pub(super) state: StartState,
+    /// The marker file that is created once the start state has been applied.
+    pub(super) mark: PathBuf,
+    pub(super) tools: mpsc::Sender<ToolInput>,
+    pub(super) shown: Published,
+}
+
+/// Returns the path of the marker file that records that the start state was applied.
+///
+/// The state is not applied again after a crash, because an operator may have changed it since.
+pub(super) fn mark(paths: &Paths) -> PathBuf {
+    paths.run_dir().join("start-state")
+}
+
+/// Removes the start state marker after a graceful shutdown, so that the next start applies the
+/// state again.
+pub(super) fn remove_marker(paths: &Paths) {
+    match std::fs::remove_file(mark(paths)) {
+        Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
+            tracing::warn!(%error, "PCMK_node_start_state will have no effect at the next start");
+        }
+        _ => {}
+    }
+}
+
+impl StartupTasks {
+    /// Runs the startup tasks. Drops `may_link` as soon as the executor may be connected.
+    pub(super) async fn run(mut self, may_link: oneshot::Sender<()>) {
+        let mut may_link = Some(may_link);
+        let is_due = self.state != StartState::AsBefore && !self.mark.exists();
+        // Only standby must take effect before resources can start here.
+        let waits_for_state = is_due && self.state != StartState::Online;
+        for remark in std::mem::take(&mut self.found.remarks) {
+            // Sending fails only when the process is exiting.
+            let _sent = self.tools.send(ToolInput::Warning(remark)).await;
+        }
+        if let Some(offer) = self.found.offer.take() {
+            // The node is online once its executor has joined. Delay that, so that scripts waiting
+            // for it find the imported configuration.
+            let mut offered = std::pin::pin!(existing_cib::offer(offer, &self.tools, &self.shown));
+            if tokio::time::timeout(Duration::from_millis(TIMEOUT_MS), &mut offered).await.is_err()
+            {
+                may_link.take_if(|_| !waits_for_state);
+                offered.await;
+            }
+        }
+        may_link.take_if(|_| !waits_for_state);
+        if is_due {
+            self.apply_start_state().await;
+        }
+        drop(may_link);
+    }
+
+    async fn apply_start_state(&self) {
+        let standby = if self.state == StartState::Standby { "on" } else { "off" };
+        let (me, name) = (self.me.to_string(), self.name.to_string());
+        let xml = with_standby(&self.shown.document.borrow(), &me, &name, standby).to_xml();
+        let change = Change {
+            caller: Caller {
+                user: "root".to_owned(),
+                client: "node".to_owned(),
+                ..Caller::default()
+            },
+            action: "modify".to_owned(),
+            section: "nodes".to_owned(),
+            xml,
+            allow_create: true,
+            ..Change::default()
+        };
+        let Some(outcome) = existing_cib::submit_with_retry(change, &self.tools).await else {
+            return;
+        };
+        if outcome.code == ExitCode::Ok {
+            tracing::info!("PCMK_node_start_state: standby is {standby} on this node");
+            if let Err(error) = files::replace(&self.mark, b"", FileOptions::RUNTIME) {
+                tracing::warn!(%error, "PCMK_node_start_state counts again after a crash");
+            }
+            return;
+        }
+        let text = format!("PCMK_node_start_state has no effect: {}", outcome.message);
+        let _sent = self.tools.send(ToolInput::Warning(text)).await;
+    }
+}
+
+/// Returns a `node` element that sets `standby` to `value`, reusing the IDs in `document`.
+fn with_standby(document: &Element, id: &str, name: &str, value: &str) -> Element {
+    let known = document.descendants().find(|node| node.name() == "node" && node.id() == Some(id));
+    let sets = known.into_iter().flat_map(Element::children);
+    let sets: Vec<&Element> = sets.filter(|set| set.name() == "instance_attributes").collect();
+    let has = |set: &&&Element| set.children().any(|pair| pair.get("name") == Some("standby"));
+    let set = sets.iter().find(has).or(sets.first());
+    let pair = set.and_then(|set| set.children().find(|pair| pair.get("name") == Some("standby")));
+    let new_set = format!("nodes-{id}");
+    let set_id = set.and_then(|set| set.id()).unwrap_or(&new_set);
+    let new_pair = format!("{set_id}-standby");
+    let pair_id = pair.and_then(Element::id).unwrap_or(&new_pair);
+    let pair =
+        Element::new("nvpair").with("id", pair_id).with("name", "standby").with("value", value);
+    let set = Element::new("instance_attributes").with("id", set_id).with_child(pair);
+    Element::new("node").with("id", id).with("uname", name).with_child(set)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn standby_is_set_where_it_stands_already_and_made_where_it_does_not() {
+        let empty = crate::core::store::empty_document();
+        let made = with_standby(&empty, "2", "ser2", "on");
+        let pair = made.find_id("nodes-2-standby").unwrap();
+        assert_eq!((pair.get("name"), pair.get("value")), (Some("standby"), Some("on")));
+        let text = "<cib><configuration><nodes><node id=\"2\" uname=\"ser2\"><instance_attributes \
+            id=\"a\"/><instance_attributes id=\"b\"><nvpair id=\"c\" name=\"standby\" value=\"on\"/>\
+            </instance_attributes></node></nodes></configuration></cib>";
+        let made = with_standby(&cib::parse(text).unwrap(), "2", "ser2", "off");
+        assert_eq!(made.find_id("c").unwrap().get("value"), Some("off"));
+        assert!(made.find_id("b").is_some() && made.find_id("a").is_none());
+    }
+}

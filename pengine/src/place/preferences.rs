@@ -1,0 +1,279 @@
+//! Adds the node preferences of directly and indirectly colocated resources to a resource's scores.
+
+use model::Score;
+
+use crate::basics::index::{ColocationIx, NodeIx, ResourceIx};
+use crate::basics::values::fraction;
+use crate::constraints::constrained::Colocation;
+use crate::place::placing::Placing;
+use crate::place::survey::Survey;
+use crate::state::ledger::{Cause, Table};
+
+/// A sentinel score that marks a node whose score would have become negative.
+const WOULD_BE_NEGATIVE: i32 = -999_999;
+
+/// Flags that control how the preferences of colocated resources are added.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct MergeFlags(u8);
+
+impl MergeFlags {
+    /// Follow colocations towards primaries instead of towards dependents.
+    pub(crate) const THIS_WITH: Self = Self(1);
+    /// Never make a node's score negative.
+    pub(crate) const NONNEGATIVE: Self = Self(2);
+    /// Discard the preferences of a branch if they would leave no node available.
+    pub(crate) const ACTIVE: Self = Self(4);
+    /// No flags.
+    pub(crate) const NONE: Self = Self(0);
+
+    fn has(self, other: Self) -> bool {
+        self.0 & other.0 != 0
+    }
+
+    /// Returns the union of two flag sets.
+    pub(crate) fn and(self, other: Self) -> Self {
+        Self(self.0 | other.0)
+    }
+}
+
+impl Placing {
+    /// Adds the preferences of a colocation's dependent, and of its own dependents, to the scores
+    /// of `rsc`.
+    pub(crate) fn add_dependents_scores(&mut self, index: ColocationIx, rsc: ResourceIx) {
+        let colocation = self.colocation(index);
+        if !self.has_influence(&colocation, None) {
+            return;
+        }
+        let mut flags = MergeFlags::ACTIVE;
+        if self.cluster[rsc].is_clone() {
+            flags = flags.and(MergeFlags::NONNEGATIVE);
+        }
+        let factor = fraction(colocation.score);
+        let mut table = Some(self.scores.table(rsc));
+        self.add_colocated(
+            colocation.dependent,
+            Some(rsc),
+            &mut table,
+            Some(&colocation),
+            factor,
+            flags,
+        );
+        if let Some(table) = table {
+            self.scores.replace(rsc, table);
+        }
+    }
+
+    /// Adds the scores of `source` and of the resources colocated with it to the table `nodes`.
+    pub(crate) fn add_colocated(
+        &mut self,
+        source: ResourceIx,
+        target: Option<ResourceIx>,
+        nodes: &mut Option<Table>,
+        colocation: Option<&Colocation>,
+        factor: f32,
+        flags: MergeFlags,
+    ) {
+        if self.home(source).merging {
+            return;
+        }
+        self.homes[source.position()].merging = true;
+        if self.cluster[source].is_group() {
+            let members = &self.cluster[source].children;
+            let member = if nodes.is_none() { members.last() } else { members.first() };
+            if let Some(&member) = member {
+                self.add_colocated(member, target, nodes, colocation, factor, flags);
+            }
+        } else {
+            self.add_link(source, target, nodes, colocation, factor, flags);
+        }
+        self.homes[source.position()].merging = false;
+    }
+
+    fn add_link(
+        &mut self,
+        source: ResourceIx,
+        target: Option<ResourceIx>,
+        nodes: &mut Option<Table>,
+        colocation: Option<&Colocation>,
+        factor: f32,
+        flags: MergeFlags,
+    ) {
+        let target = target.unwrap_or(source);
+        let survey = match nodes {
+            Some(table)
+                if !flags.has(MergeFlags::THIS_WITH)
+                    && colocation.is_some_and(Colocation::by_name) =>
+            {
+                self.survey_for(source, table, factor)
+            }
+            _ => None,
+        };
+        let has_table = nodes.is_some();
+        let mut work = match nodes {
+            None => self.scores.table(source),
+            // The survey guarantees that no rollback is needed, so the table need not be cloned.
+            Some(table) if survey.is_some() => std::mem::take(table),
+            Some(table) => table.clone(),
+        };
+        if survey.as_ref().is_some_and(|survey| self.can_skip_traversal(survey, &work)) {
+            self.keep_marked_allowed(&mut work, flags);
+            *nodes = Some(work);
+            return;
+        }
+        if has_table && let Some(colocation) = colocation {
+            let positive = flags.has(MergeFlags::NONNEGATIVE);
+            let survey = survey.as_deref();
+            self.add_matching(&mut work, source, target, colocation, factor, positive, survey);
+        }
+        let go_on = survey.is_some() || self.any_available(&work);
+        if !go_on && flags.has(MergeFlags::ACTIVE) {
+            // No node would remain available, so discard this branch.
+            return;
+        }
+        if go_on {
+            let follow = if flags.has(MergeFlags::THIS_WITH) {
+                self.this_with(source)
+            } else {
+                self.with_this(source)
+            };
+            for index in follow {
+                let next = self.colocation(index);
+                let other = if flags.has(MergeFlags::THIS_WITH) {
+                    next.primary
+                } else if self.has_influence(&next, None) {
+                    next.dependent
+                } else {
+                    continue;
+                };
+                let other_factor = factor * fraction(next.score);
+                let mut table = Some(work);
+                self.add_colocated(
+                    other,
+                    Some(target),
+                    &mut table,
+                    Some(&next),
+                    other_factor,
+                    flags.and(MergeFlags::ACTIVE),
+                );
+                work = table.unwrap_or_default();
+            }
+        }
+        self.keep_marked_allowed(&mut work, flags);
+        *nodes = Some(work);
+    }
+
+    /// With the `NONNEGATIVE` flag, gives marked nodes the score 1, so that they remain usable as a
+    /// last resort.
+    fn keep_marked_allowed(&mut self, table: &mut Table, flags: MergeFlags) {
+        if !flags.has(MergeFlags::NONNEGATIVE) {
+            return;
+        }
+        for cell in table {
+            if cell.present() && self.scores.ledger.score(*cell).value() == WOULD_BE_NEGATIVE {
+                let cause = Cause::BuiltIn("kept allowed for other instances");
+                let cause = self.scores.ledger.cause(cause);
+                *cell = self.scores.ledger.begin(Score::new(1), cause);
+            }
+        }
+    }
+
+    #[allow(clippy::too_many_arguments, reason = "a step of a walk has that many sides")]
+    fn add_matching(
+        &mut self,
+        nodes: &mut Table,
+        source: ResourceIx,
+        target: ResourceIx,
+        colocation: &Colocation,
+        factor: f32,
+        only_positive: bool,
+        survey: Option<&Survey>,
+    ) {
+        let cause = self.cause_of(colocation, source);
+        // An anti-colocated dependent pushes the primary off a node only if the dependent has just
+        // one allowed node and the score outweighs the primary's stickiness.
+        let stickiness = self.cluster[colocation.primary].stickiness;
+        let may_give_way = self.has_influence(colocation, None)
+            && self.has_single_allowed_node(colocation.dependent);
+        let gives_way = |score: Score| may_give_way && stickiness < -score;
+        // Only a group's first member includes the group's own scores, so add them for the other
+        // members.
+        let follows = colocation.explicit() && colocation.dependent == source;
+        let group = if follows { self.cluster.followed_group(source) } else { None };
+        // If nodes are matched by name, only the node itself can match, so no search is needed.
+        let by_name = colocation.by_name() && self.cluster.bundle_of(source).is_none();
+        for (position, place) in nodes.iter_mut().enumerate() {
+            let cell = *place;
+            let node = NodeIx::at(position);
+            if !cell.present() || survey.is_some_and(|survey| survey.has_no_effect_on(node)) {
+                continue;
+            }
+            let itself =
+                self.cluster.guest_container(node).is_none() && self.cluster.is_named(node);
+            let score_of = |rsc: ResourceIx| {
+                if by_name && itself {
+                    self.score_if_available(rsc, node)
+                } else {
+                    let attribute = colocation.attribute();
+                    let value = self.colocation_value(node, attribute, target);
+                    self.best_with_value(rsc, attribute, value)
+                }
+            };
+            let score = score_of(source) + group.map_or(Score::ZERO, score_of);
+            if score == Score::ZERO || factor < 0.0 && score < Score::ZERO && !gives_way(score) {
+                continue;
+            }
+            let before = self.scores.ledger.score(cell);
+            if before.value() == WOULD_BE_NEGATIVE {
+                continue;
+            }
+            let delta = crate::basics::values::scaled(factor, score);
+            let after = before + delta;
+            if only_positive && after < Score::ZERO && before > Score::ZERO {
+                *place = self.scores.ledger.begin(Score::new(i64::from(WOULD_BE_NEGATIVE)), cause);
+                continue;
+            }
+            if only_positive && after < Score::ZERO && before == Score::ZERO {
+                continue;
+            }
+            *place = self.scores.ledger.add(cell, delta, cause);
+        }
+    }
+
+    fn has_single_allowed_node(&self, rsc: ResourceIx) -> bool {
+        let candidates = self.scores.candidates(rsc);
+        candidates.iter().filter(|n| self.scores.get(rsc, **n) >= Score::ZERO).count() == 1
+    }
+
+    /// Returns a resource's score on a node, or `-INFINITY` if the node is not allowed or not
+    /// available.
+    pub(crate) fn score_if_available(&self, rsc: ResourceIx, node: NodeIx) -> Score {
+        if self.scores.allowed(rsc, node) && self.available(node, None, false) {
+            self.scores.get(rsc, node)
+        } else {
+            Score::MINUS_INFINITY
+        }
+    }
+
+    /// Returns a resource's best score among the nodes on which `attribute` equals `value`.
+    fn best_with_value(&self, rsc: ResourceIx, attribute: &str, value: Option<&str>) -> Score {
+        let best_of = |node: NodeIx| self.score_if_available(rsc, node);
+        if attribute == "#uname"
+            && self.cluster.bundle_of(rsc).is_none()
+            && let Some(name) = value
+        {
+            return self.cluster.find_node(None, Some(name)).map_or(Score::MINUS_INFINITY, best_of);
+        }
+        self.scores
+            .candidates(rsc)
+            .into_iter()
+            .filter(|node| {
+                crate::place::colocate::values_match(
+                    self.colocation_value(*node, attribute, rsc),
+                    value,
+                )
+            })
+            .map(best_of)
+            .max()
+            .unwrap_or(Score::MINUS_INFINITY)
+    }
+}

@@ -1,0 +1,195 @@
+//! Tests the migration of a running Pacemaker cluster to Systole, back to Pacemaker, and to Systole
+//! again.
+
+use std::path::Path;
+
+use crate::world::{TestResult, World, ensure};
+
+pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
+    (MOVE, || World::with_hosts(2, 1, there_and_back)),
+    ("a_move_without_preparation_stays_in_maintenance_mode", || {
+        World::with_hosts(2, 1, unprepared)
+    }),
+];
+
+const MOVE: &str = "a_pacemaker_cluster_moves_over_and_back_without_a_stop";
+
+/// A shell prefix that makes a command use the distribution's tools.
+const USE_DISTRIBUTION_TOOLS: &str = "export PATH=/usr/sbin:/usr/bin:/sbin:/bin;";
+
+const RESOURCES: &str = r#"<configuration><crm_config><cluster_property_set id="cib-bootstrap-options">
+    <nvpair id="fencing" name="stonith-enabled" value="false"/></cluster_property_set></crm_config><nodes/>
+    <resources><primitive id="ruled" class="ocf" provider="test" type="journal"/>
+    <primitive id="failed" class="ocf" provider="test" type="journal"><meta_attributes id="m">
+    <nvpair id="threshold" name="migration-threshold" value="1"/></meta_attributes></primitive></resources>
+    <constraints><rsc_location id="home" rsc="failed" node="ser1" score="100"/>
+    <rsc_location id="linked" rsc="ruled"><rule id="rule" score="-INFINITY">
+    <expression id="expression" attribute="link" operation="not_defined"/></rule></rsc_location></constraints></configuration>"#;
+
+/// Returns the missing prerequisite of a test and how to install it, or `None` if the test can run.
+pub(crate) fn missing(story: &str) -> Option<String> {
+    let is_installed = ["/usr/sbin/pacemakerd", "/usr/sbin/corosync"]
+        .iter()
+        .all(|path| Path::new(path).is_file() && !Path::new(path).is_symlink());
+    (story == MOVE && !is_installed).then(|| {
+        "Pacemaker is not installed; on Debian: apt-get install pacemaker pacemaker-cli-utils"
+            .to_owned()
+    })
+}
+
+/// Returns a command line that runs the Systole binary with the distribution's tools in `PATH`.
+fn unpacked(arguments: &str) -> String {
+    format!("{USE_DISTRIBUTION_TOOLS} {} {arguments}", crate::program::path())
+}
+
+fn start_pacemaker(world: &World) -> TestResult {
+    for node in 0..2 {
+        world.run_ok(
+            node,
+            &format!("{USE_DISTRIBUTION_TOOLS} corosync && (pacemakerd >/dev/null 2>&1 &)"),
+        )?;
+    }
+    Ok(())
+}
+
+fn move_over(world: &mut World) -> TestResult {
+    world.expect_output(
+        0,
+        &unpacked("move-over prepare"),
+        &["Nothing blocks the move", "The cluster is ready"],
+    )?;
+    for daemon in ["pacemakerd", "corosync"] {
+        for node in 0..2 {
+            world.run_ok(node, &format!("pkill -x {daemon}"))?;
+            world
+                .until(node, &format!("pgrep -x {daemon}"), "its end", |output| output.code == 1)?;
+        }
+    }
+    world.cluster.start_all()?;
+    world.until_output(1, "pcs resource config", &["ruled"])?;
+    world.run_ok(1, "pcs property set maintenance-mode=false")?;
+    world.until_idle(0)?;
+    world.until_output(0, "pcs resource failcount", &["failed", "ser1"])?;
+    world.until_absent(0, "pcs property", "systole-move")
+}
+
+fn there_and_back(world: &mut World) -> TestResult {
+    world.cluster.set_up("mycluster")?;
+    let schema = r#"<cib validate-with="pacemaker-3.5" epoch="1" num_updates="0" admin_epoch="0">"#;
+    for node in 0..2 {
+        world.run_ok(node, "rm -rf /var/lib/pacemaker/cib")?;
+        let first = RESOURCES.replace("<nvpair id=\"fencing\"", r#"<nvpair id="quick" name="dc-deadtime" value="2s"/><nvpair id="wait" name="stop-all-resources" value="true"/><nvpair id="fencing""#);
+        world.host(node).write_file(
+            "/var/lib/pacemaker/cib/cib.xml",
+            &format!("{schema}{first}<status/></cib>"),
+        )?;
+        world.run_ok(node, "mkdir -p /var/log/corosync /var/log/pacemaker /var/lib/corosync /var/lib/pacemaker/pengine /var/lib/pacemaker/cores && chown -R hacluster:haclient /var/lib/pacemaker /var/log/pacemaker")?;
+    }
+    start_pacemaker(world)?;
+    world.until_output(
+        0,
+        &format!("{USE_DISTRIBUTION_TOOLS} crm_mon -1"),
+        &["Online: [ ser1 ser2 ]"],
+    )?;
+    world.run_ok(0, &format!("{USE_DISTRIBUTION_TOOLS} attrd_updater -n link -U up && attrd_updater -n 'fail-count-failed#monitor_1000' -U 1"))?;
+    world.until_output(
+        0,
+        &format!("{USE_DISTRIBUTION_TOOLS} cibadmin -Q -o status"),
+        &["\"link\"", "fail-count-failed"],
+    )?;
+    world.run_ok(
+        0,
+        &format!(
+            "{USE_DISTRIBUTION_TOOLS} crm_attribute -n stop-all-resources -D && crm_resource --wait"
+        ),
+    )?;
+    world.until_output(
+        0,
+        &format!("{USE_DISTRIBUTION_TOOLS} crm_resource -W -r ruled; crm_resource -W -r failed"),
+        &["ruled is running on: ser1", "failed is running on: ser2"],
+    )?;
+    let history = |world: &World| {
+        Ok::<_, crate::world::TestError>(format!(
+            "{:?}",
+            [world.journal.entries_of("ruled")?, world.journal.entries_of("failed")?]
+        ))
+    };
+    let started = history(world)?;
+
+    for verdict in ["reject", "drop"] {
+        let rules = format!(
+            "table inet t {{ chain c {{ type filter hook input priority 0; tcp dport 5405 {verdict}; }}; }}"
+        );
+        world.run_ok(1, &format!("echo '{rules}' | nft -f -"))?;
+        world.expect_failure(
+            0,
+            &unpacked("move-over prepare"),
+            &["cannot reach TCP port 5405 of ser2", "nothing was changed"],
+        )?;
+        world.run_ok(1, "nft delete table inet t")?;
+    }
+    move_over(world)?;
+
+    world.expect_failure(
+        0,
+        "systole move-over check",
+        &["already runs", "maintenance-mode=false"],
+    )?;
+    world.run_ok(0, "mkdir /run/failing && ln -s /bin/false /run/failing/crm_resource")?;
+    world.expect_failure(
+        0,
+        "PATH=/run/failing:$PATH systole move-back prepare",
+        &["'crm_resource --wait", "Maintenance mode is on"],
+    )?;
+    world.expect_output(0, "systole move-back prepare", &["The cluster is ready"])?;
+    let stopped = world.run_ok(0, "pcs cluster stop --all")?.combined();
+    ensure(!stopped.contains("stonith confirm"), || format!("the planned stop warns: {stopped}"))?;
+    start_pacemaker(world)?;
+    world.expect_output(
+        0,
+        &unpacked("move-back finish"),
+        &["Pacemaker manages the cluster again"],
+    )?;
+    world.expect_failure(0, &unpacked("move-back finish"), &["no unfinished move back"])?;
+    world.expect_failure(
+        0,
+        &unpacked("move-back prepare"),
+        &["does not run", "pcs cluster start"],
+    )?;
+    world.run_ok(
+        0,
+        &format!(
+            "{USE_DISTRIBUTION_TOOLS} crm_attribute -n batch-limit -v 17 && crm_resource --wait"
+        ),
+    )?;
+
+    move_over(world)?;
+    world.expect_output(1, "pcs property", &["batch-limit=17"])?;
+    let after = history(world)?;
+    ensure(started == after, || format!("resources were disturbed: {started} became {after}"))
+}
+
+fn unprepared(world: &mut World) -> TestResult {
+    world.cluster.set_up("mycluster")?;
+    world.cluster.start_all()?;
+    world.host(0).write_file("/run/configuration.xml", RESOURCES)?;
+    world.run_ok(0, "cibadmin --replace --scope configuration --xml-file /run/configuration.xml && attrd_updater -n link -U up")?;
+    world.wait_started_on(0, "ruled", 0)?;
+    world.run_ok(0, "pcs property set maintenance-mode=true && pcs cluster stop --all")?;
+    for node in 0..2 {
+        world.run_ok(node, "rm -r /var/lib/pacemaker/cib/raft")?;
+    }
+    world.cluster.start_all()?;
+    world.until_output(0, "pcs property", &["systole-move=\"arrived"])?;
+    for line in [
+        "pcs property set maintenance-mode=false",
+        "pcs property unset maintenance-mode",
+        "crm_attribute -n maintenance-mode -D",
+    ] {
+        world.expect_failure(1, line, &["Stop ruled (ser1)", "--force"])?;
+    }
+    world.expect_output(0, "pcs property", &["maintenance-mode=true"])?;
+    world.run_ok(1, "pcs property set maintenance-mode=false --force")?;
+    world.until_output(0, "crm_resource -W -r ruled", &["NOT running"])?;
+    world.until_absent(0, "pcs property", "systole-move")
+}
