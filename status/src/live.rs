@@ -10,7 +10,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::events::Departure;
 use crate::fencings::Fencing;
-use crate::problem::Problem;
+use crate::problem::{Problem, ProblemKind, Severity, Subject};
+use crate::time::Time;
 
 /// The runtime state of the cluster, as seen by one node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -37,12 +38,14 @@ pub struct LiveInfo {
     pub log: LiveLog,
     /// `true` if a transition is in progress. Always `false` on nodes other than the DC.
     pub busy: bool,
-    /// The conditions that the controller is waiting for, one sentence each.
+    /// The text of each entry of `waits`, for earlier versions.
     pub waiting: Vec<String>,
-    /// Problems that need attention, one sentence each. Examples are unsafe operation, mismatched
-    /// authkeys and a disconnected executor.
+    /// The conditions that the controller is waiting for. See [`Self::all_waits`].
+    #[serde(default)]
+    pub waits: Vec<Wait>,
+    /// The text of each entry of `problems`, for earlier versions.
     pub warnings: Vec<String>,
-    /// The problems that the members of this partition report.
+    /// The problems that the members of this partition report. See [`Self::all_problems`].
     #[serde(default)]
     pub problems: Vec<Problem>,
     /// The time of each warning about an event, in seconds since the epoch, keyed by the warning's
@@ -63,6 +66,74 @@ pub struct LiveInfo {
     pub leaving: bool,
     /// Links, votes and quorum, as the heartbeat thread sees them.
     pub membership: GroupStatus,
+}
+
+impl LiveInfo {
+    /// Returns the problems that the node daemons report. The warnings of an earlier version get
+    /// the kind [`ProblemKind::Other`].
+    ///
+    /// Each message names the nodes that it is about, so it needs no prefix of reporters.
+    pub fn all_problems(&self) -> Vec<Problem> {
+        if !self.problems.is_empty() {
+            return self.problems.clone();
+        }
+        let wrap = |text: &String| {
+            let seconds = self.noted.get(text).or_else(|| self.since.get(text));
+            Problem {
+                time: seconds.copied().map(Time::from_unix_secs),
+                is_event: self.noted.contains_key(text),
+                ..untyped(text)
+            }
+        };
+        self.warnings.iter().map(wrap).collect()
+    }
+
+    /// Returns the conditions that the controller is waiting for. Those of an earlier version get
+    /// the kind [`ProblemKind::Other`].
+    pub fn all_waits(&self) -> Vec<Wait> {
+        if !self.waits.is_empty() {
+            return self.waits.clone();
+        }
+        self.waiting.iter().map(|text| Wait::untyped(text)).collect()
+    }
+
+    /// Sets `problems` and the fields from which earlier versions read them.
+    pub fn set_problems(&mut self, problems: Vec<Problem>) {
+        let times = |is_event: bool| {
+            let matching = problems.iter().filter(|problem| problem.is_event == is_event);
+            matching.filter_map(|one| Some((one.to_string(), one.time?.unix_secs()))).collect()
+        };
+        (self.noted, self.since) = (times(true), times(false));
+        self.warnings = problems.iter().map(ToString::to_string).collect();
+        self.problems = problems;
+    }
+
+    /// Sets `waits` and the field from which earlier versions read them.
+    pub fn set_waits(&mut self, waits: Vec<Wait>) {
+        self.waiting = waits.iter().map(|wait| wait.problem.to_string()).collect();
+        self.waits = waits;
+    }
+}
+
+fn untyped(text: &str) -> Problem {
+    Problem::new(ProblemKind::Other, Severity::Warning, Subject::Cluster, text)
+}
+
+/// A condition that holds back the controller.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Wait {
+    /// The condition. Its `time` is the beginning of the wait.
+    #[serde(flatten)]
+    pub problem: Problem,
+    /// The time at which the wait ends at the latest, or at which a failed step is retried.
+    pub end_time: Option<Time>,
+}
+
+impl Wait {
+    /// Wraps the sentence of an earlier version.
+    pub fn untyped(text: &str) -> Self {
+        Self { problem: untyped(text), end_time: None }
+    }
 }
 
 /// One node of corosync.conf.
@@ -95,4 +166,48 @@ pub struct LiveLog {
     pub voters: Vec<String>,
     /// The reason why no entry can be committed, if any.
     pub obstacle: Option<String>,
+    /// The kind of `obstacle`. Earlier versions do not send it.
+    #[serde(default)]
+    pub obstacle_kind: Option<ObstacleKind>,
+}
+
+/// The reason why the replicated log cannot commit.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ObstacleKind {
+    /// The cluster has never run, and waits for all its nodes.
+    NotCreated,
+    /// The DC has not added this node to the log yet.
+    NotAdmitted,
+    /// This node was removed from the cluster.
+    Removed,
+    /// Too many voters are absent.
+    VotersMissing,
+    /// Voters are absent, and only they can have the newest configuration.
+    ConfigurationMissing,
+    /// A DC is being elected.
+    Election,
+    /// The survivor of a two-node cluster is fencing the other node.
+    Fencing,
+    /// This node's log has stopped. A problem of the kind [`ProblemKind::LogStopped`] has the reason.
+    Stopped,
+    /// A kind of a later version.
+    #[serde(other)]
+    Other,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_warnings_of_an_earlier_version_keep_their_times() {
+        let time = Time::from_unix_secs(7);
+        let event = Problem { is_event: true, ..untyped("n1: paused").with_time(time) };
+        let problems = vec![untyped("n2: disk full").with_time(time), event];
+        let mut info = LiveInfo::default();
+        info.set_problems(problems.clone());
+        info.problems.clear();
+        assert_eq!(info.all_problems(), problems);
+    }
 }

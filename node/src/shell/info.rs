@@ -76,6 +76,7 @@ pub(super) fn live(daemon: &mut Daemon) -> LiveInfo {
                 }
                 _ => describe_obstacle(&obstacle, &name, &membership),
             }),
+            obstacle_kind: None,
         },
         busy: !core.controller().is_idle(),
         // On a removed node all other nodes appear lost, but it is not really waiting for them.
@@ -84,6 +85,7 @@ pub(super) fn live(daemon: &mut Daemon) -> LiveInfo {
         noted: times(true),
         since: times(false),
         problems: Vec::new(),
+        waits: Vec::new(),
         fencings: core.fencer().records_with_archive().into_iter().map(fencing).collect(),
         executor_connected: daemon.executor_connected,
         leaving: core.is_leaving(),

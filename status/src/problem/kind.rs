@@ -7,6 +7,90 @@ use serde::{Deserialize, Serialize};
 #[serde(rename_all = "snake_case")]
 pub enum ProblemKind {
     // Reported by a node daemon.
+    /// One node of a two-node cluster runs alone without fencing. The message begins with `UNSAFE`.
+    PeerNotFenced,
+    /// A majority started the resources of a lost node without fencing it.
+    StartedWithoutFencing,
+    /// Resources were active on both sides of a split that has healed.
+    SplitBrain,
+    /// A node that was confirmed off has returned without a reboot.
+    FencingRefuted,
+    /// A node was fenced several times within a short time.
+    RepeatedFencing,
+    /// A fencing was refused, or a device did not do what it reported.
+    FencingIncident,
+    /// The survivor of a two-node cluster cannot become the only voter yet.
+    CannotContinueAlone,
+    /// A change made without quorum is not in the CIB yet, or was discarded.
+    ChangeWithoutQuorum,
+    /// Both sides of a split changed the configuration, and one version was discarded.
+    ConfigurationDiverged,
+    /// A node has stopped taking part in the replicated log.
+    LogStopped,
+    /// The replicated log met a slow disk, a damaged message or a similar fault.
+    LogIncident,
+    /// A node cannot write `cib.xml` or its log messages.
+    WriteFailed,
+    /// A file of the cluster was deleted while the cluster ran.
+    FileDeleted,
+    /// A node's executor is not connected, does not respond, or was restarted.
+    ExecutorUnavailable,
+    /// Only a part of the traffic between two nodes arrives, usually because of a firewall.
+    TrafficBlocked,
+    /// A node reaches some members but not all of them.
+    PartialConnectivity,
+    /// One of the links between the nodes does not work.
+    LinkDown,
+    /// Two nodes have different cluster keys.
+    KeyMismatch,
+    /// Two nodes have different values of `cluster_name`.
+    ClusterNameMismatch,
+    /// Two nodes run versions that cannot read each other's heartbeats.
+    VersionMismatch,
+    /// Two nodes run with different contents of corosync.conf.
+    CorosyncConfMismatch,
+    /// A node that sends heartbeats is not in corosync.conf, or shares its ID with another host.
+    NodelistMismatch,
+    /// A setting or file that the node daemon read at startup has no effect.
+    SettingIgnored,
+    /// A node daemon was paused or hung.
+    NodeStalled,
+    /// A node left the cluster without the agreement of the other nodes.
+    UncleanLeave,
+    /// An alert agent failed.
+    AlertFailed,
+
+    // Reported by the controller as a `Wait`, as is `NoQuorum`.
+    /// The partition has no quorum and runs resources because of `no-quorum-policy=ignore`.
+    QuorumIgnored,
+    /// Fencing is enabled, and no fence device is configured.
+    NoFenceDevice,
+    /// The whole cluster is in maintenance mode.
+    MaintenanceMode,
+    /// The first plan waits for nodes that have not joined.
+    AwaitingNodes,
+    /// A member sends heartbeats but does not report the state of its resources.
+    NodeUnresponsive,
+    /// A node is being fenced, and no attempt has failed.
+    FencingInProgress,
+    /// A node must be fenced, and its fencing has failed or needs an operator.
+    FencingBlocked,
+    /// A node that was cut off from its storage or network is still running.
+    FencedNodeRunning,
+    /// The replicated log has not yet recorded that a node may run resources.
+    AwaitingNodeRecord,
+    /// The scheduler produced no plan.
+    SchedulerFailed,
+    /// Order constraints form a cycle.
+    OrderCycle,
+    /// An operation has been pending for ten seconds or more.
+    SlowOperation,
+    /// A node is stopping its resources in order to leave.
+    NodeLeaving,
+    /// A node cannot leave, because a stop has failed.
+    LeaveBlocked,
+    /// The next plan waits for `transition-delay`.
+    TransitionDelay,
 
     // Derived from the state of the cluster.
     NoQuorum,
