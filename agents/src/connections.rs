@@ -1,14 +1,14 @@
 //! The `connections` agent, which synchronises the kernel's IPVS connection table between
 //! directors.
 
-use ::director::Synchronisation;
+use ::director::{SyncError, Synchronisation};
 use model::OcfCode;
 
 use crate::call::{Call, Failure, fail};
 
 /// Runs an action of `ocf:systole:connections`.
 pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
-    let failed = |why: String| fail(OcfCode::UnknownError, why);
+    let failed = |error: SyncError| fail(OcfCode::UnknownError, error.to_string());
     match call.action.as_str() {
         "start" => wanted(call)?.start().map(|()| OcfCode::Ok).or_else(failed),
         "stop" => Synchronisation::stop().map(|()| OcfCode::Ok).or_else(failed),
@@ -22,7 +22,7 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
             wanted(call)?;
             match Synchronisation::check_available() {
                 Ok(()) => Ok(OcfCode::Ok),
-                Err(why) => fail(OcfCode::NotInstalled, why),
+                Err(error) => fail(OcfCode::NotInstalled, error.to_string()),
             }
         }
         _ => Ok(OcfCode::UnimplementFeature),

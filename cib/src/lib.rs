@@ -13,6 +13,7 @@ pub mod patch;
 pub mod patch_words;
 pub mod path;
 pub mod resources;
+pub mod schemas;
 pub mod secrets;
 pub mod stream;
 mod texts;

@@ -24,14 +24,17 @@ pub struct Spec {
     pub rc: i32,
 }
 
+/// A text that does not have the form of a [`Spec`].
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "`{0}` is no operation; write RESOURCE_TASK_INTERVAL@NODE=RC, like web_monitor_10000@node1=7"
+)]
+pub struct InvalidSpec(String);
+
 impl Spec {
     /// Parses `RESOURCE_TASK_INTERVAL@NODE=RC`.
-    pub fn parse(text: &str) -> Result<Self, String> {
-        let refuse = || {
-            format!(
-                "`{text}` is no operation; write RESOURCE_TASK_INTERVAL@NODE=RC, like web_monitor_10000@node1=7"
-            )
-        };
+    pub fn parse(text: &str) -> Result<Self, InvalidSpec> {
+        let refuse = || InvalidSpec(text.to_owned());
         let (operation, rest) = text.split_once('@').ok_or_else(refuse)?;
         let (node, rc) = rest.rsplit_once('=').ok_or_else(refuse)?;
         let (operation, interval) = operation.rsplit_once('_').ok_or_else(refuse)?;

@@ -49,7 +49,7 @@ impl ActiveBalancer {
 
 /// Returns the balancer for these settings on this host.
 pub(crate) fn balancer(settings: &Settings) -> Result<Balancer, String> {
-    settings.balancer(ipvs::is_available())
+    settings.balancer(ipvs::is_available()).map_err(|error| error.to_string())
 }
 
 impl Kernel {

@@ -12,4 +12,4 @@ mod nftables;
 pub mod service;
 
 pub use checks::{HttpRequest, replies};
-pub use ipvs::Synchronisation;
+pub use ipvs::{SyncError, Synchronisation};

@@ -85,28 +85,36 @@ pub struct Agent {
     pub arguments: Vec<String>,
 }
 
+/// The reason why a fence agent cannot be found.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum FindError {
+    #[error("`{0}` is no name of a fence agent")]
+    InvalidName(String),
+    #[error("the plugin {0} is not installed on this node: {remedy}", remedy = plugin_remedy(.0))]
+    PluginMissing(String),
+    #[error("the fence agent {0} is not installed on this node")]
+    AgentMissing(String),
+}
+
 /// Finds a fence agent by name.
 ///
 /// # Errors
 /// Returns an error if the name is invalid or the agent is not installed.
-pub fn find(agent: &str) -> Result<Agent, String> {
+pub fn find(agent: &str) -> Result<Agent, FindError> {
     let is_part = |part: &str| !part.is_empty() && !part.starts_with('.');
     if !agent.split('/').all(is_part) || agent.split('/').count() > 2 {
-        return Err(format!("`{agent}` is no name of a fence agent"));
+        return Err(FindError::InvalidName(agent.to_owned()));
     }
     if let Some(built_in) = find_built_in(agent) {
         return Ok(built_in);
     }
     if agent.contains('/') {
-        return Err(format!(
-            "the plugin {agent} is not installed on this node: {}",
-            plugin_remedy(agent)
-        ));
+        return Err(FindError::PluginMissing(agent.to_owned()));
     }
     let mut files = DIRECTORIES.iter().map(|directory| Path::new(directory).join(agent));
     let path = files.find(|file| file.is_file());
     path.map(|path| Agent { path, arguments: Vec::new() })
-        .ok_or_else(|| format!("the fence agent {agent} is not installed on this node"))
+        .ok_or_else(|| FindError::AgentMissing(agent.to_owned()))
 }
 
 /// Finds an agent that this program provides: `fence_watchdog`, or the adapter for a plugin of cluster-glue.
@@ -161,7 +169,10 @@ pub const QUIET_PYTHON: (&str, &str) = ("PYTHONWARNINGS", "ignore");
 ///
 /// # Errors
 /// Returns an error if a parameter contains a line break.
-pub fn program(agent: Agent, parameters: &Parameters) -> Result<Program, String> {
+pub fn program(
+    agent: Agent,
+    parameters: &Parameters,
+) -> Result<Program, model::fence_agent::InvalidParameter> {
     let mut environment = agent_environment();
     environment.extend(sbd_variables(&Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE))));
     // Without this variable, agents apply their own timeouts.
@@ -228,15 +239,15 @@ mod tests {
     #[test]
     fn only_names_of_agents_are_looked_for() {
         for name in ["", "../bin/sh", ".x", "/bin/sh", "external/..", "a/b/c"] {
-            assert!(find(name).unwrap_err().contains("no name"), "{name}");
+            assert!(find(name).unwrap_err().to_string().contains("no name"), "{name}");
         }
-        assert!(find("fence_that_is_not_there").unwrap_err().contains("not installed"));
+        assert!(find("fence_that_is_not_there").unwrap_err().to_string().contains("not installed"));
     }
 
     #[test]
     fn the_agents_of_pacemakers_package_are_built_in_and_a_missing_plugin_names_its_remedy() {
         assert_eq!(find("fence_watchdog").unwrap().arguments, ["fence_watchdog"]);
         assert_eq!(find("external/sbd").unwrap().arguments, ["fence_legacy", "external/sbd"]);
-        assert!(find("external/not-there").unwrap_err().contains("pcs stonith create"));
+        assert!(find("external/not-there").unwrap_err().to_string().contains("pcs stonith create"));
     }
 }

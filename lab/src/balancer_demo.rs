@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use crate::cluster::{Cluster, ClusterPlan, PASSWORD};
 use crate::console::{out, pause};
 use crate::enter::find_program;
-use crate::hosts::LabError;
+use crate::error::LabError;
 use crate::web_client::{RequestStats, WebClient, fetch_page};
 
 /// The virtual address to which the client connects.

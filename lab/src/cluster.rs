@@ -7,7 +7,8 @@ use std::process::{Child, Command, Output};
 use std::time::{Duration, Instant};
 
 use crate::console::pause;
-use crate::hosts::{Host, HostPlan, Lab, LabError};
+use crate::error::LabError;
+use crate::hosts::{Host, HostPlan, Lab};
 
 /// The password of `hacluster` on all lab hosts. It need not be secret, because the hosts are
 /// unreachable from outside.

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use crate::enter;
-use crate::hosts::LabError;
+use crate::error::LabError;
 
 /// Prints a result line to stdout.
 #[allow(clippy::print_stdout, reason = "a demo and a benchmark speak")]

@@ -9,7 +9,7 @@ use crate::cluster::{Cluster, ClusterPlan, CommandOutput, PASSWORD};
 use crate::console::{out, own_arguments, pause, run_in_lab};
 use crate::demo_events::Watchers;
 use crate::enter;
-use crate::hosts::{LabError, io_error};
+use crate::error::{LabError, io_error};
 use crate::power::PowerSwitch;
 use crate::probe::{Outage, Prober};
 

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use crate::cluster::Cluster;
 use crate::console::out;
-use crate::hosts::LabError;
+use crate::error::LabError;
 
 /// The time within which identical events from different nodes count as one.
 const DEDUP_WINDOW: Duration = Duration::from_secs(1);

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::hosts::{LabError, io_error};
+use crate::error::{LabError, io_error};
 use crate::overlay;
 
 /// The directory of the OCF agents.

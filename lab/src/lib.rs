@@ -12,6 +12,7 @@ pub mod console;
 pub mod demo;
 mod demo_events;
 pub mod enter;
+mod error;
 pub mod hosts;
 pub mod init;
 pub mod journal;
@@ -22,7 +23,8 @@ pub mod web_client;
 pub mod web_server;
 
 pub use cluster::{Cluster, ClusterPlan, CommandOutput};
-pub use hosts::{Host, HostPlan, Lab, LabError};
+pub use error::{LabError, io_error};
+pub use hosts::{Host, HostPlan, Lab};
 pub use journal::Journal;
 pub use power::PowerSwitch;
 pub use probe::{Outage, Prober};

@@ -5,7 +5,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::process::Command;
 
-use crate::hosts::{LabError, io_error};
+use crate::error::{LabError, io_error};
 
 /// Adds the executable `name` to the directory `agents` for hosts that boot later. The overlay's
 /// files are stored below `directory`.

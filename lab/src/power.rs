@@ -17,7 +17,7 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 
 use crate::console::pause;
-use crate::hosts::{LabError, io_error};
+use crate::error::{LabError, io_error};
 use crate::overlay;
 
 /// The directory in which distributions install fence agents.

@@ -143,7 +143,7 @@ async fn run_monitor(
 ) -> Outcome {
     let file = match fence_agent::find(&operation.agent.kind) {
         Ok(file) => file,
-        Err(why) => return agent::not_installed(why),
+        Err(error) => return agent::not_installed(error.to_string()),
     };
     let given = |name: &str| operation.parameters.get(name).filter(|value| !value.is_empty());
     let mut parameters = model::fence_agent::agent_parameters(&operation.parameters);
@@ -155,7 +155,9 @@ async fn run_monitor(
     };
     let program = match fence_agent::program(file, &parameters) {
         Ok(program) => program,
-        Err(exit_reason) => return Outcome { exit_reason, ..done(OcfCode::NotConfigured) },
+        Err(error) => {
+            return Outcome { exit_reason: error.to_string(), ..done(OcfCode::NotConfigured) };
+        }
     };
     let finished = exec::run(&program, &Limits::within(limit), stop).await;
     let exec_time_ms = finished.elapsed_ms;

@@ -21,18 +21,23 @@ pub fn agent_parameters(device: &BTreeMap<String, String>) -> Vec<(String, Strin
     own.map(|(name, value)| (name.clone(), value.clone())).collect()
 }
 
+/// A parameter that the input format of fence agents cannot represent.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("the parameter {name:?} has a line break, which no fence agent can read")]
+pub struct InvalidParameter {
+    pub name: String,
+}
+
 /// Formats parameters as the standard input of a fence agent.
 ///
 /// # Errors
 /// Returns an error if a parameter contains a line break or NUL, which the line-based format cannot
 /// represent.
-pub fn input(parameters: &[(String, String)]) -> Result<String, String> {
+pub fn input(parameters: &[(String, String)]) -> Result<String, InvalidParameter> {
     let is_broken = |text: &str| text.contains(['\n', '\r', '\0']);
     let broken = parameters.iter().find(|(name, value)| is_broken(name) || is_broken(value));
     match broken {
-        Some((name, _)) => {
-            Err(format!("the parameter {name:?} has a line break, which no fence agent can read"))
-        }
+        Some((name, _)) => Err(InvalidParameter { name: name.clone() }),
         None => Ok(parameters.iter().map(|(name, value)| format!("{name}={value}\n")).collect()),
     }
 }
@@ -53,6 +58,6 @@ mod tests {
         let own = agent_parameters(&device);
         assert_eq!(input(&own).as_deref(), Ok("ip=10.0.0.9\n"));
         let broken = [("ip".to_owned(), "10.0.0.9\naction=on".to_owned())];
-        assert!(input(&broken).unwrap_err().contains("\"ip\""));
+        assert!(input(&broken).unwrap_err().to_string().contains("\"ip\""));
     }
 }

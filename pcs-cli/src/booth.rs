@@ -65,7 +65,7 @@ impl Instance {
     fn of(context: &Context) -> Cli<Self> {
         let name = context.arguments.value("--name").unwrap_or("booth").to_owned();
         if !booth::is_instance_name(&name) {
-            return fail(booth::BoothMessage::InvalidName { name }.to_string());
+            return fail(pcs::message::BoothMessage::InvalidName { name }.to_string());
         }
         let value = |option| context.arguments.value(option).map(PathBuf::from);
         if let (Some(config), Some(key)) = (value("--booth-conf"), value("--booth-key")) {

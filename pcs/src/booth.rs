@@ -5,26 +5,12 @@ use cib::Element;
 use serde::Serialize;
 
 use crate::environment::Environment;
-use crate::message::Message;
+use crate::message::{BoothMessage, TICKET_OPTIONS};
 use crate::nvset::Pairs;
 use crate::removal::Removal;
 use crate::report::{Failed, Outcome, Report, Severity};
 use crate::resource::create::{self, Target};
 use crate::resource::group::InsertPosition;
-use crate::text::{plural, quoted};
-
-/// The valid options of a ticket.
-const TICKET_OPTIONS: [&str; 9] = [
-    "acquire-after",
-    "attr-prereq",
-    "before-acquire-handler",
-    "expire",
-    "mode",
-    "renewal-freq",
-    "retries",
-    "timeout",
-    "weights",
-];
 
 /// The global options, which are not allowed in a ticket.
 const GLOBAL_OPTIONS: [&str; 9] = [
@@ -45,49 +31,6 @@ const ENABLE_AUTHFILE: &str = "enable-authfile";
 
 /// The maximum length of a ticket name in booth's protocol.
 const TICKET_NAME_MAX: usize = 63;
-
-/// Error and warning messages about booth.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, thiserror::Error)]
-#[serde(tag = "code", content = "payload", rename_all = "SCREAMING_SNAKE_CASE")]
-#[allow(missing_docs, reason = "each text says what its message and fields are")]
-pub enum BoothMessage {
-    #[error("lack of sites for booth configuration (need 2 at least): sites {}", if .sites.is_empty() { "missing".to_owned() } else { quoted(.sites) })]
-    LackOfSites { sites: Vec<String> },
-    #[error("odd number of peers is required (entered {number} peers)")]
-    EvenPeers { number: usize },
-    #[error("duplicate address for booth configuration: {}", quoted(.addresses))]
-    AddressDuplication { addresses: Vec<String> },
-    #[error(
-        "booth ticket name '{name}' is not valid, use up to 63 alphanumeric characters or dash"
-    )]
-    TicketNameInvalid { name: String },
-    #[error("booth ticket name '{name}' already exists in configuration")]
-    TicketDuplicate { name: String },
-    #[error("booth ticket name '{name}' does not exist")]
-    TicketDoesNotExist { name: String },
-    #[error("{name} cannot be empty")]
-    TicketOptionEmpty { name: String },
-    #[error("invalid booth ticket {} {}, allowed options are: {}", plural(.names.len(), "option", "options"), quoted(.names), quoted(TICKET_OPTIONS))]
-    TicketOptionsInvalid { names: Vec<String> },
-    #[error(
-        "line {line} of the booth configuration is neither 'name = value' nor a comment: '{text}'"
-    )]
-    UnexpectedLine { line: usize, text: String },
-    #[error("booth instance '{name}' is already created as cluster resource")]
-    AlreadyInCib { name: String },
-    #[error("booth instance '{name}' not found in cib")]
-    NotExistsInCib { name: String },
-    #[error("found more than one booth instance '{name}' in cib{mark}", mark = crate::report::FORCE_MARK)]
-    MultipleTimesInCib { name: String },
-    #[error("Booth instance name '{name}' is not valid ('/' is not allowed)")]
-    InvalidName { name: String },
-}
-
-impl From<BoothMessage> for Message {
-    fn from(message: BoothMessage) -> Self {
-        Self::Booth(message)
-    }
-}
 
 /// Returns `true` if `name` is a valid instance name. The name must be safe to use in a file name.
 pub fn is_instance_name(name: &str) -> bool {

@@ -256,33 +256,44 @@ pub fn to_json(element: &Element) -> Value {
     Value::Object(outside)
 }
 
+/// A JSON value that does not describe an XML element. `parent` names the enclosing element.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum ShapeError {
+    #[error("the file begins with a text where an element is wanted")]
+    TextAtTop,
+    #[error("in {parent} is something else than an object with one name")]
+    NotSingleKey { parent: String },
+    #[error("`{name}` in {parent} is no object")]
+    NotObject { name: String, parent: String },
+    #[error("`$children` of {parent} is no list")]
+    ChildrenNotList { parent: String },
+    #[error("`{key}` of {parent} is no text")]
+    NotText { key: String, parent: String },
+}
+
 /// Parses the output of [`to_json`].
 ///
-/// # Errors
-/// Returns a message that describes the problem and its location.
-pub fn from_json(value: &Value) -> Result<Element, String> {
+pub fn from_json(value: &Value) -> Result<Element, ShapeError> {
     match content(value, "the file")? {
         Content::Element(element) => Ok(element.as_ref().clone()),
-        Content::Text(_) | Content::Comment(_) => {
-            Err("the file begins with a text where an element is wanted".to_owned())
-        }
+        Content::Text(_) | Content::Comment(_) => Err(ShapeError::TextAtTop),
     }
 }
 
-fn content(value: &Value, place: &str) -> Result<Content, String> {
+fn content(value: &Value, place: &str) -> Result<Content, ShapeError> {
     let one = value.as_object().filter(|object| object.len() == 1);
     let Some((name, inside)) = one.and_then(|object| object.iter().next()) else {
-        return Err(format!("in {place} is something else than an object with one name"));
+        return Err(ShapeError::NotSingleKey { parent: place.to_owned() });
     };
     match (name.as_str(), inside) {
         ("$text", Value::String(text)) => Ok(Content::Text(text.as_str().into())),
         ("$comment", Value::String(text)) => Ok(Content::Comment(text.as_str().into())),
         (_, Value::Object(inside)) => element(name, inside).map(Into::into),
-        _ => Err(format!("`{name}` in {place} is no object")),
+        _ => Err(ShapeError::NotObject { name: name.clone(), parent: place.to_owned() }),
     }
 }
 
-fn element(name: &str, inside: &Map<String, Value>) -> Result<Element, String> {
+fn element(name: &str, inside: &Map<String, Value>) -> Result<Element, ShapeError> {
     let mut element = Element::new(name);
     let id = inside.get("id").and_then(Value::as_str);
     let place = id.map_or_else(|| name.to_owned(), |id| format!("{name} {id}"));
@@ -293,11 +304,11 @@ fn element(name: &str, inside: &Map<String, Value>) -> Result<Element, String> {
                     element.content_mut().push(content(child, &place)?);
                 }
             }
-            ("$children", _) => return Err(format!("`$children` of {place} is no list")),
+            ("$children", _) => return Err(ShapeError::ChildrenNotList { parent: place }),
             (key, Value::String(text)) => element.set(key, text.as_str()),
             // Hand-written files may use booleans and numbers instead of strings.
             (key, Value::Bool(_) | Value::Number(_)) => element.set(key, value.to_string()),
-            (key, _) => return Err(format!("`{key}` of {place} is no text")),
+            (key, _) => return Err(ShapeError::NotText { key: key.to_owned(), parent: place }),
         }
     }
     Ok(element)
@@ -321,7 +332,8 @@ mod tests {
 
     #[test]
     fn what_is_no_element_is_named_with_its_place() {
-        let read = |text: &str| from_json(&serde_json::from_str(text).unwrap()).unwrap_err();
+        let read =
+            |text: &str| from_json(&serde_json::from_str(text).unwrap()).unwrap_err().to_string();
         assert_eq!(
             read(r#"{"cib": {"$children": [{"primitive": {"id": "a", "meta": {}}}]}}"#),
             "`meta` of primitive a is no text"

@@ -6,6 +6,7 @@
 
 pub mod acl;
 pub mod agent;
+mod agent_lookup;
 pub mod alert;
 pub mod booth;
 pub mod builtin;
@@ -35,6 +36,7 @@ pub mod removal_text;
 pub mod rename;
 pub mod report;
 pub mod resource;
+pub mod role;
 pub mod rule;
 mod rule_check;
 pub mod rule_effect;

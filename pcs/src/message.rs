@@ -1,9 +1,15 @@
 //! The messages that commands report, with their texts.
 
+mod booth;
+mod rename;
+
+pub use booth::BoothMessage;
+pub(crate) use booth::TICKET_OPTIONS;
+pub use rename::RenameMessage;
 use serde::Serialize;
 
 use crate::removal_text::{References, text_of_dependants, text_of_references};
-use crate::report::{FORCE_MARK, FORCE_NOTE};
+use crate::text::{FORCE_MARK, FORCE_NOTE};
 use crate::text::{
     allowed_options, allowed_values, indented, keyword_list, kinds_of, of_member,
     one_of_deprecated, option_word, option_word_plain, plural, quoted, quoted_all, quoted_in_order,
@@ -524,10 +530,10 @@ pub enum Message {
     Cluster(#[from] crate::cluster::ClusterMessage),
     #[error(transparent)]
     #[serde(untagged)]
-    Booth(crate::booth::BoothMessage),
+    Booth(#[from] BoothMessage),
     #[error(transparent)]
     #[serde(untagged)]
-    Rename(#[from] crate::rename::RenameMessage),
+    Rename(#[from] RenameMessage),
 }
 
 impl Message {

@@ -347,7 +347,7 @@ fn actions(list: &Element) -> Vec<Action> {
                 timeout: get("timeout"),
                 interval: get("interval"),
                 // OCF 1.0 agents use the deprecated role names.
-                role: get("role").map(|role| crate::constraint::role(&role).0),
+                role: get("role").map(|role| crate::role::role(&role).0),
                 start_delay: get("start-delay"),
                 depth: get("depth").filter(|depth| depth != "0"),
                 automatic: yes(action.get("automatic")),

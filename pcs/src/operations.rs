@@ -9,6 +9,7 @@ use crate::message::Message;
 use crate::metadata::AgentMetadata;
 use crate::nvset::{self, Pairs};
 use crate::options::{self, ValidValues};
+use crate::role::ROLES;
 
 /// The valid options of an operation.
 pub const OPTIONS: [&str; 12] = [
@@ -28,7 +29,6 @@ pub const OPTIONS: [&str; 12] = [
 
 const ON_FAIL: [&str; 8] =
     ["block", "demote", "fence", "ignore", "restart", "restart-container", "standby", "stop"];
-const ROLES: [&str; 4] = ["Promoted", "Started", "Stopped", "Unpromoted"];
 const BOOLEANS: [&str; 2] = ["record-pending", "enabled"];
 
 /// The boolean values listed in error messages. Pacemaker's other spellings are accepted too, and

@@ -3,36 +3,15 @@
 //! The `nodes` section is not changed, because the cluster updates it from corosync.conf.
 
 use cib::Element;
-use serde::Serialize;
 
 use crate::agent::AgentName;
 use crate::environment::Environment;
+use crate::message::RenameMessage;
 use crate::report::Outcome;
 use crate::resource;
 
 /// The fence device parameters that contain node names.
 const DEVICE_LISTS: [&str; 2] = ["pcmk_host_list", "pcmk_host_map"];
-
-/// The messages of a node rename.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, thiserror::Error)]
-#[serde(tag = "code", content = "payload", rename_all = "SCREAMING_SNAKE_CASE")]
-#[allow(missing_docs, reason = "each text says what its message and fields are")]
-pub enum RenameMessage {
-    #[error("Unable to rename node '{node}': new name is the same as the current name")]
-    SameName { node: String },
-    #[error("{kind} '{id}': {part} updated from '{from}' to '{to}'")]
-    Updated { kind: String, id: String, part: String, from: String, to: String },
-    #[error(
-        "Fencing level '{id}' uses target-pattern '{pattern}', which may match the renamed node, check the pattern and adjust the configuration if necessary"
-    )]
-    MayMatch { id: String, pattern: String },
-    #[error(
-        "ACL rules exist in CIB and may contain references to node names, check the ACL configuration and adjust it if necessary"
-    )]
-    MayBeInAcls,
-    #[error("No CIB configuration changes needed for node rename")]
-    NothingToDo,
-}
 
 /// Renames a node, and warns about patterns and ACLs that may also refer to it.
 ///

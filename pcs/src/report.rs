@@ -3,12 +3,7 @@
 use serde::Serialize;
 
 use crate::message::Message;
-
-/// A placeholder for the `--force` hint in a message. Without a placeholder, the hint is appended.
-pub(crate) const FORCE_MARK: &str = "\u{1}";
-
-/// A placeholder for the `--force` hint in parentheses.
-pub(crate) const FORCE_NOTE: &str = "\u{2}";
+use crate::text::{FORCE_MARK, FORCE_NOTE};
 
 /// The severity of a report.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]

@@ -75,7 +75,7 @@ fn attributes(element: &Element) -> Vec<(String, String)> {
         .attributes()
         .filter(|(key, _)| *key != "id")
         .map(|(key, value)| match (element.name(), key) {
-            ("rule", "role") => (key.to_owned(), crate::constraint::role(value).0),
+            ("rule", "role") => (key.to_owned(), crate::role::role(value).0),
             _ => (key.to_owned(), value.to_owned()),
         })
         .collect();

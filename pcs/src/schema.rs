@@ -4,8 +4,8 @@
 //! schema or upgrade it first.
 
 use cib::Element;
+use cib::schemas::SCHEMAS;
 use cib::upgrade;
-use cib::validate::SCHEMAS;
 
 use crate::environment::Environment;
 use crate::message::Message;

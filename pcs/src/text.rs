@@ -1,5 +1,11 @@
 //! Helpers that format parts of messages, such as lists and plurals.
 
+/// A placeholder for the `--force` hint in a message. Without a placeholder, the hint is appended.
+pub(crate) const FORCE_MARK: &str = "\u{1}";
+
+/// A placeholder for the `--force` hint in parentheses.
+pub(crate) const FORCE_NOTE: &str = "\u{2}";
+
 /// Formats words as a quoted, sorted list without duplicates: `'a', 'b'`.
 pub fn quoted<S: AsRef<str>>(words: impl IntoIterator<Item = S>) -> String {
     quoted_with(words, ", ")

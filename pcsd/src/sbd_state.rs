@@ -51,7 +51,8 @@ pub(crate) fn settings(paths: &Paths) -> Result<String, String> {
 
 /// Validates and writes the sbd settings file. The settings take effect when sbd next starts.
 pub(crate) fn set(paths: &Paths, text: &str) -> Result<(), String> {
-    sbd::settings::Settings::read(text, "", &sbd::Options::default())?;
+    sbd::settings::Settings::read(text, "", &sbd::Options::default())
+        .map_err(|error| error.to_string())?;
     let all = paths.settings("sbd");
     let path = all.iter().find(|path| path.exists()).unwrap_or(&all[0]);
     store::write(path, text.as_bytes(), PUBLIC).map_err(|error| model::with_causes(&error))

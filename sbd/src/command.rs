@@ -9,6 +9,7 @@ use model::Paths;
 use crate::disk::{Disk, DiskError};
 use crate::layout::{Header, Message, SLOTS, Timeouts};
 use crate::options::Options;
+use crate::pause::pause;
 use crate::settings::{Mailboxes, Settings};
 use crate::table::{self, Allocated, Slot};
 
@@ -42,7 +43,7 @@ const RESTART_STATUS: i32 = 75;
 /// Runs `sbd` and returns its exit status.
 pub fn run(arguments: &[String]) -> i32 {
     let paths = Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE));
-    let options = Options::read(arguments);
+    let options = Options::read(arguments).map_err(|error| error.to_string());
     let is_daemon = options.as_ref().is_ok_and(|options| options.words == ["watch"]);
     match options.and_then(|options| try_run(&paths, &options)) {
         Ok(()) => 0,
@@ -66,8 +67,10 @@ fn try_run(paths: &Paths, options: &Options) -> Result<(), String> {
         return Ok(());
     }
     if words == ["test-watchdog"] {
-        let path =
-            Settings::of_host(paths, options)?.watchdog.ok_or("no watchdog is configured")?;
+        let path = Settings::of_host(paths, options)
+            .map_err(|error| error.to_string())?
+            .watchdog
+            .ok_or("no watchdog is configured")?;
         return test_watchdog(paths, &path);
     }
     if words == ["watch"] {
@@ -77,7 +80,7 @@ fn try_run(paths: &Paths, options: &Options) -> Result<(), String> {
         let Err(error) = crate::feeder::run();
         return Err(format!("cannot feed the watchdog: {error}"));
     }
-    let settings = Mailboxes::of_host(paths, options)?;
+    let settings = Mailboxes::of_host(paths, options).map_err(|error| error.to_string())?;
     if settings.disks.is_empty() {
         let text = "no disk is named; use -d DISK, or set SBD_DEVICE in /etc/default/sbd";
         return Err(text.to_owned());
@@ -103,7 +106,7 @@ fn try_run(paths: &Paths, options: &Options) -> Result<(), String> {
                 drop(open(path));
                 print_error(&format!("==Header on disk {} NOT dumped", path.display()));
             });
-            print_line(&lines?.join("\n"));
+            print_line(&lines.map_err(|error| describe(&error))?.join("\n"));
             Ok(())
         }),
         ["list", ..] => all(&|path| {
@@ -112,15 +115,16 @@ fn try_run(paths: &Paths, options: &Options) -> Result<(), String> {
                     print_error(&format!("== Slots on disk {} NOT dumped", path.display()));
                 }
             });
-            lines?.iter().for_each(|line| print_line(line));
+            lines.map_err(|error| describe(&error))?.iter().for_each(|line| print_line(line));
             Ok(())
         }),
         ["allocate", node] => all(&|path| allocate(path, node)),
         ["message", node, message] => {
             let node = if node == "LOCAL" { &settings.node } else { node };
-            let message = message.parse()?;
-            crate::report::check_guarded(paths, node, message)?;
-            send(&settings.disks, node, message, &settings.node)
+            let message = message.parse::<Message>().map_err(|error| error.to_string())?;
+            crate::report::check_guarded(paths, node, message)
+                .map_err(|error| error.to_string())?;
+            send(&settings.disks, node, message, &settings.node).map_err(|error| error.to_string())
         }
         ["ping", node] => {
             let node = if node == "LOCAL" { &settings.node } else { node };
@@ -206,9 +210,8 @@ pub fn create(
 ///
 /// # Errors
 /// Fails if the disk cannot be read or is not initialized for sbd.
-pub fn dump(path: &Path) -> Result<Vec<String>, String> {
-    let header = Disk::open(path).and_then(|disk| table::header(&disk));
-    let header = header.map_err(|error| model::with_causes(&error))?;
+pub fn dump(path: &Path) -> Result<Vec<String>, DiskError> {
+    let header = Disk::open(path).and_then(|disk| table::header(&disk))?;
     let Timeouts { watchdog, allocate, interval, msgwait } = header.timeouts;
     let mut lines = vec![
         format!("==Dumping header on disk {}", path.display()),
@@ -233,14 +236,14 @@ pub fn dump(path: &Path) -> Result<Vec<String>, String> {
 ///
 /// # Errors
 /// Fails if the disk cannot be read or is not initialized for sbd.
-pub fn list(path: &Path) -> Result<Vec<String>, String> {
-    let disk = Disk::open(path).map_err(|error| model::with_causes(&error))?;
+pub fn list(path: &Path) -> Result<Vec<String>, DiskError> {
+    let disk = Disk::open(path)?;
     let slots = table::header(&disk).and_then(|header| table::slots(&disk, &header));
     let line = |Slot { number, node, mail }: Slot| {
         let message = mail.message.map_or_else(|code| code.to_string(), |m| m.to_string());
         format!("{number}\t{node}\t{message}\t{}", mail.sender)
     };
-    Ok(slots.map_err(|error| model::with_causes(&error))?.into_iter().map(line).collect())
+    Ok(slots?.into_iter().map(line).collect())
 }
 
 fn allocate(path: &Path, node: &str) -> Result<(), String> {
@@ -263,7 +266,7 @@ fn allocate(path: &Path, node: &str) -> Result<(), String> {
 ///
 /// # Errors
 /// Fails unless the message was delivered to a majority of the disks.
-pub fn send(disks: &[PathBuf], to: &str, message: Message, from: &str) -> Result<(), String> {
+pub fn send(disks: &[PathBuf], to: &str, message: Message, from: &str) -> Result<(), NotDelivered> {
     let send_to = |path: &PathBuf| {
         let wait = |seconds: u32| pause(Duration::from_secs(seconds.into()));
         table::deliver(&Disk::open(path)?, to, message, from, wait)
@@ -273,15 +276,21 @@ pub fn send(disks: &[PathBuf], to: &str, message: Message, from: &str) -> Result
         let ends = senders.into_iter().map(thread::ScopedJoinHandle::join);
         ends.map(|end| end.unwrap_or_else(|panic| std::panic::resume_unwind(panic))).collect()
     });
-    let failures: Vec<String> = results
-        .iter()
-        .filter_map(|result| result.as_ref().err().map(|error| model::with_causes(error)))
-        .collect();
-    if (disks.len() - failures.len()) * 2 > disks.len() {
-        failures.iter().for_each(|failure| print_error(&format!("Warning: {failure}")));
-        return Ok(());
+    let failures: Vec<DiskError> = results.into_iter().filter_map(Result::err).collect();
+    if (disks.len() - failures.len()) * 2 <= disks.len() {
+        return Err(NotDelivered(failures));
     }
-    Err(failures.join("\n"))
+    failures.iter().for_each(|error| print_error(&format!("Warning: {}", describe(error))));
+    Ok(())
+}
+
+/// A message that did not reach a majority of the disks, with the error of each failed disk.
+#[derive(Debug, thiserror::Error)]
+#[error("{}", .0.iter().map(describe).collect::<Vec<_>>().join("\n"))]
+pub struct NotDelivered(pub Vec<DiskError>);
+
+fn describe(error: &DiskError) -> String {
+    model::with_causes(error)
 }
 
 /// Sends a test message to a node and waits for the node to clear it.
@@ -316,11 +325,6 @@ fn ping(path: &Path, node: &str, from: &str) -> Result<(), String> {
             Ok(())
         }
     }
-}
-
-#[allow(clippy::disallowed_methods, reason = "threads of this program have one job each")]
-pub(crate) fn pause(time: Duration) {
-    thread::sleep(time);
 }
 
 #[allow(clippy::print_stdout, reason = "the command line's own voice")]

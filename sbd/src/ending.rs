@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use rustix::system::{RebootCommand, reboot};
 
-use crate::command::pause;
 use crate::disk::FILES_VARIABLE;
+use crate::pause::pause;
 use crate::settings::Ending;
 
 /// The time limit for flushing file systems, so that a hanging disk cannot keep the host running.

@@ -17,7 +17,7 @@ use model::Paths;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 
-use crate::command::pause;
+use crate::pause::pause;
 use crate::pid_file;
 
 /// The `sbd` subcommand that runs the feeder.

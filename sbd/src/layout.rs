@@ -208,14 +208,17 @@ impl fmt::Display for Message {
     }
 }
 
-impl FromStr for Message {
-    type Err = String;
+/// A word that is not the name of a [`Message`].
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("`{0}` is no message; there are test, reset, off, crashdump, exit and clear")]
+pub struct UnknownMessage(String);
 
-    fn from_str(word: &str) -> Result<Self, String> {
+impl FromStr for Message {
+    type Err = UnknownMessage;
+
+    fn from_str(word: &str) -> Result<Self, Self::Err> {
         let found = Self::ALL.iter().find(|(_, known)| *known == word);
-        found.map(|(message, _)| *message).ok_or_else(|| {
-            format!("`{word}` is no message; there are test, reset, off, crashdump, exit and clear")
-        })
+        found.map(|(message, _)| *message).ok_or_else(|| UnknownMessage(word.to_owned()))
     }
 }
 

@@ -14,6 +14,7 @@ mod ending;
 mod feeder;
 pub mod layout;
 mod options;
+mod pause;
 mod pid_file;
 pub mod report;
 pub mod settings;
@@ -22,5 +23,5 @@ pub mod unit;
 mod watch;
 pub mod watchdog;
 
-pub use options::Options;
+pub use options::{OptionError, Options};
 pub use watch::process_id;

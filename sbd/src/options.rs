@@ -33,12 +33,25 @@ pub struct Options {
     pub words: Vec<String>,
 }
 
+/// An error in the command line of `sbd`.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum OptionError {
+    #[error("-{0} is no option; 'sbd -h' lists them")]
+    Unknown(char),
+    #[error("-{0} needs a value")]
+    MissingValue(char),
+    #[error("-{0} {1}: this is no number of seconds")]
+    NotSeconds(char, String),
+    #[error("there can be {DISKS_MAX} disks, not more")]
+    TooManyDisks,
+}
+
 impl Options {
     /// Parses the arguments. `-dDISK` is the same as `-d DISK`.
     ///
     /// # Errors
     /// Returns a message that names the invalid option.
-    pub fn read(arguments: &[String]) -> Result<Self, String> {
+    pub fn read(arguments: &[String]) -> Result<Self, OptionError> {
         let mut options = Self::default();
         let mut rest = arguments.iter();
         while let Some(word) = rest.next() {
@@ -55,7 +68,7 @@ impl Options {
                 if !options.set_flag(letter) {
                     let value = Some(letters.as_str().to_owned()).filter(|value| !value.is_empty());
                     let value = value.or_else(|| rest.next().cloned());
-                    let value = value.ok_or_else(|| format!("-{letter} needs a value"))?;
+                    let value = value.ok_or(OptionError::MissingValue(letter))?;
                     options.set(letter, value)?;
                     break;
                 }
@@ -82,17 +95,17 @@ impl Options {
         self.settings.push((setting, given.is_multiple_of(2).to_string()));
     }
 
-    fn set(&mut self, letter: char, value: String) -> Result<(), String> {
+    fn set(&mut self, letter: char, value: String) -> Result<(), OptionError> {
         let seconds = || {
             let seconds = value.parse::<u32>().ok().filter(|seconds| *seconds > 0);
-            seconds.ok_or_else(|| format!("-{letter} {value}: this is no number of seconds"))
+            seconds.ok_or_else(|| OptionError::NotSeconds(letter, value.clone()))
         };
         match letter {
             'd' => {
                 let disks = value.split(';').filter(|disk| !disk.is_empty()).map(PathBuf::from);
                 self.disks.extend(disks);
                 if self.disks.len() > DISKS_MAX {
-                    return Err(format!("there can be {DISKS_MAX} disks, not more"));
+                    return Err(OptionError::TooManyDisks);
                 }
             }
             'n' => self.node = Some(value),
@@ -109,7 +122,7 @@ impl Options {
             '3' => self.timeouts.interval = Some(seconds()?),
             '4' => self.timeouts.msgwait = Some(seconds()?),
             _ if IGNORED_VALUES.contains(letter) => self.ignored.push(letter),
-            _ => return Err(format!("-{letter} is no option; 'sbd -h' lists them")),
+            _ => return Err(OptionError::Unknown(letter)),
         }
         Ok(())
     }
@@ -122,6 +135,7 @@ mod tests {
 
     fn read(line: &str) -> Result<Options, String> {
         Options::read(&line.split_whitespace().map(str::to_owned).collect::<Vec<_>>())
+            .map_err(|error| error.to_string())
     }
 
     #[test]

@@ -13,7 +13,7 @@ const LOCK_PAUSE: Duration = Duration::from_millis(20);
 
 /// Locks the file. Returns `false` if another process holds it.
 pub(crate) fn lock(file: &File) -> bool {
-    lock_with(file, || crate::command::pause(LOCK_PAUSE))
+    lock_with(file, || crate::pause::pause(LOCK_PAUSE))
 }
 
 /// Tries repeatedly to lock the file, and calls `wait` between attempts.

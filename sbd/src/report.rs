@@ -102,17 +102,23 @@ pub fn note_unguarded(paths: &Paths, nodes: &[String]) -> io::Result<()> {
     files::replace(&unguarded_file(paths), nodes.join("\n").as_bytes(), STATE_FILE_OPTIONS)
 }
 
+/// A node that would not obey a fencing message.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{node} runs without an sbd daemon, so it would not obey '{message}'; start sbd there")]
+pub struct Unguarded {
+    pub node: String,
+    pub message: Message,
+}
+
 /// Checks that `node` would obey a fencing message. Otherwise the node would be considered fenced
 /// while it keeps running.
 ///
 /// # Errors
 /// Returns an error if the node is known to run no sbd daemon.
-pub fn check_guarded(paths: &Paths, node: &str, message: Message) -> Result<(), String> {
+pub fn check_guarded(paths: &Paths, node: &str, message: Message) -> Result<(), Unguarded> {
     let unguarded = fs::read_to_string(unguarded_file(paths)).unwrap_or_default();
     if message.ends_node() && unguarded.lines().any(|name| name.eq_ignore_ascii_case(node)) {
-        return Err(format!(
-            "{node} runs without an sbd daemon, so it would not obey '{message}'; start sbd there"
-        ));
+        return Err(Unguarded { node: node.to_owned(), message });
     }
     Ok(())
 }

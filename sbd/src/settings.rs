@@ -22,6 +22,23 @@ const START_TIMEOUT: u32 = 120;
 /// Settings that are always in effect. The node daemon always starts after sbd.
 const ALWAYS_OBEYED: [&str; 1] = ["SBD_SYNC_RESOURCE_STARTUP"];
 
+/// An invalid variable in the settings file.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum SettingsError {
+    #[error("{name}={value} is neither yes nor no")]
+    NotBoolean { name: String, value: String },
+    #[error("SBD_OPTS is wrong: {0}")]
+    Options(crate::options::OptionError),
+    #[error("SBD_DEVICE names more than {DISKS_MAX} disks")]
+    TooManyDisks,
+    #[error("SBD_WATCHDOG_TIMEOUT={0} is no time of at least one second")]
+    WatchdogTimeout(String),
+    #[error("SBD_DELAY_START={0} is neither yes, no nor a time")]
+    Delay(String),
+    #[error("SBD_TIMEOUT_ACTION={value}: `{word}` has no meaning there")]
+    TimeoutAction { value: String, word: String },
+}
+
 /// The way in which a host fences itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ending {
@@ -104,15 +121,17 @@ impl<'a> Variables<'a> {
     }
 
     /// Reads a boolean whose default is true.
-    fn take_switch(&mut self, name: &str) -> Result<bool, String> {
+    fn take_switch(&mut self, name: &str) -> Result<bool, SettingsError> {
         let Some(text) = self.take(name) else { return Ok(true) };
-        model::read_boolean(text).ok_or_else(|| format!("{name}={text} is neither yes nor no"))
+        model::read_boolean(text).ok_or_else(|| SettingsError::NotBoolean {
+            name: name.to_owned(),
+            value: text.to_owned(),
+        })
     }
 
-    fn take_options(&mut self) -> Result<Options, String> {
+    fn take_options(&mut self) -> Result<Options, SettingsError> {
         let words = self.take("SBD_OPTS").unwrap_or_default().split_whitespace();
-        Options::read(&words.map(str::to_owned).collect::<Vec<_>>())
-            .map_err(|error| format!("SBD_OPTS is wrong: {error}"))
+        Options::read(&words.map(str::to_owned).collect::<Vec<_>>()).map_err(SettingsError::Options)
     }
 
     /// Determines the disks and the node name from the command line (`options`), `SBD_OPTS`
@@ -122,7 +141,7 @@ impl<'a> Variables<'a> {
         host: &str,
         options: &Options,
         stored: &Options,
-    ) -> Result<Mailboxes, String> {
+    ) -> Result<Mailboxes, SettingsError> {
         let named = self.take("SBD_DEVICE").unwrap_or_default();
         let mut disks = options.disks.clone();
         if disks.is_empty() {
@@ -134,7 +153,7 @@ impl<'a> Variables<'a> {
             }
         }
         if disks.len() > DISKS_MAX {
-            return Err(format!("SBD_DEVICE names more than {DISKS_MAX} disks"));
+            return Err(SettingsError::TooManyDisks);
         }
         let node = options.node.as_deref().or(stored.node.as_deref()).unwrap_or(host);
         Ok(Mailboxes { disks, node: node.to_owned() })
@@ -162,11 +181,11 @@ impl Mailboxes {
     ///
     /// # Errors
     /// Returns an error if there are too many disks.
-    pub fn of_host(paths: &Paths, options: &Options) -> Result<Self, String> {
+    pub fn of_host(paths: &Paths, options: &Options) -> Result<Self, SettingsError> {
         Self::read(&host_text(paths), &host_name(), options)
     }
 
-    fn read(text: &str, host: &str, options: &Options) -> Result<Self, String> {
+    fn read(text: &str, host: &str, options: &Options) -> Result<Self, SettingsError> {
         let mut variables = Variables::of(text);
         let stored = variables.take_options().unwrap_or_default();
         variables.take_mailboxes(host, options, &stored)
@@ -175,19 +194,13 @@ impl Mailboxes {
 
 impl Settings {
     /// Reads the settings file and applies the command line.
-    ///
-    /// # Errors
-    /// Returns a message that names the invalid setting.
-    pub fn of_host(paths: &Paths, options: &Options) -> Result<Self, String> {
+    pub fn of_host(paths: &Paths, options: &Options) -> Result<Self, SettingsError> {
         Self::read(&host_text(paths), &host_name(), options)
     }
 
     /// Parses the text of a settings file. The command line overrides `SBD_OPTS`, which overrides
     /// the other variables.
-    ///
-    /// # Errors
-    /// Returns a message that names the invalid setting.
-    pub fn read(text: &str, host: &str, options: &Options) -> Result<Self, String> {
+    pub fn read(text: &str, host: &str, options: &Options) -> Result<Self, SettingsError> {
         let mut file = Variables::of(text);
         let stored = file.take_options()?;
         let mut variables = Variables(file.0);
@@ -238,23 +251,23 @@ fn seconds(text: &str) -> Option<u32> {
     u32::try_from(ms / 1_000).ok()
 }
 
-fn watchdog_timeout(text: &str) -> Result<u32, String> {
+fn watchdog_timeout(text: &str) -> Result<u32, SettingsError> {
     seconds(text)
         .filter(|seconds| *seconds > 0)
-        .ok_or_else(|| format!("SBD_WATCHDOG_TIMEOUT={text} is no time of at least one second"))
+        .ok_or_else(|| SettingsError::WatchdogTimeout(text.to_owned()))
 }
 
-fn delay(text: &str) -> Result<Delay, String> {
+fn delay(text: &str) -> Result<Delay, SettingsError> {
     match model::read_boolean(text) {
         Some(true) => Ok(Delay::Safe),
         Some(false) => Ok(Delay::None),
-        None => seconds(text)
-            .map(Delay::Seconds)
-            .ok_or_else(|| format!("SBD_DELAY_START={text} is neither yes, no nor a time")),
+        None => {
+            seconds(text).map(Delay::Seconds).ok_or_else(|| SettingsError::Delay(text.to_owned()))
+        }
     }
 }
 
-fn timeout_action(text: &str) -> Result<TimeoutAction, String> {
+fn timeout_action(text: &str) -> Result<TimeoutAction, SettingsError> {
     let mut action = TimeoutAction { ending: Ending::Reboot, flush: true };
     for word in text.split(',').map(str::trim).filter(|word| !word.is_empty()) {
         match word {
@@ -263,7 +276,12 @@ fn timeout_action(text: &str) -> Result<TimeoutAction, String> {
             "reboot" => action.ending = Ending::Reboot,
             "crashdump" => action.ending = Ending::Crashdump,
             "off" => action.ending = Ending::Off,
-            _ => return Err(format!("SBD_TIMEOUT_ACTION={text}: `{word}` has no meaning there")),
+            _ => {
+                return Err(SettingsError::TimeoutAction {
+                    value: text.to_owned(),
+                    word: word.to_owned(),
+                });
+            }
         }
     }
     Ok(action)
@@ -314,7 +332,7 @@ mod tests {
         for line in ["SBD_WATCHDOG_TIMEOUT=soon", "SBD_TIMEOUT_ACTION=sleep", "SBD_OPTS=-x y"] {
             let name = line.split('=').next().expect("a name");
             let error = Settings::read(line, "host", &Options::default()).expect_err(line);
-            assert!(error.contains(name), "{error}");
+            assert!(error.to_string().contains(name), "{error}");
         }
     }
 

@@ -17,12 +17,12 @@ use exec::realtime;
 use model::Paths;
 use nix::sys::signal::{SigSet, Signal};
 
-use crate::command::pause;
 use crate::core::{Effect, Event, Guard};
 use crate::disk::{Disk, DiskError, IsBusy};
 use crate::ending::{delay_seconds, end_host, has_crash_kernel};
 use crate::layout::{Header, Message, Timeouts};
 use crate::options::Options;
+use crate::pause::pause;
 use crate::report::{self, now};
 use crate::settings::{self, Delay, Ending, Settings};
 use crate::watchdog::Watchdog;
@@ -59,7 +59,8 @@ pub(crate) fn block_signals() -> Result<SigSet, String> {
 /// `signals`.
 pub(crate) fn run(paths: &Paths, options: &Options, signals: SigSet) -> Result<(), String> {
     let text = settings_text(paths);
-    let settings = &Settings::read(&text, &settings::host_name(), options)?;
+    let settings = &Settings::read(&text, &settings::host_name(), options)
+        .map_err(|error| error.to_string())?;
     check(settings)?;
     let make = |error: std::io::Error| format!("cannot use {}: {error}", paths.run_dir().display());
     make_directory(&paths.run_dir(), 0o755, Owner::Writer).map_err(make)?;

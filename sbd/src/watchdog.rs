@@ -11,9 +11,9 @@ use model::Paths;
 use rustix::io::Errno;
 use rustix::ioctl;
 
-use crate::command::pause;
 use crate::disk::FILES_VARIABLE;
 use crate::feeder::Feeder;
+use crate::pause::pause;
 
 /// The sysfs directory that lists watchdogs. Unlike opening a device, reading it does not arm a
 /// watchdog.

@@ -23,7 +23,11 @@ const TOOL_TIMEOUT_MS: u64 = 20_000;
 /// Returns an error if the agent is not installed or returns no valid metadata.
 pub async fn describe(agent: &str) -> Result<AgentTraits, String> {
     let parameters = Parameters::metadata();
-    let program = fence_agent::program(fence_agent::find(agent)?, &parameters)?;
+    let program = fence_agent::program(
+        fence_agent::find(agent).map_err(|error| error.to_string())?,
+        &parameters,
+    )
+    .map_err(|error| error.to_string())?;
     let limits = Limits { output_max: 4 << 20, ..Limits::within(METADATA_TIMEOUT) };
     let finished = exec::run(&program, &limits, std::future::pending()).await;
     if finished.ending.code() != Some(0) {
@@ -95,11 +99,11 @@ pub async fn run(
     stop: impl Future<Output = ()>,
 ) -> Result<String, String> {
     let AgentCall { device, agent, action, parameters, private, timeout_ms, origin: _ } = call;
-    let file = fence_agent::find(&agent)?;
+    let file = fence_agent::find(&agent).map_err(|error| error.to_string())?;
     let mut parameters =
         Parameters::fill(parameters, &device, secrets).map_err(|error| error.to_string())?;
     parameters.hide(|name| private.contains(name));
-    let program = fence_agent::program(file, &parameters)?;
+    let program = fence_agent::program(file, &parameters).map_err(|error| error.to_string())?;
     let limits = Limits::within(Duration::from_millis(timeout_ms));
     let finished = exec::run(&program, &limits, stop).await;
     match (finished.ending.code(), action.as_str()) {

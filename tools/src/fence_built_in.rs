@@ -119,14 +119,15 @@ fn use_mailboxes(parameters: &Parameters) -> Result<String, String> {
     let disks = named.filter(|disk| !disk.is_empty()).map(Into::into).collect();
     let paths = Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE));
     let options = sbd::Options { disks, ..sbd::Options::default() };
-    let Mailboxes { disks, node } = Mailboxes::of_host(&paths, &options)?;
+    let Mailboxes { disks, node } =
+        Mailboxes::of_host(&paths, &options).map_err(|error| error.to_string())?;
     let wants_dump = parameters.get("crashdump").is_some_and(|value| model::is_true(value));
     let message = match action(parameters) {
         "monitor" | "list" => {
             let mut error = "no disk is named: set SBD_DEVICE in /etc/default/sbd".to_owned();
             let lists = disks.iter().map(|disk| sbd::command::list(disk));
             let slots = lists
-                .filter_map(|list| list.map_err(|failed| error = failed).ok())
+                .filter_map(|list| list.map_err(|failed| error = model::with_causes(&failed)).ok())
                 .collect::<Vec<_>>();
             // Delivering a message requires a majority of the disks.
             if slots.len() * 2 <= disks.len() {
@@ -141,8 +142,10 @@ fn use_mailboxes(parameters: &Parameters) -> Result<String, String> {
         other => return Err(format!("external/sbd has no action '{other}'")),
     };
     let target = target(parameters)?;
-    sbd::report::check_guarded(&paths, target, message)?;
-    sbd::command::send(&disks, target, message, &node).map(|()| String::new())
+    sbd::report::check_guarded(&paths, target, message).map_err(|error| error.to_string())?;
+    sbd::command::send(&disks, target, message, &node)
+        .map(|()| String::new())
+        .map_err(|error| error.to_string())
 }
 
 #[cfg(test)]

@@ -98,7 +98,7 @@ pub(crate) fn xml(events: &[Event]) -> Element {
 pub(crate) fn specs(options: &Options, name: &'static str) -> Result<Vec<Spec>, Failure> {
     options
         .values(name)
-        .map(|text| Spec::parse(text).map_err(|error| (ExitCode::Usage, error)))
+        .map(|text| Spec::parse(text).map_err(|error| (ExitCode::Usage, error.to_string())))
         .collect()
 }
 
@@ -142,7 +142,7 @@ pub(crate) fn inject(
         }
     }
     for text in options.values("op-inject").map(str::to_owned).collect::<Vec<_>>() {
-        let spec = Spec::parse(&text).map_err(|error| (ExitCode::Usage, error))?;
+        let spec = Spec::parse(&text).map_err(|error| (ExitCode::Usage, error.to_string()))?;
         if !is_node(document, &spec.node) {
             return Err((ExitCode::NoSuch, format!("there is no node `{}`", spec.node)));
         }

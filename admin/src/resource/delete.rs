@@ -4,32 +4,9 @@ use pcs::Message;
 use pcs::resource::{self, delete, enable};
 use status::facts;
 
-use super::{ResourceError, target_roles};
+use super::{Kind, ResourceError, target_roles};
 use crate::progress::TemporaryChange;
 use crate::{DEFAULT_WAIT_TIMEOUT, Progress, Result, Session};
-
-/// The two kinds of resources, which have separate commands.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
-    Resource,
-    FenceDevice,
-}
-
-impl Kind {
-    pub(super) fn noun(self) -> &'static str {
-        match self {
-            Self::Resource => "resource",
-            Self::FenceDevice => "stonith resource",
-        }
-    }
-
-    pub(super) fn command(self) -> &'static str {
-        match self {
-            Self::Resource => "resource",
-            Self::FenceDevice => "stonith",
-        }
-    }
-}
 
 #[derive(Clone, Debug)]
 pub struct DeleteRequest {

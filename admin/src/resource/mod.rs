@@ -2,6 +2,7 @@
 
 mod delete;
 mod error;
+mod kind;
 mod location;
 mod moves;
 mod relocate;
@@ -10,8 +11,9 @@ mod restart;
 use pcs::resource::create;
 use status::facts;
 
-pub use delete::{DeleteRequest, Kind};
+pub use delete::DeleteRequest;
 pub use error::ResourceError;
+pub use kind::Kind;
 pub use location::Location;
 pub use moves::{MoveOutcome, MoveRequest};
 pub use restart::{RestartRequest, RestartTimeout};

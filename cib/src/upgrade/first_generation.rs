@@ -77,7 +77,7 @@ pub(super) fn convert(document: &mut Element) {
         document.set("have-quorum", if has { "1" } else { "0" });
     }
     let Some(configuration) = document.child_mut("configuration") else { return };
-    super::walk(configuration, &mut |element| {
+    super::walk::walk(configuration, &mut |element| {
         rename(element);
         match element.name() {
             set if SETS.contains(&set) => flatten(element),
@@ -89,7 +89,7 @@ pub(super) fn convert(document: &mut Element) {
         }
     });
     if let Some(resources) = configuration.child_mut("resources") {
-        super::walk(resources, &mut |element| {
+        super::walk::walk(resources, &mut |element| {
             if crate::resources::is_resource(element) {
                 options(element);
             }

@@ -9,13 +9,14 @@ mod first_generation;
 mod promotable_names;
 mod schema_features;
 mod third_generation;
+mod walk;
 
 use std::borrow::Cow;
 
 use model::nearest;
 
+use crate::schemas::SCHEMAS;
 use crate::tree::Element;
-use crate::validate::SCHEMAS;
 
 pub use schema_features::{Feature, newest_feature};
 pub use third_generation::OptionUpgrade;
@@ -126,13 +127,6 @@ fn rank_of(schema: &str) -> usize {
         return 0;
     }
     SCHEMAS.iter().position(|known| *known == schema).unwrap_or(0)
-}
-
-fn walk(element: &mut Element, f: &mut impl FnMut(&mut Element)) {
-    for child in element.children_mut() {
-        f(child);
-        walk(child, f);
-    }
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::tree::Element;
 
-use super::walk;
+use super::walk::walk;
 
 /// The renamed cluster options, as (old name, new name).
 const OPTIONS: [(&str, &str); 3] = [

@@ -17,7 +17,7 @@ pub(super) fn convert(configuration: &mut Element) {
     cluster_options(configuration, &references);
     nodes(configuration);
     if let Some(resources) = configuration.child_mut("resources") {
-        super::walk(resources, &mut |element| {
+        super::walk::walk(resources, &mut |element| {
             if matches!(element.name(), "primitive" | "template") {
                 resource(element, &references);
             }
@@ -105,7 +105,7 @@ fn set_like(old: &Element, id: String, pairs: Vec<Arc<Element>>) -> Element {
     if let Some(rule) = old.child("rule") {
         // Give the copied rule new IDs, because the original may remain.
         let mut holder = Element::new("holder").with_child(rule.clone());
-        super::walk(&mut holder, &mut |element| {
+        super::walk::walk(&mut holder, &mut |element| {
             if let Some(old) = element.id().map(str::to_owned) {
                 element.set("id", format!("{id}-{old}"));
             }

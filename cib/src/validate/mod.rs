@@ -14,6 +14,7 @@ use std::fmt;
 
 use model::{Score, nearest};
 
+use crate::schemas::SCHEMAS;
 use crate::tree::{Content, Element};
 use crate::{upgrade, xml};
 use grammar::{Attribute, Count, Kind, Rule, grammar};
@@ -54,43 +55,6 @@ impl fmt::Display for Finding {
         f.write_str(&self.text)
     }
 }
-
-/// The valid values of `validate-with`, oldest first.
-pub const SCHEMAS: [&str; 33] = [
-    "pacemaker-0.6",
-    "pacemaker-0.7",
-    "pacemaker-1.0",
-    "pacemaker-1.1",
-    "pacemaker-1.2",
-    "pacemaker-1.3",
-    "pacemaker-2.0",
-    "pacemaker-2.1",
-    "pacemaker-2.2",
-    "pacemaker-2.3",
-    "pacemaker-2.4",
-    "pacemaker-2.5",
-    "pacemaker-2.6",
-    "pacemaker-2.7",
-    "pacemaker-2.8",
-    "pacemaker-2.9",
-    "pacemaker-2.10",
-    "pacemaker-3.0",
-    "pacemaker-3.1",
-    "pacemaker-3.2",
-    "pacemaker-3.3",
-    "pacemaker-3.4",
-    "pacemaker-3.5",
-    "pacemaker-3.6",
-    "pacemaker-3.7",
-    "pacemaker-3.8",
-    "pacemaker-3.9",
-    "pacemaker-3.10",
-    "pacemaker-4.0",
-    "pacemaker-4.1",
-    "pacemaker-next",
-    "transitional-0.6",
-    "none",
-];
 
 /// Returns all errors and warnings in document order.
 ///

@@ -11,8 +11,8 @@ use std::time::{Duration, Instant};
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 use socket2::{Domain, Socket, Type};
 
-use super::CheckResult;
-use super::error_message;
+use super::result::CheckResult;
+use super::result::error_message;
 
 /// The number of connections to open before yielding to other tasks.
 const BATCH_SIZE: usize = 32;
@@ -52,7 +52,7 @@ pub(super) async fn connect_all(
             if has_ended {
                 on_result(*index, finish(socket).map_err(|error| error_message(&error)));
             } else if is_late {
-                on_result(*index, Err(super::timeout_message(timeout)));
+                on_result(*index, Err(super::result::timeout_message(timeout)));
             }
             !has_ended && !is_late
         });

@@ -6,7 +6,7 @@ use md5::{Digest as _, Md5};
 use regex::bytes::Regex;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 
-use super::{CheckResult, check_expected};
+use super::result::{CheckResult, check_expected};
 use crate::core::Status;
 
 /// The maximum number of response bytes to read.

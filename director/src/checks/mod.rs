@@ -5,19 +5,21 @@ mod http;
 mod pages;
 mod programs;
 pub mod replies;
+mod result;
 mod simple;
 mod tls;
 mod udp;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io;
+
 use std::net::{IpAddr, SocketAddr};
 use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
+pub use self::http::HttpRequest;
 use regex::bytes::Regex;
 
-pub use self::http::HttpRequest;
+use self::result::{CheckResult, timeout_message};
 use crate::core::{Check, CheckOutcome, Probe, Settings};
 
 /// Runs the health checks of a director and holds their shared state.
@@ -29,10 +31,6 @@ pub(crate) struct Checker {
     tls: Arc<rustls::ClientConfig>,
     udp: udp::UdpCheck,
 }
-
-/// The result of a check that reports no weight. The error is the reason why the server is
-/// unhealthy.
-type CheckResult = Result<(), String>;
 
 impl Checker {
     pub(crate) fn new(settings: &Settings) -> Self {
@@ -121,31 +119,7 @@ fn address(probe: &Probe) -> SocketAddr {
     SocketAddr::new(probe.ip, probe.port.unwrap_or(0))
 }
 
-fn error_message(error: &io::Error) -> String {
-    match error.kind() {
-        io::ErrorKind::ConnectionRefused => "it refuses connections".to_owned(),
-        io::ErrorKind::HostUnreachable | io::ErrorKind::NetworkUnreachable => {
-            "it cannot be reached".to_owned()
-        }
-        _ => error.to_string(),
-    }
-}
-
-fn timeout_message(timeout: Duration) -> String {
-    format!("no answer within {} ms", timeout.as_millis())
-}
-
 pub(crate) use programs::run;
-
-/// Returns an error if `expect` is set and does not match `text`.
-fn check_expected(text: &[u8], expect: Option<&Regex>) -> CheckResult {
-    match expect {
-        Some(expect) if !expect.is_match(text) => {
-            Err(format!("its answer does not contain {expect}"))
-        }
-        _ => Ok(()),
-    }
-}
 
 #[cfg(test)]
 mod real_servers;

@@ -2,7 +2,8 @@
 
 use std::net::SocketAddr;
 
-use super::{CheckResult, Checker, HttpRequest, address, simple, tls};
+use super::result::CheckResult;
+use super::{Checker, HttpRequest, address, simple, tls};
 use crate::core::{Page, Probe};
 
 /// The maximum number of redirects to follow before assuming a loop.

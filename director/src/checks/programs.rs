@@ -6,7 +6,7 @@ use nix::unistd::{self, User};
 use regex::bytes::Regex;
 use tokio::process::Command;
 
-use super::check_expected;
+use super::result::check_expected;
 use crate::core::{CheckOutcome, Probe, Program};
 use crate::nftables::path;
 

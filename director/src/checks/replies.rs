@@ -8,7 +8,7 @@ use tokio::io::{
     AsyncWriteExt as _, BufReader,
 };
 
-use super::{CheckResult, check_expected, error_message};
+use super::result::{CheckResult, check_expected, error_message};
 
 /// The id of every DNS query.
 pub const DNS_ID: [u8; 2] = *b"SY";

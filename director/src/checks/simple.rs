@@ -7,7 +7,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpSocket, TcpStream, UdpSocket};
 
 use super::replies::{self, DNS_ID};
-use super::{CheckResult, error_message};
+use super::result::{CheckResult, error_message};
 use crate::core::DnsQuery;
 
 pub(super) async fn connect(address: SocketAddr) -> Result<TcpStream, String> {

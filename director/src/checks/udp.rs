@@ -10,7 +10,8 @@ use nix::sys::socket::setsockopt;
 use nix::sys::socket::sockopt::{Ipv4RecvErr, Ipv6RecvErr};
 use tokio::time::{sleep, timeout};
 
-use super::{CheckResult, error_message, simple, timeout_message};
+use super::result::{CheckResult, error_message, timeout_message};
+use super::simple;
 
 /// A running host refuses a datagram for a closed port within this time.
 const REFUSAL_TIMEOUT: Duration = Duration::from_millis(300);

@@ -2,6 +2,7 @@
 
 use std::net::IpAddr;
 
+use super::error::{IpvsObstacle, SettingsError};
 use super::{Backend, Forward, Scheduler, Settings, VirtualAddress};
 
 /// The kernel mechanism that forwards packets.
@@ -19,30 +20,25 @@ impl Settings {
     /// # Errors
     /// Returns an error that suggests an alternative if no available balancer supports the
     /// settings.
-    pub fn balancer(&self, has_ipvs: bool) -> Result<Balancer, String> {
+    pub fn balancer(&self, has_ipvs: bool) -> Result<Balancer, SettingsError> {
         if self.is_unchanged() {
             self.check_ports(|_| true)?;
         }
-        let lack = if self.forward == Forward::FullNat {
-            Some("which has no forward=fullnat: add forward=nat, dr or tun")
-        } else if !has_ipvs {
-            Some(
-                "which this kernel does not have. Without it there are forward=nat, fullnat and dr with the \
-                 schedulers rr, wrr, lc, wlc and sh",
-            )
+        let obstacle = if self.forward == Forward::FullNat {
+            Some(IpvsObstacle::FullNat)
         } else {
-            None
+            (!has_ipvs).then_some(IpvsObstacle::NotInKernel)
         };
-        match (self.backend, self.ipvs_only_feature(), lack) {
-            (Backend::Nftables, Some(what), _) => {
-                Err(format!("{what} needs the kernel's balancer IPVS: leave out backend=nftables"))
+        match (self.backend, self.ipvs_only_feature(), obstacle) {
+            (Backend::Nftables, Some(feature), _) => {
+                Err(SettingsError::NeedsIpvs { feature, obstacle: IpvsObstacle::NftablesRequested })
             }
             (Backend::Nftables, None, _) | (Backend::Auto, None, Some(_)) => Ok(Balancer::Nftables),
             (Backend::Auto, None, None) => self.with_ipvs().or(Ok(Balancer::Nftables)),
             (Backend::Auto | Backend::Ipvs, _, None) => self.with_ipvs(),
-            (Backend::Auto | Backend::Ipvs, what, Some(lack)) => {
-                let what = what.unwrap_or_else(|| "backend=ipvs".to_owned());
-                Err(format!("{what} needs the kernel's balancer IPVS, {lack}"))
+            (Backend::Auto | Backend::Ipvs, feature, Some(obstacle)) => {
+                let feature = feature.unwrap_or_else(|| "backend=ipvs".to_owned());
+                Err(SettingsError::NeedsIpvs { feature, obstacle })
             }
         }
     }
@@ -78,11 +74,14 @@ impl Settings {
     }
 
     /// Returns `Balancer::Ipvs`, or an error if IPVS does not support the settings.
-    fn with_ipvs(&self) -> Result<Balancer, String> {
+    fn with_ipvs(&self) -> Result<Balancer, SettingsError> {
         if let Some(IpAddr::V6(mask)) = self.granularity
             && mask.to_bits().leading_ones() != mask.to_bits().count_ones()
         {
-            return Err(format!("granularity: {mask} is no netmask like ffff:ffff:ffff:ffff::"));
+            return Err(SettingsError::invalid(
+                "granularity",
+                format!("{mask} is no netmask like ffff:ffff:ffff:ffff::"),
+            ));
         }
         self.check_ports(|ip| self.forward_to(ip) != Forward::Nat)?;
         Ok(Balancer::Ipvs)
@@ -90,7 +89,7 @@ impl Settings {
 
     /// Returns an error if a server that receives untranslated packets has a different port than
     /// the virtual address.
-    fn check_ports(&self, is_unchanged: impl Fn(IpAddr) -> bool) -> Result<(), String> {
+    fn check_ports(&self, is_unchanged: impl Fn(IpAddr) -> bool) -> Result<(), SettingsError> {
         for address in &self.virtuals {
             let VirtualAddress::Socket(address) = address else { continue };
             let servers = self.servers.iter().map(|server| (server.ip, server.port));
@@ -101,11 +100,11 @@ impl Settings {
                     && is_unchanged(*ip)
             });
             if let Some((ip, _)) = wrong {
-                return Err(format!(
-                    "forward={} leaves packets to {ip} as they are: it must have port {}, like the virtual address",
-                    self.forward,
-                    address.port()
-                ));
+                return Err(SettingsError::PortMismatch {
+                    forward: self.forward.to_string(),
+                    server: ip,
+                    port: address.port(),
+                });
             }
         }
         Ok(())
@@ -126,7 +125,9 @@ mod tests {
         let all = [("virtual", "10.0.0.100:80"), ("server", "10.0.0.1")];
         let pairs = all.iter().chain(options);
         let pairs = pairs.map(|(name, value)| ((*name).into(), (*value).into())).collect();
-        Settings::parse(&pairs).and_then(|settings| settings.balancer(has_ipvs))
+        Settings::parse(&pairs)
+            .and_then(|settings| settings.balancer(has_ipvs))
+            .map_err(|error| error.to_string())
     }
 
     #[test]

@@ -32,7 +32,7 @@ impl Check {
     /// # Errors
     /// Returns an error if the text is not a valid check. For an unknown kind, the message lists
     /// the valid ones.
-    pub fn parse(text: &str) -> Result<Self, String> {
+    pub(crate) fn parse(text: &str) -> Result<Self, String> {
         let (kind, rest) = text.split_once(':').unwrap_or((text, ""));
         Ok(match kind {
             "tcp" if rest.is_empty() => Self::Tcp,

@@ -6,6 +6,7 @@
 mod balancer;
 mod check;
 mod dns;
+mod error;
 mod health;
 mod page;
 mod program;
@@ -19,6 +20,7 @@ mod words;
 pub use balancer::Balancer;
 pub use check::{Check, CheckOutcome, Probe};
 pub use dns::DnsQuery;
+pub use error::{IpvsObstacle, SettingsError};
 pub use health::{Change, Effect, Event, Health, Monitor, Timing};
 pub use page::{Page, Status};
 pub use program::Program;

@@ -128,7 +128,7 @@ impl Status {
     }
 
     /// Returns an error if the status code is not accepted.
-    pub fn check(&self, code: u16) -> Result<(), String> {
+    pub(crate) fn check(&self, code: u16) -> Result<(), String> {
         match self {
             Self::Good if !(200..400).contains(&code) => Err(format!("its answer is {code}")),
             Self::Within(ranges) if !ranges.iter().any(|(a, z)| (*a..=*z).contains(&code)) => {

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};
 
+use super::error::SettingsError;
 use super::health::Timing;
 use super::words::{host, milliseconds, socket, split};
 use super::{Check, Probe, Program, Status, page};
@@ -46,10 +47,14 @@ macro_rules! words {
         pub enum $name { $($(#[$about])* $value,)* }
 
         impl $name {
-            fn parse(text: &str) -> Result<Self, String> {
+            fn parse(text: &str) -> Result<Self, SettingsError> {
                 match text {
                     $($word => Ok(Self::$value),)*
-                    _ => Err(format!("{}={text}: there are {}", $parameter, [$($word),*].join(", "))),
+                    _ => Err(SettingsError::UnknownChoice {
+                        parameter: $parameter,
+                        value: text.to_owned(),
+                        choices: &[$($word),*],
+                    }),
                 }
             }
         }
@@ -210,21 +215,21 @@ impl<'a> Parameters<'a> {
 
     fn with<T>(
         &self,
-        name: &str,
+        name: &'static str,
         read: impl FnOnce(&'a str) -> Result<T, String>,
-    ) -> Result<Option<T>, String> {
+    ) -> Result<Option<T>, SettingsError> {
         let value = self.text(name).map(read).transpose();
-        value.map_err(|why| if why.starts_with(name) { why } else { format!("{name}: {why}") })
+        value.map_err(|reason| SettingsError::invalid(name, reason))
     }
 
-    fn is_true(&self, name: &str) -> Result<bool, String> {
+    fn is_true(&self, name: &'static str) -> Result<bool, SettingsError> {
         let read = |text: &str| {
             model::read_boolean(text).ok_or_else(|| format!("`{text}` is neither yes nor no"))
         };
         Ok(self.with(name, read)?.unwrap_or(false))
     }
 
-    fn time(&self, name: &str, default: u64) -> Result<u64, String> {
+    fn time(&self, name: &'static str, default: u64) -> Result<u64, SettingsError> {
         Ok(self.with(name, milliseconds)?.unwrap_or(default))
     }
 }
@@ -238,7 +243,7 @@ impl Settings {
     ///
     /// # Errors
     /// Returns an error that names the invalid or missing parameter.
-    pub fn parse(parameters: &BTreeMap<String, String>) -> Result<Self, String> {
+    pub fn parse(parameters: &BTreeMap<String, String>) -> Result<Self, SettingsError> {
         let from = Parameters(parameters);
         let virtuals = split(from.text("virtual").unwrap_or_default());
         let virtuals = virtuals.iter().map(|word| virtual_address(word));
@@ -248,13 +253,25 @@ impl Settings {
         let settings = Self {
             virtuals: virtuals
                 .collect::<Result<_, _>>()
-                .map_err(|why| format!("virtual: {why}"))?,
-            servers: servers.collect::<Result<_, _>>().map_err(|why| format!("server: {why}"))?,
+                .map_err(|reason| SettingsError::invalid("virtual", reason))?,
+            servers: servers
+                .collect::<Result<_, _>>()
+                .map_err(|reason| SettingsError::invalid("server", reason))?,
             scheduler: from
-                .with("scheduler", Scheduler::parse)?
+                .text("scheduler")
+                .map(Scheduler::parse)
+                .transpose()?
                 .unwrap_or(Scheduler::WeightedLeastConnections),
-            forward: from.with("forward", Forward::parse)?.unwrap_or(Forward::FullNat),
-            protocol: from.with("protocol", Protocol::parse)?.unwrap_or(Protocol::Tcp),
+            forward: from
+                .text("forward")
+                .map(Forward::parse)
+                .transpose()?
+                .unwrap_or(Forward::FullNat),
+            protocol: from
+                .text("protocol")
+                .map(Protocol::parse)
+                .transpose()?
+                .unwrap_or(Protocol::Tcp),
             persistence_s: from
                 .with("persistence", milliseconds)?
                 .filter(|ms| *ms > 0)
@@ -281,52 +298,73 @@ impl Settings {
                 delay_ms: from.time("delay", 500)?,
                 return_ms: from.time("return", 0)?,
             },
-            backend: from.with("backend", Backend::parse)?.unwrap_or(Backend::Auto),
+            backend: from.text("backend").map(Backend::parse).transpose()?.unwrap_or(Backend::Auto),
         };
         settings.check()?;
         Ok(settings)
     }
 
     /// Validates the constraints between parameters.
-    fn check(&self) -> Result<(), String> {
+    fn check(&self) -> Result<(), SettingsError> {
         if self.virtuals.is_empty() {
-            return Err("virtual: there must be an address like 10.0.0.100:80".to_owned());
+            return Err(SettingsError::invalid(
+                "virtual",
+                "there must be an address like 10.0.0.100:80",
+            ));
         }
         if self.servers.is_empty() {
-            return Err("server: there must be at least one, like 10.0.0.11".to_owned());
+            return Err(SettingsError::invalid(
+                "server",
+                "there must be at least one, like 10.0.0.11",
+            ));
         }
         if self.servers.len() > SERVERS_MAX {
-            return Err(format!("server: there may be at most {SERVERS_MAX}"));
+            return Err(SettingsError::invalid(
+                "server",
+                format!("there may be at most {SERVERS_MAX}"),
+            ));
         }
         let mut names = BTreeSet::new();
         for server in &self.servers {
             let name = server.name();
             if !names.insert(name.clone()) {
-                return Err(format!("server: {name} is there twice"));
+                return Err(SettingsError::invalid("server", format!("{name} is there twice")));
             }
             for address in &self.virtuals {
                 let probe = self.probe(address, server);
                 if probe.check.needs_port() && probe.port.is_none() {
-                    return Err(format!(
-                        "server: the check {} of {name} needs a port; write {name},port=80",
-                        probe.check
+                    return Err(SettingsError::invalid(
+                        "server",
+                        format!(
+                            "the check {} of {name} needs a port; write {name},port=80",
+                            probe.check
+                        ),
                     ));
                 }
             }
             if !self.virtuals.iter().any(|address| same_family(address, server)) {
-                return Err(format!("server: {name} and the virtual address are IPv4 and IPv6"));
+                return Err(SettingsError::invalid(
+                    "server",
+                    format!("{name} and the virtual address are IPv4 and IPv6"),
+                ));
             }
         }
         for address in &self.virtuals {
             if !self.servers.iter().any(|server| same_family(address, server)) {
-                return Err(format!("virtual: {address} has no server of its kind (IPv4 or IPv6)"));
+                return Err(SettingsError::invalid(
+                    "virtual",
+                    format!("{address} has no server of its kind (IPv4 or IPv6)"),
+                ));
             }
         }
         if self.one_packet && self.protocol != Protocol::Udp {
-            return Err("ops: one packet at a time is for protocol=udp only".to_owned());
+            return Err(SettingsError::invalid(
+                "ops",
+                "one packet at a time is for protocol=udp only",
+            ));
         }
         if self.granularity.is_some() && self.persistence_s.is_none() {
-            return Err("granularity: it needs persistence=SECONDS".to_owned());
+            return Err(SettingsError::invalid("granularity", "it needs persistence=SECONDS"));
         }
         let probes = self
             .virtuals
@@ -334,10 +372,13 @@ impl Settings {
             .flat_map(|address| self.servers.iter().map(move |server| self.probe(address, server)));
         let checks: Vec<Check> = probes.map(|probe| probe.check).collect();
         if self.digest.is_some() && !checks.iter().any(|c| matches!(c, Check::Http(_))) {
-            return Err("digest: it needs check=http:/path or https:/path".to_owned());
+            return Err(SettingsError::invalid(
+                "digest",
+                "it needs check=http:/path or https:/path",
+            ));
         }
         if self.is_dynamic && !checks.iter().any(|c| matches!(c, Check::Command(_))) {
-            return Err("dynamic: it needs check=command:LINE".to_owned());
+            return Err(SettingsError::invalid("dynamic", "it needs check=command:LINE"));
         }
         Ok(())
     }
@@ -346,10 +387,13 @@ impl Settings {
     ///
     /// # Errors
     /// Returns an error that names the parameter.
-    pub fn reject_ineffective(&self, parameters: &BTreeMap<String, String>) -> Result<(), String> {
+    pub fn reject_ineffective(
+        &self,
+        parameters: &BTreeMap<String, String>,
+    ) -> Result<(), SettingsError> {
         for name in ["interval", "timeout"] {
             if Parameters(parameters).time(name, 1)? == 0 {
-                return Err(format!("{name}: it must be longer than 0"));
+                return Err(SettingsError::invalid(name, "it must be longer than 0"));
             }
         }
         let Some(sorry) = self.sorry else { return Ok(()) };
@@ -359,7 +403,10 @@ impl Settings {
         };
         match self.virtuals.iter().any(is_of_kind) {
             true => Ok(()),
-            false => Err(format!("sorry: {sorry} and the virtual address are IPv4 and IPv6")),
+            false => Err(SettingsError::invalid(
+                "sorry",
+                format!("{sorry} and the virtual address are IPv4 and IPv6"),
+            )),
         }
     }
 

@@ -13,7 +13,7 @@ use exec::files::{FileOptions, replace};
 
 use crate::core::{ServerAddress, ServiceKey, Services, Settings, Table, steps};
 use netlink::Connection;
-pub use synchronisation::Synchronisation;
+pub use synchronisation::{SyncError, Synchronisation};
 
 /// The sysctl that ends connections to a removed server at their next packet, so that clients can
 /// reconnect.

@@ -33,6 +33,22 @@ pub struct Synchronisation {
     pub id: u8,
 }
 
+/// An error in controlling the kernel's sync daemons.
+#[derive(Debug, thiserror::Error)]
+pub enum SyncError {
+    /// The kernel has no IPVS, or this process may not use it.
+    #[error("{0}")]
+    Unavailable(String),
+    #[error("there is no interface {0}")]
+    NoInterface(String),
+    #[error("cannot synchronise connections on {interface}: {error}")]
+    Start { interface: String, error: io::Error },
+    #[error("cannot stop the synchronisation of connections: {0}")]
+    Stop(io::Error),
+    #[error("IPVS does not respond: {0}")]
+    Query(io::Error),
+}
+
 impl Synchronisation {
     fn parts(&self, state: u32) -> [DefaultNla; 1] {
         let interface = format!("{}\0", self.interface);
@@ -47,8 +63,8 @@ impl Synchronisation {
     }
 
     /// Returns an error with the reason if IPVS is not available on this kernel.
-    pub fn check_available() -> Result<(), String> {
-        open().map(drop)
+    pub fn check_available() -> Result<(), SyncError> {
+        open().map(drop).map_err(SyncError::Unavailable)
     }
 
     /// Starts the sending and receiving sync daemons. Daemons that run with other parameters are
@@ -56,19 +72,19 @@ impl Synchronisation {
     ///
     /// # Errors
     /// Returns an error if IPVS is unavailable or rejects the request.
-    pub fn start(&self) -> Result<(), String> {
+    pub fn start(&self) -> Result<(), SyncError> {
         if self.is_running()? {
             return Ok(());
         }
         Self::stop()?;
-        let kernel = open()?;
+        let kernel = open().map_err(SyncError::Unavailable)?;
         [SENDS, RECEIVES].iter().try_for_each(|state| {
             let started = kernel.command(NEW_DAEMON, &self.parts(*state));
             started.map_err(|error| match error.raw_os_error() {
                 Some(number) if number == Errno::ENODEV as i32 => {
-                    format!("there is no interface {}", self.interface)
+                    SyncError::NoInterface(self.interface.clone())
                 }
-                _ => format!("connections cannot be told on {}: {error}", self.interface),
+                _ => SyncError::Start { interface: self.interface.clone(), error },
             })
         })
     }
@@ -77,15 +93,14 @@ impl Synchronisation {
     ///
     /// # Errors
     /// Returns an error if the kernel rejects the request.
-    pub fn stop() -> Result<(), String> {
+    pub fn stop() -> Result<(), SyncError> {
         let Ok(Some(kernel)) = Connection::open() else { return Ok(()) };
         [SENDS, RECEIVES].iter().try_for_each(|state| {
             let parts = [nested(DAEMON, &[attribute(STATE, &state.to_ne_bytes())])];
             match kernel.command(DEL_DAEMON, &parts) {
                 // The daemon is not running.
                 Err(error) if error.raw_os_error() == Some(Errno::ESRCH as i32) => Ok(()),
-                ended => ended
-                    .map_err(|error| format!("the kernel goes on to tell of connections: {error}")),
+                ended => ended.map_err(SyncError::Stop),
             }
         })
     }
@@ -94,9 +109,9 @@ impl Synchronisation {
     ///
     /// # Errors
     /// Returns an error if the daemons cannot be listed.
-    pub fn is_running(&self) -> Result<bool, String> {
+    pub fn is_running(&self) -> Result<bool, SyncError> {
         let Ok(Some(kernel)) = Connection::open() else { return Ok(false) };
-        let running = running(&kernel).map_err(|error| format!("IPVS does not answer: {error}"))?;
+        let running = running(&kernel).map_err(SyncError::Query)?;
         Ok([SENDS, RECEIVES].iter().all(|state| running.contains(&(*state, self.clone()))))
     }
 }

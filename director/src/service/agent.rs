@@ -8,6 +8,7 @@ use std::os::unix::process::CommandExt as _;
 use std::process::{Command, Stdio};
 
 use super::control::{ControlRequest, RequestOutcome, kill, send_request, socket};
+use crate::core::SettingsError;
 use crate::core::{Balancer, Settings};
 use crate::{kernel, nftables};
 
@@ -20,13 +21,19 @@ pub enum DirectorError {
     Failure(String),
 }
 
+impl From<SettingsError> for DirectorError {
+    fn from(error: SettingsError) -> Self {
+        Self::Parameters(error.to_string())
+    }
+}
+
 /// Parses the parameters of an existing director, without checking this host's capabilities.
 ///
 /// # Errors
 /// Returns an error if a parameter is invalid or no host could support it.
 pub fn settings(parameters: &BTreeMap<String, String>) -> Result<Settings, DirectorError> {
-    let settings = Settings::parse(parameters).map_err(DirectorError::Parameters)?;
-    settings.balancer(true).map_err(DirectorError::Parameters)?;
+    let settings = Settings::parse(parameters)?;
+    settings.balancer(true)?;
     Ok(settings)
 }
 
@@ -36,7 +43,7 @@ pub fn settings(parameters: &BTreeMap<String, String>) -> Result<Settings, Direc
 /// Returns an error if a parameter is invalid, has no effect, or no host could support it.
 pub fn validate(parameters: &BTreeMap<String, String>) -> Result<Settings, DirectorError> {
     let settings = settings(parameters)?;
-    settings.reject_ineffective(parameters).map_err(DirectorError::Parameters)?;
+    settings.reject_ineffective(parameters)?;
     Ok(settings)
 }
 

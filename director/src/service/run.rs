@@ -79,7 +79,7 @@ async fn serve(id: &str) -> Result<(), String> {
     let parameters =
         std::io::read_to_string(std::io::stdin()).map_err(|error| error.to_string())?;
     let parameters = serde_json::from_str(&parameters).map_err(|error| error.to_string())?;
-    let settings = Settings::parse(&parameters)?;
+    let settings = Settings::parse(&parameters).map_err(|error| error.to_string())?;
     let kernel = Kernel::new(id, &settings)?;
     let path = socket(id);
     let failed = |error: std::io::Error| format!("cannot listen on {}: {error}", path.display());
@@ -546,7 +546,7 @@ impl Director {
                     }
                     Err(why) => answer.trouble = Some(why),
                 },
-                Err(why) => answer.trouble = Some(why),
+                Err(why) => answer.trouble = Some(why.to_string()),
             },
             ControlRequest::Stop => {
                 tokio::join!(self.attributes.end(), self.handover.end());

@@ -12,7 +12,8 @@ use super::steps::{TIMEOUT, failed, lose_power, until_idle};
 use super::table::Table;
 use crate::cluster::{Cluster, PASSWORD};
 use crate::console::pause;
-use crate::hosts::{Host, LabError, io_error, ip, run as run_program};
+use crate::error::{LabError, io_error};
+use crate::hosts::{Host, ip, run as run_program};
 use crate::web_client::{WebClient, fetch_page};
 use crate::web_server::WebServer;
 

@@ -6,7 +6,7 @@ use super::options::Options;
 use super::steps::{dummies, serve_address, until_idle, wait_all_started};
 use super::table::Table;
 use crate::cluster::Cluster;
-use crate::hosts::LabError;
+use crate::error::LabError;
 
 /// The commands that only read, or that set a value to what it already is.
 const READ_ONLY: &[(&str, &str)] = &[

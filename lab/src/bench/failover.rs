@@ -8,7 +8,7 @@ use super::steps::{ADDRESS, TIMEOUT, failed, lose_power, probe, serve_address, u
 use super::table::Table;
 use crate::cluster::Cluster;
 use crate::console::{note, pause};
-use crate::hosts::LabError;
+use crate::error::LabError;
 
 /// Repeatedly cuts the power of the node that holds the address, then measures standby and,
 /// optionally, keepalived.

@@ -8,7 +8,8 @@ use super::steps::{failed, until_idle};
 use super::table::Table;
 use crate::cluster::Cluster;
 use crate::console::pause;
-use crate::hosts::{Host, LabError};
+use crate::error::LabError;
+use crate::hosts::Host;
 
 /// The events per second to which the result is scaled.
 const RATE: f64 = 50.0;

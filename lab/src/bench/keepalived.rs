@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::steps::{TIMEOUT, lose_power};
 use crate::cluster::Cluster;
-use crate::hosts::LabError;
+use crate::error::LabError;
 
 /// The address that keepalived serves.
 pub(super) const ADDRESS: Ipv4Addr = Ipv4Addr::new(172, 25, 0, 101);

@@ -23,7 +23,7 @@ pub use table::{Samples, Table};
 use crate::cluster::{Cluster, ClusterPlan};
 use crate::console::{note, own_arguments, pause, run_in_lab};
 use crate::enter;
-use crate::hosts::LabError;
+use crate::error::LabError;
 use crate::power::PowerSwitch;
 
 /// The simulated run time of the fence agent.

@@ -9,7 +9,8 @@ use super::steps::{until_idle, wait_all_started};
 use super::table::Table;
 use crate::cluster::Cluster;
 use crate::console::pause;
-use crate::hosts::{Host, LabError};
+use crate::error::LabError;
+use crate::hosts::Host;
 
 /// The default number of addresses.
 const ADDRESSES: u32 = 1000;

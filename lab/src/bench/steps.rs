@@ -7,7 +7,7 @@ use super::options::Options;
 use super::table::Table;
 use crate::cluster::Cluster;
 use crate::console::pause;
-use crate::hosts::LabError;
+use crate::error::LabError;
 use crate::probe::Prober;
 
 pub(super) const ADDRESS: Ipv4Addr = Ipv4Addr::new(172, 25, 0, 100);

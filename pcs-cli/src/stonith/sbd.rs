@@ -109,8 +109,11 @@ fn send(context: &mut Context, disk: &str, node: &str, message: &str) -> Cli {
     };
     let own = nix::unistd::gethostname().unwrap_or_default();
     let own = own.to_string_lossy();
-    let sent = sbd::report::check_guarded(&hosts::paths(), node, found)
-        .and_then(|()| sbd::command::send(&[PathBuf::from(disk)], node, found, &own));
+    let sent = match sbd::report::check_guarded(&hosts::paths(), node, found) {
+        Ok(()) => sbd::command::send(&[PathBuf::from(disk)], node, found, &own)
+            .map_err(|error| error.to_string()),
+        Err(error) => Err(error.to_string()),
+    };
     sent.or_else(|why| {
         fail(format!(
             "Unable to set message '{message}' for node '{node}' on device '{disk}': {why}"

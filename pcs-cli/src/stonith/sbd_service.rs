@@ -327,7 +327,7 @@ fn show(
     disk: &Path,
     title: &str,
     what: &str,
-    lines: Result<Vec<String>, String>,
+    lines: Result<Vec<String>, sbd::disk::DiskError>,
 ) {
     let disk = disk.display();
     context.print(&format!("\n{title} device '{disk}':"));
@@ -336,7 +336,8 @@ fn show(
             context.print_lines(&lines);
             context.print("");
         }
-        Err(why) => {
+        Err(error) => {
+            let why = model::with_causes(&error);
             context.warn(&format!("Unable to get {what} from device '{disk}': {why}"));
             context.print(UNKNOWN);
         }

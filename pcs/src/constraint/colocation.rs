@@ -2,13 +2,14 @@
 
 use cib::Element;
 
-use super::set::{self, ROLES, SetArguments};
+use super::set::{self, SetArguments};
 use super::{check_resource, new_id};
 use crate::environment::Environment;
 use crate::message::Message;
 use crate::nvset::{self, Pairs};
 use crate::options;
 use crate::report::{Failed, Outcome};
+use crate::role::ROLES;
 
 /// One side of a colocation.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -15,6 +15,7 @@ use crate::message::Message;
 use crate::removal::Removal;
 use crate::report::{Failed, Outcome, Report};
 use crate::resource::{self, is_clone};
+pub use crate::role::role;
 
 /// The constraint attributes that refer to a resource.
 pub const RESOURCE_ATTRIBUTES: [&str; 4] = ["rsc", "with-rsc", "first", "then"];
@@ -85,19 +86,6 @@ pub(crate) fn check_in_set(env: &mut Environment<'_>, id: &str, force: bool) -> 
         ));
     }
     true
-}
-
-/// Normalizes a role name. Also returns `true` if `text` is one of the deprecated names `Master`
-/// and `Slave`.
-pub fn role(text: &str) -> (String, bool) {
-    match text {
-        "Master" | "master" => ("Promoted".to_owned(), true),
-        "Slave" | "slave" => ("Unpromoted".to_owned(), true),
-        other => {
-            let today = set::ROLES.iter().find(|role| role.eq_ignore_ascii_case(other));
-            (today.map_or(other, |role| *role).to_owned(), false)
-        }
-    }
 }
 
 /// Removes constraints and constraint rules.

@@ -8,6 +8,7 @@ use crate::ids;
 use crate::message::Message;
 use crate::nvset::Pairs;
 use crate::options::{self, ValidValues};
+use crate::role::ROLES;
 
 /// A resource set as given on the command line.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -18,8 +19,6 @@ pub struct SetArguments {
 
 const OPTIONS: [&str; 4] = ["action", "require-all", "role", "sequential"];
 const ACTIONS: [&str; 4] = ["demote", "promote", "start", "stop"];
-/// The roles a resource can have.
-pub const ROLES: [&str; 4] = ["Promoted", "Started", "Stopped", "Unpromoted"];
 
 /// Validates the options of the sets, then their resources. Stops at the first missing resource.
 pub(crate) fn check(env: &mut Environment<'_>, sets: &[SetArguments], force: bool) {

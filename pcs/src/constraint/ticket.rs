@@ -2,13 +2,14 @@
 
 use cib::Element;
 
-use super::set::{self, ROLES, SetArguments};
+use super::set::{self, SetArguments};
 use crate::environment::Environment;
 use crate::ids;
 use crate::message::Message;
 use crate::nvset::{self, Pairs};
 use crate::options::ValidValues;
 use crate::report::{Failed, Outcome};
+use crate::role::ROLES;
 
 const LOSS_POLICIES: [&str; 4] = ["demote", "fence", "freeze", "stop"];
 

@@ -204,7 +204,7 @@ impl OperationView {
             timeout: owned(element, "timeout"),
             enabled: boolean(element, "enabled"),
             record_pending: boolean(element, "record-pending"),
-            role: element.get("role").map(|role| crate::constraint::role(role).0),
+            role: element.get("role").map(|role| crate::role::role(role).0),
             on_fail: owned(element, "on-fail"),
             meta_attributes: SetView::all(element, "meta_attributes"),
             instance_attributes: SetView::all(element, "instance_attributes"),

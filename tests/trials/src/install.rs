@@ -4,7 +4,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use lab::hosts::{LabError, io_error};
+use lab::{LabError, io_error};
 
 /// The hook that package scripts consult before they start a service.
 const POLICY: &str = "/usr/sbin/policy-rc.d";

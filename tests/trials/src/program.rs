@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::process::Command;
 
 use lab::enter;
-use lab::hosts::{LabError, io_error};
+use lab::{LabError, io_error};
 
 /// Returns the path of the `systole` binary next to this program. Under `cargo run`, it is first
 /// built with the same profile.

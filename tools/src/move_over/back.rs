@@ -4,8 +4,10 @@ use cib::Element;
 use cib::move_over::{self, Mark, Phase, SavedNode};
 use client::agent_files;
 
+use super::error::MoveError;
 use super::finding::{Finding, Report};
-use super::{Error, cluster, configuration, print_line, progress};
+use super::output::{print_line, progress};
+use super::{cluster, configuration};
 
 const NEXT_STEPS: &str = "\
 The cluster is ready. Its resources keep running, but are not monitored until the last step.
@@ -15,14 +17,14 @@ The cluster is ready. Its resources keep running, but are not monitored until th
   4. On that node:  /root/systole move-back finish";
 
 /// Runs `systole move-back prepare`.
-pub(super) fn prepare(force: bool) -> Result<(), Error> {
+pub(super) fn prepare(force: bool) -> Result<(), MoveError> {
     if !cluster::is_systole() {
-        return Err(Error::SystoleIsDown);
+        return Err(MoveError::SystoleIsDown);
     }
     let document = cluster::query()?;
     let mut findings = configuration::unsettled(&document);
     findings.extend(only_in_systole(&document));
-    super::accept(&Report { findings }, force)?;
+    super::output::accept(&Report { findings }, force)?;
     cluster::save(Phase::Leaving)?;
     print_line(NEXT_STEPS);
     Ok(())
@@ -37,7 +39,8 @@ fn only_in_systole(document: &Element) -> Vec<Finding> {
             && agent_files::is_built_in(agent)
             && agent_files::program(agent).is_none()
     };
-    let agents = super::agents(document).into_iter().filter(|(agent, _)| is_ours(agent));
+    let agents =
+        super::configuration::agents(document).into_iter().filter(|(agent, _)| is_ours(agent));
     let mut all: Vec<Finding> = agents
         .map(|(agent, id)| {
             let text = format!("the agent {agent} of {id} is built into Systole, and no file has it");
@@ -66,9 +69,9 @@ fn is_of_pacemaker_3(feature_set: &str) -> bool {
 }
 
 /// Runs `systole move-back finish`.
-pub(super) fn finish(force: bool) -> Result<(), Error> {
+pub(super) fn finish(force: bool) -> Result<(), MoveError> {
     if cluster::is_systole() {
-        return Err(Error::PacemakerIsDown);
+        return Err(MoveError::PacemakerIsDown);
     }
     progress("Waiting until Pacemaker has found all nodes and resources ...");
     // Pacemaker does not respond immediately after systemd starts it. If it never does, the next
@@ -76,7 +79,7 @@ pub(super) fn finish(force: bool) -> Result<(), Error> {
     let _answers = cluster::wait_for("the start of Pacemaker", || Ok(cluster::query().is_ok()));
     let mark = Mark::of(&cluster::query()?)
         .filter(|mark| mark.phase == Phase::Leaving)
-        .ok_or(Error::NotPrepared)?;
+        .ok_or(MoveError::NotPrepared)?;
     let is_complete = || {
         Ok(client::move_over::state(&cluster::query()?)
             .nodes
@@ -84,7 +87,7 @@ pub(super) fn finish(force: bool) -> Result<(), Error> {
             .all(|node| node.online && !node.pending))
     };
     match cluster::wait_for("the start of all nodes", is_complete) {
-        Err(Error::Timeout(_)) if force => {}
+        Err(MoveError::Timeout(_)) if force => {}
         result => result?,
     }
     cluster::wait_until_idle()?;
@@ -92,7 +95,7 @@ pub(super) fn finish(force: bool) -> Result<(), Error> {
     cluster::wait_until_idle()?;
     let objections = client::move_over::objections(&cluster::query()?);
     if !objections.is_empty() && !force {
-        return Err(Error::Refused(client::move_over::refusal(
+        return Err(MoveError::Refused(client::move_over::refusal(
             &objections,
             "systole move-back finish --force",
         )));
@@ -110,7 +113,7 @@ pub(super) fn finish(force: bool) -> Result<(), Error> {
     Ok(())
 }
 
-fn restore_attributes() -> Result<(), Error> {
+fn restore_attributes() -> Result<(), MoveError> {
     let lost = || {
         cluster::query().map(|document| {
             lost_attributes(&move_over::saved(&document), &cluster::nodes(&document))

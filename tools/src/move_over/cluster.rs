@@ -9,7 +9,8 @@ use cib::move_over::{self, Mark, Phase, SavedNode};
 use client::live::Live;
 use corosync_conf::{Conf, NodeEntry};
 
-use super::{Error, progress};
+use super::error::MoveError;
+use super::output::progress;
 
 /// The timeout for each wait on the cluster.
 const STEP_TIMEOUT: Duration = Duration::from_secs(120);
@@ -24,8 +25,8 @@ pub(super) fn output(
     program: &str,
     arguments: &[&str],
     input: Option<&str>,
-) -> Result<String, Error> {
-    let failed = |reason: String| Error::Tool {
+) -> Result<String, MoveError> {
+    let failed = |reason: String| MoveError::Tool {
         command: format!("{program} {}", arguments.join(" ")),
         reason,
     };
@@ -58,19 +59,19 @@ pub(super) fn output(
 }
 
 /// Returns the live CIB, including the status section.
-pub(super) fn query() -> Result<Element, Error> {
-    cib::parse(&output("cibadmin", &["--query"], None)?).map_err(|error| Error::Tool {
+pub(super) fn query() -> Result<Element, MoveError> {
+    cib::parse(&output("cibadmin", &["--query"], None)?).map_err(|error| MoveError::Tool {
         command: "cibadmin --query".to_owned(),
         reason: error.to_string(),
     })
 }
 
 /// Returns the local node's entry in `corosync.conf`.
-pub(super) fn local_node(conf: &Conf) -> Result<&NodeEntry, Error> {
+pub(super) fn local_node(conf: &Conf) -> Result<&NodeEntry, MoveError> {
     let id = output("crm_node", &["--cluster-id"], None)?;
     let node = conf.nodes.values().find(|node| node.id.to_string() == id.trim());
     node.ok_or_else(|| {
-        Error::Conf(format!(
+        MoveError::Conf(format!(
             "{} has no node with the number {}; Systole needs a full nodelist",
             conf.file,
             id.trim()
@@ -79,7 +80,7 @@ pub(super) fn local_node(conf: &Conf) -> Result<&NodeEntry, Error> {
 }
 
 /// Sets `maintenance-mode` with `crm_attribute`, which finds the property in any property set.
-pub(super) fn set_maintenance(is_on: bool) -> Result<(), Error> {
+pub(super) fn set_maintenance(is_on: bool) -> Result<(), MoveError> {
     let value = is_on.to_string();
     output(
         "crm_attribute",
@@ -92,7 +93,7 @@ pub(super) fn set_maintenance(is_on: bool) -> Result<(), Error> {
 /// Stores the migration marker and the saved node data in one CIB change.
 ///
 /// The XML is piped, because the values can be too long for a command line.
-pub(super) fn set_mark(mark: Mark, nodes: &[SavedNode]) -> Result<(), Error> {
+pub(super) fn set_mark(mark: Mark, nodes: &[SavedNode]) -> Result<(), MoveError> {
     const SET: &str = "cib-bootstrap-options";
     let pair = |name: &str, value: String| {
         Element::new("nvpair")
@@ -113,7 +114,7 @@ pub(super) fn set_mark(mark: Mark, nodes: &[SavedNode]) -> Result<(), Error> {
 }
 
 /// Waits until the cluster has nothing left to do.
-pub(super) fn wait_until_idle() -> Result<(), Error> {
+pub(super) fn wait_until_idle() -> Result<(), MoveError> {
     output("crm_resource", &["--wait", &format!("--timeout={}s", STEP_TIMEOUT.as_secs())], None)
         .map(drop)
 }
@@ -122,12 +123,12 @@ pub(super) fn wait_until_idle() -> Result<(), Error> {
 #[allow(clippy::disallowed_methods, reason = "a command without an executor")]
 pub(super) fn wait_for(
     what: &'static str,
-    mut holds: impl FnMut() -> Result<bool, Error>,
-) -> Result<(), Error> {
+    mut holds: impl FnMut() -> Result<bool, MoveError>,
+) -> Result<(), MoveError> {
     let began = Instant::now();
     while !holds()? {
         if began.elapsed() > STEP_TIMEOUT {
-            return Err(Error::Timeout(what));
+            return Err(MoveError::Timeout(what));
         }
         std::thread::sleep(Duration::from_millis(250));
     }
@@ -155,13 +156,13 @@ pub(super) fn nodes(document: &Element) -> Vec<SavedNode> {
 }
 
 /// Turns maintenance mode on and saves the transient attributes in the configuration.
-pub(super) fn save(phase: Phase) -> Result<(), Error> {
+pub(super) fn save(phase: Phase) -> Result<(), MoveError> {
     progress("Turning maintenance mode on ...");
     set_maintenance(true)?;
-    save_attributes(phase).map_err(|error| Error::NotSaved(Box::new(error)))
+    save_attributes(phase).map_err(|error| MoveError::NotSaved(Box::new(error)))
 }
 
-fn save_attributes(phase: Phase) -> Result<(), Error> {
+fn save_attributes(phase: Phase) -> Result<(), MoveError> {
     wait_until_idle()?;
     let nodes = nodes(&query()?);
     let mark = Mark { phase, time: jiff::Timestamp::now().as_second() };

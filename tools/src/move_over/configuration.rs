@@ -29,7 +29,7 @@ pub(super) fn unsupported(document: &Element, conf: &Conf) -> Vec<Finding> {
             _ => {}
         }
     }
-    for (agent, id) in super::agents(document) {
+    for (agent, id) in agents(document) {
         if agent.is_remote() {
             lacks(format!("{id} is a remote node"));
         } else if agent.standard == "ocf" && NEED_COROSYNC.contains(&agent.kind.as_str()) {
@@ -67,6 +67,23 @@ pub(super) fn unsettled(document: &Element) -> Vec<Finding> {
         Finding::blocker(format!("a change is pending: {}", Objection::Action(action)), remedy)
     });
     absent.chain(pending).collect()
+}
+
+/// Returns the distinct agents of all resources and templates, each with the id of the first
+/// element that uses it.
+pub(super) fn agents(document: &Element) -> Vec<(pcs::agent::AgentName, &str)> {
+    let all =
+        document.at(&["configuration", "resources"]).into_iter().flat_map(Element::descendants);
+    let mut found: Vec<(pcs::agent::AgentName, &str)> = Vec::new();
+    for element in
+        all.filter(|element| element.get("class").is_some() && element.get("type").is_some())
+    {
+        let agent = pcs::agent::AgentName::of(element);
+        if found.iter().all(|(known, _)| *known != agent) {
+            found.push((agent, element.id().unwrap_or_default()));
+        }
+    }
+    found
 }
 
 #[cfg(test)]

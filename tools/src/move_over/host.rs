@@ -56,8 +56,9 @@ fn key(conf: &Conf) -> Option<Finding> {
 }
 
 fn agents(document: &Element) -> Vec<Finding> {
-    let foreign =
-        super::agents(document).into_iter().filter(|(agent, _)| !agent_files::is_built_in(agent));
+    let foreign = super::configuration::agents(document)
+        .into_iter()
+        .filter(|(agent, _)| !agent_files::is_built_in(agent));
     let finding = |(agent, id): (pcs::agent::AgentName, &str)| match agent_files::program(&agent) {
         Some(file) => check_package_owner(&file, &format!("the agent of {id}")),
         None if agent_files::is_installed(&agent) || agent.is_remote() => None,
@@ -84,7 +85,10 @@ fn alerts(document: &Element) -> Vec<Finding> {
 ///
 /// Pacemaker can consider a lost node off after `stonith-watchdog-timeout` even if sbd has disks.
 /// Systole does not, because such a node keeps running while it can read the disks.
-fn sbd(document: &Element, settings: impl FnOnce() -> Result<Settings, String>) -> Option<Finding> {
+fn sbd(
+    document: &Element,
+    settings: impl FnOnce() -> Result<Settings, sbd::settings::SettingsError>,
+) -> Option<Finding> {
     let property = |name| pcs::property::value(document, name);
     property("have-watchdog").filter(|value| model::is_true(value))?;
     let settings = match settings() {

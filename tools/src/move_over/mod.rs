@@ -6,19 +6,21 @@
 mod back;
 mod cluster;
 mod configuration;
+mod error;
 mod finding;
 mod host;
+mod output;
 mod port;
 mod remote;
 
-use std::io::Write as _;
 use std::process::ExitCode;
 
-use cib::Element;
 use cib::move_over::Phase;
 use corosync_conf::Conf;
 
+use self::error::MoveError;
 use self::finding::{Finding, Report};
+use self::output::{accept, print_line, progress};
 
 /// The steps of a move to Systole.
 #[derive(Debug, clap::Subcommand)]
@@ -63,43 +65,6 @@ pub enum Back {
     },
 }
 
-/// An error in a migration step.
-#[derive(Debug, thiserror::Error)]
-enum Error {
-    #[error("run this command as root")]
-    NotRoot,
-    #[error(
-        "Systole already runs on this node. To end a move: pcs property set maintenance-mode=false"
-    )]
-    SystoleRuns,
-    #[error(
-        "Systole does not run on this node; start it with 'pcs cluster start', or use another node"
-    )]
-    SystoleIsDown,
-    #[error(
-        "Systole still runs on this node; this step is for Pacemaker. To stay with Systole: pcs property set maintenance-mode=false"
-    )]
-    PacemakerIsDown,
-    #[error("'{command}' failed: {reason}")]
-    Tool { command: String, reason: String },
-    #[error("{0}")]
-    Conf(String),
-    #[error("nothing was changed; remove what blocks the move, or add --force")]
-    Blocked,
-    #[error(
-        "this configuration has no unfinished move back. If maintenance mode is still on, check 'crm_simulate --live-check' and turn it off"
-    )]
-    NotPrepared,
-    #[error("timed out waiting for {0}; see 'crm_mon -1', then run this command again")]
-    Timeout(&'static str),
-    #[error(
-        "{0}\nMaintenance mode is on, so no resource is monitored. To give up the move: pcs property set maintenance-mode=false"
-    )]
-    NotSaved(Box<Self>),
-    #[error("{0}")]
-    Refused(String),
-}
-
 impl Over {
     /// Runs the step.
     pub fn run(self) -> ExitCode {
@@ -136,9 +101,9 @@ impl Back {
     }
 }
 
-fn check(is_local: bool) -> Result<Report, Error> {
+fn check(is_local: bool) -> Result<Report, MoveError> {
     if cluster::is_systole() {
-        return Err(Error::SystoleRuns);
+        return Err(MoveError::SystoleRuns);
     }
     let (document, conf) = (cluster::query()?, read_conf()?);
     let me = cluster::local_node(&conf)?;
@@ -166,54 +131,22 @@ fn missing_tokens(conf: &Conf) -> Option<Finding> {
     })
 }
 
-fn read_conf() -> Result<Conf, Error> {
+fn read_conf() -> Result<Conf, MoveError> {
     let path = client::hosts::paths().corosync_conf();
     let name = path.display().to_string();
     let bytes = std::fs::read(&path)
-        .map_err(|error| Error::Conf(format!("cannot read {name}: {error}")))?;
+        .map_err(|error| MoveError::Conf(format!("cannot read {name}: {error}")))?;
     corosync_conf::load(bytes, &name)
-        .map_err(|error| Error::Conf(format!("Systole cannot use this file: {error}")))
+        .map_err(|error| MoveError::Conf(format!("Systole cannot use this file: {error}")))
 }
 
-/// Prints a report and returns an error if it has a blocker, unless `force` is set.
-fn accept(report: &Report, force: bool) -> Result<(), Error> {
-    print_line(&report.to_string());
-    if report.is_blocked() && !force { Err(Error::Blocked) } else { Ok(()) }
-}
-
-/// Returns the distinct agents of all resources and templates, each with the id of the first
-/// element that uses it.
-fn agents(document: &Element) -> Vec<(pcs::agent::AgentName, &str)> {
-    let all =
-        document.at(&["configuration", "resources"]).into_iter().flat_map(Element::descendants);
-    let mut found: Vec<(pcs::agent::AgentName, &str)> = Vec::new();
-    for element in
-        all.filter(|element| element.get("class").is_some() && element.get("type").is_some())
-    {
-        let agent = pcs::agent::AgentName::of(element);
-        if found.iter().all(|(known, _)| *known != agent) {
-            found.push((agent, element.id().unwrap_or_default()));
-        }
-    }
-    found
-}
-
-fn finish(step: impl FnOnce() -> Result<bool, Error>) -> ExitCode {
-    match if nix::unistd::geteuid().is_root() { step() } else { Err(Error::NotRoot) } {
+fn finish(step: impl FnOnce() -> Result<bool, MoveError>) -> ExitCode {
+    match if nix::unistd::geteuid().is_root() { step() } else { Err(MoveError::NotRoot) } {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
         Err(error) => {
-            progress(&format!("Error: {error}"));
+            progress(&format!("MoveError: {error}"));
             ExitCode::FAILURE
         }
     }
-}
-
-fn print_line(text: &str) {
-    // A closed pipe must not stop a step halfway.
-    let _written = writeln!(std::io::stdout(), "{text}");
-}
-
-fn progress(text: &str) {
-    let _written = writeln!(std::io::stderr(), "{text}");
 }

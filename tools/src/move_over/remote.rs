@@ -13,7 +13,7 @@ const SCRIPT: &str = "sh -c 'file=$(mktemp -p /var/tmp) && cat >$file && chmod 7
 /// Returns the findings for a remote node, or a warning if the node could not be checked.
 pub(super) fn findings(node: &NodeEntry) -> Vec<Finding> {
     let name = node.name.as_str();
-    super::progress(&format!("Checking {name} ..."));
+    super::output::progress(&format!("Checking {name} ..."));
     run_remote_check(name).unwrap_or_else(|reason| {
         let text = format!(
             "its agents, units, key and its way to the other nodes were not checked ({reason})"

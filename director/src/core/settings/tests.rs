@@ -6,6 +6,7 @@ fn parse(pairs: &[(&str, &str)]) -> Result<Settings, String> {
     let all = [("virtual", "10.0.0.100:80"), ("server", "10.0.0.11 10.0.0.12,weight=2")];
     let pairs = all.iter().chain(pairs);
     Settings::parse(&pairs.map(|(name, value)| ((*name).into(), (*value).into())).collect())
+        .map_err(|error| error.to_string())
 }
 
 #[test]
@@ -90,7 +91,10 @@ fn what_is_of_no_use_is_refused_only_when_it_is_set() {
         ("timeout", "0ms", "longer than 0"),
     ] {
         let settings = parse(&[(name, value)]).unwrap();
-        let why = settings.reject_ineffective(&[(name.into(), value.into())].into()).unwrap_err();
+        let why = settings
+            .reject_ineffective(&[(name.into(), value.into())].into())
+            .unwrap_err()
+            .to_string();
         assert!(why.starts_with(name) && why.contains(said), "{name}={value}: {why}");
     }
 }

@@ -5,7 +5,7 @@ use std::process::{Child, Stdio};
 
 use super::STEP_TIMEOUT;
 use lab::cluster::Cluster;
-use lab::hosts::{LabError, io_error};
+use lab::{LabError, io_error};
 
 /// The shell commands that write and read a service's data. They can run on any host.
 #[derive(Clone, Copy, Debug)]

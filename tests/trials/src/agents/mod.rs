@@ -14,10 +14,10 @@ use data::Writer;
 use services::{SERVICES, Service};
 
 use crate::install::install;
+use lab::LabError;
 use lab::cluster::{Cluster, ClusterPlan};
 use lab::console::{note, out, own_arguments, report_error, run_in_lab};
 use lab::enter;
-use lab::hosts::LabError;
 use lab::power::PowerSwitch;
 
 /// The timeout of each test step.

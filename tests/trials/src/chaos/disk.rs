@@ -5,7 +5,7 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use lab::hosts::{LabError, io_error};
+use lab::{LabError, io_error};
 
 /// The size of the disk that holds a host's cluster state.
 const DISK_MB: usize = 48;

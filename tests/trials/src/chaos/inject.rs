@@ -14,7 +14,7 @@ use super::fault::Fault;
 use super::judge::Judge;
 use super::testbed::Testbed;
 use super::writers::reap;
-use lab::hosts::{LabError, io_error};
+use lab::{LabError, io_error};
 
 pub(super) const NODE_DAEMON: &str = "systole node";
 const EXECUTOR: &str = "systole lrmd";

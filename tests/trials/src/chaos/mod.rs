@@ -28,9 +28,9 @@ use self::report::Totals;
 use self::round::{Abort, Runner};
 use self::scenario::Scenario;
 use self::testbed::Testbed;
+use lab::LabError;
 use lab::console::{note, out, own_arguments, report_error, run_in_lab};
 use lab::enter;
-use lab::hosts::LabError;
 
 /// The cluster sizes to test if `--nodes` is not given.
 const SIZES: [u8; 3] = [2, 3, 5];

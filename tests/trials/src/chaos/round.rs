@@ -12,7 +12,7 @@ use super::scenario::{DEVICE_DELAY, Device, PlannedFault, Scenario, Step, TOKEN_
 use super::testbed::Testbed;
 use super::violation::{Symptom, Violation};
 use lab::console::pause;
-use lab::hosts::{LabError, io_error};
+use lab::{LabError, io_error};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 

@@ -11,9 +11,10 @@ use super::violation::{Symptom, Violation};
 use super::writers::Writers;
 use lab::cluster::{Cluster, ClusterPlan};
 use lab::enter;
-use lab::hosts::{Host, LabError, io_error};
+use lab::hosts::Host;
 use lab::journal::Journal;
 use lab::power::PowerSwitch;
+use lab::{LabError, io_error};
 
 /// Agent parameters that slow down actions, so that a second fault can hit while they run.
 const AGENT_TIMES: &str = "start_time=0.2 stop_time=0.1";

@@ -9,7 +9,7 @@ use std::process::Child;
 use super::event::HostId;
 use super::violation::Violation;
 use lab::cluster::Cluster;
-use lab::hosts::{LabError, io_error};
+use lab::{LabError, io_error};
 
 /// The number of properties that each host writes in turn.
 const PROPERTIES: u32 = 5;

@@ -13,8 +13,9 @@ use super::{
 };
 use lab::cluster::PASSWORD;
 use lab::console::{out, pause};
-use lab::hosts::{LabError, io_error, run};
+use lab::hosts::run;
 use lab::web_client::fetch_page;
+use lab::{LabError, io_error};
 
 /// The virtual address to which clients connect.
 const ADDRESS: SocketAddr =

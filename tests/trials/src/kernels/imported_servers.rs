@@ -12,9 +12,9 @@ use std::time::{Duration, Instant};
 
 use super::keepalived::RealServer;
 use super::{KernelHost, authenticate, boot_all, run_ok, traced, until};
+use lab::LabError;
 use lab::cluster::PASSWORD;
 use lab::console::{out, pause};
-use lab::hosts::LabError;
 use lab::web_client::fetch_page;
 use lab::web_server::WebServer;
 

@@ -14,9 +14,10 @@ use nix::sched::{CloneFlags, setns, unshare};
 use super::{COMMAND_TIMEOUT, KernelHost, authenticate, boot_all, run_ok, traced, until};
 use lab::bench::Table;
 use lab::console::{out, pause};
-use lab::hosts::{LabError, io_error, ip, run};
+use lab::hosts::{ip, run};
 use lab::web_client::{WebClient, fetch_page};
 use lab::web_server::WebServer;
+use lab::{LabError, io_error};
 
 const ADDRESS: SocketAddr = SocketAddr::V4(SocketAddrV4::new(Ipv4Addr::new(172, 25, 0, 100), 80));
 

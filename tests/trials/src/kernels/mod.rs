@@ -29,7 +29,8 @@ use nix::unistd::Pid;
 use lab::cluster::{CommandOutput, PASSWORD};
 use lab::console::pause;
 use lab::enter::find_program;
-use lab::hosts::{HostPlan, LabError, io_error, ip, run};
+use lab::hosts::{HostPlan, ip, run};
+use lab::{LabError, io_error};
 
 /// The kernel binary from Debian's `user-mode-linux` package.
 const KERNEL: &str = "linux.uml";

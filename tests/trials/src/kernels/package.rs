@@ -9,7 +9,7 @@ use std::path::Path;
 use super::{KernelHost, authenticate, boot_all, run_ok, until};
 use lab::cluster::PASSWORD;
 use lab::console::out;
-use lab::hosts::{LabError, io_error};
+use lab::{LabError, io_error};
 
 /// The commands that follow `pcs host auth` in `docs/install.md`, in the same order.
 const FORM: [&str; 6] = [

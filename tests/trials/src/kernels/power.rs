@@ -5,8 +5,8 @@ use std::path::Path;
 use std::time::SystemTime;
 
 use super::{authenticate, boot_all, run_ok, traced, until};
+use lab::LabError;
 use lab::console::out;
-use lab::hosts::LabError;
 use lab::power::PowerSwitch;
 
 /// Boots two hosts with a power switch and disconnects the active one from the network.

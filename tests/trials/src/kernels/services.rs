@@ -7,8 +7,8 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use super::{COMMAND_TIMEOUT, KernelHost, authenticate, boot_all, run_ok, traced, until};
+use lab::LabError;
 use lab::console::{out, pause};
-use lab::hosts::LabError;
 
 /// A service in the resource group `S`, which has the virtual address 172.25.0.100.
 struct Service {

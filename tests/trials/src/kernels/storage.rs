@@ -4,8 +4,8 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use super::{KernelHost, authenticate, boot_all, run_ok, traced, until, wait_for_active_host};
+use lab::LabError;
 use lab::console::out;
-use lab::hosts::LabError;
 use lab::power::PowerSwitch;
 
 /// The default number of failovers.

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant, SystemTime};
 use super::{COMMAND_TIMEOUT, KernelHost, run_ok};
 use lab::cluster::PASSWORD;
 use lab::console::pause;
-use lab::hosts::{LabError, io_error};
+use lab::{LabError, io_error};
 
 /// A script that installs the package and the `tick` unit, and sets the pcsd password.
 const INSTALL: &str = "\

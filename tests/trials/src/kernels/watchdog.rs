@@ -8,8 +8,8 @@ use std::path::Path;
 use std::time::{Duration, SystemTime};
 
 use super::{KernelHost, authenticate, boot_all, run_ok, traced, until};
+use lab::LabError;
 use lab::console::{out, pause};
-use lab::hosts::LabError;
 
 /// A script that loads `softdog`, the software watchdog.
 ///

@@ -1,0 +1,34 @@
+//! The result of a check, and the reasons that several kinds of check give for a failure.
+
+use std::io;
+use std::time::Duration;
+
+use regex::bytes::Regex;
+
+/// The result of a check that reports no weight. The error is the reason why the server is
+/// unhealthy.
+pub(super) type CheckResult = Result<(), String>;
+
+pub(super) fn error_message(error: &io::Error) -> String {
+    match error.kind() {
+        io::ErrorKind::ConnectionRefused => "it refuses connections".to_owned(),
+        io::ErrorKind::HostUnreachable | io::ErrorKind::NetworkUnreachable => {
+            "it cannot be reached".to_owned()
+        }
+        _ => error.to_string(),
+    }
+}
+
+pub(super) fn timeout_message(timeout: Duration) -> String {
+    format!("no answer within {} ms", timeout.as_millis())
+}
+
+/// Returns an error if `expect` is set and does not match `text`.
+pub(super) fn check_expected(text: &[u8], expect: Option<&Regex>) -> CheckResult {
+    match expect {
+        Some(expect) if !expect.is_match(text) => {
+            Err(format!("its answer does not contain {expect}"))
+        }
+        _ => Ok(()),
+    }
+}
