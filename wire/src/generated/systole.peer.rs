@@ -24,7 +24,7 @@ pub mod message {
     pub struct ExecutorUp {}
     #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
     pub struct StatusWanted {}
-    /// For the DC, from the node a tool asked.
+    /// A tool's request, forwarded to the DC by the node that received it.
     #[derive(Clone, PartialEq, ::prost::Message)]
     pub struct Ask {
         #[prost(uint64, tag = "1")]
@@ -48,7 +48,8 @@ pub mod message {
         pub id: u64,
         #[prost(message, optional, tag = "2")]
         pub outcome: ::core::option::Option<super::super::tools::Outcome>,
-        /// The index of the last log entry that the sender has applied. 0 from versions without this field.
+        /// The index of the last replicated log entry that the sender has applied. Versions without this
+        /// field send 0.
         #[prost(uint64, tag = "3")]
         pub applied: u64,
     }
@@ -60,7 +61,7 @@ pub mod message {
     pub enum Kind {
         #[prost(message, tag = "1")]
         Hello(super::Hello),
-        /// The log's own form.
+        /// A packet of the replicated log, in its own encoding.
         #[prost(bytes, tag = "2")]
         Raft(::prost::alloc::vec::Vec<u8>),
         #[prost(message, tag = "3")]
@@ -69,12 +70,12 @@ pub mod message {
         Report(super::super::hands::Report),
         #[prost(message, tag = "5")]
         ExecutorUp(ExecutorUp),
-        /// crmd::core::status::StatusUpdate as JSON.
+        /// A `crmd::core::status::StatusUpdate` as JSON.
         #[prost(bytes, tag = "6")]
         Status(::prost::alloc::vec::Vec<u8>),
         #[prost(message, tag = "7")]
         StatusWanted(StatusWanted),
-        /// A list of crmd::core::attributes::AttributeChange as JSON.
+        /// A list of `crmd::core::attributes::AttributeChange` as JSON.
         #[prost(bytes, tag = "8")]
         Attributes(::prost::alloc::vec::Vec<u8>),
         #[prost(message, tag = "9")]
@@ -83,22 +84,22 @@ pub mod message {
         Answer(Answer),
         #[prost(message, tag = "11")]
         MayLeave(MayLeave),
-        /// An operator has set the votes expected.
+        /// The expected votes, as set by an operator.
         #[prost(uint32, tag = "12")]
         ExpectedVotes(u32),
-        /// Read corosync.conf again.
+        /// A request to reload `corosync.conf`.
         #[prost(message, tag = "13")]
         Reload(Reload),
-        /// stonithd::core::Message as JSON.
+        /// A `stonithd::core::Message` as JSON.
         #[prost(bytes, tag = "14")]
         Fencer(::prost::alloc::vec::Vec<u8>),
-        /// node::core::journal::JournalMessage as JSON.
+        /// A `node::core::journal::JournalMessage` as JSON.
         #[prost(bytes, tag = "15")]
         Journal(::prost::alloc::vec::Vec<u8>),
-        /// A list of node::core::decisions::Decision as JSON.
+        /// A list of `node::core::decisions::Decision` as JSON.
         #[prost(bytes, tag = "16")]
         Decisions(::prost::alloc::vec::Vec<u8>),
-        /// node::core::message::ReunionMessage as JSON.
+        /// A `node::core::message::ReunionMessage` as JSON.
         #[prost(bytes, tag = "17")]
         Reunion(::prost::alloc::vec::Vec<u8>),
     }
@@ -183,7 +184,8 @@ pub mod peer_client {
             self.inner = self.inner.max_encoding_message_size(limit);
             self
         }
-        /// The first message is a Hello. The answer ends with the link.
+        /// Opens a message stream, which must start with `Hello`. The response is sent when the link
+        /// closes.
         pub async fn link(
             &mut self,
             request: impl tonic::IntoStreamingRequest<Message = super::Message>,
@@ -217,7 +219,8 @@ pub mod peer_server {
     /// Generated trait containing gRPC methods that should be implemented for use with PeerServer.
     #[async_trait]
     pub trait Peer: std::marker::Send + std::marker::Sync + 'static {
-        /// The first message is a Hello. The answer ends with the link.
+        /// Opens a message stream, which must start with `Hello`. The response is sent when the link
+        /// closes.
         async fn link(
             &self,
             request: tonic::Request<tonic::Streaming<super::Message>>,
