@@ -194,7 +194,7 @@ impl Element {
         if self.child(name).is_none() {
             self.push(Element::new(name));
         }
-        let found = self.content.iter_mut().rev().find_map(|c| match c {
+        let found = self.content.iter_mut().find_map(|c| match c {
             Content::Element(child) if child.name() == name => Some(child),
             Content::Element(_) | Content::Text(_) | Content::Comment(_) => None,
         });
@@ -320,5 +320,13 @@ mod tests {
             assert_eq!(before, parse(text).unwrap(), "a copy was changed with it");
         }
         assert_eq!(parse(text).unwrap().find_id_mut("4"), None);
+    }
+
+    #[test]
+    fn reads_and_writes_reach_the_same_of_two_equal_children() {
+        let mut root =
+            Element::new("a").with_child(Element::new("b")).with_child(Element::new("b"));
+        root.child_or_insert("b").set("x", "1");
+        assert_eq!(root.child("b").and_then(|b| b.get("x")), Some("1"));
     }
 }

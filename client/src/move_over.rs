@@ -1,5 +1,9 @@
 //! Checks whether leaving maintenance mode after a migration between Pacemaker and Systole would
 //! disrupt a service.
+//!
+//! The DC refuses to end the maintenance mode of a migration unless the tool has checked the plan.
+//! The check therefore applies to every tool, and the DC does not run the scheduler while it
+//! handles a change.
 
 use std::fmt;
 

@@ -6,6 +6,9 @@
 //!
 //! An attribute that an agent sets reaches the DC before the agent's result, because both use the
 //! same ordered channel.
+//!
+//! Each node daemon also saves its own node's attributes in `/run/systole`. Otherwise a lone node
+//! would lose its promotion scores when the daemon restarts.
 
 use std::collections::{BTreeMap, BTreeSet};
 

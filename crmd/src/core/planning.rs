@@ -1,4 +1,36 @@
 //! Decides when to run the scheduler, batches changes, and discards stale plans.
+//!
+//! # Overlapping plans
+//!
+//! A new plan does not wait for most operations of the previous one, so a hanging agent delays
+//! nothing elsewhere. These rules make that safe:
+//!
+//! - An operation that may activate a resource is recorded as pending before it is sent. A stop is
+//!   not, because the scheduler would treat a pending stop as finished.
+//! - If the new plan repeats a pending operation, the controller does not send it again, and
+//!   applies its result to the new plan. Node, resource, action and interval identify the
+//!   operation.
+//! - While a start is pending, the scheduler does not see the failure before it. Otherwise it would
+//!   restart the resource.
+//! - A result that the current plan does not expect causes a new plan.
+//! - A new plan does wait for outstanding clone notifications. It also waits for promotions,
+//!   because the scheduler treats a pending promotion as finished.
+//! - The scheduler treats a stopping resource as active. A plan that lacks this stop starts and
+//!   promotes nothing, and another plan follows the stop.
+//!
+//! # Other delays
+//!
+//! - With fencing, a new DC starts and promotes nothing until every member that may run resources
+//!   has sent its history, because the previous DC may have started anything there. A history that
+//!   arrives during planning voids the plan.
+//! - A promotion waits for the probes of its resource on all nodes, because a probe may find a
+//!   promoted instance. The scheduler does not order them.
+//! - A node leaves only when no operation runs on it. After a cleanup, its history would not show
+//!   what that operation starts.
+//! - A resource that fails again within two seconds is recovered one second later, so that a broken
+//!   agent cannot keep its node busy.
+//! - A node attribute causes no plan unless a rule, a constraint or a score depends on it. Agents
+//!   that measure something change their attributes every second.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

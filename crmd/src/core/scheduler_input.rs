@@ -1,5 +1,13 @@
 //! Adjusts the status section for the scheduler in cases where the real state would lead to a wrong
 //! plan.
+//!
+//! - The scheduler ignores the state of a node that is not configured, and fences a configured node
+//!   that has no state. So the input names every member and every removed node that may still run
+//!   resources, and has a state for every added node.
+//! - The scheduler would assume that nothing runs on a node whose executor does not respond, so
+//!   that node is shown in maintenance.
+//! - The `shutdown` attribute is hidden while its node is not a member. The scheduler would treat
+//!   that node as cleanly stopped.
 
 use std::sync::Arc;
 

@@ -1,4 +1,7 @@
 //! Members that send heartbeats but cannot run operations or report results.
+//!
+//! Such a member may still run resources. It is fenced after a deadline, unless nothing was started
+//! in its current boot.
 
 use model::{ExecStatus, NodeId, OcfCode, OpRecord, Safeguard};
 

@@ -2,6 +2,9 @@
 //!
 //! This is the most common check, and a director can have thousands of servers. Checks are batched,
 //! because a task, a timer and an epoll entry for each would cost more than the connection itself.
+//!
+//! A check ends with a TCP reset. After an orderly close, each connection would stay in the
+//! kernel's tables for two minutes, and 2,000 servers checked every second would fill them.
 
 use std::io;
 use std::net::SocketAddr;

@@ -1,4 +1,11 @@
 //! Controls the kernel's IP Virtual Server (IPVS) over generic netlink.
+//!
+//! IPVS does not record who owns a virtual server, so each director lists its own in
+//! `/run/systole`. A director compares the kernel's tables with the desired ones and changes only
+//! the differences.
+//!
+//! The messages are built on `netlink-packet-generic`. One of the published IPVS crates lacks
+//! marks, SCTP and connection synchronisation, and the other needs an older `netlink-packet-core`.
 
 mod netlink;
 mod synchronisation;

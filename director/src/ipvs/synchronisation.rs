@@ -1,5 +1,7 @@
 //! IPVS connection synchronisation, which copies connections to the other directors so that they
 //! survive a failover.
+//!
+//! Every director both sends and receives, because only the cluster knows which one is active.
 
 use std::io;
 

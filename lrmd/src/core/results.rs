@@ -1,4 +1,8 @@
 //! Handles operations that complete or time out.
+//!
+//! All runs of a monitor share a call ID, and the scheduler orders their results by whole seconds.
+//! So a changed result is dated at least one second after the previous one, regardless of the
+//! clock.
 
 use std::sync::Arc;
 
@@ -40,9 +44,12 @@ impl Executor {
             Some(KillReason::TimedOut) if outcome.status != ExecStatus::Timeout => {
                 let timeout_ms = running.job.operation.timeout_ms;
                 let late = timed_out(timeout_ms, outcome.exec_time_ms.max(timeout_ms));
-                self.finish(now, running, late, out);
+                let late = Outcome { last_output: outcome.last_output, ..late };
+                self.finish(now, running, with_output(late), out);
             }
-            Some(KillReason::TimedOut) | None => self.finish(now, running, outcome, out),
+            Some(KillReason::TimedOut) | None => {
+                self.finish(now, running, with_output(outcome), out);
+            }
         }
         self.reindex(&resource);
     }
@@ -161,7 +168,16 @@ pub fn timed_out(timeout_ms: u64, exec_time_ms: u64) -> Outcome {
         rc: OcfCode::UnknownError.code(),
         exit_reason: format!("Resource agent did not complete within {allowed}"),
         exec_time_ms,
+        last_output: None,
     }
+}
+
+/// Appends the output of a killed agent to its exit reason.
+fn with_output(mut outcome: Outcome) -> Outcome {
+    if let Some(output) = outcome.last_output.take() {
+        outcome.exit_reason.push_str(&format!("; its last output: {output}"));
+    }
+    outcome
 }
 
 fn describe(record: &OpRecord) -> String {

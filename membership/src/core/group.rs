@@ -3,6 +3,16 @@
 //! Heartbeats are neither acknowledged nor retried. Each one carries the sender's full state (its
 //! contacts, its proposal and its current view), so a lost heartbeat only delays agreement. A
 //! change triggers an extra heartbeat immediately.
+//!
+//! # Timing
+//!
+//! - If two nodes have different tokens, the longer one applies.
+//! - A node that was itself late extends its peers' deadlines by the same time.
+//! - A joining node that does not receive all members yet waits for half a token. A view formed
+//!   earlier would lack a healthy member.
+//! - A short token shortens the heartbeat interval, but not the timeouts of the replicated log. The
+//!   view already reports a lost leader to the log, and a disk is no faster because of a short
+//!   token.
 
 use model::group::LinkId;
 use model::group::Quorum;

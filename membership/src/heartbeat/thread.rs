@@ -1,4 +1,12 @@
 //! The loop of the heartbeat thread.
+//!
+//! Heartbeats are sent on every link regardless of `link_mode`, and are encrypted even with
+//! `crypto_cipher: none`. The cost is small, and failure detection then follows a single rule.
+//!
+//! If the node daemon's main loop is late, heartbeats continue for five seconds before the node
+//! counts as stuck. The replicated log waits at least as long before an election, because a change
+//! of the DC adds load to a busy cluster. A starting daemon has a minute to read its log. Otherwise
+//! its node would be fenced after every boot.
 
 use model::group::LinkId;
 use std::collections::BTreeMap;

@@ -3,6 +3,10 @@
 //! A node may lead only in a quorate membership view that contains a majority of the voters. A lost
 //! leader is replaced within milliseconds, because the view reports the loss long before raft's own
 //! timeout.
+//!
+//! A leader with a slow disk transfers leadership only to a node that has already written the
+//! entries that the leader is still writing. If all disks are slow, an election would only cost
+//! time.
 
 use std::collections::BTreeSet;
 

@@ -14,6 +14,9 @@
 //!
 //! A partition can have quorum but lack a majority of the log's voters, and thus have no DC. A node
 //! there treats itself as a one-node partition without quorum, stops its resources and leaves.
+//!
+//! A leaving node is removed from the voters if the remaining nodes would otherwise lack a
+//! majority.
 
 use crmd::core::entry::RecordState;
 use crmd::core::interface::Duty;

@@ -12,6 +12,8 @@
 //!
 //! A node with sbd does the same in a cluster of any size, because watchdog fencing of a member
 //! requires a connection to deliver the request.
+//!
+//! A ping is a request that every released version responds to.
 
 use crmd::core::interface::{Duty, Fault};
 use crmd::core::{self as controller, Now};

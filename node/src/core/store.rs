@@ -8,6 +8,9 @@
 //! Each entry has the digest of the CIB it is based on. If that base was never committed, all
 //! replicas skip the entry. This depends only on digests from the log, never on a replica's own
 //! data. A replica that fails to apply an entry with a matching base has diverged, and stops.
+//!
+//! Entries are JSON, because the same type writes and reads them, and an administrator can inspect
+//! the log with `strings`. Messages between processes of different versions use protobuf.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;

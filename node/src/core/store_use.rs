@@ -1,4 +1,8 @@
 //! Serializes access to the store. [`super::work`] defines the tasks that run on it.
+//!
+//! A task on a large configuration runs on a copy of the store outside the main loop, and changes
+//! wait until it ends. On a busy machine such a task takes longer than a token, and a DC that is
+//! silent for that long is replaced.
 
 use crmd::core::Now;
 use membership::raft;

@@ -1,5 +1,8 @@
 //! Imports a `cib.xml` that existed before the replicated log, such as Pacemaker's. If the cluster
 //! is still unconfigured, the newest file among the members becomes its configuration.
+//!
+//! Other changes wait for the import, and a node with such a file comes online only after it. A
+//! backup is restored in the same way, as the first change of a new log.
 
 use cib::Element;
 use cib::move_over;

@@ -3,6 +3,10 @@
 //! A partition can act only if it has quorum and contains a majority of the log's voters. Requests
 //! that would give it quorum without that majority are rejected. In a two-node cluster, one node
 //! can continue alone if an operator confirms that the other is off.
+//!
+//! With `auto_tie_breaker` and two nodes, the only voter has quorum alone while the log records
+//! that the other node runs nothing. Otherwise a clean stop of the tie-breaker node would make the
+//! watchdog reset the other node.
 
 use crmd::core::Now;
 use membership::raft::{self, Licence, Objection, Rejection};

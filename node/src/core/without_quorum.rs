@@ -1,5 +1,9 @@
 //! Distributes the standby and maintenance decisions made without quorum, and writes them to the
 //! CIB later. See [`super::decisions`].
+//!
+//! A decision is not an entry of the replicated log. It belongs to one version of the
+//! configuration, and the next DC writes it only on that version, so it never overrides a newer
+//! change.
 
 use std::sync::Arc;
 

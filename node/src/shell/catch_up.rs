@@ -3,6 +3,9 @@
 //!
 //! A majority can commit a change before this node has it on disk. Without the delay, a command
 //! might not see the result of the previous command.
+//!
+//! The delay ends five seconds after the last progress that the node made before the query. Queries
+//! for transient attributes are never delayed.
 
 use std::time::Duration;
 

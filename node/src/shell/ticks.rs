@@ -1,4 +1,6 @@
 //! Schedules the core's ticks: frequent while the node is busy, less frequent while it is idle.
+//!
+//! Waking up is the main cost of an idle node.
 
 use std::time::Duration;
 

@@ -3,6 +3,9 @@
 //! Each node issues its own certificate at startup. Peers check that it is signed by this CA and
 //! names the node they connected to. The validity period is very wide, so a wrong clock cannot lock
 //! a node out.
+//!
+//! A cluster therefore needs no second secret. pcsd has its own certificates, because it runs
+//! before a cluster exists.
 
 use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair, KeyUsagePurpose};
 use ring::hkdf;

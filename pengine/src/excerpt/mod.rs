@@ -2,6 +2,10 @@
 //!
 //! Most of a large CIB describes healthy, unrelated resources. Sending and parsing that data would
 //! take longer than the query itself.
+//!
+//! The excerpt for one resource has the resources that constraints tie to it, and those that can
+//! affect nodes. It lacks the number of resources on each node. If that number decides between
+//! equal nodes, the whole CIB is used.
 
 mod about_resource;
 mod histories;

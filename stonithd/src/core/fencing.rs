@@ -11,6 +11,26 @@
 //! A fencing ends only when its agents have exited, or when the members that run them are lost or
 //! time out. Until then the target gets no resources, so a late agent cannot power off a node that
 //! is in use.
+//!
+//! # Rules
+//!
+//! - A target that joins during its fencing is hidden from the controller, and the survivor of a
+//!   two-node cluster ignores its log. If the agent hits the new boot, that boot has run nothing.
+//! - If the target is a member, a device's success counts only after the target has gone silent.
+//!   After a false success the device is not used for that target until its configuration changes,
+//!   because each attempt would power off a different host.
+//! - Agents run from the node daemon, so a hung executor cannot prevent a fencing. If the
+//!   coordinator is lost, the member that runs the agent takes over.
+//! - A member whose monitor of the device succeeds is tried first, and the target itself last.
+//! - Before each attempt the coordinator checks that the fencing is still needed. It spares a lost
+//!   node that has returned, and a node that the next plan does not fence.
+//! - If two members fence the same node, one of them goes first.
+//! - A member asks the coordinator again before a delayed attempt, because a lost coordinator
+//!   cannot cancel it.
+//! - The record lists the power supplies that were switched off. If the fencing ends early, one
+//!   member switches them on when the target is back.
+//! - A reboot with several devices succeeds when the last device is off. The `on` steps have their
+//!   own record, so that a later fencing cancels them first.
 
 use model::{BootId, Monotonic, NodeId, Safeguard};
 

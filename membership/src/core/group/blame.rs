@@ -7,6 +7,9 @@
 //! - A node that has recently missed heartbeats from most members is *isolated*. It does not
 //!   declare a member lost while another member still receives that member's heartbeats.
 //! - Every other node sides with the member whose heartbeats it has received on time.
+//!
+//! An isolated node leaves the view by itself after a second token. None of this helps in a
+//! two-node cluster, which has no third node as a witness.
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,12 @@
 //! The grace period after a local stall, during which this node takes no action against missing
 //! peers.
+//!
+//! After a stall of half a token, the node waits for a whole token before it declares a peer lost,
+//! fences a peer or continues alone. If the peers have excluded the node although its clock shows
+//! no stall, it waits for three and a half heartbeats.
+//!
+//! A partition that has just regained quorum also waits for a token before it fences. Without
+//! fencing, it waits that long before it starts a resource.
 
 use model::{Monotonic, Safeguard};
 

@@ -1,4 +1,9 @@
 //! Replicates fencing records to all members and reacts to changes in them.
+//!
+//! A confirmation applies to one boot of a node. It comes from a fence agent, from an operator, or
+//! from the node's return in a new boot. It becomes void if the node is seen again in the confirmed
+//! boot, or is unfenced. A node that was absent may have missed that, so the node record counts
+//! these readmissions, and a confirmation with a lower count is void.
 
 use std::collections::BTreeMap;
 
