@@ -147,9 +147,31 @@ impl Permissions {
     /// # Errors
     /// Returns an error if [`edit::apply`] fails or the request makes a forbidden change.
     pub fn apply(&self, old: &Element, request: &Request) -> Result<Element, EditError> {
-        let new = edit::apply(old, request)?;
+        let new = edit::apply(old, request)
+            .map_err(|error| self.hidden_conflict(old, request, &error).unwrap_or(error))?;
         self.check(old, &new)?;
         Ok(new)
+    }
+
+    /// Returns a denial if a request is valid for the readable part of the CIB, but not for the
+    /// whole. That happens when the user creates an element that exists and is hidden.
+    fn hidden_conflict(
+        &self,
+        old: &Element,
+        request: &Request,
+        error: &EditError,
+    ) -> Option<EditError> {
+        let Self::Listed { user, .. } = self else { return None };
+        if error.code != ExitCode::Config {
+            return None;
+        }
+        edit::apply(&self.readable(old)?, request).ok()?;
+        Some(EditError {
+            code: ExitCode::InsufficientPriv,
+            message: format!(
+                "permission denied: the access lists do not let user `{user}` see or change an element that this change affects"
+            ),
+        })
     }
 }
 

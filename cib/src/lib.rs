@@ -14,6 +14,7 @@ pub mod patch_words;
 pub mod path;
 pub mod resources;
 pub mod schemas;
+pub mod rule_text;
 pub mod secrets;
 pub mod stream;
 mod texts;

@@ -92,6 +92,7 @@ pub struct Live {
     read_only: bool,
     /// `true` to finish a migration from Pacemaker even if the first plan would disrupt resources.
     force: bool,
+    is_filtered: bool,
     /// The background request started by `prefetch_info`.
     prefetched_info: Option<JoinHandle<Result<LiveInfo, LiveError>>>,
 }
@@ -144,7 +145,15 @@ impl Endpoint {
             .map_err(|_unreachable| why_unreachable(&self.socket))?;
         let user = self.user.clone().unwrap_or_else(effective_user);
         let caller = Caller { user, client: self.tool.clone(), groups: Vec::new() };
-        Ok(Live { runtime, client, caller, read_only: false, force: false, prefetched_info: None })
+        Ok(Live {
+            runtime,
+            client,
+            caller,
+            read_only: false,
+            force: false,
+            is_filtered: false,
+            prefetched_info: None,
+        })
     }
 }
 
@@ -455,6 +464,11 @@ impl Live {
         self.excerpt(QueryRequest { about_resource, ..QueryRequest::default() })
     }
 
+    /// Returns `true` if access lists hid part of the CIB in the response to the last query.
+    pub fn is_filtered(&self) -> bool {
+        self.is_filtered
+    }
+
     fn query_document(&mut self, request: QueryRequest) -> Result<Element, SourceError> {
         Ok(self.excerpt(request)?.document)
     }
@@ -462,7 +476,8 @@ impl Live {
     fn excerpt(&mut self, request: QueryRequest) -> Result<Excerpt, SourceError> {
         let request = QueryRequest { caller: Some(self.caller.clone()), ..request };
         let response = self.runtime.block_on(self.client.query(request)).map_err(failed)?;
-        let wire::tools::Document { xml, is_excerpt } = response.into_inner();
+        let wire::tools::Document { xml, is_excerpt, is_filtered } = response.into_inner();
+        self.is_filtered = is_filtered;
         let text =
             std::str::from_utf8(&xml).map_err(|e| LiveError::InvalidResponse(e.to_string()))?;
         let document = cib::parse(text).map_err(|e| LiveError::InvalidResponse(e.to_string()))?;

@@ -137,6 +137,22 @@ impl Finished {
     pub fn exit_reason(&self) -> Option<String> {
         exit_reason(&self.stderr.text())
     }
+
+    /// Returns the last line of stdout and the last line of stderr, quoted and shortened for an
+    /// exit reason. Returns `None` if the process wrote nothing.
+    pub fn last_output(&self) -> Option<String> {
+        const LINE_CHARS_MAX: usize = 160;
+        let last_line = |captured: &Captured| {
+            let text = captured.text().replace(EXIT_REASON_PREFIX, "");
+            let line = text.split(['\n', '\r']).map(str::trim).rfind(|line| !line.is_empty())?;
+            let printable = line.chars().map(|c| if c.is_control() { ' ' } else { c });
+            Some(format!("\"{}\"", printable.take(LINE_CHARS_MAX).collect::<String>()))
+        };
+        match (last_line(&self.stdout), last_line(&self.stderr)) {
+            (Some(stdout), Some(stderr)) => Some(format!("{stdout}, and on stderr {stderr}")),
+            (stdout, stderr) => stdout.or(stderr),
+        }
+    }
 }
 
 /// The prefix of the stderr line in which an agent reports its exit reason.

@@ -166,6 +166,7 @@ pub(crate) fn not_installed(reason: String) -> Outcome {
         rc: OcfCode::NotInstalled.code(),
         exit_reason: reason,
         exec_time_ms: 0,
+        last_output: None,
     }
 }
 
@@ -177,6 +178,7 @@ pub(crate) fn no_secrets(reason: String) -> Outcome {
         rc: OcfCode::UnknownError.code(),
         exit_reason: reason,
         exec_time_ms: 0,
+        last_output: None,
     }
 }
 
@@ -217,6 +219,7 @@ pub(crate) fn outcome(
     let agent = &operation.agent;
     let exec_time_ms = finished.elapsed_ms;
     let reason = finished.exit_reason().unwrap_or_default();
+    let last_output = is_killed(finished).then(|| finished.last_output()).flatten();
     let (status, rc, exit_reason) = match &finished.ending {
         Termination::Exited(code) => {
             let rc = match located {
@@ -236,7 +239,9 @@ pub(crate) fn outcome(
             OcfCode::UnknownError.code(),
             format!("Resource agent was ended by signal {signal}"),
         ),
-        Termination::TimedOut => return timed_out(operation.timeout_ms, exec_time_ms),
+        Termination::TimedOut => {
+            return Outcome { last_output, ..timed_out(operation.timeout_ms, exec_time_ms) };
+        }
         Termination::Stopped => (
             ExecStatus::Cancelled,
             OcfCode::UnknownError.code(),
@@ -267,7 +272,12 @@ pub(crate) fn outcome(
             format!("{agent} could not be started: {reason}"),
         ),
     };
-    Outcome { status, rc, exit_reason, exec_time_ms }
+    Outcome { status, rc, exit_reason, exec_time_ms, last_output }
+}
+
+/// Returns `true` if the runner or the executor killed the agent. Either may enforce the timeout.
+pub(crate) fn is_killed(finished: &Finished) -> bool {
+    matches!(finished.ending, Termination::TimedOut | Termination::Stopped)
 }
 
 /// Maps an LSB exit code to an OCF code. `status` has its own codes. For other actions, 0 to 7 are

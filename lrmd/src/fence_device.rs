@@ -74,6 +74,7 @@ fn done(code: OcfCode) -> Outcome {
         rc: code.code(),
         exit_reason: String::new(),
         exec_time_ms: 0,
+        last_output: None,
     }
 }
 

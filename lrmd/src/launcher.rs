@@ -420,16 +420,19 @@ fn handle_lost_runner(call: &OperationDir) -> Finished {
 
 fn log_output(operation: &Operation, finished: &Finished, outcome: &Outcome) {
     let quiet = operation.interval_ms > 0 && outcome.rc == 0;
-    let resource = &operation.resource;
+    let (resource, is_killed) = (&operation.resource, agent::is_killed(finished));
     for (stream, captured) in [("stderr", &finished.stderr), ("stdout", &finished.stdout)] {
         let text = captured.text();
         let lines = text
             .lines()
             .map(str::trim_end)
             .filter(|line| !line.is_empty() && !line.contains(exec::EXIT_REASON_PREFIX));
-        for line in lines.take(LOG_LINES_MAX) {
+        // The last lines of a killed agent show where it hung.
+        let skipped =
+            if is_killed { lines.clone().count().saturating_sub(LOG_LINES_MAX) } else { 0 };
+        for line in lines.skip(skipped).take(LOG_LINES_MAX) {
             let action = operation.action.name();
-            if quiet || stream == "stdout" {
+            if quiet || (stream == "stdout" && !is_killed) {
                 tracing::debug!(%resource, action, stream, "{line}");
             } else {
                 tracing::info!(%resource, action, stream, "{line}");

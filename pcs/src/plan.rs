@@ -31,6 +31,10 @@ pub struct ElementChange {
     pub id: String,
     /// For an `nvpair`, the text `name=value` with secrets masked.
     pub value: Option<String>,
+    /// For an `nvpair` or a set of them, the node, resource or section that it belongs to.
+    pub owner: Option<String>,
+    /// For an `nvpair` or a set of them, each `name=value` with secrets masked.
+    pub values: Vec<String>,
 }
 
 /// An action that the cluster would take.
@@ -248,15 +252,28 @@ pub fn differences(before: &Element, after: &Element, masking: &Masking<'_>) -> 
     let change = |fate: ChangeKind, id: &str, element: &Element| {
         let (document, known) =
             if fate == ChangeKind::Removed { (before, &old) } else { (after, &new) };
-        let value =
-            element.get("name").zip(element.get("value")).filter(|_| element.name() == "nvpair");
-        let value = value.map(|(name, value)| {
-            format!(
-                "{name}={}",
-                masking.value(document, &ancestors(known, id), element, ("value", value))
-            )
-        });
-        ElementChange { fate, element: element.name().to_owned(), id: id.to_owned(), value }
+        let above = ancestors(known, id);
+        let pair = |above: &[&Element], pair: &Element| {
+            let (name, value) = pair.get("name").zip(pair.get("value"))?;
+            let value = masking.value(document, above, pair, ("value", value));
+            (pair.name() == "nvpair").then(|| format!("{name}={value}"))
+        };
+        let value = pair(&above, element);
+        let values: Vec<String> = if is_set(element) && fate != ChangeKind::Changed {
+            let above = [&above[..], &[element]].concat();
+            element.children().filter_map(|child| pair(&above, child)).collect()
+        } else {
+            value.iter().cloned().collect()
+        };
+        let owner = (!values.is_empty()).then(|| owner(document, &above, element)).flatten();
+        ElementChange {
+            fate,
+            element: element.name().to_owned(),
+            id: id.to_owned(),
+            value,
+            owner,
+            values,
+        }
     };
     let outermost = |one: &ElementsById<'_>, other: &ElementsById<'_>, fate: ChangeKind| {
         one.iter()
@@ -277,6 +294,29 @@ pub fn differences(before: &Element, after: &Element, masking: &Masking<'_>) -> 
     }));
     changes.extend(outermost(&new, &old, ChangeKind::Created));
     changes
+}
+
+fn is_set(element: &Element) -> bool {
+    let sets = ["instance_attributes", "meta_attributes", "utilization", "cluster_property_set"];
+    sets.contains(&element.name())
+}
+
+/// Returns the name of the node, resource or section that has an `nvpair` or a set of them.
+fn owner(document: &Element, ancestors: &[&Element], element: &Element) -> Option<String> {
+    if let Some(holder) = ancestors.iter().rfind(|one| !is_set(one)) {
+        return holder.get("uname").or_else(|| holder.id()).map(str::to_owned);
+    }
+    let set = ancestors.first().copied().unwrap_or(element).id();
+    let sections = [
+        ("crm_config", "cluster properties"),
+        ("rsc_defaults", "resource defaults"),
+        ("op_defaults", "operation defaults"),
+    ];
+    let has_set = |section: &Element| section.children().any(|one| one.id() == set);
+    let mut sections = sections.into_iter();
+    let found =
+        sections.find(|(name, _)| document.at(&["configuration", name]).is_some_and(has_set));
+    found.map(|(_, title)| title.to_owned())
 }
 
 /// Returns the XML of the children that have no id of their own.

@@ -1,6 +1,7 @@
 //! Rules of attribute sets and location constraints, and their conversion between XML and text.
 
 use cib::Element;
+use cib::rule_text::{self, one_word};
 use model::calendar::Moment;
 use serde::Serialize;
 
@@ -100,25 +101,13 @@ impl RuleView {
             .children()
             .filter_map(|child| match child.name() {
                 "rule" => Some(Self::of(child)),
-                "expression" => Some(Self::leaf(child, "EXPRESSION", attribute_text(child))),
-                "date_expression" => Some(Self::leaf(child, "DATE_EXPRESSION", date_text(child))),
-                "op_expression" => Some(Self::leaf(child, "OP_EXPRESSION", operation_text(child))),
-                "rsc_expression" => Some(Self::leaf(child, "RSC_EXPRESSION", resource_text(child))),
+                "expression" => Some(Self::leaf(child, "EXPRESSION")),
+                "date_expression" => Some(Self::leaf(child, "DATE_EXPRESSION")),
+                "op_expression" => Some(Self::leaf(child, "OP_EXPRESSION")),
+                "rsc_expression" => Some(Self::leaf(child, "RSC_EXPRESSION")),
                 _ => None,
             })
             .collect();
-        let joint = format!(" {} ", rule.get("boolean-op").unwrap_or("and"));
-        let parts: Vec<String> =
-            expressions
-                .iter()
-                .map(|e| {
-                    if e.kind == "RULE" {
-                        format!("({})", e.as_string)
-                    } else {
-                        e.as_string.clone()
-                    }
-                })
-                .collect();
         Self {
             id: rule.id().unwrap_or_default().into(),
             kind: "RULE",
@@ -127,11 +116,12 @@ impl RuleView {
             date_spec: None,
             duration: None,
             expressions,
-            as_string: parts.join(&joint),
+            as_string: rule_text::text(rule),
         }
     }
 
-    fn leaf(element: &Element, kind: &'static str, as_string: String) -> Self {
+    fn leaf(element: &Element, kind: &'static str) -> Self {
+        let as_string = rule_text::text(element);
         Self {
             id: element.id().unwrap_or_default().into(),
             kind,
@@ -217,71 +207,6 @@ impl RuleView {
             }
         }
     }
-}
-
-/// Quotes text that is empty or contains whitespace.
-fn quote(text: &str) -> String {
-    if text.is_empty() || text.contains(char::is_whitespace) {
-        format!("\"{text}\"")
-    } else {
-        text.to_owned()
-    }
-}
-
-fn attribute_text(element: &Element) -> String {
-    let attribute = element.get("attribute").unwrap_or_default();
-    let operation = element.get("operation").unwrap_or_default();
-    match operation {
-        "defined" | "not_defined" => format!("{operation} {attribute}"),
-        _ => {
-            let kind = element.get("type").map(|kind| format!("{kind} ")).unwrap_or_default();
-            let value = quote(element.get("value").unwrap_or_default());
-            format!("{attribute} {operation} {kind}{value}")
-        }
-    }
-}
-
-/// Removes the spaces from a date so that it parses as one token, such as `2023-01-01T12:00Z`.
-fn one_word(moment: &str) -> String {
-    let (date, time) = moment.trim().split_once(char::is_whitespace).unwrap_or((moment, ""));
-    let time: String = time.split_whitespace().collect();
-    if time.is_empty() { date.to_owned() } else { format!("{date}T{time}") }
-}
-
-fn date_text(element: &Element) -> String {
-    let get = |key: &str| element.get(key).map(one_word).unwrap_or_default();
-    match get("operation").as_str() {
-        "date_spec" => {
-            let spec = element.child("date_spec").map(|e| DatePart::of(e).text());
-            format!("date-spec {}", spec.unwrap_or_default())
-        }
-        "in_range" => {
-            let start = element.get("start").map(|start| format!("{} ", one_word(start)));
-            let start = start.unwrap_or_default();
-            let end = match element.child("duration") {
-                Some(duration) => format!("duration {}", DatePart::of(duration).text()),
-                None => get("end"),
-            };
-            format!("date in_range {start}to {end}")
-        }
-        operation => {
-            let moment = element.get("start").or(element.get("end")).map(one_word);
-            let moment = moment.unwrap_or_default();
-            format!("date {operation} {moment}")
-        }
-    }
-}
-
-fn operation_text(element: &Element) -> String {
-    let name = element.get("name").unwrap_or_default();
-    let interval =
-        element.get("interval").map(|interval| format!(" interval={interval}")).unwrap_or_default();
-    format!("op {name}{interval}")
-}
-
-fn resource_text(element: &Element) -> String {
-    let get = |key: &str| element.get(key).unwrap_or_default();
-    format!("resource {}:{}:{}", get("class"), get("provider"), get("type"))
 }
 
 /// A parsed rule expression.

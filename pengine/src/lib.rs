@@ -26,6 +26,7 @@ mod read;
 mod report;
 mod state;
 
+pub use basics::action_cause::{ActionCause, OtherAction};
 pub use basics::markup::{Markup, Tree};
 pub use basics::plan::{
     Dot, Level, Message, Options, Plan, PlannedAction, Report, UtilizationLine,

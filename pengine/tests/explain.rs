@@ -60,6 +60,11 @@ fn every_contribution_has_a_name_and_the_winner_a_margin() {
         constraint: constraint.to_owned(),
         rule: rule.map(str::to_owned),
         until,
+        condition: rule.map(|_| pengine::explain::Condition {
+            text: "#uname eq beta and date lt 2030-01-01T00:00:00Z".to_owned(),
+            attributes: std::collections::BTreeMap::new(),
+            ends: Some(1_893_456_000),
+        }),
     };
     assert_eq!(
         causes(&explained, "alpha"),
@@ -210,9 +215,6 @@ fn sums_are_the_scores_of_the_listing_in_every_case_of_the_corpus() {
             let named = match &contribution.cause {
                 Cause::Location { constraint, .. } | Cause::Colocation { constraint, .. } => {
                     known.contains(constraint.as_str())
-                }
-                Cause::BuiltIn { name } => {
-                    pengine::explain::BUILT_IN.iter().any(|(built_in, _)| built_in == name)
                 }
                 _ => true,
             };

@@ -5,53 +5,141 @@ use std::collections::BTreeSet;
 
 use cib::Element;
 use model::Score;
-use pengine::explain::{Cause, Explanation, NodeScoreBreakdown, Promotion};
+use pengine::explain::{BuiltIn, Cause, Explanation, NodeScoreBreakdown, Promotion};
+use serde::Serialize;
 
+use crate::diagnosis::remedy_lines;
 use crate::effective::effective;
 use crate::explain_text::{against, cause, why_unavailable};
+use crate::last_operation::describe_failures;
+use crate::problem::Remedy;
+use crate::remedies::{self, is_failure};
 
-/// Summarizes the clone whose instances the explanations describe. Returns no lines if the resource
-/// is not in a clone or the clone is globally unique.
-pub fn lines(explanations: &[&Explanation], document: &Element) -> Vec<String> {
-    let Some(first) = explanations.first() else { return Vec::new() };
-    let is_clone = |id: &&String| {
-        document.find_id(id).is_some_and(|found| matches!(found.name(), "clone" | "master"))
-    };
-    let Some(clone) = first.inside.iter().find(is_clone) else { return Vec::new() };
-    let Some(element) = document.find_id(clone) else { return Vec::new() };
-    let option = |name: &str| effective(document, element, "meta_attributes", name);
-    if option("globally-unique").is_some_and(|text| model::is_true(&text)) {
-        return Vec::new();
+/// The placement of the instances of an anonymous clone.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct CloneSummary {
+    pub id: String,
+    /// The nodes that are assigned an instance.
+    pub nodes: Vec<String>,
+    pub without_instance: Vec<MissingInstance>,
+    /// `None` if the clone is not promotable.
+    pub promotion: Option<PromotionSummary>,
+}
+
+/// A node that has no instance of a clone.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct MissingInstance {
+    pub node: String,
+    pub reason: String,
+    pub remedies: Vec<Remedy>,
+}
+
+/// The choice of a clone's promoted instances.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct PromotionSummary {
+    /// The nodes whose instances are to be promoted.
+    pub promoted: Vec<String>,
+    /// The best node whose instance is not to be promoted.
+    pub runner_up: Option<String>,
+    pub text: String,
+    /// The ways to promote the runner-up.
+    pub remedies: Vec<Remedy>,
+}
+
+impl CloneSummary {
+    /// Summarizes the clone whose instances the explanations describe. Returns `None` if the
+    /// resource is not in a clone or the clone is globally unique.
+    pub fn of(explanations: &[&Explanation], document: &Element) -> Option<Self> {
+        let first = explanations.first()?;
+        let mut ancestors = first.inside.iter().filter_map(|id| document.find_id(id));
+        let element = ancestors.find(|found| matches!(found.name(), "clone" | "master"))?;
+        let clone = element.id()?;
+        let option = |name: &str| effective(document, element, "meta_attributes", name);
+        if option("globally-unique").is_some_and(|text| model::is_true(&text)) {
+            return None;
+        }
+        let homes: BTreeSet<&str> =
+            explanations.iter().filter_map(|one| one.target.as_deref()).collect();
+        let limit = option("clone-max").and_then(|text| text.parse::<usize>().ok());
+        let reached = limit.filter(|limit| homes.len() >= *limit);
+        let idle = first.nodes.iter().filter(|account| !homes.contains(account.node.as_str()));
+        let missing =
+            |account| MissingInstance::of(account, clone, reached, explanations, document);
+        Some(Self {
+            id: clone.to_owned(),
+            without_instance: idle.map(missing).collect(),
+            nodes: homes.iter().map(|node| (*node).to_owned()).collect(),
+            promotion: promotion(clone, explanations, document),
+        })
     }
-    let homes: BTreeSet<&str> =
-        explanations.iter().filter_map(|one| one.target.as_deref()).collect();
-    let names: Vec<&str> = homes.iter().copied().collect();
-    let mut lines = vec![match names.as_slice() {
-        [] => format!("{clone} is to run nowhere"),
-        names => format!("{clone} is to run on {}", names.join(", ")),
-    }];
-    let limit = option("clone-max").and_then(|text| text.parse::<usize>().ok());
-    let is_full = limit.is_some_and(|limit| homes.len() >= limit);
-    for account in first.nodes.iter().filter(|account| !homes.contains(account.node.as_str())) {
-        let node = &account.node;
-        // Raising `clone-max` does not help if a constraint, a failure or node health bans the
-        // node.
-        let is_banned = account
-            .contributions
-            .iter()
-            .any(|part| part.score.forbids() && !matches!(part.cause, Cause::BuiltIn { .. }));
-        let why = match (why_unavailable(&account.unavailable), limit) {
-            (Some(why), _) => format!("it {why}"),
-            (None, Some(limit)) if is_full && !is_banned => format!(
-                "clone-max is {limit} ('pcs resource meta {clone} clone-max={}' allows one more)",
-                limit + 1
-            ),
-            (None, _) => format!("it {}", against(worst(explanations, node).unwrap_or(account))),
+
+    pub fn lines(&self) -> Vec<String> {
+        let mut lines = vec![match self.nodes.as_slice() {
+            [] => format!("{} is to run nowhere", self.id),
+            nodes => format!("{} is to run on {}", self.id, nodes.join(", ")),
+        }];
+        let mut add = |text: &str, remedies: &[Remedy]| {
+            lines.push(format!("  {text}"));
+            lines.extend(remedy_lines(remedies, true).into_iter().map(|line| format!("  {line}")));
         };
-        lines.push(format!("  {node} has no instance: {why}"));
+        for MissingInstance { node, reason, remedies } in &self.without_instance {
+            add(&format!("{node} has no instance: {reason}"), remedies);
+        }
+        self.promotion.iter().for_each(|promotion| add(&promotion.text, &promotion.remedies));
+        lines
     }
-    lines.extend(promotion(explanations));
-    lines
+}
+
+impl MissingInstance {
+    /// `reached` is the value of `clone-max`, if the clone has that many instances.
+    fn of(
+        account: &NodeScoreBreakdown,
+        clone: &str,
+        reached: Option<usize>,
+        explanations: &[&Explanation],
+        document: &Element,
+    ) -> Self {
+        let node = account.node.clone();
+        if let Some(why) = why_unavailable(&account.unavailable) {
+            let remedy = account
+                .unavailable
+                .first()
+                .and_then(|why| remedies::for_node(*why, &node, document));
+            return Self { node, reason: format!("it {why}"), remedies: Vec::from_iter(remedy) };
+        }
+        // Raising `clone-max` does not help if a constraint, a failure or node health bans the node.
+        let is_ban = |cause: &Cause| is_failure(cause) || !matches!(cause, Cause::BuiltIn { .. });
+        let ban = explanations.iter().find_map(|one| {
+            let there = one.nodes.iter().find(|there| there.node == node)?;
+            let ban = there
+                .contributions
+                .iter()
+                .find(|part| part.score.forbids() && is_ban(&part.cause))?;
+            Some((&one.resource, ban))
+        });
+        let (reason, remedies) = match (ban, reached) {
+            (Some((id, ban)), _) => {
+                let failure =
+                    is_failure(&ban.cause).then(|| describe_failures(document, id, [&*node]));
+                let reason = format!("it has {} ({})", ban.score, cause(&ban.cause));
+                (
+                    failure.flatten().unwrap_or(reason),
+                    remedies::for_cause(&ban.cause, id, &node, document),
+                )
+            }
+            (None, Some(limit)) => {
+                let more = format!("clone-max={}", limit + 1);
+                let remedy =
+                    Remedy::run("Allow one more", ["pcs", "resource", "meta", clone, &more]);
+                (format!("clone-max is {limit}"), vec![remedy])
+            }
+            (None, None) => (
+                format!("it {}", against(worst(explanations, &node).unwrap_or(account))),
+                Vec::new(),
+            ),
+        };
+        Self { node, reason, remedies }
+    }
 }
 
 /// Returns the lowest-scoring entry for `node` among all instances.
@@ -61,41 +149,105 @@ fn worst<'a>(explanations: &[&'a Explanation], node: &str) -> Option<&'a NodeSco
     accounts.filter(|account| account.score.is_some()).min_by_key(|account| account.score)
 }
 
+/// An instance that has a node, as a candidate for promotion.
+struct Candidate<'a> {
+    node: &'a str,
+    promotion: &'a Promotion,
+    is_chosen: bool,
+    was_promoted: bool,
+}
+
 /// Describes which instances are promoted, and their score margin over the runner-up.
-fn promotion(explanations: &[&Explanation]) -> Option<String> {
-    let mut ranked: Vec<(&str, &Promotion, bool)> = explanations
+fn promotion(
+    clone: &str,
+    explanations: &[&Explanation],
+    document: &Element,
+) -> Option<PromotionSummary> {
+    let mut ranked: Vec<Candidate<'_>> = explanations
         .iter()
         .filter_map(|one| {
-            Some((one.target.as_deref()?, one.promotion.as_ref()?, one.next_role == "Promoted"))
+            Some(Candidate {
+                node: one.target.as_deref()?,
+                promotion: one.promotion.as_ref()?,
+                is_chosen: one.next_role == "Promoted",
+                was_promoted: one.role == "Promoted",
+            })
         })
         .collect();
-    ranked.sort_by_key(|(_, promotion, is_promoted)| {
-        (std::cmp::Reverse(*is_promoted), std::cmp::Reverse(promotion.score))
-    });
+    ranked.sort_by_key(|one| (!one.is_chosen, std::cmp::Reverse(one.promotion.score)));
     // All members of a cloned group share one promotion score.
-    ranked.dedup_by_key(|(node, ..)| *node);
-    let (promoted, others): (Vec<_>, Vec<_>) = ranked.into_iter().partition(|(.., is)| *is);
-    let with_score = |(node, promotion, _): &(&str, &Promotion, bool)| {
-        format!("{node} with {}", promotion.score)
+    ranked.dedup_by_key(|one| one.node);
+    let (chosen, others): (Vec<_>, Vec<_>) = ranked.into_iter().partition(|one| one.is_chosen);
+    let (last, best) = (chosen.last(), others.first());
+    let with_score = |one: &Candidate<'_>| format!("{} with {}", one.node, one.promotion.score);
+    let names = chosen.iter().map(with_score).collect::<Vec<_>>().join(", ");
+    let text = match (last, best) {
+        (None, None) => return None,
+        (None, Some(Candidate { node, promotion, .. })) => {
+            let why = promotion.contributions.iter().min_by_key(|part| part.score);
+            let why = why.map_or_else(String::new, |part| format!(" ({})", cause(&part.cause)));
+            format!("None is promoted: the best, {node}, has {}{why}", promotion.score)
+        }
+        (Some(_), None) => format!("Promoted: {names}"),
+        (Some(last), Some(best)) => format!("Promoted: {names}{}", margin(last, best)),
     };
-    let best = others.first();
-    let Some(last) = promoted.last() else {
-        let (node, promotion, _) = best?;
-        let why = promotion.contributions.iter().min_by_key(|part| part.score);
-        let why = why.map_or_else(String::new, |part| format!(" ({})", cause(&part.cause)));
-        return Some(format!("  None is promoted: the best, {node}, has {}{why}", promotion.score));
-    };
-    let names: Vec<String> = promoted.iter().map(with_score).collect();
-    let text = format!("  Promoted: {}", names.join(", "));
-    let Some((node, promotion, _)) = best else { return Some(text) };
-    let (won, lost) = (last.1.score, promotion.score);
-    let is_finite = |score: Score| !score.is_infinite();
-    Some(if is_finite(won) && is_finite(lost) {
-        let margin = i64::from(won.value()) - i64::from(lost.value());
-        format!("{text}, by {margin} over {node} with {lost}")
-    } else {
-        format!("{text}, against {node} with {lost}")
+    Some(PromotionSummary {
+        promoted: chosen.iter().map(|one| one.node.to_owned()).collect(),
+        runner_up: best.map(|one| one.node.to_owned()),
+        text,
+        remedies: best.map(|best| to_promote(clone, best, last, document)).unwrap_or_default(),
     })
+}
+
+fn margin(winner: &Candidate<'_>, loser: &Candidate<'_>) -> String {
+    let (won, lost, other) = (winner.promotion.score, loser.promotion.score, loser.node);
+    if won == lost {
+        let why = if winner.was_promoted {
+            "stays promoted because a tie does not change the role"
+        } else {
+            "is chosen because its instance comes first"
+        };
+        format!(". {other} also has {lost}; {} {why}", winner.node)
+    } else if won.is_infinite() || lost.is_infinite() {
+        format!(", against {other} with {lost}")
+    } else {
+        format!(
+            ", by {} over {other} with {lost}",
+            i64::from(won.value()) - i64::from(lost.value())
+        )
+    }
+}
+
+/// Returns the ways to promote `best` in place of `winner`.
+fn to_promote(
+    clone: &str,
+    best: &Candidate<'_>,
+    winner: Option<&Candidate<'_>>,
+    document: &Element,
+) -> Vec<Remedy> {
+    let node = best.node;
+    let against = best.promotion.contributions.iter().min_by_key(|part| part.score);
+    if let Some(part) = against.filter(|_| best.promotion.score < Score::ZERO) {
+        return match part.cause {
+            Cause::BuiltIn { name: BuiltIn::MustNotPromote } => {
+                vec![Remedy::run("Allow a promotion", ["pcs", "resource", "enable", clone])]
+            }
+            Cause::BuiltIn { name: BuiltIn::NoPromotionScore | BuiltIn::PromotionScore } => {
+                vec![Remedy::manual(format!(
+                    "Check the service and its replication on {node}; the agent sets a promotion score when the instance is ready"
+                ))]
+            }
+            _ => remedies::for_cause(&part.cause, clone, node, document),
+        };
+    }
+    let Some(winner) = winner else { return Vec::new() };
+    match winner.promotion.contributions.iter().find(|part| part.score == Score::INFINITY) {
+        Some(part) => remedies::for_cause(&part.cause, clone, winner.node, document),
+        None => vec![Remedy::run(
+            format!("Promote {node} instead"),
+            ["pcs", "resource", "move-with-constraint", clone, node, "--promoted"],
+        )],
+    }
 }
 
 #[cfg(test)]
@@ -137,16 +289,16 @@ mod tests {
         );
         let document = cib::parse(&text).unwrap();
         let explained = explain(&document, WallTime(0), &pengine::Options::default());
-        super::lines(&explained.of("db-clone"), &document)
+        super::CloneSummary::of(&explained.of("db-clone"), &document).unwrap().lines()
     }
 
     #[test]
     fn the_option_that_keeps_instances_from_a_node_is_named() {
         assert_eq!(summary(&[], ""), ["db-clone is to run on n1, n2, n3"]);
         let lines = summary(&[("clone-max", "2")], "");
-        assert_eq!(lines.len(), 2, "{lines:?}");
+        assert_eq!(lines.len(), 3, "{lines:?}");
         assert!(lines[1].contains("has no instance: clone-max is 2"), "{lines:?}");
-        assert!(lines[1].contains("pcs resource meta db-clone clone-max=3"), "{lines:?}");
+        assert!(lines[2].contains("pcs resource meta db-clone clone-max=3"), "{lines:?}");
         let ban = r#"<rsc_location id="no" rsc="db-clone" node="n1" score="-INFINITY"/>"#;
         let both = summary(&[("clone-max", "2")], ban);
         assert!(both[1].ends_with("(location constraint no)"), "{both:?}");
@@ -161,11 +313,11 @@ mod tests {
     #[test]
     fn a_promotion_has_a_winner_and_a_margin() {
         let promotable = [("promotable", "true")];
-        let last = summary(&promotable, "").pop().unwrap();
+        let last = summary(&promotable, "").remove(1);
         assert_eq!(last, "  Promoted: n2 with 100, by 90 over n1 with 10");
         let rule = r##"<rsc_location id="l" rsc="db-clone"><rule id="r" score="200" role="Promoted">
             <expression id="e" attribute="#uname" operation="eq" value="n3"/></rule></rsc_location>"##;
-        let last = summary(&promotable, rule).pop().unwrap();
+        let last = summary(&promotable, rule).remove(1);
         assert_eq!(last, "  Promoted: n3 with 205, by 105 over n2 with 100");
     }
 }

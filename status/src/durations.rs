@@ -38,8 +38,8 @@ pub struct RecurringOperation {
 }
 
 impl RecurringOperation {
-    /// Describes the last run, the next run and the durations.
-    pub fn lines(&self) -> Vec<String> {
+    /// Describes the last run with its `result`, the next run and the durations.
+    pub fn lines(&self, result: Option<&str>) -> Vec<String> {
         let name = format!("{} every {}", self.action, Interval(self.interval_ms));
         let last = match self.last_ms {
             Some(at) => format!("last at {}", clock::time_of_day(at)),
@@ -51,11 +51,12 @@ impl RecurringOperation {
         };
         let mut lines = vec![format!("On {}, {name}: {last}, {next}", self.node)];
         if self.last_ms.is_some() {
-            let (usual, longest) = (Interval(self.usual_ms), Interval(self.longest_ms));
+            let text = |ms| if ms == 0 { "under 1ms".to_owned() } else { Interval(ms).to_string() };
+            let result =
+                result.map(|result| format!("Last result: {result}. ")).unwrap_or_default();
+            let (usual, longest) = (text(self.usual_ms), text(self.longest_ms));
             let limit = Interval(self.timeout_ms);
-            lines.push(format!(
-                "  it takes {usual}, at most {longest} so far, and may take {limit}"
-            ));
+            lines.push(format!("  {result}Usually {usual}, longest {longest}; time limit {limit}"));
         }
         if self.longest_ms.saturating_mul(100) > self.timeout_ms.saturating_mul(CLOSE_PERCENT) {
             lines.push("  That is close to its limit: give it a longer timeout".to_owned());
@@ -136,16 +137,17 @@ mod tests {
     #[test]
     fn a_monitor_has_its_last_run_its_next_one_and_its_durations() {
         let (last, next) = (clock::time_of_day(5_000), clock::time_of_day(15_000));
-        let takes = "  it takes 12ms, at most 40ms so far, and may take 20s".to_owned();
-        let told = monitor().lines();
+        let takes = "  Last result: ok. Usually 12ms, longest 40ms; time limit 20s".to_owned();
+        let told = monitor().lines(Some("ok"));
         let first = format!("On n1, monitor every 10s: last at {last}, next at {next}");
         assert_eq!(told, [first, takes.clone()]);
         assert!(told.iter().all(|line| line.len() < 78), "{told:?}");
-        let runs = RecurringOperation { next_ms: None, ..monitor() }.lines();
+        let runs = RecurringOperation { next_ms: None, ..monitor() }.lines(Some("ok"));
         assert_eq!(runs, [format!("On n1, monitor every 10s: last at {last}, under way"), takes]);
-        let fresh = RecurringOperation { last_ms: None, longest_ms: 0, ..monitor() }.lines();
+        let fresh =
+            RecurringOperation { last_ms: None, longest_ms: 0, ..monitor() }.lines(Some("ok"));
         assert_eq!(fresh, [format!("On n1, monitor every 10s: not done yet, next at {next}")]);
-        let slow = RecurringOperation { longest_ms: 15_000, ..monitor() }.lines();
+        let slow = RecurringOperation { longest_ms: 15_000, ..monitor() }.lines(Some("ok"));
         assert_eq!(slow[2], "  That is close to its limit: give it a longer timeout");
     }
 

@@ -1,26 +1,25 @@
 //! Formats the scheduler's explanations as text.
 
-use cib::Element;
-use model::{Score, WallTime};
-use pengine::PlannedAction;
+use model::Score;
 use pengine::explain::{
-    BUILT_IN, Cause, Contribution, DecidedBy, Explanation, InactionReason, NodeScoreBreakdown,
-    Promotion, Unavailable,
+    Cause, Condition, Contribution, DecidedBy, Explanation, InactionReason, NodeScoreBreakdown,
+    Promotion, Shortage, Unavailable,
 };
+use pengine::{ActionCause, OtherAction, PlannedAction};
 
-use crate::last_operation::describe_pending_state;
+use crate::clock;
+use crate::last_operation::PendingOperation;
+use crate::remedies::ConstraintOrigin;
 
 /// Formats the explanation of a resource's placement.
 ///
-/// If `node` is given, only that node's scores are shown. Pass `now` only if the CIB reflects the
-/// current state.
+/// If `node` is given, only that node's scores are shown. Each action is shown with its `reason`.
 pub fn lines(
     explanation: &Explanation,
-    document: &Element,
+    pending: Option<&PendingOperation>,
     node: Option<&str>,
-    now: Option<WallTime>,
 ) -> Vec<String> {
-    let mut lines = vec![heading(explanation, document, now)];
+    let mut lines = vec![heading(explanation, pending)];
     let told: Vec<&NodeScoreBreakdown> =
         explanation.nodes.iter().filter(|a| node.is_none_or(|node| a.node == node)).collect();
     lines.push("  Scores:".to_owned());
@@ -67,20 +66,19 @@ pub fn lines(
     } else {
         lines.push("  To be done:".to_owned());
         for action in &explanation.actions {
-            lines.push(format!("    {}", action_line(action, explanation)));
+            lines.push(format!("    {}", action_line(action)));
         }
     }
     lines
 }
 
-fn heading(explanation: &Explanation, document: &Element, now: Option<WallTime>) -> String {
+fn heading(explanation: &Explanation, pending: Option<&PendingOperation>) -> String {
     let inside = match explanation.inside.first() {
         Some(holder) => format!(" (in {holder})"),
         None => String::new(),
     };
     let nodes = explanation.active_on.as_slice();
-    let under_way = describe_pending_state(document, &explanation.resource, nodes, now);
-    let state = under_way.unwrap_or_else(|| match nodes {
+    let state = pending.map(PendingOperation::state).unwrap_or_else(|| match nodes {
         [] => explanation.role.to_lowercase(),
         nodes => format!("{} on {}", explanation.role.to_lowercase(), nodes.join(", ")),
     });
@@ -116,7 +114,7 @@ pub fn why_unavailable(unavailable: &[Unavailable]) -> Option<String> {
     (!parts.is_empty()).then(|| parts.join(" and "))
 }
 
-fn signed(score: Score) -> String {
+pub(crate) fn signed(score: Score) -> String {
     if score > Score::ZERO { format!("+{score}") } else { score.to_string() }
 }
 
@@ -124,12 +122,16 @@ fn signed(score: Score) -> String {
 fn cause_and_remedy(one: &Cause) -> String {
     let text = cause(one);
     match one {
-        Cause::Location { constraint, .. } if constraint.starts_with("cli-ban-") => {
+        Cause::Location { constraint, .. }
+            if ConstraintOrigin::of(constraint) == ConstraintOrigin::Ban =>
+        {
             format!(
                 "{text} (from 'pcs resource ban' or 'move'; 'pcs resource clear' takes it back)"
             )
         }
-        Cause::Location { constraint, .. } if constraint.starts_with("cli-prefer-") => {
+        Cause::Location { constraint, .. }
+            if ConstraintOrigin::of(constraint) == ConstraintOrigin::Move =>
+        {
             format!("{text} (from 'pcs resource move'; 'pcs resource clear' takes it back)")
         }
         Cause::FailCount { .. } => format!("{text} ('pcs resource cleanup' forgets)"),
@@ -140,15 +142,11 @@ fn cause_and_remedy(one: &Cause) -> String {
 /// Describes the cause of a score contribution.
 pub fn cause(cause: &Cause) -> String {
     match cause {
-        Cause::Location { constraint, rule, until } => {
-            let mut text = format!("location constraint {constraint}");
-            if let Some(rule) = rule {
-                text.push_str(&format!(", rule {rule}"));
-            }
-            if let Some(until) = until {
-                text.push_str(&format!(", until {until}"));
-            }
-            text
+        Cause::Location { constraint, condition: None, .. } => {
+            format!("location constraint {constraint}")
+        }
+        Cause::Location { constraint, condition: Some(condition), .. } => {
+            format!("location constraint {constraint}, {}", rule(condition, "this node"))
         }
         Cause::Stickiness => "resource-stickiness: it runs here".to_owned(),
         Cause::Colocation { constraint, with } => {
@@ -164,11 +162,38 @@ pub fn cause(cause: &Cause) -> String {
             count => format!("it failed here {count} times, migration-threshold is {threshold}"),
         },
         Cause::Health => "health of the node".to_owned(),
-        Cause::BuiltIn { name } => BUILT_IN
-            .iter()
-            .find(|(known, _)| known == name)
-            .map_or_else(|| name.clone(), |(_, meaning)| (*meaning).to_owned()),
+        Cause::Capacity { name, shortages } if shortages.is_empty() => (*name).to_owned(),
+        Cause::Capacity { shortages, .. } => {
+            shortages.iter().map(shortage).collect::<Vec<_>>().join("; ")
+        }
+        Cause::BuiltIn { name } => name.description().to_owned(),
     }
+}
+
+/// Describes a rule by its content, the attributes of `node` that it tests, and its end.
+pub(crate) fn rule(condition: &Condition, node: &str) -> String {
+    let mut text = format!("rule \"{}\"", condition.text);
+    for (name, value) in &condition.attributes {
+        text.push_str(&format!(
+            ", and {name} is {} on {node}",
+            value.as_deref().unwrap_or("not set")
+        ));
+    }
+    text.extend(condition.ends.map(|at| format!(", until {}", clock::local(at * 1_000))));
+    text
+}
+
+fn shortage(shortage: &Shortage) -> String {
+    let Shortage { attribute, needed, free, total, users, more_users } = shortage;
+    let mut text = format!("not enough {attribute}: {needed} needed, {free} of {total} free");
+    for (at, user) in users.iter().enumerate() {
+        let joint = if at == 0 { ", used by" } else { "," };
+        text.push_str(&format!("{joint} {} with {}", user.resource, user.amount));
+    }
+    if *more_users > 0 {
+        text.push_str(&format!(" and {more_users} more"));
+    }
+    text
 }
 
 /// Returns the other resource involved in a colocation, group or container cause.
@@ -253,28 +278,33 @@ pub fn inaction_reason(why: &InactionReason, explanation: &Explanation) -> Strin
             "it is not managed; 'pcs resource manage {}' changes that",
             explanation.resource.split(':').next().unwrap_or_default()
         ),
-        InactionReason::Blocked => "a failure blocks it; 'pcs resource cleanup' after mending it lets it go on".to_owned(),
+        InactionReason::Blocked => "a failure blocks it; 'pcs resource cleanup' after its repair lets it go on".to_owned(),
         InactionReason::NoQuorum => "this partition has no quorum".to_owned(),
         InactionReason::NoNode => no_node_reason(&explanation.nodes),
-        InactionReason::Waiting { reason } if reason.is_empty() => "what must be done first cannot be done".to_owned(),
-        InactionReason::Waiting { reason } => format!("it waits: {}", expand_reason(reason)),
+        InactionReason::Waiting { cause: None, .. } => "an action that must come first is not possible".to_owned(),
+        InactionReason::Waiting { cause: Some(cause), .. } => format!("it waits: {}", action_cause(cause)),
     }
 }
 
-/// Expands a short reason from the scheduler into a readable phrase.
-pub fn expand_reason(reason: &str) -> String {
-    let task_of = |rest: &str| {
-        let (resource, task) = rest.rsplit_once(' ')?;
-        Some((resource.to_owned(), task.to_owned()))
+/// Describes the scheduler's cause of an action.
+fn action_cause(cause: &ActionCause) -> String {
+    let name = |action: &OtherAction| match &action.resource {
+        Some(resource) => format!("the {} of {resource}", action.task),
+        None => format!("the action {}", action.task),
     };
-    if let Some((resource, task)) = reason.strip_prefix("unrunnable ").and_then(task_of) {
-        format!("the {task} of {resource}, which must come first, is not possible")
-    } else if let Some((resource, task)) = reason.strip_prefix("required ").and_then(task_of) {
-        format!("the {task} of {resource} requires it")
-    } else if let Some(with) = reason.strip_prefix("colocation with ") {
-        format!("it must be with {with}")
-    } else {
-        reason.to_owned()
+    match cause {
+        ActionCause::Unrunnable(first) => {
+            format!("{}, which must come first, is not possible", name(first))
+        }
+        ActionCause::Required(other) => format!("{} requires it", name(other)),
+        ActionCause::Unmigratable(other) => format!("{} prevents a live migration", name(other)),
+        ActionCause::Colocation { with } => format!("it must be with {with}"),
+        ActionCause::MultiplyActive => "it is active on several nodes".to_owned(),
+        ActionCause::QuorumFreeze => "no quorum (no-quorum-policy=freeze)".to_owned(),
+        ActionCause::NodeAvailability
+        | ActionCause::DefinitionChanged
+        | ActionCause::NoQuorum
+        | ActionCause::Other { .. } => cause.to_string(),
     }
 }
 
@@ -322,9 +352,10 @@ fn worst(account: &NodeScoreBreakdown) -> Option<&Contribution> {
 /// Returns the reason for a planned action, or `None` if there is no specific one. Uses the
 /// scheduler's reason if there is one, and otherwise derives a reason from the scores.
 pub fn action_reason(action: &PlannedAction, explanation: &Explanation) -> Option<String> {
-    // "node availability" is the scheduler's fallback reason and carries no information.
-    if let Some(reason) = action.reason.as_ref().filter(|reason| *reason != "node availability") {
-        return Some(expand_reason(reason));
+    // `NodeAvailability` is the scheduler's fallback and carries no information.
+    if let Some(cause) = action.cause.as_ref().filter(|one| **one != ActionCause::NodeAvailability)
+    {
+        return Some(action_cause(cause));
     }
     if explanation.target.is_none() {
         return explanation.still.as_ref().and_then(|why| match why {
@@ -332,7 +363,8 @@ pub fn action_reason(action: &PlannedAction, explanation: &Explanation) -> Optio
             InactionReason::InPlace => None,
             InactionReason::NoNode => Some(match needed(explanation) {
                 Some(with) => format!("it needs {with}, which will not run"),
-                None => inaction_reason(why, explanation),
+                None => leaving_instance(explanation)
+                    .unwrap_or_else(|| inaction_reason(why, explanation)),
             }),
             why => Some(inaction_reason(why, explanation)),
         });
@@ -360,7 +392,17 @@ pub fn action_reason(action: &PlannedAction, explanation: &Explanation) -> Optio
     let why = strongest
         .filter(|contribution| contribution.score > Score::ZERO)
         .map_or_else(String::new, |contribution| format!(" ({})", cause(&contribution.cause)));
-    Some(format!("{target} has {}{why}, {current} has {score}", winner.score))
+    let penalty = worst(account).filter(|contribution| contribution.score < Score::ZERO);
+    let penalty = penalty.map_or_else(String::new, |part| format!(" ({})", cause(&part.cause)));
+    Some(format!("{target} has {}{why}, {current} has {score}{penalty}", winner.score))
+}
+
+/// Describes why a clone instance cannot stay on its node. The other nodes are of no interest,
+/// because they usually have instances of their own.
+fn leaving_instance(explanation: &Explanation) -> Option<String> {
+    let node = explanation.active_on.first().filter(|_| explanation.resource.contains(':'))?;
+    let account = explanation.nodes.iter().find(|account| account.node == *node)?;
+    Some(format!("{node} {}", against(account)))
 }
 
 /// Describes a promotion score and its decisive contribution.
@@ -375,9 +417,9 @@ fn promotion_reason(promotion: &Promotion) -> String {
     format!("its promotion score is {}{why}", promotion.score)
 }
 
-fn action_line(action: &PlannedAction, explanation: &Explanation) -> String {
+fn action_line(action: &PlannedAction) -> String {
     let mut line = format!("{} ({})", action.verb, action.details);
-    if let Some(why) = action_reason(action, explanation) {
+    if let Some(why) = &action.reason {
         line.push_str(&format!(", because: {why}"));
     }
     if action.blocked {
@@ -389,20 +431,7 @@ fn action_line(action: &PlannedAction, explanation: &Explanation) -> String {
 #[cfg(test)]
 mod tests {
     use model::{Score, WallTime};
-    use pengine::explain::{Cause, explain};
-
-    #[test]
-    fn a_ban_says_how_to_take_it_back_and_until_when() {
-        let ban = Cause::Location {
-            constraint: "cli-ban-web-on-a".into(),
-            rule: Some("r".into()),
-            until: Some("2030-01-01".into()),
-        };
-        assert_eq!(
-            super::cause_and_remedy(&ban),
-            "location constraint cli-ban-web-on-a, rule r, until 2030-01-01 (from 'pcs resource ban' or 'move'; 'pcs resource clear' takes it back)"
-        );
-    }
+    use pengine::explain::explain;
 
     #[test]
     fn members_of_a_group_are_held_by_those_before_them() {
@@ -419,7 +448,11 @@ mod tests {
         let told = |meta: &str| {
             let input = cib::parse(&text.replace("META", meta)).unwrap();
             let told = explain(&input, WallTime(0), &pengine::Options::default());
-            super::lines(&told.resources[1], &input, None, None).join("\n")
+            let mut member = told.resources[1].clone();
+            for action in &mut member.actions {
+                action.reason = super::action_reason(action, &told.resources[1]);
+            }
+            super::lines(&member, None, None).join("\n")
         };
         let free = told("");
         assert!(free.contains("as no other node can take it while a is where it is"), "{free}");
@@ -447,7 +480,7 @@ mod tests {
         .unwrap();
         let told = explain(&input, WallTime(0), &pengine::Options::default());
         assert_eq!(
-            super::lines(&told.resources[0], &input, None, None).join("\n"),
+            super::lines(&told.resources[0], None, None).join("\n"),
             "Resource: r, stopped
   Scores:
     b: INFINITY

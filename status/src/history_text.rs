@@ -1,52 +1,129 @@
 //! Describes a resource's history: its failures and their expiry, and its operation durations
 //! compared with their timeouts.
 
+use std::fmt;
 use std::time::Duration;
 
 use cib::Element;
-use model::Interval;
+use model::{ExecStatus, Interval, OcfCode, Score};
+use pengine::explain::{Explanation, NodeScoreBreakdown};
 use pengine::status::Status;
+use serde::Serialize;
 
 use crate::effective::{OPERATION_TIMEOUT, effective, timeout_of, with_template};
+use crate::remedies::{base_id, is_failure};
 use crate::summary_text::time;
+use crate::time::Time;
+
+/// Returns the node and the value of each fail count attribute of a resource.
+fn fail_counts<'a>(id: &'a str, document: &'a Element) -> impl Iterator<Item = (&'a str, i64)> {
+    let states = document.child("status").into_iter().flat_map(|s| s.children_named("node_state"));
+    states.flat_map(move |state| {
+        let sets = state.children_named("transient_attributes").flat_map(Element::children);
+        sets.flat_map(Element::children).filter_map(move |pair| {
+            let resource = pair.get("name")?.strip_prefix("fail-count-")?.split('#').next()?;
+            let count: Score = pair.get("value")?.parse().ok()?;
+            let is_own = resource == id || resource == base_id(id);
+            is_own.then_some((state.get("uname")?, count.value().into()))
+        })
+    })
+}
 
 /// Returns `true` if any node has a fail count for the resource. This is cheaper than reading the
 /// full status.
 pub fn has_failed(id: &str, document: &Element) -> bool {
-    let base = id.split(':').next().unwrap_or(id);
-    let name = format!("fail-count-{base}");
-    let states = document.child("status").into_iter().flat_map(|s| s.children_named("node_state"));
-    let attributes = states.flat_map(|state| state.children_named("transient_attributes"));
-    let mut pairs = attributes.flat_map(Element::children).flat_map(Element::children);
-    pairs.any(|pair| pair.get("name").is_some_and(|known| known.starts_with(&name)))
+    fail_counts(id, document).any(|(_, count)| count > 0)
 }
 
-/// Returns a line for each node on which the resource failed, including when the failure expires.
-pub fn failures(id: &str, status: &Status, document: &Element) -> Vec<String> {
-    let base = id.split(':').next().unwrap_or(id);
-    let Some(element) = document.find_id(base) else { return Vec::new() };
-    let forgotten_after = effective(document, element, "meta_attributes", "failure-timeout")
-        .and_then(|text| text.parse().ok())
-        .map_or(0, |Interval(ms)| i64::try_from(ms / 1000).unwrap_or(i64::MAX));
-    let own = status.fail_counts.iter().filter(|one| one.resource == id || one.resource == base);
-    own.map(|failed| {
-        let last = |word: &str| {
-            failed.last_failure.map(|at| format!("{word} at {}", time(at))).unwrap_or_default()
+/// Returns the sum of a resource's fail counts on a node.
+pub(crate) fn fail_count(id: &str, node: &str, document: &Element) -> i64 {
+    fail_counts(id, document).filter(|(on, _)| *on == node).map(|(_, count)| count).sum()
+}
+
+/// Returns the nodes whose failures belong to a primitive or a clone instance.
+///
+/// The instances of a clone share the name of their fail counts, so an instance that has a node
+/// answers only for that node.
+pub fn failure_nodes(subject: &Explanation) -> impl Iterator<Item = &str> {
+    let own = || subject.active_on.iter().chain(&subject.target);
+    let is_placed_instance =
+        base_id(&subject.resource) != subject.resource && own().next().is_some();
+    let nodes = subject.nodes.iter().map(|account| account.node.as_str());
+    nodes.filter(move |node| !is_placed_instance || own().any(|own| own == node))
+}
+
+/// The recorded failures of a resource on one node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct NodeFailures {
+    /// The resource's id, without an instance number.
+    pub resource: String,
+    pub node: String,
+    /// The fail count. 1,000,000 means infinity.
+    pub fail_count: i64,
+    /// The time of the last failure.
+    pub time: Option<Time>,
+    /// The time at which `failure-timeout` clears the failures, or `None` if only a cleanup does.
+    pub expiry_time: Option<Time>,
+    /// `true` if the failures keep the resource off the node.
+    pub excludes_node: bool,
+}
+
+impl NodeFailures {
+    /// Returns the failures of a primitive or clone instance, for each node that has some.
+    pub fn of(subject: &Explanation, status: &Status, document: &Element) -> Vec<Self> {
+        let (id, base) = (&subject.resource, base_id(&subject.resource));
+        let Some(element) = document.find_id(base) else { return Vec::new() };
+        let timeout = effective(document, element, "meta_attributes", "failure-timeout");
+        let timeout_ms = timeout.and_then(|text| text.parse().ok()).map_or(0, |Interval(ms)| ms);
+        let is_excluded = |account: &NodeScoreBreakdown| {
+            account.contributions.iter().any(|part| part.score.forbids() && is_failure(&part.cause))
         };
-        let often = match failed.count {
-            1 => format!(" once{}", last(",")),
-            count if count >= 1_000_000 => format!("{} and is not tried there again", last("")),
-            count => format!(" {count} times{}", last(", last")),
+        let own =
+            status.fail_counts.iter().filter(|one| one.resource == *id || one.resource == base);
+        own.filter(|one| failure_nodes(subject).any(|node| node == one.node))
+            .map(|one| {
+                let time = one.last_failure.map(Time::from_unix_secs);
+                let expiry =
+                    |at: Time| Time::from_unix_ms(at.unix_ms().saturating_add_unsigned(timeout_ms));
+                Self {
+                    resource: base.to_owned(),
+                    node: one.node.clone(),
+                    fail_count: one.count,
+                    time,
+                    expiry_time: time.filter(|_| timeout_ms > 0).map(expiry),
+                    excludes_node: subject
+                        .nodes
+                        .iter()
+                        .any(|on| on.node == one.node && is_excluded(on)),
+                }
+            })
+            .collect()
+    }
+}
+
+impl fmt::Display for NodeFailures {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { resource, node, .. } = self;
+        let at = |word: &str| {
+            self.time.map(|at| format!("{word} at {}", time(at.unix_secs()))).unwrap_or_default()
         };
-        let end = match failed.last_failure {
-            Some(at) if forgotten_after > 0 => {
-                format!("forgotten at {}", time(at.saturating_add(forgotten_after)))
+        match self.fail_count {
+            1 => write!(f, "It failed on {node} once{}. ", at(","))?,
+            count if count >= Score::INFINITY.value().into() => {
+                write!(f, "It failed on {node}{}. ", at(""))?
             }
-            _ => format!("never forgotten by itself, 'pcs resource cleanup {base}' forgets it"),
+            count => write!(f, "It failed on {node} {count} times{}. ", at(", last"))?,
+        }
+        let end = match self.expiry_time {
+            Some(at) => format!("{}, or until you type", time(at.unix_secs())),
+            None => "you type".to_owned(),
         };
-        format!("failed on {}{often}; {end}", failed.node)
-    })
-    .collect()
+        if self.excludes_node {
+            write!(f, "It will not return to {node} until {end}: pcs resource cleanup {resource}")
+        } else {
+            write!(f, "The fail count stays until {end}: pcs resource cleanup {resource}")
+        }
+    }
 }
 
 /// Returns the timeout of a resource's operation.
@@ -65,34 +142,74 @@ fn millis(duration: Duration) -> u64 {
     u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
 }
 
-/// Describes the duration and timeout of a resource's most recent operations.
-pub fn operations(id: &str, nodes: &[String], document: &Element) -> Option<String> {
-    let base = id.split(':').next().unwrap_or(id);
-    let states = document.child("status")?.children_named("node_state");
-    let here = states.filter(|state| nodes.iter().any(|node| state.get("uname") == Some(node)));
-    let histories = here.filter_map(|state| state.at(&["lrm", "lrm_resources"]));
-    let own = histories
-        .flat_map(Element::children)
-        .filter(|history| history.id().is_some_and(|name| name == id || name == base));
-    let text: Vec<String> = own
-        .flat_map(newest_of_each)
-        .filter_map(|done| {
-            let name = done.get("operation")?;
-            let interval_ms: u64 = done.get("interval")?.parse().ok()?;
-            let is_probe = name == "monitor" && interval_ms == 0;
-            let took: u64 = done.get("exec-time")?.parse().ok()?;
-            if is_probe || done.get("op-status") != Some("0") {
-                return None;
-            }
-            let every = match interval_ms {
-                0 => String::new(),
-                ms => format!(" (every {})", Interval(ms)),
+/// The latest recorded result of one of a resource's operations on a node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct LastOperation {
+    pub node: String,
+    /// The action, such as `start`.
+    pub operation: String,
+    /// The interval, or 0 for an operation that does not recur.
+    pub interval_ms: u64,
+    /// The result, such as `ok`, `not running` or `timed out`.
+    pub result: &'static str,
+    /// `true` if the agent ran to its end and reported success.
+    pub is_success: bool,
+    pub duration_ms: u64,
+    pub timeout_ms: u64,
+}
+
+impl LastOperation {
+    /// Returns the finished operations of a resource on `nodes`, except probes.
+    pub fn of(id: &str, nodes: &[String], document: &Element) -> Vec<Self> {
+        let states = document.child("status").into_iter().flat_map(Element::children);
+        let mut found = Vec::new();
+        for state in states {
+            let Some(node) = nodes.iter().find(|node| state.get("uname") == Some(node)) else {
+                continue;
             };
-            let limit = Interval(limit_ms(document, id, name, interval_ms));
-            Some(format!("{name}{every} {} of {limit}", Interval(took)))
+            let histories =
+                state.at(&["lrm", "lrm_resources"]).into_iter().flat_map(Element::children);
+            let own = histories
+                .filter(|one| one.id().is_some_and(|name| name == id || name == base_id(id)));
+            found.extend(
+                own.flat_map(newest_of_each)
+                    .filter_map(|entry| Self::read(entry, id, node, document)),
+            );
+        }
+        found
+    }
+
+    fn read(entry: &Element, id: &str, node: &str, document: &Element) -> Option<Self> {
+        let operation = entry.get("operation")?;
+        let interval_ms = entry.get("interval")?.parse().ok()?;
+        let status = ExecStatus::from_code(entry.get("op-status")?.parse().ok()?);
+        let code = OcfCode::from_code(entry.get("rc-code")?.parse().ok()?);
+        let is_probe = operation == "monitor" && interval_ms == 0;
+        if is_probe || matches!(status, ExecStatus::Pending | ExecStatus::Cancelled) {
+            return None;
+        }
+        let is_done = status == ExecStatus::Done;
+        Some(Self {
+            node: node.to_owned(),
+            operation: operation.to_owned(),
+            interval_ms,
+            result: if is_done { code.text() } else { status.text() },
+            is_success: is_done && matches!(code, OcfCode::Ok | OcfCode::RunningPromoted),
+            duration_ms: entry.get("exec-time")?.parse().ok()?,
+            timeout_ms: limit_ms(document, id, operation, interval_ms),
         })
-        .collect();
-    (!text.is_empty()).then(|| text.join(", "))
+    }
+}
+
+impl fmt::Display for LastOperation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.operation)?;
+        if self.interval_ms > 0 {
+            write!(f, " (every {})", Interval(self.interval_ms))?;
+        }
+        write!(f, " {} of {}", Interval(self.duration_ms), Interval(self.timeout_ms))?;
+        if self.is_success { Ok(()) } else { write!(f, " ({})", self.result) }
+    }
 }
 
 /// Returns the latest entry for each operation. A history keeps a failure alongside later results.
@@ -100,7 +217,9 @@ fn newest_of_each(history: &Element) -> Vec<&Element> {
     let kind = |done: &Element| {
         (done.get("operation").map(str::to_owned), done.get("interval").map(str::to_owned))
     };
-    let call = |done: &Element| done.get("call-id").and_then(|text| text.parse::<i64>().ok());
+    // All runs of a recurring operation share one call ID, so the time decides between them.
+    let number = |done: &Element, name| done.get(name).and_then(|text| text.parse::<i64>().ok());
+    let call = |done: &Element| (number(done, "call-id"), number(done, "last-rc-change"));
     let mut newest: Vec<&Element> = Vec::new();
     for done in history.children_named("lrm_rsc_op") {
         match newest.iter_mut().find(|known| kind(known) == kind(done)) {
@@ -135,33 +254,41 @@ mod tests {
     }
 
     #[test]
-    fn a_failure_says_when_it_is_forgotten() {
+    fn a_failure_says_when_it_expires() {
         let text = |meta: &str| {
-            let document = document(meta);
-            let options = pengine::Options::default();
-            let status =
-                pengine::status::read(&document, model::WallTime::from_secs(1_001), &options);
-            failures("web", &status, &document).join("\n")
+            let (document, options) = (document(meta), pengine::Options::default());
+            let now = model::WallTime::from_secs(1_001);
+            let status = pengine::status::read(&document, now, &options);
+            let web = pengine::explain::explain(&document, now, &options).resources.remove(0);
+            NodeFailures::of(&web, &status, &document)[0].to_string()
         };
-        assert!(has_failed("web", &document("")) && !has_failed("db", &document("")));
-        let start = format!("failed on n1 2 times, last at {}; ", time(1_000));
-        assert_eq!(
-            text(""),
-            format!("{start}never forgotten by itself, 'pcs resource cleanup web' forgets it")
-        );
+        let start = format!("It failed on n1 2 times, last at {}.", time(1_000));
+        let end = "until you type: pcs resource cleanup web";
+        assert_eq!(text(""), format!("{start} The fail count stays {end}"));
         let timeout = r#"<nvpair id="t" name="failure-timeout" value="1h"/>"#;
-        assert_eq!(text(timeout), format!("{start}forgotten at {}", time(4_600)));
+        assert_eq!(
+            text(timeout),
+            format!("{start} The fail count stays until {}, or {end}", time(4_600))
+        );
+    }
+
+    #[test]
+    fn a_fail_count_belongs_only_to_the_resource_with_exactly_that_name() {
+        let failed = ["web", "web:1", "we", "web2"].map(|id| has_failed(id, &document("")));
+        assert_eq!(failed, [true, true, false, false]);
     }
 
     #[test]
     fn operations_have_their_time_and_their_limit() {
-        let told = operations("web", &["n1".to_owned()], &document("")).unwrap();
-        assert_eq!(told, "start 1500ms of 20s, monitor (every 10s) 20ms of 5s");
-        assert_eq!(operations("web", &[], &document("")), None);
+        let texts = |document: &Element| -> Vec<String> {
+            let all = LastOperation::of("web", &["n1".to_owned()], document);
+            all.iter().map(ToString::to_string).collect()
+        };
+        let monitor = "monitor (every 10s) 20ms of 5s";
+        assert_eq!(texts(&document("")), ["start 1500ms of 20s", monitor]);
         let defaults = "<op_defaults><meta_attributes id='d'><nvpair id='t' name='timeout' value='1m'/>\
                         </meta_attributes></op_defaults></configuration>";
         let text = document("").to_xml_compact().replace("</configuration>", defaults);
-        let told = operations("web", &["n1".to_owned()], &cib::parse(&text).unwrap()).unwrap();
-        assert_eq!(told, "start 1500ms of 60s, monitor (every 10s) 20ms of 5s");
+        assert_eq!(texts(&cib::parse(&text).unwrap()), ["start 1500ms of 60s", monitor]);
     }
 }

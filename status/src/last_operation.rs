@@ -2,12 +2,14 @@
 
 use cib::Element;
 use model::{Interval, WallTime};
+use serde::Serialize;
 
 use crate::clock;
 use crate::exit_codes::exit_status;
-use crate::history_text::limit_ms;
+use crate::history_text::{fail_count, limit_ms};
 use crate::status_text::pending_state;
 use crate::summary_text::time;
+use crate::time::Time;
 
 /// A failed operation and its reason.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -15,6 +17,8 @@ struct Failure {
     operation: String,
     /// The agent's exit reason, or else a description of the result.
     words: String,
+    /// The resource's fail count on the node.
+    count: i64,
 }
 
 /// Returns the recorded operations of a resource on a node. The history of a clone instance may
@@ -46,7 +50,11 @@ fn failure(document: &Element, id: &str, node: &str) -> Option<Failure> {
         ("", _) => exit_status(result()).1.to_lowercase(),
         (words, _) => words.to_owned(),
     };
-    Some(Failure { operation: last.get("operation")?.to_owned(), words })
+    Some(Failure {
+        operation: last.get("operation")?.to_owned(),
+        words,
+        count: fail_count(id, node, document),
+    })
 }
 
 /// Describes a resource's failures on `nodes`, such as
@@ -65,8 +73,10 @@ pub(crate) fn describe_failures<'a>(
             None => known.push((failure, vec![node])),
         }
     }
-    let descriptions = known.iter().map(|(Failure { operation, words }, nodes)| {
-        format!("its {operation} failed on {} ({words})", join_names(nodes))
+    let descriptions = known.iter().map(|(Failure { operation, words, count }, nodes)| {
+        let is_repeated = (2..model::Score::INFINITY.value().into()).contains(count);
+        let often = if is_repeated { format!(", {count} failures so far") } else { String::new() };
+        format!("its {operation} failed on {} ({words}){often}", join_names(nodes))
     });
     let descriptions: Vec<String> = descriptions.collect();
     (!descriptions.is_empty()).then(|| descriptions.join(", and "))
@@ -81,54 +91,77 @@ pub(crate) fn join_names(names: &[&str]) -> String {
     }
 }
 
-/// Returns the pending operation that changes a resource's state on one of `nodes`, together with
-/// that node.
-fn change<'a>(
-    document: &'a Element,
-    id: &'a str,
-    nodes: &'a [String],
-) -> Option<(&'a str, &'a Element)> {
-    let is_change = |one: &&Element| {
-        one.get("op-status") == Some("-1")
-            && one.get("operation").and_then(past_participle).is_some()
-    };
-    nodes
-        .iter()
-        .find_map(|node| Some((node.as_str(), operations(document, id, node).find(is_change)?)))
+/// A running operation that changes a resource's state.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct PendingOperation {
+    /// The action, such as `start`.
+    pub operation: String,
+    pub node: String,
+    pub start_time: Option<Time>,
+    /// The time at which the operation times out.
+    pub deadline_time: Option<Time>,
+    pub timeout_ms: u64,
+    /// The time left until the deadline, or `None` if the CIB is not the current one.
+    pub remaining_ms: Option<u64>,
 }
 
-/// Describes a resource's pending operation on one of `nodes`, such as
-/// `is being started on ser1 since …`.
-pub(crate) fn describe_pending(document: &Element, id: &str, nodes: &[String]) -> Option<String> {
-    let (node, operation) = change(document, id, nodes)?;
-    let past_participle = past_participle(operation.get("operation")?)?;
-    let since = seconds(operation).map(|at| format!(" since {}", time(at)));
-    Some(format!("is being {past_participle} on {node}{}", since.unwrap_or_default()))
-}
+impl PendingOperation {
+    /// Finds the pending operation of a resource on one of `nodes`.
+    pub fn of(
+        document: &Element,
+        id: &str,
+        nodes: &[String],
+        now: Option<WallTime>,
+    ) -> Option<Self> {
+        let is_change = |one: &&Element| {
+            one.get("op-status") == Some("-1")
+                && one.get("operation").and_then(past_participle).is_some()
+        };
+        let (node, entry) = nodes
+            .iter()
+            .find_map(|node| Some((node, operations(document, id, node).find(is_change)?)))?;
+        let operation = entry.get("operation")?;
+        let timeout_ms = limit_ms(document, id, operation, 0);
+        let start_time = seconds(entry).map(Time::from_unix_secs);
+        let deadline_ms =
+            start_time.map(|start| start.unix_ms().saturating_add_unsigned(timeout_ms));
+        let remaining =
+            |(deadline, now): (i64, WallTime)| u64::try_from(deadline - now.0).unwrap_or(0);
+        Some(Self {
+            operation: operation.to_owned(),
+            node: node.clone(),
+            start_time,
+            deadline_time: deadline_ms.map(Time::from_unix_ms),
+            timeout_ms,
+            remaining_ms: deadline_ms.zip(now).map(remaining),
+        })
+    }
 
-/// Describes a pending operation as a resource state, such as
-/// `starting on ser1 since 03:14:07, for 15s more at most`. The remaining time is omitted if `now`
-/// is `None`.
-pub(crate) fn describe_pending_state(
-    document: &Element,
-    id: &str,
-    nodes: &[String],
-    now: Option<WallTime>,
-) -> Option<String> {
-    let (node, operation) = change(document, id, nodes)?;
-    let name = operation.get("operation")?;
-    let mut text = format!("{} on {node}", pending_state(name)?.to_lowercase());
-    let Some(since) = seconds(operation) else { return Some(text) };
-    text.push_str(&format!(" since {}", clock::time_of_day(since.saturating_mul(1000))));
-    if let Some(now) = now {
-        let limit_ms = limit_ms(document, id, name, 0);
-        let passed_ms = u64::try_from(now.secs() - since).unwrap_or(0).saturating_mul(1000);
-        text.push_str(&match limit_ms.saturating_sub(passed_ms) {
-            0 => format!(", longer than the {} that it may take", Interval(limit_ms)),
+    /// Returns the predicate of a sentence, such as `is being started on ser1 since …`.
+    pub(crate) fn predicate(&self) -> String {
+        let done = past_participle(&self.operation).unwrap_or_default();
+        let since = self.start_time.map(|at| format!(" since {}", time(at.unix_secs())));
+        format!("is being {done} on {}{}", self.node, since.unwrap_or_default())
+    }
+
+    /// Describes the start and the deadline, such as `running since 03:14:07, until 03:14:27 at most`.
+    pub(crate) fn period(&self) -> Option<String> {
+        let [start, deadline] =
+            [self.start_time?, self.deadline_time?].map(|at| clock::time_of_day(at.unix_ms()));
+        Some(format!("running since {start}, until {deadline} at most"))
+    }
+
+    /// Describes the resource's state, such as `starting on ser1 since 03:14:07, for 15s more at most`.
+    pub(crate) fn state(&self) -> String {
+        let state = pending_state(&self.operation).unwrap_or_default().to_lowercase();
+        let since =
+            self.start_time.map(|at| format!(" since {}", clock::time_of_day(at.unix_ms())));
+        let left = self.remaining_ms.map(|left| match left {
+            0 => format!(", longer than the {} that it may take", Interval(self.timeout_ms)),
             left => format!(", for {} more at most", Interval(left)),
         });
+        format!("{state} on {}{}{}", self.node, since.unwrap_or_default(), left.unwrap_or_default())
     }
-    Some(text)
 }
 
 fn past_participle(operation: &str) -> Option<&'static str> {
@@ -146,7 +179,7 @@ fn past_participle(operation: &str) -> Option<&'static str> {
 mod tests {
     use model::WallTime;
 
-    use super::{clock, describe_failures, describe_pending, describe_pending_state, time};
+    use super::{PendingOperation, clock, describe_failures, time};
 
     fn document(operation: &str) -> cib::Element {
         let state = |name: &str| {
@@ -181,11 +214,13 @@ mod tests {
     fn what_is_under_way_has_a_beginning() {
         let pending = r#"<lrm_rsc_op id="web_last_0" operation="start" op-status="-1" last-rc-change="1000"/>"#;
         let nodes = ["n3".to_owned(), "n2".to_owned()];
-        let descriptions = describe_pending(&document(pending), "web", &nodes).unwrap();
+        let descriptions =
+            PendingOperation::of(&document(pending), "web", &nodes, None).unwrap().predicate();
         assert_eq!(descriptions, format!("is being started on n2 since {}", time(1_000)));
         let done = pending.replace("-1", "0");
-        assert_eq!(describe_pending(&document(&done), "web", &nodes), None);
-        let state = |now| describe_pending_state(&document(pending), "web", &nodes, now).unwrap();
+        assert_eq!(PendingOperation::of(&document(&done), "web", &nodes, None), None);
+        let state =
+            |now| PendingOperation::of(&document(pending), "web", &nodes, now).unwrap().state();
         let start = format!("starting on n2 since {}", clock::time_of_day(1_000_000));
         assert_eq!(state(None), start);
         let at = |secs| state(Some(WallTime::from_secs(secs)));

@@ -7,7 +7,8 @@ use cib::resources::{is_resource, members, primitives};
 use pengine::PlannedAction;
 use pengine::explain::Explanation;
 
-use crate::verdict::Verdict;
+use crate::diagnosis::{RootCause, Verdict};
+use crate::problem::Remedy;
 
 /// The beginning or end of an action that constraints can order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -44,8 +45,10 @@ pub(crate) fn verdict(
         explanation.resource,
         constraints.join(", ")
     );
-    let remedy = constraints.last().map(|last| format!("pcs constraint delete {last}"));
-    Some(Verdict { text, remedy })
+    let delete = |id: &&str| Remedy::run("Break the cycle", ["pcs", "constraint", "delete", id]);
+    let remedy = constraints.last().map(delete);
+    let constraints = constraints.into_iter().map(str::to_owned).collect();
+    Some(Verdict::new(RootCause::OrderCycle { constraints }, text).with_remedies(remedy))
 }
 
 /// A cycle of resources that wait for each other, regardless of their current state.
@@ -255,7 +258,7 @@ mod tests {
         let document = cib::parse(&text).unwrap();
         let explained = explain(&document, WallTime(0), &pengine::Options::default());
         let verdict = of_plan(&explained.resources[0], &explained, &document, StateSource::Now);
-        format!("{} / {}", verdict.text, verdict.remedy.unwrap_or_default())
+        format!("{} / {}", verdict.text, verdict.first_remedy().unwrap_or_default())
     }
 
     #[test]

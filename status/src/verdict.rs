@@ -6,22 +6,19 @@ use std::collections::BTreeMap;
 use cib::Element;
 use model::Score;
 use pengine::explain::{
-    Cause, ExplainScope, Explained, Explanation, InactionReason, NodeScoreBreakdown, Unavailable,
+    Cause, ExplainScope, Explained, Explanation, InactionReason, NodeScoreBreakdown, Prerequisite,
+    Unavailable,
 };
+use pengine::{ActionCause, PlannedAction};
 
+use crate::diagnosis::{RootCause, Verdict};
 use crate::explain_text;
-use crate::history_text::has_failed;
-use crate::last_operation::{describe_failures, describe_pending, join_names};
-use crate::no_node::{is_excluded_by_failures, no_node, remedy_for, value};
+use crate::history_text::{failure_nodes, has_failed};
+use crate::last_operation::{PendingOperation, describe_failures, join_names};
+use crate::no_node::{is_excluded_by_failures, no_node};
 use crate::order_cycle;
-
-/// A one-sentence explanation of a resource's state.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Verdict {
-    pub text: String,
-    /// A command that fixes the problem, if there is one.
-    pub remedy: Option<String>,
-}
+use crate::problem::Remedy;
+use crate::remedies::{self, base_id, value};
 
 /// The kind of cluster state that a CIB describes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,15 +59,11 @@ pub fn waiting_for_absent_nodes(document: &Element) -> BTreeMap<String, Vec<Stri
     let mut found: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for subject in all.iter().filter(|one| one.target.is_none()) {
         let root = blocking_chain(subject, &all).last().copied().unwrap_or(subject);
-        let is_away = |account: &&NodeScoreBreakdown| {
-            let away = [Unavailable::Offline, Unavailable::Unclean];
-            account.unavailable.iter().any(|why| away.contains(why))
-        };
         let able =
             || root.nodes.iter().filter(|one| one.score.is_some_and(|score| score >= Score::ZERO));
         if root.still == Some(InactionReason::NoNode)
             && able().next().is_some()
-            && able().all(|a| is_away(&a))
+            && able().all(is_away)
             && !root.nodes.iter().any(is_excluded_by_failures)
         {
             let nodes: Vec<&str> = able().map(|account| account.node.as_str()).collect();
@@ -78,12 +71,6 @@ pub fn waiting_for_absent_nodes(document: &Element) -> BTreeMap<String, Vec<Stri
         }
     }
     found
-}
-
-/// The reason why a resource does not run, with a suggested command.
-pub(crate) struct Reason {
-    pub(crate) text: String,
-    pub(crate) remedy: Option<String>,
 }
 
 /// Returns the verdict for a resource. `all` must include the explanations of all resources that
@@ -95,63 +82,154 @@ fn of(
     source: StateSource,
 ) -> Verdict {
     let id = &subject.resource;
-    if let Some(now) = describe_pending(document, id, &subject.active_on) {
-        let why =
-            subject.actions.first().and_then(|action| explain_text::action_reason(action, subject));
-        let why = why.map_or_else(String::new, |why| format!(", because: {why}"));
-        return Verdict { text: format!("{id} {now}{why}"), remedy: None };
+    if let Some(pending) = PendingOperation::of(document, id, &subject.active_on, None) {
+        let why = subject.actions.first().map(|action| because(action, subject, document));
+        let text = format!("{id} {}{}", pending.predicate(), why.unwrap_or_default());
+        return Verdict::new(RootCause::OperationRunning, text);
     }
-    if let Some(text) = without_quorum(subject, source) {
-        return Verdict { text, remedy: None };
+    if let Some(verdict) = without_quorum(subject, document, source) {
+        return verdict;
     }
-    let way = blocking_chain(subject, all);
-    let is_blocked = subject.actions.first().is_some_and(|action| action.blocked);
-    let waits_for_another = is_blocked && !way.is_empty();
-    if let (Some(action), false) =
-        (subject.actions.first(), subject.target.is_none() || waits_for_another)
+    let chain = blocking_chain(subject, all);
+    if let Some(action) = subject.actions.first()
+        && subject.target.is_some()
+        && (!action.blocked || chain.is_empty())
     {
-        let why = explain_text::action_reason(action, subject);
-        let why = why.map_or_else(String::new, |why| format!(", because: {why}"));
-        let verb = action.verb.to_lowercase();
-        let is_lost = |node: &&String| {
-            let mut there = subject.nodes.iter().filter(|account| account.node == **node);
-            there.any(|account| account.unavailable.contains(&Unavailable::Unclean))
-        };
-        let text = match subject.active_on.iter().find(is_lost) {
-            Some(node) => format!(
-                "{id} waits until {node} is fenced, since it may still run there; then it will {verb} ({})",
-                action.details
-            ),
-            None if is_blocked => format!("{id} cannot {verb} now ({}){why}", action.details),
-            None => format!("{id} will {verb} ({}){why}", action.details),
-        };
-        return Verdict { text, remedy: None };
+        return planned(subject, action, document);
     }
     if subject.target.is_some() && subject.still == Some(InactionReason::InPlace) {
-        let mut text = format!("{id} runs on {}, where it should be", subject.active_on.join(", "));
-        if has_failed(id, document) {
-            let nodes = subject.nodes.iter().map(|account| account.node.as_str());
-            let how = describe_failures(document, id, nodes);
-            text.extend(how.map(|how| format!("; earlier {how}")));
-        }
-        return Verdict { text, remedy: None };
+        return in_place(subject, document);
     }
-    let state = state(subject);
-    let root = way.last().copied().unwrap_or(subject);
-    let Reason { text, remedy } = reason(root, document);
-    let text = match way.as_slice() {
-        [] => format!("{id} {state}: {text}"),
-        [_] => format!("{id} {state} because {} does not run: {text}", root.resource),
-        [between @ .., _] => {
-            let between: Vec<&str> = between.iter().map(|one| one.resource.as_str()).collect();
-            format!(
-                "{id} {state} because {} does not run, on which it depends by way of {}: {text}",
-                root.resource,
-                between.join(" and ")
-            )
+    let verdict = reason(chain.last().copied().unwrap_or(subject), document);
+    let names: Vec<&str> = chain.iter().map(|one| one.resource.as_str()).collect();
+    let dependency = match (chain.last(), names.as_slice()) {
+        (Some(root), [between @ .., name]) => {
+            let through = match between {
+                [] => String::new(),
+                between => format!(" (through {})", join_names(between)),
+            };
+            format!(" because it needs {name}{through}. {name} {}", state(root))
         }
+        _ => String::new(),
     };
-    Verdict { text, remedy }
+    Verdict {
+        text: format!("{id} {}{dependency}: {}", state(subject), verdict.text),
+        depends_on: names.into_iter().map(str::to_owned).collect(),
+        ..verdict
+    }
+}
+
+/// Returns the clause that gives the reason for an action, or an empty string.
+fn because(action: &PlannedAction, subject: &Explanation, document: &Element) -> String {
+    let why = action_reason(action, subject, document);
+    why.map_or_else(String::new, |why| format!(", because: {why}"))
+}
+
+/// Returns the reason for a planned action, including the failure that a recovery repairs.
+pub fn action_reason(
+    action: &PlannedAction,
+    subject: &Explanation,
+    document: &Element,
+) -> Option<String> {
+    let failure = is_recovery(action)
+        .then(|| describe_failures(document, &subject.resource, action.source.as_deref()))
+        .flatten();
+    match (failure, explain_text::action_reason(action, subject)) {
+        (Some(failure), Some(why)) => Some(format!("{failure}, and {why}")),
+        (failure, why) => failure.or(why),
+    }
+}
+
+fn is_recovery(action: &PlannedAction) -> bool {
+    action.verb == "Recover"
+}
+
+/// Returns the verdict for a resource that has a node and is about to change.
+fn planned(subject: &Explanation, action: &PlannedAction, document: &Element) -> Verdict {
+    let (id, why) = (&subject.resource, because(action, subject, document));
+    let deed = format!("{} ({})", action.verb.to_lowercase(), action.details);
+    let on = |node: &String| subject.nodes.iter().find(|account| account.node == *node);
+    let mut current = subject.active_on.iter().filter_map(on);
+    if let Some(lost) = current.clone().find(|one| one.unavailable.contains(&Unavailable::Unclean))
+    {
+        let node = lost.node.clone();
+        let text = format!(
+            "{id} waits until {node} is fenced, since it may still run there; then it will {deed}"
+        );
+        return Verdict::new(RootCause::AwaitsFencing { node }, text);
+    }
+    if action.blocked {
+        let (verb, details) = (action.verb.to_lowercase(), &action.details);
+        let text = format!("{id} cannot {verb} now ({details}){why}");
+        return Verdict::new(RootCause::AwaitsBlockedAction, text);
+    }
+    let operations = subject.prerequisites.clone();
+    if !operations.is_empty() {
+        let awaited: Vec<String> = operations.iter().map(|one| awaited(one, document)).collect();
+        let text = format!("{id} will {deed} after {}{why}", awaited.join(" and "));
+        return Verdict::new(RootCause::AwaitsOperations { operations }, text);
+    }
+    let text = format!("{id} will {deed}{why}");
+    if is_recovery(action) {
+        return Verdict::new(RootCause::Failure, text);
+    }
+    match (current.next(), remedies::deciding_location(subject)) {
+        (Some(from), Some((node, part)))
+            if from.unavailable.is_empty() && Some(&from.node) != subject.target.as_ref() =>
+        {
+            by_location(text, &part.cause, subject, node, document)
+        }
+        _ => Verdict::new(RootCause::Planned, text),
+    }
+}
+
+/// Describes an action of another resource, with its deadline if it is running.
+fn awaited(action: &Prerequisite, document: &Element) -> String {
+    let Prerequisite { resource, task, node, .. } = action;
+    let pending = PendingOperation::of(document, resource, std::slice::from_ref(node), None);
+    let period = pending.filter(|_| action.is_running).and_then(|pending| pending.period());
+    let period = period.map_or_else(String::new, |period| format!(" ({period})"));
+    format!("the {task} of {resource} on {node}{period}")
+}
+
+fn by_location(
+    text: String,
+    cause: &Cause,
+    subject: &Explanation,
+    node: &str,
+    document: &Element,
+) -> Verdict {
+    let constraints = match cause {
+        Cause::Location { constraint, .. } => vec![constraint.clone()],
+        _ => Vec::new(),
+    };
+    Verdict::new(RootCause::Location { constraints }, text).with_remedies(remedies::for_cause(
+        cause,
+        &subject.resource,
+        node,
+        document,
+    ))
+}
+
+fn in_place(subject: &Explanation, document: &Element) -> Verdict {
+    let id = &subject.resource;
+    let text = format!("{id} runs on {}, where it should be", subject.active_on.join(", "));
+    // The summary of a clone gives the reasons for the placement of its instances.
+    let mut verdict = match remedies::deciding_location(subject).filter(|_| base_id(id) == id) {
+        Some((node, part)) => {
+            let (score, cause) =
+                (explain_text::signed(part.score), explain_text::cause(&part.cause));
+            let text = format!("{text}: {node} gets {score} from {cause}");
+            by_location(text, &part.cause, subject, node, document)
+        }
+        None => Verdict::new(RootCause::InPlace, text),
+    };
+    if has_failed(id, document)
+        && let Some(how) = describe_failures(document, id, failure_nodes(subject))
+    {
+        verdict.text.push_str(&format!("; earlier {how}"));
+    }
+    verdict
 }
 
 /// Describes whether and where a resource is active.
@@ -165,33 +243,69 @@ fn state(subject: &Explanation) -> String {
     }
 }
 
-/// Returns an explanation if the resource is blocked by a lack of quorum.
-fn without_quorum(subject: &Explanation, source: StateSource) -> Option<String> {
-    let blocked = subject.actions.iter().find(|action| action.blocked);
-    let is_why = blocked.is_some_and(|action| action.reason.as_deref() == Some("no quorum"));
-    if !is_why && subject.still != Some(InactionReason::NoQuorum) {
+/// Returns a verdict if the resource is blocked by a lack of quorum.
+fn without_quorum(
+    subject: &Explanation,
+    document: &Element,
+    source: StateSource,
+) -> Option<Verdict> {
+    let lacks_quorum = |action: &PlannedAction| {
+        action.blocked
+            && matches!(action.cause, Some(ActionCause::NoQuorum | ActionCause::QuorumFreeze))
+    };
+    if !subject.actions.iter().any(lacks_quorum) && subject.still != Some(InactionReason::NoQuorum)
+    {
         return None;
     }
-    let is_away = |account: &&NodeScoreBreakdown| {
-        let away = [Unavailable::Offline, Unavailable::Unclean];
-        account.unavailable.iter().any(|why| away.contains(why))
+    let names = |away: bool| -> Vec<&str> {
+        let accounts = subject.nodes.iter().filter(|account| is_away(account) == away);
+        let mut names: Vec<&str> = accounts.map(|account| account.node.as_str()).collect();
+        names.sort_unstable();
+        names
     };
-    let (away, here): (Vec<_>, Vec<_>) = subject.nodes.iter().partition(is_away);
-    let names = |accounts: &[&NodeScoreBreakdown]| {
-        let names: Vec<&str> = accounts.iter().map(|account| account.node.as_str()).collect();
-        join_names(&names)
+    let (present, absent) = (names(false), names(true));
+    if present.is_empty() || absent.is_empty() {
+        return None;
+    }
+    let (id, state) = (&subject.resource, state(subject));
+    let (here, away) = (join_names(&present), join_names(&absent));
+    let owned = || absent.iter().map(|name| (*name).to_owned()).collect();
+    let start = |nodes: &[&str]| {
+        Remedy::run("Start the cluster there", [&["pcs", "cluster", "start"], nodes].concat())
     };
-    let has = if here.len() == 1 { "has" } else { "have" };
-    let (id, here, away) = (&subject.resource, names(&here), names(&away));
-    (!here.is_empty() && !away.is_empty()).then(|| match source {
-        StateSource::Hypothetical => {
-            format!("{id} {}: {here} {has} no quorum without {away}", state(subject))
-        }
-        StateSource::Now => format!(
-            "{id} does not run on {here} without a quorum; it may run on {away}: ask there, and if no other node \
-             answers, start them or mend the network"
-        ),
-    })
+    if source == StateSource::Hypothetical {
+        let has = if present.len() == 1 { "has" } else { "have" };
+        let text = format!("{id} {state}: {here} {has} no quorum without {away}");
+        return Some(Verdict::new(RootCause::NoQuorum { absent: owned() }, text));
+    }
+    let (stopped, lost): (Vec<&str>, Vec<&str>) =
+        absent.iter().partition(|name| was_stopped(document, name));
+    let were = if stopped.len() == 1 { "was" } else { "were" };
+    if lost.is_empty() {
+        let text = format!("{id} {state}: there is no quorum, because {away} {were} stopped");
+        let verdict = Verdict::new(RootCause::NodesStopped { nodes: owned() }, text);
+        return Some(verdict.with_remedies([start(&stopped)]));
+    }
+    let mut text = format!("{id} does not run on {here} without a quorum; ");
+    if !stopped.is_empty() {
+        text.push_str(&format!("{} {were} stopped; ", join_names(&stopped)));
+    }
+    text.push_str(&format!("it may run on {}: ask there", join_names(&lost)));
+    let remedies = (!stopped.is_empty()).then(|| start(&stopped)).into_iter();
+    let repair = Remedy::manual("If no other node answers, start them or repair the network");
+    let verdict = Verdict::new(RootCause::NoQuorum { absent: owned() }, text);
+    Some(verdict.with_remedies(remedies.chain([repair])))
+}
+
+fn is_away(account: &NodeScoreBreakdown) -> bool {
+    let away = [Unavailable::Offline, Unavailable::Unclean];
+    account.unavailable.iter().any(|why| away.contains(why))
+}
+
+/// Returns `true` if the status section records that an absent node has left with nothing running.
+fn was_stopped(document: &Element, node: &str) -> bool {
+    let mut states = document.child("status").into_iter().flat_map(Element::children);
+    states.any(|state| state.get("uname") == Some(node) && state.get("expected") == Some("down"))
 }
 
 /// Returns the chain of resources that block this one. The last element is the root cause.
@@ -218,17 +332,15 @@ fn blocking_chain<'a>(subject: &'a Explanation, all: &'a [Explanation]) -> Vec<&
 
 /// Returns the dependency that prevents this resource from running, if any.
 fn depends_on(explanation: &Explanation) -> Option<String> {
-    let reason = match &explanation.still {
-        Some(InactionReason::Waiting { reason }) => Some(reason),
+    let blocker = match &explanation.still {
+        Some(InactionReason::Waiting { cause, .. }) => cause.as_ref(),
         Some(_) => None,
-        None => {
-            let blocked = explanation.actions.iter().find(|action| action.blocked);
-            Some(blocked?.reason.as_ref()?)
-        }
+        None => explanation.actions.iter().find(|action| action.blocked)?.cause.as_ref(),
     };
-    if let Some(reason) = reason {
-        let (resource, _) = reason.strip_prefix("unrunnable ")?.rsplit_once(' ')?;
-        return Some(resource.to_owned());
+    match blocker {
+        Some(ActionCause::Unrunnable(first)) => return first.resource.clone(),
+        Some(ActionCause::Colocation { with }) => return Some(with.clone()),
+        _ => {}
     }
     if !matches!(explanation.still, Some(InactionReason::NoNode | InactionReason::InPlace)) {
         return None;
@@ -249,51 +361,57 @@ fn depends_on(explanation: &Explanation) -> Option<String> {
     needed.all(|other| other.as_ref() == Some(&first)).then_some(first)
 }
 
-fn reason(explanation: &Explanation, document: &Element) -> Reason {
-    let id = explanation.resource.split(':').next().unwrap_or_default();
-    let with = |text: &str, remedy: String| Reason { text: text.to_owned(), remedy: Some(remedy) };
+/// Returns the reason why a resource does not run or is left alone, without naming the resource.
+fn reason(explanation: &Explanation, document: &Element) -> Verdict {
+    let id = base_id(&explanation.resource);
     let Some(still) = &explanation.still else {
-        return Reason { text: "it is about to change".to_owned(), remedy: None };
+        let why =
+            explanation.actions.first().and_then(|one| action_reason(one, explanation, document));
+        return Verdict::new(RootCause::Planned, why.as_deref().unwrap_or("it is about to change"));
     };
+    let plain = |cause| Verdict::new(cause, explain_text::inaction_reason(still, explanation));
     match still {
         InactionReason::Disabled => {
-            let disabled = disabled(document, id);
-            let text = if disabled == id { "it is disabled" } else { "what it is in is disabled" };
-            with(text, format!("pcs resource enable {disabled}"))
+            let by = disabled(document, id);
+            let text =
+                if by == id { "it is disabled".to_owned() } else { format!("{by} is disabled") };
+            let remedy = Remedy::run("Let it start", ["pcs", "resource", "enable", &by]);
+            Verdict::new(RootCause::Disabled { by }, text).with_remedies([remedy])
         }
-        InactionReason::StopAll => with(
-            "the property stop-all-resources is true",
-            "pcs property set stop-all-resources=false".to_owned(),
-        ),
-        InactionReason::NoFenceDevice => with(
-            "fencing is on (stonith-enabled), and there is no fence device",
-            "pcs stonith create".to_owned(),
-        ),
-        InactionReason::LeftRunning { node } => Reason {
-            text: explain_text::inaction_reason(still, explanation),
-            remedy: Some(format!("pcs cluster start {node}")),
-        },
-        InactionReason::Unmanaged => with("it is not managed", format!("pcs resource manage {id}")),
+        InactionReason::StopAll => plain(RootCause::StopAllResources).with_remedies([Remedy::run(
+            "Let all resources start",
+            ["pcs", "property", "set", "stop-all-resources=false"],
+        )]),
+        InactionReason::NoFenceDevice => {
+            let text = "fencing is on (stonith-enabled), and there is no fence device";
+            let advice =
+                "Create a device with 'pcs stonith create'; 'pcs stonith list' shows the agents";
+            Verdict::new(RootCause::NoFenceDevice, text).with_remedies([Remedy::manual(advice)])
+        }
+        InactionReason::LeftRunning { node } => {
+            plain(RootCause::LeftRunning { node: node.clone() }).with_remedies(remedies::for_node(
+                Unavailable::Offline,
+                node,
+                document,
+            ))
+        }
+        InactionReason::Unmanaged => Verdict::new(RootCause::Unmanaged, "it is not managed")
+            .with_remedies([Remedy::run("Manage it again", ["pcs", "resource", "manage", id])]),
         InactionReason::Blocked => {
             let nodes = explanation.active_on.iter().map(String::as_str);
-            let text = match describe_failures(document, id, nodes) {
-                Some(how) => format!("{how}; mend that by hand first"),
+            let text = match describe_failures(document, &explanation.resource, nodes) {
+                Some(how) => format!("{how}; repair that by hand first"),
                 None => "a failure blocks it".to_owned(),
             };
-            with(&text, format!("pcs resource cleanup {id}"))
+            Verdict::new(RootCause::Failure, text).with_remedies([remedies::cleanup(id)])
         }
-        InactionReason::NoNode => no_node(explanation, id, document),
-        InactionReason::Maintenance => Reason {
-            text: explain_text::inaction_reason(still, explanation),
-            remedy: end_of_maintenance(explanation, id, document),
-        },
-        InactionReason::InPlace
-        | InactionReason::Removed
-        | InactionReason::Surplus
-        | InactionReason::NoQuorum
-        | InactionReason::Waiting { .. } => {
-            Reason { text: explain_text::inaction_reason(still, explanation), remedy: None }
-        }
+        InactionReason::NoNode => no_node(explanation, document),
+        InactionReason::Maintenance => plain(RootCause::Maintenance)
+            .with_remedies(end_of_maintenance(explanation, id, document)),
+        InactionReason::InPlace => plain(RootCause::InPlace),
+        InactionReason::Removed | InactionReason::Surplus => plain(RootCause::Removed),
+        InactionReason::NoQuorum => plain(RootCause::NoQuorum { absent: Vec::new() }),
+        InactionReason::Waiting { .. } => plain(RootCause::AwaitsBlockedAction),
     }
 }
 
@@ -332,231 +450,25 @@ fn meta_attribute_owner(
 
 /// Returns the command that takes a resource out of maintenance, whether that is set on the
 /// cluster, the resource or its node.
-fn end_of_maintenance(explanation: &Explanation, id: &str, document: &Element) -> Option<String> {
+fn end_of_maintenance(explanation: &Explanation, id: &str, document: &Element) -> Option<Remedy> {
+    const ADVICE: &str = "End the maintenance";
     let options = document.at(&["configuration", "crm_config"]);
     if options.and_then(|options| value(options, "maintenance-mode")).is_some_and(model::is_true) {
-        return Some("pcs property set maintenance-mode=false".to_owned());
+        return Some(Remedy::run(ADVICE, ["pcs", "property", "set", "maintenance-mode=false"]));
     }
     if let Some(holder) = meta_attribute_owner(document, id, "maintenance", &model::is_true) {
-        return Some(format!("pcs resource meta {holder} maintenance=false"));
+        return Some(Remedy::run(
+            ADVICE,
+            ["pcs", "resource", "meta", &holder, "maintenance=false"],
+        ));
     }
     let is_maintained = |account: &&NodeScoreBreakdown| {
         explanation.active_on.contains(&account.node)
             && account.unavailable.contains(&Unavailable::Maintenance)
     };
     let node = &explanation.nodes.iter().find(is_maintained)?.node;
-    remedy_for(Unavailable::Maintenance, node, document)
+    remedies::for_node(Unavailable::Maintenance, node, document)
 }
 
 #[cfg(test)]
-mod tests {
-    use model::WallTime;
-    use pengine::explain::explain;
-
-    /// Returns a CIB with three nodes. A group `g` of `a`, `b` and `c` is colocated with `partner`,
-    /// which may only run on `n3`.
-    fn document(changes: &[(&str, &str)]) -> cib::Element {
-        let mut text = String::from(
-            r#"<cib have-quorum="1"><configuration><crm_config><cluster_property_set id="p">
-            <nvpair id="s" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>
-            <nodes><node id="1" uname="n1"/><node id="2" uname="n2"/><node id="3" uname="n3">
-            <instance_attributes id="i"><nvpair id="i1" name="standby" value="on"/></instance_attributes></node></nodes>
-            <resources><primitive id="partner" class="ocf" provider="heartbeat" type="Dummy"/>
-            <group id="g"><meta_attributes id="gm"/><primitive id="a" class="ocf" provider="heartbeat" type="Dummy"/>
-            <primitive id="b" class="ocf" provider="heartbeat" type="Dummy"/>
-            <primitive id="c" class="ocf" provider="heartbeat" type="Dummy"/></group></resources>
-            <constraints><rsc_colocation id="col" rsc="g" with-rsc="partner" score="INFINITY"/>
-            <rsc_location id="l1" rsc="partner" node="n1" score="-INFINITY"/>
-            <rsc_location id="l2" rsc="partner" node="n2" score="-INFINITY"/></constraints></configuration><status>"#,
-        );
-        for (number, name) in [(1, "n1"), (2, "n2"), (3, "n3")] {
-            text.push_str(&format!(
-                r#"<node_state id="{number}" uname="{name}" in_ccm="true" crmd="online" join="member" expected="member"/>"#
-            ));
-        }
-        text.push_str("</status></cib>");
-        for (old, new) in changes {
-            assert!(text.contains(old), "{old}");
-            text = text.replace(old, new);
-        }
-        cib::parse(&text).unwrap()
-    }
-
-    fn judged(id: &str, changes: &[(&str, &str)]) -> String {
-        let document = document(changes);
-        let all = explain(&document, WallTime(0), &pengine::Options::default()).resources;
-        let subject = all.iter().find(|one| one.resource == id).unwrap();
-        let verdict = super::of(subject, &all, &document, super::StateSource::Hypothetical);
-        match verdict.remedy {
-            Some(remedy) => format!("{}: {remedy}", verdict.text),
-            None => verdict.text,
-        }
-    }
-
-    #[test]
-    fn the_root_is_named_with_the_command_that_helps() {
-        let node = "it may only run on n3, and n3 is in standby: pcs node unstandby n3";
-        assert_eq!(judged("partner", &[]), format!("partner is stopped: {node}"));
-        let told = judged("c", &[]);
-        assert!(told.starts_with("c is stopped because partner does not run"), "{told}");
-        assert!(told.ends_with(node), "{told}");
-    }
-
-    #[test]
-    fn a_rule_that_keeps_a_resource_where_it_works_is_not_to_be_deleted() {
-        let ban = |number: u8| {
-            format!(
-                r#"<rsc_location id="l{number}" rsc="partner" node="n{number}" score="-INFINITY"/>"#
-            )
-        };
-        let everywhere = r#"<rsc_location id="link" rsc="partner"><rule id="r" score="-INFINITY">
-            <expression id="e" attribute="check-link" operation="not_defined"/></rule></rsc_location>"#;
-        let off = "partner is stopped: location constraints keep it off every node: ";
-        assert_eq!(
-            judged("partner", &[(&ban(1), ""), (&ban(2), everywhere)]),
-            format!("{off}link (not_defined check-link)")
-        );
-        let third = format!("{}{}", ban(2), ban(3));
-        assert_eq!(
-            judged("partner", &[(&ban(2), &third)]),
-            format!("{off}l1, l2, l3: pcs constraint delete l1")
-        );
-    }
-
-    #[test]
-    fn too_few_nodes_are_told_as_they_are_or_would_be() {
-        let away = |number: u8| {
-            let state =
-                |rest: &str| format!(r#"<node_state id="{number}" uname="n{number}" {rest}/>"#);
-            let here = state(r#"in_ccm="true" crmd="online" join="member" expected="member""#);
-            (here, state(r#"in_ccm="false" crmd="offline" join="down" expected="down""#))
-        };
-        let (second, third) = (away(2), away(3));
-        let ban = r#"<rsc_location id="l1" rsc="partner" node="n1" score="-INFINITY"/>"#;
-        let changes = [
-            (r#"have-quorum="1""#, r#"have-quorum="0""#),
-            (&*second.0, &*second.1),
-            (&*third.0, &*third.1),
-            (ban, ""),
-        ];
-        let supposed = "partner is stopped: n1 has no quorum without n2 and n3";
-        assert_eq!(judged("partner", &changes), supposed);
-        let now = super::now(&document(&changes), "partner").remove(0).text;
-        assert!(now.starts_with("partner does not run on n1 without a quorum"), "{now}");
-        assert!(now.contains("ask there"), "{now}");
-    }
-
-    #[test]
-    fn who_is_disabled_is_named_also_when_it_is_the_group() {
-        let meta = r#"<meta_attributes id="gm"><nvpair id="t" name="target-role" value="Stopped"/></meta_attributes>"#;
-        assert_eq!(
-            judged("b", &[(r#"<meta_attributes id="gm"/>"#, meta)]),
-            "b is stopped: what it is in is disabled: pcs resource enable g"
-        );
-    }
-
-    #[test]
-    fn what_only_a_node_that_is_away_could_run_waits_for_it() {
-        let here = r#"<node_state id="3" uname="n3" in_ccm="true" crmd="online" join="member" expected="member"/>"#;
-        let away = r#"<node_state id="3" uname="n3" in_ccm="false" crmd="offline" join="down" expected="down"/>"#;
-        let waiting =
-            |changes: &[(&str, &str)]| super::waiting_for_absent_nodes(&document(changes));
-        assert!(waiting(&[]).is_empty(), "it is in standby, and here");
-        let waiting = waiting(&[(here, away)]);
-        assert_eq!(waiting["n3"], ["partner", "a", "b", "c"]);
-    }
-
-    #[test]
-    fn a_failure_where_it_could_run_outweighs_a_node_that_is_away() {
-        let here = r#"<node_state id="1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member"/>"#;
-        let failed = r#"<node_state id="1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member">
-            <transient_attributes id="1"><instance_attributes id="s1"><nvpair id="f" name="fail-count-partner#start_0" value="INFINITY"/>
-            </instance_attributes></transient_attributes></node_state>"#;
-        let third = r#"<node_state id="3" uname="n3" in_ccm="true" crmd="online" join="member" expected="member"/>"#;
-        let away = r#"<node_state id="3" uname="n3" in_ccm="false" crmd="offline" join="down" expected="down"/>"#;
-        let ban = r#"<rsc_location id="l1" rsc="partner" node="n1" score="-INFINITY"/>"#;
-        let changes = [(here, failed), (third, away), (ban, "")];
-        assert!(super::waiting_for_absent_nodes(&document(&changes)).is_empty());
-        assert_eq!(
-            judged("partner", &changes),
-            "partner is stopped: it may only run on n1 and n3, and it failed on n1, and n3 is offline and is in \
-             standby: pcs resource cleanup partner"
-        );
-    }
-
-    #[test]
-    fn who_must_start_first_and_does_not_is_named() {
-        let colocation =
-            r#"<rsc_colocation id="col" rsc="g" with-rsc="partner" score="INFINITY"/>"#;
-        let order = r#"<rsc_order id="o" first="partner" then="a"/>"#;
-        assert_eq!(
-            judged("a", &[(colocation, order)]),
-            "a is stopped because partner does not run: it may only run on n3, and n3 is in standby: \
-             pcs node unstandby n3"
-        );
-    }
-
-    #[test]
-    fn a_standby_until_the_next_boot_ends_otherwise_than_one_for_ever() {
-        let here = r#"<node_state id="3" uname="n3" in_ccm="true" crmd="online" join="member" expected="member"/>"#;
-        let standby = r#"<node_state id="3" uname="n3" in_ccm="true" crmd="online" join="member" expected="member">
-            <transient_attributes id="3"><instance_attributes id="s3"><nvpair id="sb" name="standby" value="on"/>
-            </instance_attributes></transient_attributes></node_state>"#;
-        let forever =
-            (r#"name="standby" value="on"/></instance"#, r#"name="x" value="on"/></instance"#);
-        let told = judged("partner", &[forever, (here, standby)]);
-        assert!(told.ends_with(": crm_standby --node=n3 --lifetime=reboot --delete"), "{told}");
-    }
-
-    #[test]
-    fn who_must_be_allowed_to_run_says_so() {
-        let option = r#"<nvpair id="s" name="stonith-enabled" value="false"/>"#;
-        let closed = format!(r#"{option}<nvpair id="sc" name="symmetric-cluster" value="false"/>"#);
-        assert_eq!(
-            judged("partner", &[(option, &closed)]),
-            "partner is stopped: symmetric-cluster is false, and no location constraint lets it run anywhere: \
-             pcs constraint location partner prefers NODE"
-        );
-    }
-
-    #[test]
-    fn maintenance_is_ended_where_it_was_begun() {
-        let option = r#"<nvpair id="s" name="stonith-enabled" value="false"/>"#;
-        let whole = format!(r#"{option}<nvpair id="mm" name="maintenance-mode" value="true"/>"#);
-        let told = judged("a", &[(option, &whole)]);
-        assert!(told.ends_with(": pcs property set maintenance-mode=false"), "{told}");
-        let meta = r#"<meta_attributes id="gm"><nvpair id="t" name="maintenance" value="true"/></meta_attributes>"#;
-        let told = judged("a", &[(r#"<meta_attributes id="gm"/>"#, meta)]);
-        assert!(told.ends_with(": pcs resource meta g maintenance=false"), "{told}");
-    }
-
-    #[test]
-    fn nothing_is_promised_before_a_fencing() {
-        let started = r#"<node_state id="1" uname="n1" in_ccm="false" crmd="offline" join="down" expected="member">
-            <lrm id="1"><lrm_resources><lrm_resource id="partner" class="ocf" provider="heartbeat" type="Dummy">
-            <lrm_rsc_op id="x" operation="start" operation_key="partner_start_0" call-id="4" rc-code="0" op-status="0"
-            interval="0" transition-key="1:1:0:u" transition-magic="0:0;1:1:0:u"/></lrm_resource></lrm_resources></lrm></node_state>"#;
-        let here = r#"<node_state id="1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member"/>"#;
-        let device = r#"<primitive id="f" class="stonith" type="fence_x"/><primitive id="partner""#;
-        let told = judged(
-            "partner",
-            &[
-                (here, started),
-                (
-                    r#"name="stonith-enabled" value="false""#,
-                    r#"name="stonith-enabled" value="true""#,
-                ),
-                (r#"name="standby" value="on""#, r#"name="standby" value="off""#),
-                (r#"<primitive id="partner""#, device),
-            ],
-        );
-        assert!(told.starts_with("partner waits until n1 is fenced"), "{told}");
-    }
-
-    #[test]
-    fn what_is_to_be_done_is_said_first() {
-        let told =
-            judged("partner", &[(r#"name="standby" value="on""#, r#"name="standby" value="off""#)]);
-        assert!(told.starts_with("partner will start (n3)"), "{told}");
-    }
-}
+mod tests;

@@ -29,7 +29,7 @@ fn a_move_is_foretold_with_its_time_and_reason_and_not_made() {
         home.pcs("node standby ser1 --plan"),
         "Plan (nothing has been changed):
   Configuration:
-    + instance_attributes nodes-1
+    + ser1: standby=on
   The cluster would:
     Move IP (ser1 -> ser2), away for about 2.0 s, because: ser1 is in standby
   It takes about 2.0 s
@@ -54,7 +54,7 @@ fn a_change_that_moves_nothing_says_so() {
         home.pcs("resource meta IP resource-stickiness=5 --plan"),
         "Plan (nothing has been changed):
   Configuration:
-    + meta_attributes IP-meta_attributes
+    + IP: resource-stickiness=5
   The cluster would not start, stop, move or promote anything
 "
     );

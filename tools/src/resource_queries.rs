@@ -258,7 +258,7 @@ pub(super) fn why(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
         }
         if is_live {
             for verdict in status::verdict::now(&document, id) {
-                let remedy = verdict.remedy.map(|remedy| format!(" ({remedy})"));
+                let remedy = verdict.first_remedy().map(|remedy| format!(" ({remedy})"));
                 let _infallible =
                     writeln!(text, "  * {}{}", verdict.text, remedy.unwrap_or_default());
             }

@@ -62,6 +62,9 @@ pub fn configuration(changes: &[ElementChange]) -> Vec<String> {
                 ChangeKind::Changed => '~',
                 ChangeKind::Removed => '-',
             };
+            if let Some(owner) = &change.owner {
+                return format!("  {sign} {owner}: {}", change.values.join(" "));
+            }
             let value = change.value.as_ref().map(|v| format!(" ({v})")).unwrap_or_default();
             format!("  {sign} {} {}{value}", change.element, change.id)
         })

@@ -46,13 +46,21 @@ pub struct Outcome {
     pub exit_reason: String,
     /// The execution time in milliseconds.
     pub exec_time_ms: u64,
+    /// The end of the output of an agent that was killed, with secrets masked.
+    pub last_output: Option<String>,
 }
 
 impl Outcome {
     /// Returns a successful outcome.
     pub fn ok() -> Self {
         let rc = OcfCode::Ok.code();
-        Self { status: ExecStatus::Done, rc, exit_reason: String::new(), exec_time_ms: 0 }
+        Self {
+            status: ExecStatus::Done,
+            rc,
+            exit_reason: String::new(),
+            exec_time_ms: 0,
+            last_output: None,
+        }
     }
 }
 

@@ -304,6 +304,7 @@ impl Executor {
             rc: OcfCode::Unknown.code(),
             exit_reason: String::new(),
             exec_time_ms: 0,
+            last_output: None,
         };
         self.record(job, outcome, since, 0)
     }
@@ -427,6 +428,7 @@ impl Executor {
                     "{QUEUE_MAX} operations wait for this resource already; its agent hangs"
                 ),
                 exec_time_ms: 0,
+                last_output: None,
             };
             let record = self.record(&job, outcome, now.wall, 0);
             self.report_result(record, out);
@@ -520,6 +522,7 @@ impl Executor {
             rc: OcfCode::Ok.code(),
             exit_reason: String::new(),
             exec_time_ms: 0,
+            last_output: None,
         };
         let mut record = self.record(job, outcome, now.wall, 0);
         record.transition_key = transition_key;

@@ -81,8 +81,13 @@ impl World {
     }
 
     fn exit(&mut self, token: Token, rc: i32) {
-        let outcome =
-            Outcome { status: ExecStatus::Done, rc, exit_reason: String::new(), exec_time_ms: 5 };
+        let outcome = Outcome {
+            status: ExecStatus::Done,
+            rc,
+            exit_reason: String::new(),
+            exec_time_ms: 5,
+            last_output: None,
+        };
         self.event(Event::Exited { token, outcome });
     }
 

@@ -202,8 +202,11 @@ impl Tools {
         document: &Arc<Element>,
         part: Option<&Element>,
     ) -> Option<Document> {
-        let written =
-            |excerpt: Element| Document { xml: excerpt.to_xml_compact().into(), is_excerpt: true };
+        let written = |excerpt: Element| Document {
+            xml: excerpt.to_xml_compact().into(),
+            is_excerpt: true,
+            is_filtered: false,
+        };
         let id = &request.about_resource;
         if id.is_empty() && !request.for_state {
             return None;
@@ -254,8 +257,9 @@ impl Cluster for Tools {
         }
         let (caller, document) = self.resolve_caller(peer, request.caller.take()).await?;
         let mut part = permit::readable(&caller, &document)?;
+        let is_filtered = part.as_ref().is_some_and(|part| *part != *document);
         if let Some(excerpt) = self.excerpt(&request, &document, part.as_ref()) {
-            return Ok(Response::new(excerpt));
+            return Ok(Response::new(Document { is_filtered, ..excerpt }));
         }
         let QueryRequest { section, without_status, histories_of, .. } = request;
         if !histories_of.is_empty() {
@@ -276,7 +280,7 @@ impl Cluster for Tools {
         } else {
             self.text(&document, seen)
         };
-        Ok(Response::new(Document { xml: xml.into(), is_excerpt: false }))
+        Ok(Response::new(Document { xml: xml.into(), is_excerpt: false, is_filtered }))
     }
 
     async fn apply(&self, request: Request<Change>) -> Result<Response<Outcome>, Status> {

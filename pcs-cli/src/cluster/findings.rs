@@ -342,16 +342,23 @@ impl ClusterFacts<'_> {
 /// Returns `true` if a resource is intentionally not running, for example because it is disabled or
 /// its clone has enough instances.
 fn is_unwanted(account: &NodeScoreBreakdown) -> bool {
-    const REASONS: [&str; 4] = [
-        "must be stopped",
-        "no longer configured",
-        "no room for an instance",
-        "instance limit reached",
-    ];
+    use pengine::explain::BuiltIn::{
+        CloneBanned, InstanceLimit, InstanceOnNode, MustStop, NodeUnavailable, Removed,
+    };
     let reasons = account.contributions.iter().map(|part| &part.cause);
-    reasons
-        .into_iter()
-        .any(|cause| matches!(cause, Cause::BuiltIn { name } if REASONS.contains(&name.as_str())))
+    reasons.into_iter().any(|cause| {
+        matches!(
+            cause,
+            Cause::BuiltIn {
+                name: MustStop
+                    | Removed
+                    | InstanceOnNode
+                    | NodeUnavailable
+                    | CloneBanned
+                    | InstanceLimit
+            }
+        )
+    })
 }
 
 /// Returns `true` if a resource could run on a node, ignoring the placement of the resources it is

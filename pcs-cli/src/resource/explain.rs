@@ -8,7 +8,7 @@ use serde::Serialize;
 use status::clock;
 use status::clone_verdict;
 use status::durations::{self, Durations, RecurringOperation};
-use status::verdict::{self, StateSource, Verdict};
+use status::verdict::{self, StateSource};
 
 use crate::context::{Cli, Context, Failure, fail};
 use crate::json;
@@ -67,7 +67,8 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     let mut resources: Vec<ResourceReport> = asked
         .into_iter()
         .map(|asked| {
-            let Verdict { text, remedy } = verdict::of_plan(asked, &explained, &document, sight);
+            let verdict = verdict::of_plan(asked, &explained, &document, sight);
+            let (remedy, text) = (verdict.first_remedy(), verdict.text);
             let (recurring, durations) = (Vec::new(), Vec::new());
             ResourceReport {
                 verdict: text,
@@ -114,7 +115,11 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     if resources.is_empty() {
         context.print("There are no resources");
     }
-    let whole = id.map(|id| clone_verdict::lines(&explained.of(id), &document));
+    let whole = id.map(|id| {
+        clone_verdict::CloneSummary::of(&explained.of(id), &document)
+            .map(|one| one.lines())
+            .unwrap_or_default()
+    });
     if let Some(lines) = whole.filter(|lines| !lines.is_empty()) {
         context.print_lines(&lines);
         context.print("");
@@ -132,15 +137,10 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
             context.print(&format!("  Waiting: {what}"));
         }
         if id.is_some() {
-            context.print_lines(&status::explain_text::lines(
-                explanation,
-                &document,
-                node.as_deref(),
-                is_now.then(|| clock::scheduler().0),
-            ));
+            context.print_lines(&status::explain_text::lines(explanation, None, node.as_deref()));
             context.print_lines(&resource_record::summary(explanation, &document));
             let takes = durations::typical_durations_line(durations).into_iter();
-            let recurring = recurring.iter().flat_map(RecurringOperation::lines);
+            let recurring = recurring.iter().flat_map(|one| one.lines(None));
             context.print_lines(&crate::resource::text::indent(takes.chain(recurring).collect()));
         }
     }

@@ -176,11 +176,15 @@ pub(super) fn summary(explanation: &Explanation, document: &Element) -> Vec<Stri
     let mut lines = Vec::new();
     if history_text::has_failed(id, document) {
         let status = status::facts::seen(document).status;
-        let failures = history_text::failures(id, &status, document);
-        lines.extend(failures.into_iter().map(|text| format!("  It {text}")));
+        lines.extend(
+            history_text::NodeFailures::of(explanation, &status, document)
+                .iter()
+                .map(ToString::to_string),
+        );
     }
-    let operations = history_text::operations(id, nodes, document);
-    lines.extend(operations.map(|text| format!("  Operations: {text}")));
+    lines.extend(
+        history_text::LastOperation::of(id, nodes, document).iter().map(ToString::to_string),
+    );
     lines
 }
 

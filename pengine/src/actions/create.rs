@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::actions::planned::Planned;
+use crate::basics::action_cause::ActionCause;
 use crate::basics::index::{NodeIx, ResourceIx};
 use crate::basics::role::Role;
 use crate::basics::task;
@@ -287,9 +288,9 @@ impl Planned {
             }
             let stop = book.simple(cluster, rsc, task::STOP, Some(current), optional);
             if home.is_none() {
-                book.set_reason(stop, "node availability", true);
+                book.set_reason(stop, ActionCause::NodeAvailability, true);
             } else if cluster[rsc].restarting && cluster[rsc].stop_unexpected {
-                book.set_reason(stop, "being multiply active", true);
+                book.set_reason(stop, ActionCause::MultiplyActive, true);
             }
             if !cluster[rsc].managed {
                 book[stop].runnable = false;

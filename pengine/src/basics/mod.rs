@@ -2,6 +2,8 @@
 //!
 //! Nothing here depends on the cluster state, so every other module may use it.
 
+pub(crate) mod action_cause;
+pub(crate) mod built_in;
 pub(crate) mod entry;
 pub(crate) mod index;
 pub(crate) mod list_sort;

@@ -3,6 +3,8 @@
 use cib::Element;
 use serde::{Deserialize, Serialize};
 
+use crate::basics::action_cause::ActionCause;
+
 /// The severity of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Level {
@@ -47,6 +49,9 @@ pub struct PlannedAction {
     pub next_role: Option<String>,
     /// The reason for the action, as printed in the summary.
     pub reason: Option<String>,
+    /// The reason as data.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cause: Option<ActionCause>,
     /// `true` if the action cannot be executed.
     pub blocked: bool,
     /// The printed line, without its bullet.

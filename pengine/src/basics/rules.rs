@@ -120,6 +120,50 @@ pub(crate) fn any_holds(element: &Element, context: &Context<'_>, next: &mut Nex
     rules.any(|rule| context.resolve(rule).is_some_and(|rule| holds(rule, context, next)))
 }
 
+/// Returns the next time at which the passing of time changes a rule's result, in seconds since the
+/// epoch. Returns `None` if that does not happen within the steps that are searched.
+pub(crate) fn next_flip(rule: &Element, context: &Context<'_>) -> Option<i64> {
+    /// A step covers up to a day, so the search reaches about two years ahead.
+    const STEPS_MAX: usize = 800;
+    let dates = || rule.descendants().filter(|part| part.name() == "date_expression");
+    dates().next()?;
+    let result = holds(rule, context, &mut None);
+    let mut later = *context;
+    for _ in 0..STEPS_MAX {
+        let mut next = None;
+        for date in dates() {
+            date_expression(date, &later, &mut next);
+            if let Some(spec) = date.child("date_spec") {
+                let seconds = seconds_to_boundary(spec, &later.zone.to_civil(later.now));
+                update_next_change(&mut next, later.now + seconds);
+            }
+        }
+        later.now = next?;
+        if holds(rule, &later, &mut None) != result {
+            return Some(later.now);
+        }
+    }
+    None
+}
+
+/// Returns the number of seconds for which the result of a date specification cannot change.
+fn seconds_to_boundary(spec: &Element, now: &Civil) -> i64 {
+    let unit = |name: &str| match name {
+        "seconds" => 1,
+        "minutes" => 60,
+        "hours" => 3_600,
+        _ => 86_400,
+    };
+    let fields = || {
+        let given = spec_fields(now).into_iter();
+        given.filter_map(|(name, value)| Some((unit(name), in_range(spec.get(name)?, value))))
+    };
+    // A false result lasts until its coarsest false field changes. A true one may end with any field.
+    let coarsest_false = fields().filter(|(_, holds)| !holds).map(|(unit, _)| unit).max();
+    let unit = coarsest_false.or_else(|| fields().map(|(unit, _)| unit).min()).unwrap_or(86_400);
+    unit - (now.hour * 3_600 + now.minute * 60 + now.second) % unit
+}
+
 fn attribute_expression(element: &Element, context: &Context<'_>) -> bool {
     let Some(attribute) = element.get("attribute") else { return false };
     let operation = element.get("operation").unwrap_or_default();
@@ -285,6 +329,11 @@ fn length_of(duration: &Element) -> Duration {
 }
 
 fn in_spec(spec: &Element, now: &Civil) -> bool {
+    let holds = |(name, value)| spec.get(name).is_none_or(|range| in_range(range, value));
+    spec_fields(now).into_iter().all(holds)
+}
+
+fn spec_fields(now: &Civil) -> [(&'static str, i64); 10] {
     [
         ("seconds", now.second),
         ("minutes", now.minute),
@@ -297,8 +346,6 @@ fn in_spec(spec: &Element, now: &Civil) -> bool {
         ("years", now.year),
         ("weekyears", now.week_year),
     ]
-    .into_iter()
-    .all(|(name, value)| spec.get(name).is_none_or(|range| in_range(range, value)))
 }
 
 fn in_range(range: &str, value: i64) -> bool {
@@ -347,6 +394,24 @@ mod tests {
         let body = "<expression attribute='a' operation='defined'/><expression attribute='b' operation='defined'/>";
         check(&format!("<rule boolean-op='or'>{body}</rule>"), &[("a", "1")], true);
         check(&format!("<rule boolean-op='and'>{body}</rule>"), &[("a", "1")], false);
+    }
+
+    #[test]
+    fn the_next_flip_of_a_date_specification_is_found() {
+        // Thursday, 20 January 2005, 11:30 UTC.
+        const NOW: i64 = 1_106_220_600;
+        let hours_ahead = |fields: &str| {
+            let xml = format!(
+                "<rule><date_expression operation='date_spec'><date_spec {fields}/></date_expression></rule>"
+            );
+            let context = Context { now: NOW, ..Context::default() };
+            let flip = super::next_flip(&cib::parse(&xml).unwrap(), &context);
+            flip.map(|at| (at - NOW + 1_800) / 3_600)
+        };
+        assert_eq!(hours_ahead("hours='9-17'"), Some(7));
+        assert_eq!(hours_ahead("hours='22-23'"), Some(11));
+        assert_eq!(hours_ahead("hours='2' weekdays='6'"), Some(39));
+        assert_eq!(hours_ahead("years='2004'"), None);
     }
 
     #[test]

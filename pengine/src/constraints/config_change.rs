@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use cib::Element;
 
+use crate::basics::action_cause::ActionCause;
 use crate::basics::entry::Entry;
 use crate::basics::index::{ActionIx, NodeIx, ResourceIx};
 use crate::basics::task;
@@ -97,7 +98,7 @@ fn check(
         crate::constraints::unfencing::device_changed(cluster, book, rsc, node, reason);
         if running {
             let stop = book.simple(cluster, rsc, task::STOP, Some(node), false);
-            book.set_reason(stop, "resource definition change", true);
+            book.set_reason(stop, ActionCause::DefinitionChanged, true);
             cluster[rsc].start_pending = true;
         }
         schedule_delete(cluster, book, rsc, node, false);
@@ -229,7 +230,7 @@ fn force_restart(
         _ => key,
     };
     let required = book.action(cluster, rsc, key, key.task, None, false);
-    book.set_reason(required, "resource definition change", true);
+    book.set_reason(required, ActionCause::DefinitionChanged, true);
     crate::constraints::unfencing::device_changed(
         cluster,
         book,
@@ -249,7 +250,7 @@ fn reload(cluster: &mut Cluster, book: &mut ActionBook, rsc: ResourceIx, node: N
     }
     cluster[rsc].reload = true;
     let reload = book.simple(cluster, rsc, task::RELOAD, Some(node), false);
-    book.set_reason(reload, "resource definition change", false);
+    book.set_reason(reload, ActionCause::DefinitionChanged, false);
     for what in [task::STOP, task::DEMOTE] {
         book.order(
             OrderingSide::Action(reload),

@@ -2,6 +2,7 @@
 
 use model::Score;
 
+use crate::basics::built_in::BuiltIn;
 use crate::basics::index::{NodeIx, ResourceIx};
 use crate::basics::role::Role;
 use crate::basics::task;
@@ -97,7 +98,7 @@ fn add_container_constraints(all: &mut Constrained, rsc: ResourceIx) {
     if let Some(connection) = forced {
         for node in all.scores.candidates(rsc) {
             if all.cluster[node].connection != Some(connection) {
-                forbid(all, rsc, node, "belongs to a guest");
+                forbid(all, rsc, node, BuiltIn::GuestPart);
             }
         }
         return;
@@ -123,7 +124,7 @@ fn add_container_constraints(all: &mut Constrained, rsc: ResourceIx) {
     });
 }
 
-fn forbid(all: &mut Constrained, rsc: ResourceIx, node: NodeIx, why: &'static str) {
+fn forbid(all: &mut Constrained, rsc: ResourceIx, node: NodeIx, why: BuiltIn) {
     all.scores.add(rsc, node, Score::MINUS_INFINITY, Cause::BuiltIn(why));
 }
 
@@ -132,7 +133,7 @@ fn avoid_remote_nodes(all: &mut Constrained, rsc: ResourceIx) {
     for node in all.scores.candidates(rsc) {
         // A remote node whose connection has been removed cannot run anything and needs no ban.
         if all.cluster[node].remote && all.cluster[node].connection.is_some() {
-            forbid(all, rsc, node, "can't run on remote nodes");
+            forbid(all, rsc, node, BuiltIn::FullMembersOnly);
         }
     }
 }

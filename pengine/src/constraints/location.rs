@@ -3,6 +3,7 @@
 use cib::Element;
 use model::Score;
 
+use crate::basics::built_in::BuiltIn;
 use crate::basics::index::{NodeIx, ResourceIx};
 use crate::basics::role::Role;
 use crate::basics::rules::{self, Context};
@@ -276,7 +277,7 @@ fn shutdown_lock(all: &mut Constrained, rsc: ResourceIx) {
     for position in 0..all.cluster.nodes.len() {
         let node = NodeIx::at(position);
         if node != lock {
-            let cause = Cause::BuiltIn("shutdown lock");
+            let cause = Cause::BuiltIn(BuiltIn::ShutdownLock);
             add_score(&all.cluster, &mut all.scores, rsc, node, Score::MINUS_INFINITY, cause);
         }
     }
@@ -378,7 +379,7 @@ fn exclusive(all: &mut Constrained, rsc: ResourceIx, node: NodeIx) {
         exclusive(all, child, node);
     }
     if all.scores.allowed(rsc, node) && !has_exclusive_discovery(all, rsc, node) {
-        let cause = Cause::BuiltIn("exclusive discovery elsewhere");
+        let cause = Cause::BuiltIn(BuiltIn::ExclusiveDiscovery);
         add_own_score(&all.cluster, &mut all.scores, rsc, node, Score::MINUS_INFINITY, cause);
     }
 }

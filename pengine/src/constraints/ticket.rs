@@ -3,6 +3,7 @@
 use cib::Element;
 use model::Score;
 
+use crate::basics::built_in::BuiltIn;
 use crate::basics::index::{NodeIx, ResourceIx};
 use crate::basics::role::Role;
 use crate::constraints::constrained::{Constrained, LossPolicy, TicketConstraint};
@@ -81,20 +82,20 @@ fn apply(all: &mut Constrained, rsc: ResourceIx, ticket: &TicketConstraint, gran
     let role_matches = ticket.role == Role::Unknown || ticket.role == all.cluster[rsc].role;
     if granted || !running {
         if !promoted || ticket.loss_policy == LossPolicy::Stop {
-            ban(all, rsc, if granted { "ticket is in standby" } else { "no ticket" });
+            ban(all, rsc, if granted { BuiltIn::TicketStandby } else { BuiltIn::NoTicket });
         }
         return;
     }
     match ticket.loss_policy {
-        LossPolicy::Stop => ban(all, rsc, "ticket was lost"),
+        LossPolicy::Stop => ban(all, rsc, BuiltIn::TicketLost),
         LossPolicy::Demote => {
             if !promoted {
-                ban(all, rsc, "ticket was lost");
+                ban(all, rsc, BuiltIn::TicketLost);
             }
         }
         LossPolicy::Fence => {
             if role_matches {
-                ban(all, rsc, "ticket was lost");
+                ban(all, rsc, BuiltIn::TicketLost);
                 for node in all.cluster[rsc].running_on.clone() {
                     all.book.fence_node(&mut all.cluster, node, "deadman ticket was lost", false);
                 }
@@ -109,7 +110,7 @@ fn apply(all: &mut Constrained, rsc: ResourceIx, ticket: &TicketConstraint, gran
     }
 }
 
-fn ban(all: &mut Constrained, rsc: ResourceIx, why: &'static str) {
+fn ban(all: &mut Constrained, rsc: ResourceIx, why: BuiltIn) {
     for position in 0..all.cluster.nodes.len() {
         crate::read::unpacked::add_score(
             &all.cluster,

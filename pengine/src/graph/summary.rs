@@ -41,7 +41,8 @@ pub(crate) fn lines(planned: &Planned) -> Vec<PlannedAction> {
             destination: None,
             role: None,
             next_role: None,
-            reason: action.reason.as_deref().map(str::to_owned),
+            reason: action.reason.as_ref().map(ToString::to_string),
+            cause: action.reason.as_deref().cloned(),
             blocked: false,
             line,
         });
@@ -225,7 +226,8 @@ impl Item<'_> {
             role: need_role.then(|| role.text().to_owned()),
             next_role: (need_role && !same_role && destination.is_some())
                 .then(|| next.text().to_owned()),
-            reason: book[source].reason.as_deref().map(str::to_owned),
+            reason: book[source].reason.as_ref().map(ToString::to_string),
+            cause: book[source].reason.as_deref().cloned(),
             blocked: !book[action].runnable,
             line: String::new(),
         });

@@ -1,6 +1,7 @@
 //! Blocks resources that have a mandatory colocation with a resource that cannot start.
 
 use crate::actions::planned::Planned;
+use crate::basics::action_cause::ActionCause;
 use crate::basics::index::{ActionIx, ResourceIx};
 use crate::basics::role::Role;
 use crate::basics::task::{self, Task};
@@ -30,7 +31,7 @@ pub(crate) fn block_dependents(planned: &mut Planned, action: ActionIx) {
             return;
         }
     }
-    let reason = format!("colocation with {}", cluster[rsc].id);
+    let reason = ActionCause::Colocation { with: cluster[rsc].id.clone() };
     for index in colocations_with(planned, top) {
         let colocation = planned.placed.rules[index].clone();
         if !colocation.score.is_infinite()
@@ -61,12 +62,12 @@ fn colocations_with(planned: &Planned, rsc: ResourceIx) -> Vec<crate::basics::in
     found
 }
 
-fn mark_unrunnable(planned: &mut Planned, rsc: ResourceIx, task: Task, reason: &str) {
+fn mark_unrunnable(planned: &mut Planned, rsc: ResourceIx, task: Task, reason: &ActionCause) {
     for action in planned.placed.book.of_resource(rsc).iter().rev().copied().collect::<Vec<_>>() {
         let known = &planned.placed.book[action];
         if known.runnable && known.task == task {
             planned.placed.book[action].runnable = false;
-            planned.placed.book.set_reason(action, reason, false);
+            planned.placed.book.set_reason(action, reason.clone(), false);
             block_dependents(planned, action);
             crate::order::propagate::update(planned, action);
         }

@@ -1,6 +1,7 @@
 //! Propagates action flags, such as optional and runnable, along ordering edges.
 
 use crate::actions::planned::Planned;
+use crate::basics::action_cause::{ActionCause, OtherAction};
 use crate::basics::index::{ActionIx, NodeIx, ResourceIx};
 use crate::basics::role::Role;
 use crate::basics::task;
@@ -401,33 +402,39 @@ fn instances(
 
 /// Records that `action` changed because of the action `of`, unless both belong to the same
 /// resource.
-fn record_reason(planned: &mut Planned, action: ActionIx, what: &str, of: ActionIx) {
+fn record_reason(
+    planned: &mut Planned,
+    action: ActionIx,
+    cause: fn(OtherAction) -> ActionCause,
+    of: ActionIx,
+) {
     let book = &planned.placed.book;
     if book[action].resource.is_some() && book[action].resource == book[of].resource {
         return;
     }
-    let text = format!("{what} {}", book.describe(&planned.placed.cluster, of));
-    planned.placed.book.set_reason(action, &text, what == "unmigrateable");
+    let cause = cause(book.describe(&planned.placed.cluster, of));
+    let overwrite = matches!(cause, ActionCause::Unmigratable(_));
+    planned.placed.book.set_reason(action, cause, overwrite);
 }
 
 fn require(planned: &mut Planned, action: ActionIx, of: ActionIx) {
     if planned.placed.book[action].optional {
         planned.placed.book[action].optional = false;
-        record_reason(planned, action, "required", of);
+        record_reason(planned, action, ActionCause::Required, of);
     }
 }
 
 fn make_unrunnable(planned: &mut Planned, action: ActionIx, of: ActionIx) {
     if planned.placed.book[action].runnable {
         planned.placed.book[action].runnable = false;
-        record_reason(planned, action, "unrunnable", of);
+        record_reason(planned, action, ActionCause::Unrunnable, of);
     }
 }
 
 fn make_unmigratable(planned: &mut Planned, action: ActionIx, of: ActionIx) {
     if planned.placed.book[action].migratable {
         planned.placed.book[action].migratable = false;
-        record_reason(planned, action, "unmigrateable", of);
+        record_reason(planned, action, ActionCause::Unmigratable, of);
     }
 }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use model::Score;
 
+use crate::basics::built_in::BuiltIn;
 use crate::basics::index::{ColocationIx, NodeIx, ResourceIx};
 use crate::basics::list_sort::list_sort;
 use crate::basics::role::Role;
@@ -168,7 +169,7 @@ impl Placing {
         }
         let one = &self.cluster[rsc];
         if one.next_role == Role::Stopped {
-            self.ban_everywhere(rsc, "must be stopped");
+            self.ban_everywhere(rsc, BuiltIn::MustStop);
         } else if one.next_role > one.role
             && !self.cluster.quorate
             && self.cluster.properties.quorum_policy == QuorumPolicy::Freeze

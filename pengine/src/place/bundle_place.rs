@@ -3,6 +3,7 @@
 
 use model::Score;
 
+use crate::basics::built_in::BuiltIn;
 use crate::basics::index::{NodeIx, ResourceIx};
 use crate::basics::role::Role;
 use crate::constraints::constrained::Colocation;
@@ -46,7 +47,7 @@ impl Placing {
             }
         }
         if let Some(child) = bundle.child {
-            let cause = self.scores.ledger.cause(Cause::BuiltIn("inside the bundle's containers"));
+            let cause = self.scores.ledger.cause(Cause::BuiltIn(BuiltIn::InsideBundle));
             for node in self.scores.candidates(child) {
                 let own = bundle.replicas.iter().any(|replica| replica.node == Some(node));
                 let score = if own { Score::ZERO } else { Score::MINUS_INFINITY };
@@ -84,7 +85,7 @@ impl Placing {
     fn assign_inside(&mut self, child: ResourceIx, own: NodeIx, stop_if_fail: bool) {
         let failed =
             crate::read::fail_count::threshold_reached(&mut self.cluster, child, own).is_some();
-        let cause = self.scores.ledger.cause(Cause::BuiltIn("its own container"));
+        let cause = self.scores.ledger.cause(Cause::BuiltIn(BuiltIn::OwnContainer));
         for node in self.scores.candidates(child) {
             let score = if node != own {
                 Score::MINUS_INFINITY

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 
 use model::Score;
 
+use crate::basics::built_in::BuiltIn;
 use crate::basics::index::{NodeIx, ResourceIx};
 use crate::basics::list_sort::list_sort;
 use crate::place::placing::Placing;
@@ -96,7 +97,7 @@ impl Placing {
                 continue;
             }
             if assigned >= limits.total {
-                self.ban_everywhere(instance, "instance limit reached");
+                self.ban_everywhere(instance, BuiltIn::InstanceLimit);
             } else if let Some(node) = self.assign_instance(&spread, instance, None) {
                 spread.occupied[node.position()] += 1;
                 assigned += 1;
@@ -184,7 +185,7 @@ impl Placing {
         }
         for node in self.scores.candidates(instance) {
             if !self.has_room(spread, instance, node) {
-                self.ban_instance(instance, node);
+                self.ban_instance(instance, node, self.obstacle(spread, instance, node));
             }
         }
         // An attempt to keep an instance on its node may be undone, so a failure must not stop the
@@ -200,8 +201,21 @@ impl Placing {
             && spread.occupied[node.position()] < spread.limits.per_node
     }
 
-    fn ban_instance(&mut self, instance: ResourceIx, node: NodeIx) {
-        let cause = Cause::BuiltIn("no room for an instance");
+    /// Returns the reason why a node has no room for an instance.
+    fn obstacle(&self, spread: &Spread, instance: ResourceIx, node: NodeIx) -> BuiltIn {
+        if self.cluster[instance].removed {
+            BuiltIn::InstanceLimit
+        } else if !self.available(node, None, false) {
+            BuiltIn::NodeUnavailable
+        } else if spread.occupied[node.position()] >= spread.limits.per_node {
+            BuiltIn::InstanceOnNode
+        } else {
+            BuiltIn::CloneBanned
+        }
+    }
+
+    fn ban_instance(&mut self, instance: ResourceIx, node: NodeIx, why: BuiltIn) {
+        let cause = Cause::BuiltIn(why);
         self.scores.add(instance, node, Score::MINUS_INFINITY, cause);
         for child in self.cluster[instance].children.clone() {
             if self.scores.allowed(child, node) {
@@ -211,7 +225,7 @@ impl Placing {
     }
 
     /// Bans a resource from all nodes.
-    pub(crate) fn ban_everywhere(&mut self, rsc: ResourceIx, why: &'static str) {
+    pub(crate) fn ban_everywhere(&mut self, rsc: ResourceIx, why: BuiltIn) {
         for position in 0..self.cluster.nodes.len() {
             let node = NodeIx::at(position);
             let cause = Cause::BuiltIn(why);

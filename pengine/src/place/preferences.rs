@@ -2,6 +2,7 @@
 
 use model::Score;
 
+use crate::basics::built_in::BuiltIn;
 use crate::basics::index::{ColocationIx, NodeIx, ResourceIx};
 use crate::basics::values::fraction;
 use crate::constraints::constrained::Colocation;
@@ -170,7 +171,7 @@ impl Placing {
         }
         for cell in table {
             if cell.present() && self.scores.ledger.score(*cell).value() == WOULD_BE_NEGATIVE {
-                let cause = Cause::BuiltIn("kept allowed for other instances");
+                let cause = Cause::BuiltIn(BuiltIn::KeptAllowed);
                 let cause = self.scores.ledger.cause(cause);
                 *cell = self.scores.ledger.begin(Score::new(1), cause);
             }

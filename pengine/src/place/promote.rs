@@ -13,6 +13,7 @@ use std::cmp::Ordering;
 
 use model::Score;
 
+use crate::basics::built_in::BuiltIn;
 use crate::basics::index::{NodeIx, ResourceIx};
 use crate::basics::list_sort::list_sort;
 use crate::basics::role::Role;
@@ -49,11 +50,11 @@ impl Placing {
                 }
                 let score = self.promotion_score(&attributes, node).unwrap_or_default();
                 if score > Score::ZERO {
-                    self.scores.add(instance, node, score, Cause::BuiltIn("promotion score"));
+                    self.scores.add(instance, node, score, Cause::BuiltIn(BuiltIn::PromotionScore));
                 }
                 if score > best {
                     best = score;
-                    self.set_merit(instance, score, Cause::BuiltIn("promotion score"));
+                    self.set_merit(instance, score, Cause::BuiltIn(BuiltIn::PromotionScore));
                 }
             }
         }
@@ -122,14 +123,16 @@ impl Placing {
             |this: &Self| this.promotion_score(&this.promotion_attribute_names(instance), node);
         match self.cluster.role_of(instance, false) {
             Role::Unknown | Role::Started => match score(self) {
-                Some(score) => self.set_merit(instance, score, Cause::BuiltIn("promotion score")),
+                Some(score) => {
+                    self.set_merit(instance, score, Cause::BuiltIn(BuiltIn::PromotionScore))
+                }
                 None => {
-                    let cause = Cause::BuiltIn("no promotion score");
+                    let cause = Cause::BuiltIn(BuiltIn::NoPromotionScore);
                     self.set_merit(instance, Score::new(DEFAULT_MERIT), cause);
                 }
             },
             Role::Stopped | Role::Unpromoted => {
-                let cause = Cause::BuiltIn("must not be promoted");
+                let cause = Cause::BuiltIn(BuiltIn::MustNotPromote);
                 self.set_merit(instance, Score::MINUS_INFINITY, cause);
             }
             // The instance is unmanaged and stays promoted.
@@ -171,12 +174,12 @@ impl Placing {
         let instances = self.cluster[clone].children.clone();
         for &instance in &instances {
             if let Some((node, merit)) = self.promotion_candidate(instance) {
-                self.scores.add(clone, node, merit, Cause::BuiltIn("merit of an instance"));
+                self.scores.add(clone, node, merit, Cause::BuiltIn(BuiltIn::InstanceMerit));
             }
         }
         self.add_promoted_colocations(clone);
         if self.lacks_promotion_ticket(clone) {
-            self.ban_everywhere(clone, "no ticket for promotion");
+            self.ban_everywhere(clone, BuiltIn::NoPromotionTicket);
         }
         for &instance in &instances {
             let rank = match self.promotion_candidate(instance) {
@@ -252,12 +255,12 @@ impl Placing {
     }
 
     fn infinite_rank(&mut self) -> Cell {
-        let cause = self.scores.ledger.cause(Cause::BuiltIn("promoted and unmanaged"));
+        let cause = self.scores.ledger.cause(Cause::BuiltIn(BuiltIn::PromotedUnmanaged));
         self.scores.ledger.begin(Score::INFINITY, cause)
     }
 
     fn inactive_rank(&mut self) -> Cell {
-        let cause = self.scores.ledger.cause(Cause::BuiltIn("not active"));
+        let cause = self.scores.ledger.cause(Cause::BuiltIn(BuiltIn::NotActive));
         self.scores.ledger.begin(Score::MINUS_INFINITY, cause)
     }
 
@@ -353,7 +356,7 @@ impl Placing {
         if let Some(known) = self.promotion.merits.get(&instance) {
             return *known;
         }
-        let cause = self.scores.ledger.cause(Cause::BuiltIn("priority"));
+        let cause = self.scores.ledger.cause(Cause::BuiltIn(BuiltIn::Priority));
         self.scores.ledger.begin(Score::new(self.cluster[instance].priority), cause)
     }
 

@@ -93,8 +93,8 @@ impl Placing {
         let need = if any { need } else { own };
         for node in candidates {
             if !self.has_capacity(node, &need) {
-                let cause = Cause::BuiltIn("not enough capacity");
-                self.scores.add(rsc, node, model::Score::MINUS_INFINITY, cause);
+                self.record.note_demand(rsc, &need);
+                self.scores.add(rsc, node, model::Score::MINUS_INFINITY, Cause::Capacity);
             }
         }
         if any { None } else { most }

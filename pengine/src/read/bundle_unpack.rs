@@ -5,6 +5,7 @@ use std::sync::Arc;
 use cib::Element;
 use model::Score;
 
+use crate::basics::built_in::BuiltIn;
 use crate::basics::index::{NodeIx, ResourceIx};
 use crate::basics::plan::Level;
 use crate::read::bundle_recipe::{Recipe, ReplicaAddress};
@@ -143,7 +144,7 @@ fn replica(
     let remote = unpacked.add(&element, Some(bundle), None)?;
     for other in unpacked.scores.candidates(remote) {
         if unpacked.cluster[other].remote {
-            let cause = Cause::BuiltIn("can't run on remote nodes");
+            let cause = Cause::BuiltIn(BuiltIn::FullMembersOnly);
             unpacked.locate(remote, other, Score::MINUS_INFINITY, cause);
         }
     }
@@ -202,7 +203,7 @@ fn node(unpacked: &mut Unpacked, bundle: ResourceIx, name: &str) -> NodeIx {
 
 /// Restricts an instance to its own bundle node.
 fn confine(unpacked: &mut Unpacked, child: ResourceIx, node: NodeIx) {
-    let own = Cause::BuiltIn("its own container");
+    let own = Cause::BuiltIn(BuiltIn::OwnContainer);
     unpacked.scores.replace(child, Vec::new());
     unpacked.scores.add(child, node, Score::new(OWN_NODE_SCORE), own);
     if let Some(clone) = unpacked.cluster[child].parent {

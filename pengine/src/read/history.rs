@@ -6,6 +6,7 @@ use std::sync::Arc;
 use cib::Element;
 use model::Score;
 
+use crate::basics::built_in::BuiltIn;
 use crate::basics::entry::Entry;
 use crate::basics::entry::base_name;
 use crate::basics::index::{NodeIx, ResourceIx};
@@ -279,7 +280,7 @@ fn handle_failure(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx, on_fai
             cluster[rsc].blocked = true;
         }
         OnFail::Ban => {
-            let cause = Cause::BuiltIn("failed operation with on-fail=migrate");
+            let cause = Cause::BuiltIn(BuiltIn::OnFailMigrate);
             crate::read::unpacked::add_score(
                 cluster,
                 scores,
@@ -352,7 +353,7 @@ pub(crate) fn add_running(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx
             }
         }
         if !cluster[one].managed {
-            let cause = Cause::BuiltIn("unmanaged resource stays where it is");
+            let cause = Cause::BuiltIn(BuiltIn::Unmanaged);
             crate::read::unpacked::add_score(cluster, scores, one, node, Score::INFINITY, cause);
             let mut parent = cluster[one].parent;
             while let Some(above) = parent {
@@ -377,7 +378,7 @@ fn multiply_active(unpacked: &mut Unpacked, rsc: ResourceIx) {
     use crate::state::cluster::MultipleActive;
     match unpacked.cluster[rsc].multiple_active {
         MultipleActive::StopOnly => {
-            let cause = Cause::BuiltIn("multiply active with multiple-active=stop_only");
+            let cause = Cause::BuiltIn(BuiltIn::MultiplyActive);
             unpacked.locate_everywhere(rsc, Score::MINUS_INFINITY, cause);
         }
         MultipleActive::Block => {
@@ -549,7 +550,7 @@ fn removed_resource(unpacked: &mut Unpacked, element: &Element) -> Option<Resour
         cluster[rsc].removed_filler = true;
     }
     if cluster.properties.stop_removed_resources {
-        let cause = Cause::BuiltIn("no longer configured");
+        let cause = Cause::BuiltIn(BuiltIn::Removed);
         unpacked.locate_everywhere(rsc, Score::MINUS_INFINITY, cause);
     } else {
         cluster[rsc].managed = false;

@@ -2,6 +2,7 @@
 
 use model::Score;
 
+use crate::basics::built_in::BuiltIn;
 use crate::basics::entry::Entry;
 use crate::basics::index::{NodeIx, ResourceIx};
 use crate::basics::outcome::{exec, rc};
@@ -378,7 +379,12 @@ impl Playback {
         }
         match entry.task {
             Some(task::STOP) => {
-                unpacked.locate(rsc, node, Score::MINUS_INFINITY, Cause::BuiltIn("failed stop"));
+                unpacked.locate(
+                    rsc,
+                    node,
+                    Score::MINUS_INFINITY,
+                    Cause::BuiltIn(BuiltIn::FailedStop),
+                );
             }
             Some(task::MIGRATE_TO) => {
                 crate::read::migration_history::after_failed_migrate_to(unpacked, rsc, node, entry);
@@ -417,7 +423,7 @@ impl Playback {
             {
                 top = clone;
             }
-            let cause = Cause::BuiltIn("failure with on-fail=stop");
+            let cause = Cause::BuiltIn(BuiltIn::OnFailStop);
             // Also ban the nodes that no constraint has allowed yet. Instances respect the scores
             // of their clone.
             unpacked.locate_itself_everywhere(top, Score::MINUS_INFINITY, cause);

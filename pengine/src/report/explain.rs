@@ -8,6 +8,7 @@ use cib::Element;
 use model::{Score, WallTime};
 use serde::Serialize;
 
+use crate::basics::action_cause::ActionCause;
 use crate::basics::index::{NodeIx, ResourceIx};
 use crate::basics::plan::{Options, Plan, PlannedAction};
 use crate::basics::role::Role;
@@ -15,10 +16,15 @@ use crate::basics::task;
 use crate::basics::task::Key;
 use crate::order::flags::Ordered;
 use crate::report::explain_cause::Origins;
+use crate::report::explain_order::prerequisites;
 use crate::state::cluster::{Cluster, QuorumPolicy};
 use crate::state::decision::{self, DecisionReason, Record, RecordedScore};
 
-pub use crate::report::explain_cause::{BUILT_IN, Cause};
+pub use crate::basics::built_in::BuiltIn;
+pub use crate::report::explain_capacity::{CapacityUser, Shortage};
+pub use crate::report::explain_cause::Cause;
+pub use crate::report::explain_order::Prerequisite;
+pub use crate::report::explain_rule::{Condition, InactiveRule};
 
 /// A contribution to a score.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -138,6 +144,8 @@ pub enum InactionReason {
     Waiting {
         /// The scheduler's reason why the start is blocked.
         reason: String,
+        /// The reason as data.
+        cause: Option<ActionCause>,
     },
 }
 
@@ -176,6 +184,12 @@ pub struct Explanation {
     pub actions: Vec<PlannedAction>,
     /// The reason why the resource has no scheduled actions or no node, if that is the case.
     pub still: Option<InactionReason>,
+    /// The actions of other resources that the scheduled actions wait for. Empty unless this
+    /// resource was requested by its id, or an operation is running.
+    pub prerequisites: Vec<Prerequisite>,
+    /// The resource's location rules that hold on no node.
+    #[serde(skip)]
+    pub inactive_rules: Vec<InactiveRule>,
 }
 
 /// A line of the scores listing, with the breakdown of its score.
@@ -267,13 +281,13 @@ pub fn listing(input: &Element, now: WallTime, options: &Options) -> Vec<Listed>
 
 struct Explainer<'a> {
     ordered: &'a Ordered,
-    origins: Origins,
+    origins: Origins<'a>,
     /// The lines of the transition summary, by resource id or node name.
     summary: BTreeMap<String, Vec<PlannedAction>>,
 }
 
 impl<'a> Explainer<'a> {
-    fn new(ordered: &'a Ordered, input: &Element) -> Self {
+    fn new(ordered: &'a Ordered, input: &'a Element) -> Self {
         let mut summary: BTreeMap<String, Vec<PlannedAction>> = BTreeMap::new();
         for line in crate::graph::summary::lines(&ordered.planned) {
             summary.entry(line.subject.clone()).or_default().push(line);
@@ -306,8 +320,7 @@ impl<'a> Explainer<'a> {
         let own = placed.record.merit(shown.rsc);
         let own = own.map(|cell| (placed.scores.ledger.score(cell), cell));
         let is_own = |part: &Contribution, score: Score| {
-            matches!(&part.cause, Cause::BuiltIn { name } if name == "merit of an instance")
-                && part.score == score
+            part.cause == Cause::BuiltIn { name: BuiltIn::InstanceMerit } && part.score == score
         };
         let expand = |part: Contribution| match own {
             Some((score, cell)) if is_own(&part, score) => {
@@ -385,7 +398,21 @@ impl<'a> Explainer<'a> {
             }
             of.push(shown);
         }
-        let explanation = |rsc| self.explanation(rsc, &last[&rsc], &promotions);
+        let is_busy = self.primitives().any(|rsc| placed.cluster[rsc].pending_task.is_some());
+        let needs_prerequisites = |rsc| match about {
+            ExplainScope::Everything => is_busy,
+            ExplainScope::Actions => false,
+            ExplainScope::Resource(id) | ExplainScope::ResourceAndStopped(id) => {
+                self.is_selected(rsc, ExplainScope::Resource(id))
+            }
+        };
+        let explanation = |rsc| {
+            let mut explanation = self.explanation(rsc, &last[&rsc], &promotions);
+            if !explanation.actions.is_empty() && needs_prerequisites(rsc) {
+                explanation.prerequisites = prerequisites(placed, rsc);
+            }
+            explanation
+        };
         selected.into_iter().map(explanation).collect()
     }
 
@@ -425,6 +452,8 @@ impl<'a> Explainer<'a> {
             nodes,
             actions,
             still,
+            prerequisites: Vec::new(),
+            inactive_rules: self.origins.inactive_rules(cluster, rsc),
         }
     }
 
@@ -520,8 +549,9 @@ impl<'a> Explainer<'a> {
             let book = &self.ordered.planned.placed.book;
             let start = book.matching(rsc, Key::once(task::START), home).first().copied();
             if let Some(start) = start.filter(|start| !book[*start].runnable) {
-                let reason = book[start].reason.as_deref().unwrap_or_default().to_owned();
-                return InactionReason::Waiting { reason };
+                let cause = book[start].reason.as_deref().cloned();
+                let reason = cause.as_ref().map(ToString::to_string).unwrap_or_default();
+                return InactionReason::Waiting { reason, cause };
             }
         }
         let wanted = one.meta.get("target-role").and_then(|text| Role::parse(text));

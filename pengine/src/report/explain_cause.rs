@@ -5,8 +5,14 @@ use std::collections::BTreeMap;
 use cib::Element;
 use serde::Serialize;
 
+use crate::basics::built_in::BuiltIn;
+use crate::basics::entry::base_name;
 use crate::basics::index::{NodeIx, ResourceIx};
+use crate::basics::rules::Context;
 use crate::place::placing::Placed;
+use crate::report::explain_capacity::{Shortage, Usage};
+use crate::report::explain_rule::{Condition, InactiveRule};
+use crate::state::cluster::Cluster;
 use crate::state::ledger;
 
 /// The source of a score contribution.
@@ -21,6 +27,9 @@ pub enum Cause {
         rule: Option<String>,
         /// The rule's expiry time, as written in the CIB.
         until: Option<String>,
+        /// The content of the rule, and its state on this node.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        condition: Option<Condition>,
     },
     /// `resource-stickiness`.
     Stickiness,
@@ -50,82 +59,58 @@ pub enum Cause {
     },
     /// The health of the node.
     Health,
-    /// One of [`BUILT_IN`].
-    BuiltIn {
-        /// The name of the cause in `BUILT_IN`.
-        name: String,
+    /// The node has too little free capacity.
+    #[serde(rename = "built-in")]
+    Capacity {
+        /// The name under which JSON lists this cause.
+        name: &'static str,
+        /// The kinds of capacity that the node lacks.
+        shortages: Vec<Shortage>,
     },
+    /// A cause that does not correspond to a CIB element.
+    BuiltIn { name: BuiltIn },
 }
 
-/// The names and descriptions of the causes that do not correspond to a CIB element.
-pub const BUILT_IN: &[(&str, &str)] = &[
-    ("start", "where every score begins"),
-    ("node score", "the score in the node's own entry"),
-    ("hard error", "an operation failed here in a way that only another node can mend"),
-    ("fatal error", "an operation failed in a way that no node can mend"),
-    ("failed stop", "it could not be stopped here"),
-    ("failed operation with on-fail=migrate", "an operation failed here, and on-fail=migrate"),
-    ("failure with on-fail=stop", "an operation failed, and on-fail=stop keeps it stopped"),
-    ("unmanaged resource stays where it is", "it is not managed, so it stays here"),
-    (
-        "multiply active with multiple-active=stop_only",
-        "it was active on several nodes, and multiple-active=stop_only",
-    ),
-    ("no longer configured", "it is not configured any more"),
-    ("must be stopped", "it is to be stopped (target-role, or what it depends on)"),
-    ("shutdown lock", "it waits for the node that it ran on before that was shut down"),
-    (
-        "exclusive discovery elsewhere",
-        "a constraint with resource-discovery=exclusive names others",
-    ),
-    ("not enough capacity", "the node has not enough capacity left"),
-    (
-        "no room for an instance",
-        "the node has as many instances as it may have, or cannot have any",
-    ),
-    ("instance limit reached", "the clone has as many instances as clone-max allows"),
-    ("kept allowed for other instances", "kept possible although a colocation speaks against it"),
-    ("priority", "the resource's priority"),
-    ("promotion score", "the score that its agent gives for a promotion here"),
-    ("no promotion score", "its agent does not want it to be promoted here"),
-    ("not active", "it does not run"),
-    ("must not be promoted", "it is to be stopped or left unpromoted (target-role)"),
-    ("merit of an instance", "the instance there earned as much by itself"),
-    ("promoted and unmanaged", "it is promoted and not managed, so it stays so"),
-    ("no ticket for promotion", "the ticket that promotion needs is not granted"),
-    ("no ticket", "its ticket is not granted"),
-    ("ticket is in standby", "its ticket is in standby"),
-    ("ticket was lost", "its ticket was revoked"),
-    ("belongs to a guest", "guest nodes cannot run what makes them"),
-    ("its own container", "a bundled instance runs in its replica's container, and nowhere else"),
-    ("inside the bundle's containers", "what is bundled runs in the bundle's containers only"),
-    ("can't run on remote nodes", "only full members of the cluster can run it"),
-];
+/// The name of [`Cause::Capacity`] in JSON, which lists it as a built-in cause.
+const CAPACITY_NAME: &str = "not enough capacity";
 
 /// An index of a CIB's location constraints and their rules.
 #[derive(Debug)]
-pub(crate) struct Origins {
-    /// A map from a rule or constraint id to the constraint's id and the rule's expiry time.
-    locations: BTreeMap<String, (String, Option<String>)>,
+pub(crate) struct Origins<'a> {
+    /// The id of the constraint and the rule, if any, for each rule or constraint id.
+    locations: BTreeMap<&'a str, (&'a str, Option<&'a Element>)>,
+    /// The ids of constraints with their rules, by the id of the constraint's resource.
+    rules: BTreeMap<&'a str, Vec<(&'a str, &'a Element)>>,
+    usage: Usage,
 }
 
-impl Origins {
-    pub(crate) fn of(document: &Element) -> Self {
-        let mut locations = BTreeMap::new();
+impl<'a> Origins<'a> {
+    pub(crate) fn of(document: &'a Element) -> Self {
+        let mut origins =
+            Self { locations: BTreeMap::new(), rules: BTreeMap::new(), usage: Usage::default() };
+        let context = Context { document: Some(document), ..Context::default() };
         let constraints = document.at(&["configuration", "constraints"]);
         for constraint in
             constraints.into_iter().flat_map(|list| list.children_named("rsc_location"))
         {
             let Some(id) = constraint.id() else { continue };
-            locations.insert(id.to_owned(), (id.to_owned(), None));
-            for rule in constraint.children_named("rule") {
-                let name = rule.get("id").or_else(|| rule.get("id-ref"));
-                if let Some(name) = name {
-                    locations.insert(name.to_owned(), (id.to_owned(), end_of(rule)));
+            origins.locations.insert(id, (id, None));
+            for rule in constraint.children_named("rule").filter_map(|rule| context.resolve(rule)) {
+                origins.locations.extend(rule.id().map(|name| (name, (id, Some(rule)))));
+                let members = constraint.children_named("resource_set").flat_map(Element::children);
+                for resource in members.filter_map(Element::id).chain(constraint.get("rsc")) {
+                    origins.rules.entry(resource).or_default().push((id, rule));
                 }
             }
         }
-        Self { locations }
+        origins
+    }
+
+    /// Returns the location rules of a resource and its ancestors that hold on no node.
+    pub(crate) fn inactive_rules(&self, cluster: &Cluster, rsc: ResourceIx) -> Vec<InactiveRule> {
+        let family = std::iter::successors(Some(rsc), |one| cluster[*one].parent);
+        let rules = family.filter_map(|one| self.rules.get(base_name(&cluster[one].id))).flatten();
+        rules.filter_map(|(constraint, rule)| InactiveRule::of(cluster, constraint, rule)).collect()
     }
 
     /// Converts a cause from the score ledger into its public form.
@@ -137,11 +122,11 @@ impl Origins {
         node: Option<NodeIx>,
     ) -> Cause {
         let cluster = &placed.cluster;
-        let built_in = |name: &str| Cause::BuiltIn { name: name.to_owned() };
+        let built_in = |name| Cause::BuiltIn { name };
         match cause {
-            ledger::Cause::Start => built_in("start"),
+            ledger::Cause::Start => built_in(BuiltIn::Start),
             ledger::Cause::Location(index) => {
-                self.location(&placed.rules.locations[index.position()].id)
+                self.location(cluster, &placed.rules.locations[index.position()].id, node)
             }
             ledger::Cause::Stickiness => Cause::Stickiness,
             ledger::Cause::Colocation(index, with) => {
@@ -159,22 +144,29 @@ impl Origins {
                     .map_or(0, |node| crate::read::fail_count::raw(cluster, rsc, node).count),
                 threshold: cluster[rsc].migration_threshold,
             },
-            ledger::Cause::HardError => built_in("hard error"),
-            ledger::Cause::FatalError => built_in("fatal error"),
-            ledger::Cause::NodeScore => built_in("node score"),
+            ledger::Cause::HardError => built_in(BuiltIn::HardError),
+            ledger::Cause::FatalError => built_in(BuiltIn::FatalError),
+            ledger::Cause::NodeScore => built_in(BuiltIn::NodeScore),
+            ledger::Cause::Capacity => Cause::Capacity {
+                name: CAPACITY_NAME,
+                shortages: node
+                    .map_or_else(Vec::new, |node| self.usage.shortages(placed, rsc, node)),
+            },
             ledger::Cause::BuiltIn(name) => built_in(name),
         }
     }
 
-    fn location(&self, id: &str) -> Cause {
-        match self.locations.get(id) {
-            Some((constraint, until)) => Cause::Location {
-                constraint: constraint.clone(),
-                rule: (constraint != id).then(|| id.to_owned()),
-                until: until.clone(),
-            },
-            None if id == "node-health-strategy" => Cause::Health,
-            None => Cause::Location { constraint: id.to_owned(), rule: None, until: None },
+    fn location(&self, cluster: &Cluster, id: &str, node: Option<NodeIx>) -> Cause {
+        let (constraint, rule) = match self.locations.get(id) {
+            Some(known) => *known,
+            None if id == "node-health-strategy" => return Cause::Health,
+            None => (id, None),
+        };
+        Cause::Location {
+            constraint: constraint.to_owned(),
+            rule: rule.map(|_| id.to_owned()),
+            until: rule.and_then(end_of),
+            condition: rule.map(|rule| Condition::of(cluster, rule, node)),
         }
     }
 }
@@ -185,32 +177,4 @@ fn end_of(rule: &Element) -> Option<String> {
         let bounded = matches!(date.get("operation"), None | Some("lt" | "in_range"));
         date.get("end").filter(|_| bounded).map(str::to_owned)
     })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::BUILT_IN;
-
-    /// `BUILT_IN` must be complete, because the documentation and translations are generated from
-    /// it.
-    #[test]
-    fn every_built_in_cause_is_in_the_list() {
-        let sources = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
-        let mut open = vec![sources];
-        while let Some(path) = open.pop() {
-            if path.is_dir() {
-                open.extend(std::fs::read_dir(&path).unwrap().map(|entry| entry.unwrap().path()));
-                continue;
-            }
-            let text = std::fs::read_to_string(&path).unwrap();
-            for part in text.split("Cause::BuiltIn(\"").skip(1) {
-                let name = part.split('"').next().unwrap();
-                assert!(
-                    path.ends_with("explain_cause.rs") || BUILT_IN.iter().any(|(n, _)| *n == name),
-                    "{}: `{name}` has no meaning in explain_cause::BUILT_IN",
-                    path.display()
-                );
-            }
-        }
-    }
 }

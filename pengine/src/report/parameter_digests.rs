@@ -93,10 +93,8 @@ pub fn read(
         overrides,
     );
     let open = without_secrets(&all, entry, cluster[rsc].fence_device);
-    let fixed = entry.filter(|entry| entry.xml.get("op-restart-digest").is_some()).map(|entry| {
-        let list = entry.xml.get("op-force-restart");
-        only(&all, |name| list.is_none_or(|list| list.split_whitespace().any(|word| word == name)))
-    });
+    let fixed = entry.filter(|entry| entry.xml.get("op-restart-digest").is_some());
+    let fixed = fixed.map(|entry| needing_restart(&all, entry));
     Some(Digests {
         resource: cluster[rsc].id.clone(),
         task: task.to_string(),
@@ -105,6 +103,45 @@ pub fn read(
         open: Digest::of(&open),
         fixed: fixed.as_ref().map(Digest::of),
     })
+}
+
+/// Returns a copy of a CIB whose histories have the digests of the configured parameters.
+///
+/// If access lists hide parameters, the recorded digests differ from the visible ones. The
+/// scheduler would take that for a change, and would plan restarts that the cluster does not plan.
+pub fn assume_unchanged(input: &Element, now: WallTime, options: &Options) -> Element {
+    let mut unpacked = crate::read::configuration::unpack(input, now, options);
+    let (cluster, book) = (&mut unpacked.cluster, &mut unpacked.book);
+    let mut by_id = std::collections::BTreeMap::new();
+    for rsc in cluster.top.iter().flat_map(|top| cluster.family(*top)) {
+        by_id.insert(cluster[rsc].id.clone(), rsc);
+        by_id.entry(base_name(&cluster[rsc].id).to_owned()).or_insert(rsc);
+    }
+    let mut document = input.clone();
+    for state in document.child_mut("status").into_iter().flat_map(Element::children_mut) {
+        let Some(node) = cluster.find_node(state.id(), state.get("uname")) else { continue };
+        let histories = state.at_mut(&["lrm", "lrm_resources"]);
+        for history in histories.into_iter().flat_map(Element::children_mut) {
+            let Some(&rsc) = history.id().and_then(|id| by_id.get(id)) else { continue };
+            for entry in Entry::oldest_first(&history.clone()) {
+                let all = digest::digested_parameters(cluster, book, rsc, Some(node), &entry);
+                let same = |one: &&mut Element| one.id() == entry.xml.id();
+                let Some(recorded) = history.children_mut().find(same) else { continue };
+                if recorded.get("op-restart-digest").is_some() {
+                    let fixed = needing_restart(&all, &entry);
+                    recorded.set("op-restart-digest", digest::of_parameters(&fixed));
+                }
+                recorded.set("op-digest", digest::of_parameters(&all));
+            }
+        }
+    }
+    document
+}
+
+/// Returns the parameters whose change requires a restart, according to a history entry.
+fn needing_restart(all: &Pairs, entry: &Entry) -> Pairs {
+    let list = entry.xml.get("op-force-restart");
+    only(all, |name| list.is_none_or(|list| list.split_whitespace().any(|word| word == name)))
 }
 
 /// Finds a primitive by id, history id or base name. If several instances match, prefers the one

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::basics::Few;
+use crate::basics::action_cause::{ActionCause, OtherAction};
 use crate::basics::index::{ActionIx, NodeIx, ResourceIx};
 use crate::basics::role::Role;
 use crate::basics::task::Key;
@@ -81,7 +82,7 @@ pub(crate) struct Action {
     /// instead.
     pub(crate) key: Key,
     pub(crate) name: Option<Box<str>>,
-    pub(crate) reason: Option<Box<str>>,
+    pub(crate) reason: Option<Box<ActionCause>>,
     pub(crate) meta: ActionMeta,
     pub(crate) needs: Requires,
     pub(crate) priority: i32,
@@ -485,11 +486,11 @@ impl ActionBook {
             return;
         }
         match self.quorum_policy(cluster, resource) {
-            QuorumPolicy::Stop => self.block(index, "no quorum"),
+            QuorumPolicy::Stop => self.block(index, ActionCause::NoQuorum),
             QuorumPolicy::Freeze => {
                 let rsc = &cluster[resource];
                 if !cluster.is_active(resource, true) || rsc.next_role > rsc.role {
-                    self.block(index, "quorum freeze");
+                    self.block(index, ActionCause::QuorumFreeze);
                 }
             }
             // With the `fence` policy the action stays runnable, because all nodes of this
@@ -537,13 +538,13 @@ impl ActionBook {
     }
 
     /// Makes an action unrunnable and records the reason.
-    pub(crate) fn block(&mut self, index: ActionIx, reason: &str) {
+    pub(crate) fn block(&mut self, index: ActionIx, reason: ActionCause) {
         self[index].runnable = false;
         self[index].reason = Some(reason.into());
     }
 
     /// Sets an action's reason. An existing reason is kept unless `overwrite` is set.
-    pub(crate) fn set_reason(&mut self, index: ActionIx, reason: &str, overwrite: bool) {
+    pub(crate) fn set_reason(&mut self, index: ActionIx, reason: ActionCause, overwrite: bool) {
         if overwrite || self[index].reason.is_none() {
             self[index].reason = Some(reason.into());
         }
@@ -730,7 +731,7 @@ impl ActionBook {
             self[index].optional = false;
         }
         if let Some(reason) = reason {
-            self.set_reason(index, reason, false);
+            self.set_reason(index, ActionCause::Other { text: reason.to_owned() }, false);
         }
         index
     }
@@ -745,17 +746,17 @@ impl ActionBook {
     ) -> ActionIx {
         let index = self.simple(cluster, resource, task::CLEAR_FAILCOUNT, Some(node), false);
         self[index].meta.insert("op_no_wait", "true");
-        self.set_reason(index, reason, true);
+        self.set_reason(index, ActionCause::Other { text: reason.to_owned() }, true);
         index
     }
 
-    /// Describes an action for use in a reason text, usually as `RESOURCE TASK`.
-    pub(crate) fn describe(&self, cluster: &Cluster, index: ActionIx) -> String {
+    /// Identifies an action as the cause of another one.
+    pub(crate) fn describe(&self, cluster: &Cluster, index: ActionIx) -> OtherAction {
         let action = &self[index];
-        match action.resource {
-            Some(resource) => format!("{} {}", cluster[resource].id, action.task),
-            None if action.task == task::STONITH => action.task.to_string(),
-            None => self.key_text(cluster, index),
+        let has_own_key = action.resource.is_none() && action.task != task::STONITH;
+        OtherAction {
+            resource: action.resource.map(|resource| cluster[resource].id.clone()),
+            task: if has_own_key { self.key_text(cluster, index) } else { action.task.to_string() },
         }
     }
 }

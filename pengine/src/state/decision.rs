@@ -94,6 +94,8 @@ pub(crate) struct Record {
     decided: Vec<Option<(DecisionReason, Option<NodeIx>)>>,
     /// Each instance's own promotion priority.
     merits: BTreeMap<ResourceIx, Cell>,
+    /// The utilization for which a resource was banned from nodes, including colocated resources.
+    demands: BTreeMap<ResourceIx, BTreeMap<String, i64>>,
     /// The utilization listing, or `None` if it was not requested.
     utilization: Option<Vec<UtilizationLine>>,
 }
@@ -102,7 +104,15 @@ impl Record {
     /// Creates an empty record. Scores are recorded only if `wanted` is set.
     pub(crate) fn new(wanted: bool) -> Self {
         let (recorded, decided, merits) = (Vec::new(), Vec::new(), BTreeMap::new());
-        Self { wanted, recorded, listed: 0, decided, merits, utilization: None }
+        Self {
+            wanted,
+            recorded,
+            listed: 0,
+            decided,
+            merits,
+            demands: BTreeMap::new(),
+            utilization: None,
+        }
     }
 
     /// Enables the utilization listing if `wanted` is set.
@@ -133,6 +143,18 @@ impl Record {
     /// Returns an instance's recorded promotion priority.
     pub(crate) fn merit(&self, instance: ResourceIx) -> Option<Cell> {
         self.merits.get(&instance).copied()
+    }
+
+    /// Records the utilization for which a resource is banned from a node.
+    pub(crate) fn note_demand(&mut self, rsc: ResourceIx, demand: &BTreeMap<String, i64>) {
+        if self.wanted {
+            self.demands.insert(rsc, demand.clone());
+        }
+    }
+
+    /// Returns the utilization for which a resource was banned from nodes.
+    pub(crate) fn demand(&self, rsc: ResourceIx) -> Option<&BTreeMap<String, i64>> {
+        self.demands.get(&rsc)
     }
 
     /// Adds a line to the utilization listing if that listing is enabled.

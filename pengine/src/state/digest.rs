@@ -57,7 +57,7 @@ pub(crate) fn digested_as(entry: &Entry) -> Key {
 }
 
 /// Returns the current values of the parameters that a history entry's digest covers.
-fn digested_parameters(
+pub(crate) fn digested_parameters(
     cluster: &mut Cluster,
     book: &mut ActionBook,
     rsc: ResourceIx,

@@ -5,6 +5,7 @@
 
 use model::Score;
 
+use crate::basics::built_in::BuiltIn;
 use crate::basics::index::{ColocationIx, LocationIx, NodeIx, ResourceIx};
 
 /// The source of a score contribution.
@@ -26,8 +27,9 @@ pub(crate) enum Cause {
     FatalError,
     /// The node's own score.
     NodeScore,
-    /// Another built-in cause, identified by its documented name.
-    BuiltIn(&'static str),
+    /// A lack of capacity for the resource's utilization.
+    Capacity,
+    BuiltIn(BuiltIn),
 }
 
 #[derive(Clone, Copy, Debug)]

@@ -296,6 +296,7 @@ impl World {
             rc: i32::from(fails),
             exit_reason: String::new(),
             exec_time_ms: takes,
+            last_output: None,
         };
         let process = self.number();
         let began = self.now;

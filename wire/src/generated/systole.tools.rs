@@ -35,6 +35,9 @@ pub struct Document {
     /// `true` if the XML is the requested excerpt, `false` if it is the whole CIB.
     #[prost(bool, tag = "2")]
     pub is_excerpt: bool,
+    /// `true` if access lists hide part of the CIB from the caller.
+    #[prost(bool, tag = "3")]
+    pub is_filtered: bool,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Caller {

@@ -1,0 +1,116 @@
+//! The root cause of a resource's state, as data.
+
+use pengine::explain::Prerequisite;
+use serde::Serialize;
+
+use crate::problem::Remedy;
+
+/// The root cause of a resource's state, with its description and its remedies.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Verdict {
+    pub text: String,
+    pub cause: RootCause,
+    /// The stopped resources that this one needs, nearest first. `cause` applies to the last one.
+    pub depends_on: Vec<String>,
+    /// Alternative ways to change the state, the most likely one first.
+    pub remedies: Vec<Remedy>,
+}
+
+/// The kind of a [`Verdict`]. Programs branch on it, never on the text.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub enum RootCause {
+    /// The resource runs on its best node, and no location constraint favours that node.
+    InPlace,
+    /// Location constraints decide the resource's node, or exclude all nodes.
+    Location {
+        constraints: Vec<String>,
+    },
+    /// The cluster is about to act, for the reason that the action gives.
+    Planned,
+    /// An operation of the resource is running.
+    OperationRunning,
+    /// Operations of other resources must finish first.
+    AwaitsOperations {
+        operations: Vec<Prerequisite>,
+    },
+    /// The resource may still run on a node that must be fenced.
+    AwaitsFencing {
+        node: String,
+    },
+    /// An action that must come first cannot run.
+    AwaitsBlockedAction,
+    /// The partition has no quorum, and the absent nodes may have it.
+    NoQuorum {
+        absent: Vec<String>,
+    },
+    /// The partition has no quorum, because all absent nodes were stopped.
+    NodesStopped {
+        nodes: Vec<String>,
+    },
+    /// The nodes that could run the resource are offline, in standby or otherwise unavailable.
+    NodesUnavailable {
+        nodes: Vec<String>,
+    },
+    /// Order constraints make the resource wait for itself.
+    OrderCycle {
+        constraints: Vec<String>,
+    },
+    /// An operation has failed.
+    Failure,
+    /// No node has enough free capacity.
+    Capacity,
+    /// `symmetric-cluster` is false, and no constraint allows a node.
+    NotAllowed,
+    /// No node can run the resource, for other reasons or for several.
+    NoNode,
+    /// The resource or its ancestor `by` has `target-role=Stopped`.
+    Disabled {
+        by: String,
+    },
+    StopAllResources,
+    NoFenceDevice,
+    /// The cluster was stopped on a node and left the resource running.
+    LeftRunning {
+        node: String,
+    },
+    Unmanaged,
+    Maintenance,
+    /// The resource is not configured, or is a clone instance beyond the clone's limit.
+    Removed,
+}
+
+impl Verdict {
+    pub(crate) fn new(cause: RootCause, text: impl Into<String>) -> Self {
+        Self { text: text.into(), cause, depends_on: Vec::new(), remedies: Vec::new() }
+    }
+
+    /// Appends the remedies that the verdict does not have yet.
+    pub(crate) fn with_remedies(mut self, remedies: impl IntoIterator<Item = Remedy>) -> Self {
+        for remedy in remedies {
+            if !self.remedies.contains(&remedy) {
+                self.remedies.push(remedy);
+            }
+        }
+        self
+    }
+
+    /// Returns the first remedy's command line, or its advice if it has no command.
+    pub fn first_remedy(&self) -> Option<String> {
+        let remedy = self.remedies.first()?;
+        Some(if remedy.command.is_empty() { remedy.advice.clone() } else { remedy.command_line() })
+    }
+}
+
+/// Formats remedies as indented lines. With `has_advice`, a comment explains each command.
+pub fn remedy_lines(remedies: &[Remedy], has_advice: bool) -> Vec<String> {
+    let line = |(at, remedy): (usize, &Remedy)| {
+        let title = if at == 0 { "To change that" } else { "Or" };
+        match (remedy.command.is_empty(), has_advice) {
+            (true, _) => format!("  {title}: {}", remedy.advice),
+            (false, true) => format!("  {title}: {}  # {}", remedy.command_line(), remedy.advice),
+            (false, false) => format!("  {title}: {}", remedy.command_line()),
+        }
+    };
+    remedies.iter().enumerate().map(line).collect()
+}

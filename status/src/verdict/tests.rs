@@ -1,0 +1,215 @@
+//! Tests of verdicts on a small CIB.
+
+use model::WallTime;
+use pengine::explain::explain;
+
+/// Returns a CIB with three nodes. A group `g` of `a`, `b` and `c` is colocated with `partner`,
+/// which may only run on `n3`.
+fn document(changes: &[(&str, &str)]) -> cib::Element {
+    let mut text = String::from(
+        r#"<cib have-quorum="1"><configuration><crm_config><cluster_property_set id="p">
+        <nvpair id="s" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>
+        <nodes><node id="1" uname="n1"/><node id="2" uname="n2"/><node id="3" uname="n3">
+        <instance_attributes id="i"><nvpair id="i1" name="standby" value="on"/></instance_attributes></node></nodes>
+        <resources><primitive id="partner" class="ocf" provider="heartbeat" type="Dummy"/>
+        <group id="g"><meta_attributes id="gm"/><primitive id="a" class="ocf" provider="heartbeat" type="Dummy"/>
+        <primitive id="b" class="ocf" provider="heartbeat" type="Dummy"/>
+        <primitive id="c" class="ocf" provider="heartbeat" type="Dummy"/></group></resources>
+        <constraints><rsc_colocation id="col" rsc="g" with-rsc="partner" score="INFINITY"/>
+        <rsc_location id="l1" rsc="partner" node="n1" score="-INFINITY"/>
+        <rsc_location id="l2" rsc="partner" node="n2" score="-INFINITY"/></constraints></configuration><status>"#,
+    );
+    for (number, name) in [(1, "n1"), (2, "n2"), (3, "n3")] {
+        text.push_str(&format!(
+            r#"<node_state id="{number}" uname="{name}" in_ccm="true" crmd="online" join="member" expected="member"/>"#
+        ));
+    }
+    text.push_str("</status></cib>");
+    for (old, new) in changes {
+        assert!(text.contains(old), "{old}");
+        text = text.replace(old, new);
+    }
+    cib::parse(&text).unwrap()
+}
+
+fn judged(id: &str, changes: &[(&str, &str)]) -> String {
+    let document = document(changes);
+    let all = explain(&document, WallTime(0), &pengine::Options::default()).resources;
+    let subject = all.iter().find(|one| one.resource == id).unwrap();
+    let verdict = super::of(subject, &all, &document, super::StateSource::Hypothetical);
+    match verdict.first_remedy() {
+        Some(remedy) => format!("{}: {remedy}", verdict.text),
+        None => verdict.text,
+    }
+}
+
+#[test]
+fn the_root_is_named_with_the_command_that_helps() {
+    let node = "it may only run on n3, and n3 is in standby: pcs node unstandby n3";
+    assert_eq!(judged("partner", &[]), format!("partner is stopped: {node}"));
+    let told = judged("c", &[]);
+    assert!(told.starts_with("c is stopped because it needs partner"), "{told}");
+    assert!(told.ends_with(node), "{told}");
+}
+
+#[test]
+fn a_rule_that_keeps_a_resource_where_it_works_is_not_to_be_deleted() {
+    let ban = |number: u8| {
+        format!(
+            r#"<rsc_location id="l{number}" rsc="partner" node="n{number}" score="-INFINITY"/>"#
+        )
+    };
+    let everywhere = r#"<rsc_location id="link" rsc="partner"><rule id="r" score="-INFINITY">
+        <expression id="e" attribute="check-link" operation="not_defined"/></rule></rsc_location>"#;
+    let off = "partner is stopped: location constraints keep it off every node: ";
+    assert_eq!(
+        judged("partner", &[(&ban(1), ""), (&ban(2), everywhere)]),
+        format!(
+            "{off}link (rule \"not_defined check-link\", and check-link is not set on n1): \
+             crm_mon --one-shot --show-node-attributes"
+        )
+    );
+    let third = format!("{}{}", ban(2), ban(3));
+    assert_eq!(
+        judged("partner", &[(&ban(2), &third)]),
+        format!("{off}l1, l2, l3: pcs constraint delete l1")
+    );
+}
+
+#[test]
+fn too_few_nodes_are_told_as_they_are_or_would_be() {
+    let away = |number: u8| {
+        let state = |rest: &str| format!(r#"<node_state id="{number}" uname="n{number}" {rest}/>"#);
+        let here = state(r#"in_ccm="true" crmd="online" join="member" expected="member""#);
+        (here, state(r#"in_ccm="false" crmd="offline" join="down" expected="down""#))
+    };
+    let (second, third) = (away(2), away(3));
+    let ban = r#"<rsc_location id="l1" rsc="partner" node="n1" score="-INFINITY"/>"#;
+    let changes = [
+        (r#"have-quorum="1""#, r#"have-quorum="0""#),
+        (&*second.0, &*second.1),
+        (&*third.0, &*third.1),
+        (ban, ""),
+    ];
+    let supposed = "partner is stopped: n1 has no quorum without n2 and n3";
+    assert_eq!(judged("partner", &changes), supposed);
+    let stopped = super::now(&document(&changes), "partner").remove(0);
+    assert!(stopped.text.ends_with("no quorum, because n2 and n3 were stopped"), "{stopped:?}");
+    assert_eq!(stopped.first_remedy().unwrap(), "pcs cluster start n2 n3");
+    let lost = [&changes[..], &[(r#"expected="down""#, r#"expected="member""#)]].concat();
+    let now = super::now(&document(&lost), "partner").remove(0).text;
+    assert!(now.starts_with("partner does not run on n1 without a quorum"), "{now}");
+    assert!(now.contains("ask there"), "{now}");
+}
+
+#[test]
+fn who_is_disabled_is_named_also_when_it_is_the_group() {
+    let meta = r#"<meta_attributes id="gm"><nvpair id="t" name="target-role" value="Stopped"/></meta_attributes>"#;
+    assert_eq!(
+        judged("b", &[(r#"<meta_attributes id="gm"/>"#, meta)]),
+        "b is stopped: g is disabled: pcs resource enable g"
+    );
+}
+
+#[test]
+fn what_only_a_node_that_is_away_could_run_waits_for_it() {
+    let here = r#"<node_state id="3" uname="n3" in_ccm="true" crmd="online" join="member" expected="member"/>"#;
+    let away = r#"<node_state id="3" uname="n3" in_ccm="false" crmd="offline" join="down" expected="down"/>"#;
+    let waiting = |changes: &[(&str, &str)]| super::waiting_for_absent_nodes(&document(changes));
+    assert!(waiting(&[]).is_empty(), "it is in standby, and here");
+    let waiting = waiting(&[(here, away)]);
+    assert_eq!(waiting["n3"], ["partner", "a", "b", "c"]);
+}
+
+#[test]
+fn a_failure_where_it_could_run_outweighs_a_node_that_is_away() {
+    let here = r#"<node_state id="1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member"/>"#;
+    let failed = r#"<node_state id="1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member">
+        <transient_attributes id="1"><instance_attributes id="s1"><nvpair id="f" name="fail-count-partner#start_0" value="INFINITY"/>
+        </instance_attributes></transient_attributes></node_state>"#;
+    let third = r#"<node_state id="3" uname="n3" in_ccm="true" crmd="online" join="member" expected="member"/>"#;
+    let away = r#"<node_state id="3" uname="n3" in_ccm="false" crmd="offline" join="down" expected="down"/>"#;
+    let ban = r#"<rsc_location id="l1" rsc="partner" node="n1" score="-INFINITY"/>"#;
+    let changes = [(here, failed), (third, away), (ban, "")];
+    assert!(super::waiting_for_absent_nodes(&document(&changes)).is_empty());
+    assert_eq!(
+        judged("partner", &changes),
+        "partner is stopped: it may only run on n1 and n3, and it failed on n1, and n3 is offline and is in \
+         standby: pcs resource cleanup partner"
+    );
+}
+
+#[test]
+fn who_must_start_first_and_does_not_is_named() {
+    let colocation = r#"<rsc_colocation id="col" rsc="g" with-rsc="partner" score="INFINITY"/>"#;
+    let order = r#"<rsc_order id="o" first="partner" then="a"/>"#;
+    assert_eq!(
+        judged("a", &[(colocation, order)]),
+        "a is stopped because it needs partner. partner is stopped: it may only run on n3, and n3 is in standby: \
+         pcs node unstandby n3"
+    );
+}
+
+#[test]
+fn a_standby_until_the_next_boot_ends_otherwise_than_one_for_ever() {
+    let here = r#"<node_state id="3" uname="n3" in_ccm="true" crmd="online" join="member" expected="member"/>"#;
+    let standby = r#"<node_state id="3" uname="n3" in_ccm="true" crmd="online" join="member" expected="member">
+        <transient_attributes id="3"><instance_attributes id="s3"><nvpair id="sb" name="standby" value="on"/>
+        </instance_attributes></transient_attributes></node_state>"#;
+    let forever =
+        (r#"name="standby" value="on"/></instance"#, r#"name="x" value="on"/></instance"#);
+    let told = judged("partner", &[forever, (here, standby)]);
+    assert!(told.ends_with(": crm_standby --node=n3 --lifetime=reboot --delete"), "{told}");
+}
+
+#[test]
+fn who_must_be_allowed_to_run_says_so() {
+    let option = r#"<nvpair id="s" name="stonith-enabled" value="false"/>"#;
+    let closed = format!(r#"{option}<nvpair id="sc" name="symmetric-cluster" value="false"/>"#);
+    assert_eq!(
+        judged(
+            "partner",
+            &[(option, &closed), (r#"rsc="partner" node="n1""#, r#"rsc="g" node="n1""#)]
+        ),
+        "partner is stopped: symmetric-cluster is false, and no location constraint lets it run anywhere: \
+         pcs constraint location partner prefers n1=0"
+    );
+}
+
+#[test]
+fn maintenance_is_ended_where_it_was_begun() {
+    let option = r#"<nvpair id="s" name="stonith-enabled" value="false"/>"#;
+    let whole = format!(r#"{option}<nvpair id="mm" name="maintenance-mode" value="true"/>"#);
+    let told = judged("a", &[(option, &whole)]);
+    assert!(told.ends_with(": pcs property set maintenance-mode=false"), "{told}");
+    let meta = r#"<meta_attributes id="gm"><nvpair id="t" name="maintenance" value="true"/></meta_attributes>"#;
+    let told = judged("a", &[(r#"<meta_attributes id="gm"/>"#, meta)]);
+    assert!(told.ends_with(": pcs resource meta g maintenance=false"), "{told}");
+}
+
+#[test]
+fn nothing_is_promised_before_a_fencing() {
+    let started = r#"<node_state id="1" uname="n1" in_ccm="false" crmd="offline" join="down" expected="member">
+        <lrm id="1"><lrm_resources><lrm_resource id="partner" class="ocf" provider="heartbeat" type="Dummy">
+        <lrm_rsc_op id="x" operation="start" operation_key="partner_start_0" call-id="4" rc-code="0" op-status="0"
+        interval="0" transition-key="1:1:0:u" transition-magic="0:0;1:1:0:u"/></lrm_resource></lrm_resources></lrm></node_state>"#;
+    let here = r#"<node_state id="1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member"/>"#;
+    let device = r#"<primitive id="f" class="stonith" type="fence_x"/><primitive id="partner""#;
+    let told = judged(
+        "partner",
+        &[
+            (here, started),
+            (r#"name="stonith-enabled" value="false""#, r#"name="stonith-enabled" value="true""#),
+            (r#"name="standby" value="on""#, r#"name="standby" value="off""#),
+            (r#"<primitive id="partner""#, device),
+        ],
+    );
+    assert!(told.starts_with("partner waits until n1 is fenced"), "{told}");
+}
+
+#[test]
+fn what_is_to_be_done_is_said_first() {
+    let told =
+        judged("partner", &[(r#"name="standby" value="on""#, r#"name="standby" value="off""#)]);
+    assert!(told.starts_with("partner will start (n3)"), "{told}");
+}
