@@ -8,12 +8,12 @@ use model::Score;
 use pengine::explain::{BuiltIn, Cause, Explanation, NodeScoreBreakdown, Promotion};
 use serde::Serialize;
 
-use crate::diagnosis::remedy_lines;
 use crate::effective::effective;
 use crate::explain_text::{against, cause, why_unavailable};
 use crate::last_operation::describe_failures;
 use crate::problem::Remedy;
 use crate::remedies::{self, is_failure};
+use crate::root_cause::remedy_lines;
 
 /// The placement of the instances of an anonymous clone.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

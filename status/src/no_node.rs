@@ -4,11 +4,11 @@ use cib::Element;
 use model::Score;
 use pengine::explain::{Cause, Explanation, InactionReason, NodeScoreBreakdown};
 
-use crate::diagnosis::{RootCause, Verdict};
 use crate::explain_text::{self, against, why_unavailable};
 use crate::last_operation::describe_failures;
 use crate::problem::Remedy;
 use crate::remedies::{self, base_id, is_failure, value};
+use crate::root_cause::{RootCause, Verdict};
 
 /// Returns the reason why no node can run a resource.
 pub(crate) fn no_node(explanation: &Explanation, document: &Element) -> Verdict {

@@ -7,8 +7,8 @@ use cib::resources::{is_resource, members, primitives};
 use pengine::PlannedAction;
 use pengine::explain::Explanation;
 
-use crate::diagnosis::{RootCause, Verdict};
 use crate::problem::Remedy;
+use crate::root_cause::{RootCause, Verdict};
 
 /// The beginning or end of an action that constraints can order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

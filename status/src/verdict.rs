@@ -11,7 +11,6 @@ use pengine::explain::{
 };
 use pengine::{ActionCause, PlannedAction};
 
-use crate::diagnosis::{RootCause, Verdict};
 use crate::explain_text;
 use crate::history_text::{failure_nodes, has_failed};
 use crate::last_operation::{PendingOperation, describe_failures, join_names};
@@ -19,6 +18,7 @@ use crate::no_node::{is_excluded_by_failures, no_node};
 use crate::order_cycle;
 use crate::problem::Remedy;
 use crate::remedies::{self, base_id, value};
+use crate::root_cause::{RootCause, Verdict};
 
 /// The kind of cluster state that a CIB describes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
