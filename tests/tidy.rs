@@ -509,7 +509,7 @@ const UNIQUE_HELPERS: &[(&str, &[&str])] = &[
             "membership/src/raft/log_store.rs",
             "node/src/shell/bootstrap.rs",
             "exec/src/log/file.rs",
-            "status/src/event_files.rs",
+            "node/src/shell/event_writer.rs",
             "lrmd/src/shell.rs",
             "lrmd/src/state_files.rs",
             "node/src/shell/move_over.rs",

@@ -9,8 +9,10 @@ use client::live::LiveError;
 use model::ExitCode;
 use pcs::text::quoted;
 use pcs::{Failed, Report};
+use status::start_failure::StartFailure;
 
 use crate::ConfigVersion;
+use crate::hosts::HostsError;
 use crate::resource::ResourceError;
 
 pub type Result<T = (), E = Error> = std::result::Result<T, E>;
@@ -19,10 +21,11 @@ pub type Result<T = (), E = Error> = std::result::Result<T, E>;
 #[derive(Debug, thiserror::Error)]
 #[expect(clippy::error_impl_error, reason = "callers name it `admin::Error`, as in `io::Error`")]
 pub enum Error {
-    #[error("cluster is not currently running on this node; {}", start_advice(*is_set_up))]
+    #[error("cluster is not currently running on this node; {}", not_running_advice(*is_set_up, start_failure.as_ref()))]
     NotRunning {
         /// `true` if this host has a corosync.conf.
         is_set_up: bool,
+        start_failure: Option<StartFailure>,
     },
     /// A request to the node daemon failed.
     #[error(transparent)]
@@ -86,7 +89,11 @@ pub enum Error {
     #[error("the plan cannot be simulated: {0}")]
     Simulation(crmd::core::graph::GraphError),
     #[error(transparent)]
+    History(#[from] crate::history::HistoryError),
+    #[error(transparent)]
     Resource(#[from] ResourceError),
+    #[error(transparent)]
+    Hosts(#[from] HostsError),
 }
 
 impl Error {
@@ -108,6 +115,14 @@ impl Error {
             Self::Timeout => ExitCode::Timeout,
             _ => ExitCode::Error,
         }
+    }
+}
+
+fn not_running_advice(is_set_up: bool, failure: Option<&StartFailure>) -> String {
+    let advice = start_advice(is_set_up);
+    match failure.filter(|_| is_set_up) {
+        Some(failure) => format!("{failure}. Correct that, then {advice}"),
+        None => advice.to_owned(),
     }
 }
 

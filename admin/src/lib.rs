@@ -50,17 +50,20 @@
 
 mod change;
 mod error;
+pub mod history;
 mod host;
+pub mod hosts;
 mod left_running;
 pub mod plan;
 pub mod progress;
 pub mod resource;
 mod session;
+pub mod status;
 mod version;
 mod wait;
 
 pub use error::{Error, Result};
-pub use host::Host;
+pub use host::{ConfFile, Host};
 pub use progress::{Observer, Progress};
 pub use session::{Session, Source};
 pub use version::ConfigVersion;

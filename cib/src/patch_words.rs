@@ -1,11 +1,15 @@
 //! Describes the changes in a patchset in human-readable form.
 
+mod subjects;
+
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use crate::path::Path;
 use crate::secrets::Masking;
 use crate::tree::Element;
+
+pub use subjects::{subjects, summary};
 
 /// The container elements whose changes are attributed to the enclosing element.
 const CONTAINERS: [&str; 6] = [
@@ -16,6 +20,9 @@ const CONTAINERS: [&str; 6] = [
     "operations",
     "nvpair",
 ];
+
+/// The sections whose settings have no other owner.
+const DEFAULTS: [&str; 2] = ["rsc_defaults", "op_defaults"];
 
 /// The number of characters at which displayed values are truncated.
 const VALUE_CHARS_MAX: usize = 60;
@@ -137,12 +144,18 @@ impl<'a> ValueFormatter<'a> {
         element: &'e Element,
         describe: &impl Fn(&Element, Option<(&str, String)>) -> String,
     ) -> String {
-        if !CONTAINERS.contains(&element.name()) || element.children().next().is_none() {
+        // A section, which has no ID, is created together with its first entry.
+        let is_container = CONTAINERS.contains(&element.name()) || element.id().is_none();
+        if !is_container || element.children().next().is_none() {
             return describe(element, self.pair(ancestors, element));
         }
         let ancestors = [ancestors, &[element]].concat();
         let parts = element.children().map(|child| self.parts(&ancestors, child, describe));
-        parts.collect::<Vec<_>>().join(", ")
+        let parts = parts.collect::<Vec<_>>().join(", ");
+        match element.name() {
+            section if DEFAULTS.contains(&section) => format!("{section}: {parts}"),
+            _ => parts,
+        }
     }
 }
 
@@ -159,7 +172,7 @@ fn phrase(
             let made = change.children().next().filter(|made| !is_moved(made))?;
             let parts = values.parts(&values.along(&path), made, &|part, pair| match pair {
                 Some((name, value)) => format!("{name}={value}"),
-                None => format!("{} added", display_name(part)),
+                None => with_content(part, "added"),
             });
             Some(format!("{}{parts}", owner(before, &path)))
         }
@@ -168,12 +181,19 @@ fn phrase(
             let (parent, _) = path.split_last()?;
             let parts = values.parts(&values.along(&parent), gone, &|part, pair| match pair {
                 Some((name, was)) => format!("{name} removed (was {was})"),
-                None => format!("{} removed", display_name(part)),
+                None => with_content(part, "removed"),
             });
             Some(format!("{}{parts}", owner(before, &parent)))
         }
         "modify" if path.len() > 1 => describe_modification(values, &path, change),
         _ => None,
+    }
+}
+
+fn with_content(element: &Element, verb: &str) -> String {
+    match subjects::content(element) {
+        Some(content) => format!("{} {verb} ({})", display_name(element), truncate_value(&content)),
+        None => format!("{} {verb}", display_name(element)),
     }
 }
 
@@ -240,7 +260,8 @@ fn owner(before: &Element, path: &Path) -> String {
     let mut path = path.clone();
     loop {
         let Some(element) = path.find(before) else { return String::new() };
-        let name = element.get("uname").or_else(|| element.id());
+        let section = Some(element.name()).filter(|name| DEFAULTS.contains(name));
+        let name = element.get("uname").or_else(|| element.id()).or(section);
         if let Some(name) = name.filter(|_| !CONTAINERS.contains(&element.name())) {
             return format!("{name}: ");
         }
@@ -320,11 +341,39 @@ mod tests {
         let more = r#"<resources><primitive id="db" class="ocf" type="Dummy"/>"#;
         assert_eq!(words(&[("<resources>", more)]), ["resource db added"]);
         let constraint = r#"<rsc_location id="here" rsc="web" node="ser1" score="5"/>"#;
-        assert_eq!(words(&[(constraint, "")]), ["location constraint here removed"]);
+        assert_eq!(
+            words(&[(constraint, "")]),
+            ["location constraint here removed (web on ser1, score 5)"]
+        );
         assert_eq!(
             words(&[(r#"score="5""#, r#"score="7""#)]),
             ["location constraint here: score=7 (was 5)"]
         );
+    }
+
+    #[test]
+    fn the_first_entry_of_a_section_keeps_its_content() {
+        let sections = r#"<rsc_defaults><meta_attributes id="d"><nvpair id="d1" name="priority" value="2"/>
+            </meta_attributes></rsc_defaults><alerts><alert id="a" path="/x"/></alerts></configuration>"#;
+        assert_eq!(
+            words(&[("</configuration>", sections)]),
+            ["rsc_defaults: priority=2", "alert a added"]
+        );
+    }
+
+    #[test]
+    fn a_change_has_subjects_and_may_have_a_summary() {
+        let before = parse(BEFORE).unwrap();
+        let standby = r#"uname="ser1"><instance_attributes id="i"><nvpair id="s" name="standby" value="on"/></instance_attributes></node>"#;
+        for (old, new, subjects, summary) in [
+            ("Started", "Stopped", "web", Some("disabled web")),
+            (r#"uname="ser1"/>"#, standby, "ser1", Some("put ser1 in standby")),
+            (r#"score="5""#, r#"score="7""#, "here web", None),
+        ] {
+            let patch = patch::diff(&before, &parse(&BEFORE.replace(old, new)).unwrap());
+            assert_eq!(Vec::from_iter(super::subjects(&before, &patch)).join(" "), subjects);
+            assert_eq!(super::summary(&before, &patch).as_deref(), summary);
+        }
     }
 
     #[test]

@@ -128,6 +128,11 @@ impl Endpoint {
         Self { user: Some(user.to_owned()), ..self }
     }
 
+    /// Returns the user on whose behalf requests are sent, unless it is the user of this process.
+    pub fn user(&self) -> Option<&str> {
+        self.user.as_deref()
+    }
+
     /// Connects to the node daemon.
     ///
     /// # Errors

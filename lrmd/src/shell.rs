@@ -350,9 +350,9 @@ fn log(level: Level, resource: Option<&model::ResourceId>, text: &str) {
     let resource = resource.map(model::ResourceId::as_str);
     match level {
         Level::Debug => tracing::debug!(resource, "{text}"),
-        Level::Info => tracing::info!(resource, "{text}"),
-        Level::Warn => tracing::warn!(resource, "{text}"),
-        Level::Error => tracing::error!(resource, "{text}"),
+        Level::Info => tracing::info!("{text}"),
+        Level::Warn => tracing::warn!("{text}"),
+        Level::Error => tracing::error!("{text}"),
     }
 }
 

@@ -63,7 +63,22 @@ impl Operation {
     pub fn key(&self) -> String {
         format!("{}_{}", self.resource, self.name())
     }
+
+    /// Names the operation for the log, such as `start of web`.
+    pub fn label(&self) -> String {
+        label(&self.action, self.interval_ms, &self.resource)
+    }
 }
+
+fn label(action: &AgentAction, interval_ms: u64, resource: &ResourceId) -> String {
+    match (action, interval_ms) {
+        (AgentAction::Monitor, 0) => format!("probe of {resource}"),
+        _ => format!("{action} of {resource}"),
+    }
+}
+
+/// The transition key of a stop that an executor runs without a plan. It expects the return code 0.
+pub const UNPLANNED_TRANSITION_KEY: &str = "0:0:0:00000000-0000-0000-0000-000000000000";
 
 /// A parsed transition key: `ACTION:TRANSITION:TARGET_RC:UUID`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -173,6 +188,15 @@ impl OpRecord {
     /// Returns Pacemaker's operation key: `RESOURCE_ACTION_INTERVALMS`.
     pub fn key(&self) -> String {
         format!("{}_{}", self.resource, self.name())
+    }
+
+    /// Describes the result for the log, such as `start of web: ok after 9 ms`.
+    pub fn describe(&self) -> String {
+        let is_done = self.status == ExecStatus::Done;
+        let result = if is_done { OcfCode::from_code(self.rc).text() } else { self.status.text() };
+        let label = label(&self.action, self.interval_ms, &self.resource);
+        let text = format!("{label}: {result} after {} ms", self.exec_time_ms);
+        if self.exit_reason.is_empty() { text } else { format!("{text} ({})", self.exit_reason) }
     }
 
     /// Returns `STATUS:RC;TRANSITION_KEY`.

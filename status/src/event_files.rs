@@ -1,114 +1,41 @@
-//! The rotating files in which a node stores events. When the current file is full or too old, it
-//! is renamed and the oldest file is deleted.
+//! Reads the rotating files in which the node daemon stores events.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::{self, File, OpenOptions};
-use std::io::{self, Read, Seek as _, Write as _};
-use std::os::unix::fs::OpenOptionsExt as _;
+use std::fs::{self, File};
+use std::io::{self, Read};
+use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, SystemTime};
 
 use memchr::memmem::Finder;
 
-use crate::events::{Event, EventSummary};
+use crate::events::Event;
 
 /// The number of files to keep. Together they hold tens of thousands of events.
-const FILES: u32 = 4;
-const BYTES_MAX: u64 = 4 << 20;
+pub const FILES: u32 = 4;
 
 /// The number of bytes that are searched at a time.
 const CHUNK_SIZE: usize = 256 << 10;
 
-/// The number of bytes that `last` first reads from the end of a file. Each further attempt reads
-/// `GROWTH` times as much.
-const TAIL_SIZE: u64 = 64 << 10;
-const GROWTH: u64 = 4;
+/// The number of newest plans in a file whose triggers are read.
+const TRIGGERED_PLANS_MAX: usize = 32;
 
-/// The approximate retention time of events. Each file covers at most `AGE_MAX / FILES`.
-const AGE_MAX: Duration = Duration::from_secs(180 * 24 * 3600);
+/// The number of bytes before a plan that are searched for its triggers.
+const TRIGGER_BYTES: u64 = 16 << 10;
 
-/// A writer that appends events and rotates the files.
+/// The newest events.
 #[derive(Debug)]
-pub struct EventFiles {
-    directory: PathBuf,
-    newest: Option<CurrentFile>,
+pub struct Tail {
+    /// The events, in the order of the files.
+    pub events: Vec<Event>,
+    /// `true` if there are no older events.
+    pub is_complete: bool,
 }
 
-/// The file to which events are currently appended.
-#[derive(Debug)]
-struct CurrentFile {
-    file: File,
-    bytes: u64,
-    /// The creation time, or the time of opening if the file system does not record creation times.
-    made: SystemTime,
-}
-
-impl CurrentFile {
-    fn needs_rotation(&self) -> bool {
-        self.bytes >= BYTES_MAX || self.made.elapsed().is_ok_and(|age| age > AGE_MAX / FILES)
-    }
-}
-
-fn file(directory: &Path, age: u32) -> PathBuf {
+/// Returns the path of a file. The file with the age 0 is the current one.
+pub fn file(directory: &Path, age: u32) -> PathBuf {
     match age {
         0 => directory.join("events.jsonl"),
         age => directory.join(format!("events.{age}.jsonl")),
-    }
-}
-
-impl EventFiles {
-    /// Creates a writer for `directory`. The directory is created on the first write.
-    pub fn new(directory: PathBuf) -> Self {
-        Self { directory, newest: None }
-    }
-
-    /// Appends a line.
-    ///
-    /// # Errors
-    /// Returns an error if the line could not be written completely.
-    pub fn add(&mut self, line: &str) -> io::Result<()> {
-        let mut newest = self.newest.take().map_or_else(|| self.open(), Ok)?;
-        if newest.needs_rotation() {
-            self.rotate()?;
-            newest = self.open()?;
-        }
-        let text = format!("{line}\n");
-        newest.file.write_all(text.as_bytes())?;
-        newest.bytes += text.len() as u64;
-        self.newest = Some(newest);
-        Ok(())
-    }
-
-    fn open(&self) -> io::Result<CurrentFile> {
-        fs::create_dir_all(&self.directory)?;
-        for age in 0..FILES {
-            let path = file(&self.directory, age);
-            let changed = fs::metadata(&path).and_then(|about| about.modified());
-            if changed.is_ok_and(|at| at.elapsed().is_ok_and(|age| age > AGE_MAX)) {
-                fs::remove_file(path)?;
-            }
-        }
-        // Restrict access, because events record who changed the configuration.
-        let mut options = OpenOptions::new();
-        let mut file =
-            options.create(true).append(true).mode(0o600).open(file(&self.directory, 0))?;
-        let about = file.metadata()?;
-        let (bytes, made) = (about.len(), about.created().unwrap_or_else(|_| SystemTime::now()));
-        if bytes > 0 {
-            // A power loss may have truncated the last line.
-            file.write_all(b"\n")?;
-        }
-        Ok(CurrentFile { file, bytes, made })
-    }
-
-    fn rotate(&self) -> io::Result<()> {
-        for age in (1..FILES).rev() {
-            match fs::rename(file(&self.directory, age - 1), file(&self.directory, age)) {
-                Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-                _ => {}
-            }
-        }
-        Ok(())
     }
 }
 
@@ -131,50 +58,67 @@ pub fn read(directory: &Path, at_least: usize) -> io::Result<Vec<Event>> {
     Ok(deduplicate(events))
 }
 
-/// Returns up to `count` of the latest non-routine events, oldest first.
-///
-/// Reads only as much of the end of each file as necessary, so it can be called many times a
-/// second.
-pub fn last(directory: &Path, count: usize) -> io::Result<Vec<EventSummary>> {
-    let mut found: Vec<EventSummary> = Vec::new();
-    for age in 0..FILES {
-        let mut file = match File::open(file(directory, age)) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
-            file => file?,
-        };
-        let (length, mut size) = (file.metadata()?.len(), TAIL_SIZE);
-        let mut of_file = Vec::new();
-        while found.len() + of_file.len() < count && size / GROWTH < length.max(TAIL_SIZE) {
-            file.seek(io::SeekFrom::Start(length.saturating_sub(size)))?;
-            let mut end = Vec::new();
-            file.read_to_end(&mut end)?;
-            let end = String::from_utf8_lossy(&end);
-            // A partial first line fails to parse and is skipped.
-            let summary = end.lines().filter_map(|line| Event::read(line)?.summary());
-            of_file = summary.filter(|summary| !summary.is_routine).collect();
-            size *= GROWTH;
-        }
-        found.splice(0..0, of_file);
+fn open(directory: &Path, age: u32) -> io::Result<Option<File>> {
+    match File::open(file(directory, age)) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        file => file.map(Some),
     }
-    // Nodes exchange events that they missed, so the lines are not in chronological order.
-    found.sort_by_key(|summary| summary.time);
-    Ok(found.split_off(found.len().saturating_sub(count)))
+}
+
+/// Reads up to `length` bytes before the offset `end`.
+fn read_before(file: &File, end: u64, length: u64) -> io::Result<Vec<u8>> {
+    let length = length.min(end);
+    let mut bytes = vec![0; usize::try_from(length).map_err(io::Error::other)?];
+    file.read_exact_at(&mut bytes, end - length)?;
+    Ok(bytes)
+}
+
+/// Reads the events in the newest `bytes` bytes.
+pub fn tail(directory: &Path, mut bytes: u64) -> io::Result<Tail> {
+    let mut events = Vec::new();
+    for age in 0..FILES {
+        let Some(file) = open(directory, age)? else { continue };
+        let end = read_before(&file, file.metadata()?.len(), bytes)?;
+        // A partial first line fails to parse and is skipped.
+        events.splice(0..0, String::from_utf8_lossy(&end).lines().filter_map(Event::read));
+        bytes -= end.len() as u64;
+    }
+    Ok(Tail { events: deduplicate(events), is_complete: bytes > 0 })
 }
 
 /// Reads all events that contain one of `words`, oldest first and without duplicates. A match that
 /// is only the prefix of a longer word does not count.
 pub fn read_matching(directory: &Path, words: &[&str]) -> io::Result<Vec<Event>> {
+    search(directory, words, 0)
+}
+
+/// Reads the same as [`read_matching`], and the events between each recent matching plan and the
+/// plan before it.
+pub fn read_with_triggers(directory: &Path, words: &[&str]) -> io::Result<Vec<Event>> {
+    search(directory, words, TRIGGERED_PLANS_MAX)
+}
+
+fn search(directory: &Path, words: &[&str], plans_max: usize) -> io::Result<Vec<Event>> {
     let words: Vec<Finder<'_>> = words.iter().map(Finder::new).collect();
+    let is_plan = |event: &Event| event.line.contains(r#""kind":"plan""#);
     let mut events = Vec::new();
     for age in (0..FILES).rev() {
-        let mut file = match File::open(file(directory, age)) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
-            file => file?,
-        };
-        let mut found = BTreeMap::new();
-        for word in &words {
-            file.rewind()?;
-            add_matching(&mut file, word, &mut found)?;
+        let Some(mut file) = open(directory, age)? else { continue };
+        let mut found = find_matching(&mut file, &words)?;
+        let plans = found.iter().rev().filter(|(_, event)| is_plan(event)).take(plans_max);
+        for (mut offset, dc) in plans.map(|(at, plan)| (*at, plan.by)).collect::<Vec<_>>() {
+            let before = read_before(&file, offset as u64, TRIGGER_BYTES)?;
+            for line in before.split_inclusive(|byte| *byte == b'\n').rev() {
+                offset -= line.len();
+                let Some(event) = Event::read(String::from_utf8_lossy(line).trim_end()) else {
+                    continue;
+                };
+                let is_previous = event.by == dc && is_plan(&event);
+                found.insert(offset, event);
+                if is_previous {
+                    break;
+                }
+            }
         }
         events.extend(found.into_values());
     }
@@ -187,48 +131,48 @@ fn deduplicate(mut events: Vec<Event>) -> Vec<Event> {
     events
 }
 
-/// Adds the events that contain `word` to `events`, keyed by their file offset.
+/// Returns the events that contain one of `words`, keyed by their file offset.
 ///
 /// Files are several megabytes long, so this reuses one buffer and only finds line boundaries
 /// around matches.
-fn add_matching(
-    file: &mut impl Read,
-    word: &Finder<'_>,
-    events: &mut BTreeMap<usize, Event>,
-) -> io::Result<()> {
-    let mut piece = vec![0; CHUNK_SIZE];
-    let (mut filled, mut before) = (0, 0);
+fn find_matching(file: &mut impl Read, words: &[Finder<'_>]) -> io::Result<BTreeMap<usize, Event>> {
+    let mut events = BTreeMap::new();
+    let mut chunk = vec![0; CHUNK_SIZE];
+    let (mut filled, mut offset) = (0, 0);
     loop {
-        let more = file.read(&mut piece[filled..])?;
+        let more = file.read(&mut chunk[filled..])?;
         filled += more;
         let whole = match more {
             0 => filled,
-            _ => memchr::memrchr(b'\n', &piece[..filled]).map_or(0, |end| end + 1),
+            _ => memchr::memrchr(b'\n', &chunk[..filled]).map_or(0, |end| end + 1),
         };
-        let (mut rest, mut from) = (&piece[..whole], 0);
-        while let Some(at) = rest.get(from..).and_then(|further| word.find(further)) {
-            let goes_on = |letter: &u8| letter.is_ascii_alphanumeric() || b"-_".contains(letter);
-            let at = from + at;
-            if rest.get(at + word.needle().len()).is_some_and(goes_on) {
-                // `web1` must not match `web10`.
-                from = at + 1;
-                continue;
+        let lines = &chunk[..whole];
+        for word in words {
+            let mut from = 0;
+            while let Some(at) = lines.get(from..).and_then(|rest| Some(from + word.find(rest)?)) {
+                let goes_on = |byte: &u8| byte.is_ascii_alphanumeric() || b"-_".contains(byte);
+                if lines.get(at + word.needle().len()).is_some_and(goes_on) {
+                    // `web1` must not match `web10`.
+                    from = at + 1;
+                    continue;
+                }
+                let start = memchr::memrchr(b'\n', &lines[..at]).map_or(0, |end| end + 1);
+                let end = memchr::memchr(b'\n', &lines[at..]).map_or(whole, |length| at + length);
+                if !events.contains_key(&(offset + start)) {
+                    let event = Event::read(&String::from_utf8_lossy(&lines[start..end]));
+                    events.extend(event.map(|event| (offset + start, event)));
+                }
+                from = end + 1;
             }
-            let start = memchr::memrchr(b'\n', &rest[..at]).map_or(0, |end| end + 1);
-            let end = memchr::memchr(b'\n', &rest[at..]).map_or(rest.len(), |length| at + length);
-            let place = before + whole - rest.len() + start;
-            let event = Event::read(&String::from_utf8_lossy(&rest[start..end]));
-            events.extend(event.map(|event| (place, event)));
-            (rest, from) = (&rest[end..], 0);
         }
         if more == 0 {
-            return Ok(());
+            return Ok(events);
         }
-        piece.copy_within(whole..filled, 0);
+        chunk.copy_within(whole..filled, 0);
         filled -= whole;
-        before += whole;
-        if filled == piece.len() {
-            piece.resize(2 * filled, 0);
+        offset += whole;
+        if filled == chunk.len() {
+            chunk.resize(2 * filled, 0);
         }
     }
 }
@@ -239,111 +183,56 @@ mod tests {
 
     use super::*;
 
-    fn event(number: u64, length: usize) -> Event {
-        Event::new(NodeId(1), number, WallTime(0), &(), "x".repeat(length))
+    fn write(directory: &Path, age: u32, events: &[Event]) {
+        let lines: Vec<&str> = events.iter().map(|event| event.line.as_str()).collect();
+        fs::write(file(directory, age), lines.join("\n")).unwrap();
     }
 
-    #[test]
-    fn full_files_are_renamed_and_the_oldest_events_go() {
-        let directory = tempfile::tempdir().unwrap();
-        let mut files = EventFiles::new(directory.path().join("events"));
-        let half = usize::try_from(BYTES_MAX).unwrap() / 2;
-        for number in 1..=11 {
-            files.add(&event(number, half).line).unwrap();
-        }
-        let read = |at_least| -> Vec<u64> {
-            let events = super::read(&directory.path().join("events"), at_least).unwrap();
-            events.into_iter().map(|event| event.number).collect()
-        };
-        assert_eq!(read(usize::MAX), [5, 6, 7, 8, 9, 10, 11]);
-        assert_eq!(read(2), [9, 10, 11]);
-    }
-
-    #[test]
-    fn the_events_of_a_quiet_cluster_go_when_they_are_old() {
-        let directory = tempfile::tempdir().unwrap();
-        let mut files = EventFiles::new(directory.path().to_owned());
-        for number in 1..=6 {
-            files.add(&event(number, 3).line).unwrap();
-            files.newest.as_mut().unwrap().made -= AGE_MAX / FILES + Duration::from_secs(1);
-        }
-        let kept = read(directory.path(), usize::MAX).unwrap();
-        assert_eq!(kept.iter().map(|event| event.number).collect::<Vec<_>>(), [3, 4, 5, 6]);
-    }
-
-    #[test]
-    fn the_last_events_are_found_across_files_and_without_routine() {
-        let directory = tempfile::tempdir().unwrap();
-        let mut files = EventFiles::new(directory.path().to_owned());
-        let mut add = |number: u64, kind: &str, text: String| {
-            let what = BTreeMap::from([("kind", kind)]);
-            files.add(&Event::new(NodeId(1), number, WallTime(0), &what, text).line).unwrap();
-        };
-        add(1, "lost", "x".repeat(usize::try_from(BYTES_MAX).unwrap() - 200));
-        for (number, text) in (2..).zip(["a", "b", "c", "d", "e"]) {
-            add(number, "lost", text.to_owned());
-        }
-        for number in 7..12 {
-            add(number, "finished", "routine ".repeat(CHUNK_SIZE / 16));
-        }
-        assert!(file(directory.path(), 1).exists());
-        let texts = |count| -> Vec<String> {
-            last(directory.path(), count).unwrap().into_iter().map(|summary| summary.text).collect()
-        };
-        assert_eq!(texts(2), ["d", "e"]);
-        assert_eq!(texts(5), ["a", "b", "c", "d", "e"]);
-        assert_eq!(texts(9).len(), 6);
-        for (time, text) in [(9, "newest"), (5, "told late")] {
-            let event =
-                Event::new(NodeId(2), time, WallTime(time.cast_signed()), &(), text.to_owned());
-            files.add(&event.line).unwrap();
-        }
-        assert_eq!(texts(1), ["newest"]);
-        assert_eq!(last(&directory.path().join("none"), 3).unwrap(), []);
-    }
-
-    #[test]
-    fn a_line_that_was_cut_off_costs_no_other_and_no_event_is_there_twice() {
-        let directory = tempfile::tempdir().unwrap();
-        let at = |number| event(number, 3).line;
-        let mut files = EventFiles::new(directory.path().to_owned());
-        files.add(&at(1)).unwrap();
-        files.add(&at(2)[..20]).unwrap();
-        let path = directory.path().join("events.jsonl");
-        let text = fs::read_to_string(&path).unwrap();
-        fs::write(&path, text.trim_end()).unwrap();
-        let mut files = EventFiles::new(directory.path().to_owned());
-        files.add(&at(1)).unwrap();
-        files.add(&at(3)).unwrap();
-        let read = super::read(directory.path(), usize::MAX).unwrap();
-        assert_eq!(read, [event(1, 3), event(3, 3)]);
-        assert_eq!(super::read(&directory.path().join("none"), 9).unwrap(), []);
+    fn event(number: u64, kind: &str, text: &str) -> Event {
+        let what = BTreeMap::from([("kind", kind)]);
+        Event::new(NodeId(1), number, WallTime(0), &what, text.to_owned())
     }
 
     #[test]
     fn events_with_a_word_are_found_wherever_they_are() {
         let directory = tempfile::tempdir().unwrap();
-        let mut files = EventFiles::new(directory.path().to_owned());
         let text = |number: u64| match number {
             300 => format!("start of web {}", "x".repeat(3 * CHUNK_SIZE)),
             number if number % 3 == 0 => {
                 format!("start of web {}", "x".repeat(usize::try_from(number * 97).unwrap()))
             }
-            number => "y".repeat(usize::try_from(number * 49).unwrap()),
+            number => format!("y {}", "z".repeat(usize::try_from(number * 49).unwrap())),
         };
-        let all: Vec<Event> = (1..=400)
-            .map(|number| Event::new(NodeId(1), number, WallTime(0), &(), text(number)))
-            .collect();
-        for event in all.iter().chain(&all[..3]) {
-            files.add(&event.line).unwrap();
-        }
-        let mut expected = read(directory.path(), usize::MAX).unwrap();
-        expected.retain(|event| event.line.contains("web"));
+        let all: Vec<Event> = (1..=400).map(|number| event(number, "a", &text(number))).collect();
+        write(directory.path(), 1, &all);
+        write(directory.path(), 0, &all[..3]);
+        let expected: Vec<Event> = all.iter().filter(|e| e.line.contains("web")).cloned().collect();
         assert_eq!(expected.len(), 400 / 3);
         assert_eq!(read_matching(directory.path(), &["web"]).unwrap(), expected);
         assert_eq!(read_matching(directory.path(), &["db", "we"]).unwrap(), []);
         assert_eq!(read_matching(&directory.path().join("none"), &["web"]).unwrap(), []);
-        let all = read(directory.path(), usize::MAX).unwrap();
         assert_eq!(read_matching(directory.path(), &["web", "y", "start"]).unwrap(), all);
+    }
+
+    #[test]
+    fn a_plan_comes_with_the_events_since_the_previous_plan() {
+        let directory = tempfile::tempdir().unwrap();
+        let kinds = ["lost", "plan", "changed", "plan", "lost"];
+        let all =
+            (0..).zip(kinds).map(|(at, kind)| event(at, kind, if at == 3 { "web" } else { "" }));
+        let all: Vec<Event> = all.collect();
+        write(directory.path(), 0, &all);
+        assert_eq!(read_with_triggers(directory.path(), &["web"]).unwrap(), all[1..4]);
+    }
+
+    #[test]
+    fn the_tail_continues_in_the_previous_file() {
+        let directory = tempfile::tempdir().unwrap();
+        let all: Vec<Event> = (1..=4).map(|number| event(number, "lost", "x")).collect();
+        write(directory.path(), 1, &all[..3]);
+        write(directory.path(), 0, &all[3..]);
+        let end = tail(directory.path(), all[0].line.len() as u64 * 5 / 2).unwrap();
+        assert_eq!((end.events.as_slice(), end.is_complete), (&all[2..], false));
+        assert!(tail(directory.path(), 1 << 20).unwrap().is_complete);
     }
 }

@@ -17,6 +17,16 @@ pub struct Event {
     pub line: String,
 }
 
+/// The node that recorded an event, and its view of the cluster at that time.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Observer {
+    pub node: String,
+    pub members: Vec<String>,
+    pub quorate: bool,
+    /// `true` if all configured nodes were members.
+    pub is_whole: bool,
+}
+
 /// The time and manner of a node's departure from the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Departure {

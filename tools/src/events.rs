@@ -1,19 +1,18 @@
 //! `systole events`: follows cluster events live.
 //!
-//! On a terminal it prints text, starting with the most recent events. In a pipe it prints one JSON
-//! object per new event.
+//! It begins with the most recent events, except in a pipe without an option.
 
 use std::io::{IsTerminal as _, Write as _};
 
-use model::{ExitCode, Paths};
-use serde_json::Value;
-
-use client::live::Live;
+use admin::history::Entry;
+use admin::{Host, Session, Source};
+use client::live::Endpoint;
+use model::ExitCode;
 
 /// The options of `systole events`.
 #[derive(Debug, clap::Args)]
 pub struct Options {
-    /// Print a JSON object for each new event; the default in a pipe
+    /// Print JSON objects, beginning with the last events; a pipe gets only new ones by default
     #[arg(long, conflicts_with = "text")]
     json: bool,
     /// Print sentences, beginning with the last events; the default on a terminal
@@ -27,20 +26,18 @@ const PAST_EVENT_COUNT: usize = 10;
 /// Prints events until the node daemon exits or stdout is closed.
 pub fn run(options: &Options) -> ExitCode {
     let is_text = options.text || (!options.json && std::io::stdout().is_terminal());
-    let followed = Live::connect("events").and_then(|mut live| {
-        if is_text {
-            let paths = Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE));
+    let endpoint = Endpoint::from_environment("events");
+    let host = Host { paths: client::hosts::paths(), endpoint, ..Host::new("events") };
+    let session = Session::new(Source::Cluster, host);
+    let followed = session.host().endpoint.connect().and_then(|mut live| {
+        if is_text || options.json {
             // Only privileged users may read past events, because ACLs do not filter them.
-            let is_exempt =
-                std::env::var("CIB_user").ok().is_none_or(|user| cib::acl::is_exempt(&user));
-            let past = is_exempt
-                .then(|| status::event_files::last(&paths.events_dir(), PAST_EVENT_COUNT).ok());
-            for told in past.flatten().unwrap_or_default() {
-                print_line(&told.line());
+            for entry in session.recent_history(PAST_EVENT_COUNT).unwrap_or_default() {
+                print_line(&format_entry(entry, is_text));
             }
         }
         live.watch(|line| {
-            let text = if is_text { format_event(line) } else { None };
+            let text = Entry::parse(line.to_owned()).map(|entry| format_entry(entry, is_text));
             print_line(text.as_deref().unwrap_or(line))
         })
     });
@@ -56,11 +53,12 @@ fn print_line(line: &str) -> bool {
     writeln!(out, "{line}").and_then(|()| out.flush()).is_ok()
 }
 
-/// Formats a JSON event as its local time followed by its text.
-fn format_event(line: &str) -> Option<String> {
-    let event: Value = serde_json::from_str(line).ok()?;
-    let time = status::clock::local(event.get("time")?.as_i64()?);
-    Some(format!("{time}  {}", event.get("text")?.as_str()?))
+fn format_entry(mut entry: Entry, is_text: bool) -> String {
+    if is_text {
+        entry.shorten();
+        return entry.to_string();
+    }
+    serde_json::to_string(&entry).unwrap_or_default()
 }
 
 #[allow(clippy::print_stderr, reason = "the command line's own voice")]
@@ -71,12 +69,13 @@ fn complain(text: &str, code: ExitCode) -> ExitCode {
 
 #[cfg(test)]
 mod tests {
-    use super::format_event;
+    use super::*;
 
     #[test]
     fn an_event_is_a_sentence_with_its_time() {
-        let text = format_event(r#"{"kind":"lost","text":"ser1 is lost","time":0}"#).unwrap();
+        let entry = Entry::parse(r#"{"kind":"lost","text":"ser1 is lost","time":0}"#.to_owned());
+        let text = format_entry(entry.unwrap(), true);
         assert!(text.ends_with("  ser1 is lost") && text.starts_with("19"), "{text}");
-        assert_eq!(format_event("{}"), None);
+        assert_eq!(Entry::parse("{}".to_owned()), None);
     }
 }

@@ -156,7 +156,7 @@ impl Controller {
             !self.in_flight.contains_key(key) || !self.members.is_responsive(key.node)
         };
         if transition.runner.aborted().is_none() && transition.unplanned_stops.iter().any(is_over) {
-            let reason = "a stop or demotion ended after its plan";
+            let reason = super::journal::CONTINUED;
             transition.runner.abort(ABORT_ALL, reason);
             transition.follow_up = Some(reason.to_owned());
         }
@@ -624,7 +624,8 @@ impl Controller {
             self.in_flight.insert(key.clone(), under_way);
         } else {
             self.fail_action(under_way.action);
-            self.want_plan(now, Urgency::Soon, "a cancellation was refused".to_owned());
+            let reason = format!("{} refused a part of the previous plan", self.name(key.node));
+            self.want_plan(now, Urgency::Soon, reason);
         }
     }
 }

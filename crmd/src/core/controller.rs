@@ -14,7 +14,7 @@ use super::attributes::{Changed, SetAttribute};
 use super::entry::{NodeRecord, RecordState, Watchdog};
 use super::in_flight::Operations;
 use super::interface::{Duty, Effect, Event, Identity, Now, RequiredEntry};
-use super::journal::{JournalEntry, JournalEvent};
+use super::journal::{CONFIGURATION_CHANGED, JournalEntry, JournalEvent};
 use super::state::{
     Configuration, Fencings, Mandate, Members, NodeAttributes, Planning, Quarantines, Records,
     Reunion, SHUTDOWN, StatusSection, Transition, Urgency,
@@ -375,7 +375,7 @@ impl Controller {
         if !self.attributes.note(changed.clone()) || !self.decides() {
             return;
         }
-        let reason = format!("attribute {} of {} changed", changed.name, self.name(changed.node));
+        let reason = attribute_reason(&changed, &self.name(changed.node));
         let Changed { node, set, name, value } = changed;
         let stays = name == SHUTDOWN && value.is_none();
         let matters = self.config.options().attributes.affects_plan(&name);
@@ -392,7 +392,7 @@ impl Controller {
 
     fn config_changed(&mut self, now: Now, config: Arc<Element>) {
         if self.config.replace(config, now.wall) {
-            self.want_plan(now, Urgency::Soon, "the configuration changed".to_owned());
+            self.want_plan(now, Urgency::Soon, CONFIGURATION_CHANGED.to_owned());
         }
     }
 
@@ -463,5 +463,16 @@ impl Controller {
         let member = self.view.members.get(&node);
         member.is_some_and(|member| self.records.may_start(node, member.boot))
             && !self.is_being_fenced(node)
+    }
+}
+
+/// Describes the change of a node attribute as the reason for a plan.
+fn attribute_reason(changed: &Changed, node: &NodeName) -> String {
+    let counted =
+        ["fail-count-", "last-failure-"].iter().find_map(|p| changed.name.strip_prefix(p));
+    match (counted.and_then(|name| name.split('#').next()), &changed.value) {
+        (Some(resource), Some(_)) => format!("{resource} failed on {node}"),
+        (Some(_), None) => format!("failures on {node} are forgotten"),
+        (None, _) => format!("attribute {} of {node} changed", changed.name),
     }
 }

@@ -149,9 +149,7 @@ impl Controller {
                 });
             }
         }
-        let by = "plan".to_owned();
-        let node = self.name(node);
-        Self::journal(now, JournalEvent::Cleared { resource, node, by }, out);
+        self.journal_cleared(now, node, resource, "plan", out);
         StartOutcome::Done
     }
 
@@ -211,8 +209,23 @@ impl Controller {
                 operation: None,
             });
         }
-        let (resource, node, by) = (resource.clone(), self.name(node), by.to_owned());
-        Self::journal(now, JournalEvent::Cleared { resource, node, by }, out);
+        self.journal_cleared(now, node, resource.clone(), by, out);
+    }
+
+    fn journal_cleared(
+        &self,
+        now: Now,
+        node: NodeId,
+        resource: ResourceId,
+        by: &str,
+        out: &mut Vec<Effect>,
+    ) {
+        let id = super::journal::base_id(resource.as_str());
+        let deleted = self.config.document().is_some_and(|config| {
+            !cib::resources::primitives(config).into_iter().any(|one| one.id() == Some(id))
+        });
+        let (node, by) = (self.name(node), by.to_owned());
+        Self::journal(now, JournalEvent::Cleared { resource, node, by, deleted }, out);
     }
 
     /// Clears failures and history at a user's request. The affected resources are probed again.

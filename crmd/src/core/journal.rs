@@ -1,11 +1,22 @@
 //! The entries of the cluster's event journal. They are structured for searching, and `Display`
 //! formats them for users.
 
-use std::fmt;
+mod text;
 
 use serde::{Deserialize, Serialize};
 
-use model::{BootId, ExecStatus, NodeName, OcfCode, ResourceId, WallTime};
+use model::{BootId, ExecStatus, NodeName, ResourceId, WallTime};
+
+pub use text::list_within;
+
+/// The reason of a plan that follows a [`JournalEvent::Changed`]. Event files store it.
+pub const CONFIGURATION_CHANGED: &str = "the configuration changed";
+
+/// The reason of a plan that only takes up the work of the previous one.
+pub(super) const CONTINUED: &str = "the previous plan was interrupted";
+
+/// The client of the change with which a node offers its existing cib.xml to a new cluster.
+pub const TAKE_OVER_CLIENT: &str = "take-over";
 
 /// A timestamped journal event.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -95,6 +106,9 @@ pub enum JournalEvent {
         node: NodeName,
         /// The trigger: `cleanup`, `refresh` or `plan`.
         by: String,
+        /// `true` if the resource is no longer in the configuration.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        deleted: bool,
     },
     /// A fencing failed.
     FencingFailed { node: NodeName, reason: String },
@@ -113,6 +127,12 @@ pub enum JournalEvent {
         changes: Vec<String>,
         /// The number of changes omitted from `changes`.
         more: usize,
+        /// The resources, nodes, constraints, tags and alerts that all the changes affect.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        subjects: Vec<String>,
+        /// The purpose of a common change, such as `put ser3 in standby`.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        summary: Option<String>,
     },
     /// A node reported a warning.
     Warned { node: NodeName, text: String },
@@ -120,134 +140,85 @@ pub enum JournalEvent {
     LeaveAsked { node: NodeName },
     /// A leaving node has stopped its resources and may shut down.
     MayLeave { node: NodeName },
+    /// A user asked for a fencing, or confirmed that a node is off.
+    FencingRequested {
+        node: NodeName,
+        /// `reboot`, `off`, `on` or `confirm`.
+        action: String,
+        user: String,
+        /// The originating node and tool, such as `ser1/pcs`.
+        client: String,
+    },
+    /// Two nodes have reconnected after both ran `resources`. `node` stops its copies.
+    SplitHealed { node: NodeName, peer: NodeName, resources: Vec<ResourceId> },
+    /// The heartbeats of `peer` on one link have stopped or resumed reaching `node`.
+    Link { node: NodeName, peer: NodeName, link: u32, up: bool },
+    /// The load balancer `resource` on `node` has found a real server up or down.
+    Server { resource: ResourceId, node: NodeName, server: String, up: bool, reason: String },
+    /// An alert agent failed on `node`.
+    AlertFailed { alert: String, node: NodeName, reason: String },
 }
 
-impl fmt::Display for JournalEvent {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::TookOver { dc, quorate: true } => write!(f, "{dc} is DC"),
-            Self::TookOver { dc, quorate: false } => {
-                write!(f, "{dc} coordinates a partition without quorum")
-            }
-            Self::Joined { node, boot: _, adopted: 0 } => write!(f, "{node} joined"),
-            Self::Joined { node, boot: _, adopted } => {
-                write!(f, "{node} joined with {adopted} operations under way, taken over")
-            }
-            Self::Silent { node } => write!(
-                f,
-                "{node} does not answer the join; going on as if its resources were active"
-            ),
-            Self::Lost { node, orderly: true } => write!(f, "{node} left"),
-            Self::Lost { node, orderly: false } => write!(f, "{node} is lost"),
-            Self::Plan { plan, reasons, actions } => {
-                write!(f, "plan {plan} because {}: ", reasons.join(", "))?;
-                match actions.as_slice() {
-                    [] => f.write_str("nothing to do"),
-                    actions => f.write_str(&actions.join(", ")),
-                }
-            }
-            Self::Aborted { plan, reason } => write!(f, "plan {plan} broken off: {reason}"),
-            Self::Finished { plan, done, skipped: 0 } => {
-                write!(f, "plan {plan} complete: {done} actions")
-            }
-            Self::Finished { plan, done, skipped } => {
-                write!(f, "plan {plan} over: {done} actions done, {skipped} not carried out")
-            }
-            Self::PlanFailed { plan, reason } => {
-                write!(f, "plan {plan} could not be made, nothing is changed: {reason}")
-            }
-            Self::Operation {
-                resource,
-                node,
-                action,
-                interval_ms,
-                rc,
-                target_rc,
-                status,
-                exit_reason,
-                expected,
-                exec_time_ms,
-            } => {
-                let action = match (action.as_str(), interval_ms) {
-                    ("monitor", 0) => "probe",
-                    (action, _) => action,
-                };
-                write!(f, "{action} of {resource} on {node}")?;
-                match interval_ms {
-                    0 => {}
-                    whole if whole % 1000 == 0 => write!(f, " (every {} s)", whole / 1000)?,
-                    part => write!(f, " (every {part} ms)")?,
-                }
-                let is_done = *status == ExecStatus::Done;
-                let result = if is_done { OcfCode::from_code(*rc).text() } else { status.text() };
-                write!(f, ": {result} after {exec_time_ms} ms")?;
-                if !exit_reason.is_empty() {
-                    write!(f, " ({exit_reason})")?;
-                }
-                if !expected && *target_rc != 0 {
-                    let wanted = OcfCode::from_code(*target_rc).text();
-                    write!(f, "; expected was '{wanted}'")?;
-                }
-                Ok(())
-            }
-            Self::FailCount { resource, node, operation, count } => {
-                // Strip the interval from a name such as `monitor_10000`.
-                let action = operation.rsplit_once('_').map_or(&**operation, |(action, _)| action);
-                write!(f, "fail count of {resource} on {node} is {count} after a failed {action}")
-            }
-            Self::Cleared { resource, node, by } => {
-                write!(f, "history of {resource} on {node} cleared by {by}")
-            }
-            Self::FencingFailed { node, reason } => {
-                write!(f, "{node} must be fenced and cannot be: {reason}")
-            }
-            Self::Fenced { node, proof } => write!(f, "{node} is confirmed off: {proof}"),
-            Self::Changed { user, client, changes, more } => {
-                let (host, tool) = client.split_once('/').unwrap_or((client, ""));
-                write!(f, "{user} changed the configuration on {host}")?;
-                if !tool.is_empty() {
-                    write!(f, " with {tool}")?;
-                }
-                write!(f, ": {}", changes.join("; "))?;
-                if *more > 0 {
-                    write!(f, "; and {more} more changes")?;
-                }
-                Ok(())
-            }
-            Self::Warned { node, text } => write!(f, "{node}: {text}"),
-            Self::LeaveAsked { node } => {
-                write!(f, "{node} asks to leave; its resources are stopped first")
-            }
-            Self::MayLeave { node } => write!(f, "{node} has nothing running and may leave"),
-        }
+/// An operation in the action list of a [`JournalEvent::Plan`], stored as `start web:1 on ser2`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct PlannedAction<'a> {
+    pub name: &'a str,
+    /// The resource, without an instance number.
+    pub resource: &'a str,
+    pub node: &'a str,
+}
+
+impl<'a> PlannedAction<'a> {
+    /// The maximum number of listed actions. One more item then counts the others.
+    pub const LISTED_MAX: usize = 40;
+
+    /// Parses an item of the list. Returns `None` unless it is an operation of a resource.
+    pub fn parse(item: &'a str) -> Option<Self> {
+        let [node, _on, resource, name] = item.rsplitn(4, ' ').collect::<Vec<_>>()[..] else {
+            return None;
+        };
+        Some(Self { name, resource: base_id(resource), node })
     }
+}
+
+/// Separates the listed actions of a plan from the number of the others.
+fn split_unlisted(actions: &[String]) -> (&[String], usize) {
+    match actions.split_at_checked(PlannedAction::LISTED_MAX) {
+        Some((listed, [last])) => {
+            (listed, last.split(' ').find_map(|word| word.parse().ok()).unwrap_or(1))
+        }
+        _ => (actions, 0),
+    }
+}
+
+/// Removes the instance number from a resource ID such as `db:1`.
+pub fn base_id(resource: &str) -> &str {
+    resource.split(':').next().unwrap_or(resource)
+}
+
+/// Returns `true` if `text` has `name` as a word, possibly with an instance number or a port.
+pub fn mentions(text: &str, name: &str) -> bool {
+    let is_end = |c: char| c.is_whitespace() || matches!(c, ',' | ';' | '(' | ')' | '[' | ']');
+    text.contains(name)
+        && text.split(is_end).map(|word| word.trim_end_matches([':', '.'])).any(|word| {
+            word.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with(':'))
+        })
 }
 
 impl JournalEvent {
-    /// Returns the resource that the event concerns, for structured logging.
+    /// Returns the single resource that the event is about.
     pub fn resource(&self) -> Option<&ResourceId> {
-        match self {
-            Self::Operation { resource, .. }
-            | Self::FailCount { resource, .. }
-            | Self::Cleared { resource, .. } => Some(resource),
-            Self::TookOver { .. }
-            | Self::Joined { .. }
-            | Self::Silent { .. }
-            | Self::Lost { .. }
-            | Self::Plan { .. }
-            | Self::Aborted { .. }
-            | Self::Finished { .. }
-            | Self::PlanFailed { .. }
-            | Self::FencingFailed { .. }
-            | Self::Fenced { .. }
-            | Self::Changed { .. }
-            | Self::Warned { .. }
-            | Self::LeaveAsked { .. }
-            | Self::MayLeave { .. } => None,
-        }
+        let (Self::Operation { resource, .. }
+        | Self::FailCount { resource, .. }
+        | Self::Cleared { resource, .. }
+        | Self::Server { resource, .. }) = self
+        else {
+            return None;
+        };
+        Some(resource)
     }
 
-    /// Returns the node that the event concerns, for structured logging.
+    /// Returns the node that the event is about, or on which it happened.
     pub fn node(&self) -> Option<&NodeName> {
         match self {
             Self::TookOver { dc: node, .. }
@@ -257,16 +228,58 @@ impl JournalEvent {
             | Self::Operation { node, .. }
             | Self::FailCount { node, .. }
             | Self::Cleared { node, .. }
+            | Self::FencingRequested { node, .. }
             | Self::FencingFailed { node, .. }
             | Self::Fenced { node, .. }
             | Self::Warned { node, .. }
             | Self::LeaveAsked { node }
-            | Self::MayLeave { node } => Some(node),
+            | Self::MayLeave { node }
+            | Self::SplitHealed { node, .. }
+            | Self::Link { node, .. }
+            | Self::Server { node, .. }
+            | Self::AlertFailed { node, .. } => Some(node),
             Self::Plan { .. }
             | Self::Aborted { .. }
             | Self::Finished { .. }
             | Self::PlanFailed { .. }
             | Self::Changed { .. } => None,
         }
+    }
+
+    /// Returns `true` if the event is about the resource, node, server or other thing called `name`.
+    ///
+    /// The node on which a user typed a command is not a subject of the change.
+    pub fn concerns(&self, name: &str) -> bool {
+        let is_in = |texts: &[String]| texts.iter().any(|text| mentions(text, name));
+        self.node().is_some_and(|node| node.as_str() == name)
+            || self.resource().is_some_and(|id| mentions(id.as_str(), name))
+            || match self {
+                Self::Plan { reasons, actions, .. } => is_in(reasons) || is_in(actions),
+                Self::Changed { user, changes, subjects, .. } => {
+                    user == name || is_in(subjects) || is_in(changes)
+                }
+                Self::FencingRequested { user, .. } => user == name,
+                Self::Aborted { reason: text, .. }
+                | Self::PlanFailed { reason: text, .. }
+                | Self::FencingFailed { reason: text, .. }
+                | Self::Fenced { proof: text, .. }
+                | Self::Warned { text, .. } => mentions(text, name),
+                Self::SplitHealed { peer, resources, .. } => {
+                    peer.as_str() == name || resources.iter().any(|id| mentions(id.as_str(), name))
+                }
+                Self::Link { peer, .. } => peer.as_str() == name,
+                Self::Server { server, .. } => server == name || mentions(server, name),
+                Self::AlertFailed { alert, .. } => alert.split(['/', ' ']).any(|id| id == name),
+                Self::TookOver { .. }
+                | Self::Joined { .. }
+                | Self::Silent { .. }
+                | Self::Lost { .. }
+                | Self::Finished { .. }
+                | Self::Operation { .. }
+                | Self::FailCount { .. }
+                | Self::Cleared { .. }
+                | Self::LeaveAsked { .. }
+                | Self::MayLeave { .. } => false,
+            }
     }
 }

@@ -37,11 +37,11 @@ impl Controller {
         self.section.begin_sequence(now, self.identity.me);
         let had_resources = self.view.members.keys().any(|node| self.may_start(*node));
         self.planning.note_resources(had_resources);
-        Self::journal(
-            now,
-            JournalEvent::TookOver { dc: self.name(self.identity.me), quorate },
-            out,
-        );
+        // The survivor of a pair coordinates with quorum, and becomes DC only after the fencing.
+        if duty == Duty::Dc || !quorate {
+            let dc = self.name(self.identity.me);
+            Self::journal(now, JournalEvent::TookOver { dc, quorate }, out);
+        }
         // Send the join requests first, because a large status section takes time to transfer.
         let members: Vec<Member> = self.view.members.values().cloned().collect();
         for member in members {
@@ -317,7 +317,7 @@ impl Controller {
         let name = self.name(node);
         self.emit(StatusChange::Node { node, name: name.clone(), presence }, out);
         Self::journal(now, JournalEvent::Silent { node: name.clone() }, out);
-        self.want_plan(now, Urgency::Now, format!("the executor of {name} obeys somebody else"));
+        self.want_plan(now, Urgency::Now, format!("{name} takes its commands from another DC"));
     }
 
     /// Pauses commands to a node whose executor has not yet learned that there is quorum.
@@ -400,6 +400,7 @@ impl Controller {
         let name = self.name(node);
         let before = self.history_of(node);
         let failures = self.uncounted_failures(node, boot, &records);
+        self.journal_unplanned_stops(now, node, &records, out);
         if first {
             self.emit(StatusChange::Node { node, name: name.clone(), presence }, out);
         }
@@ -424,10 +425,10 @@ impl Controller {
             // this node.
             self.planning.discard_pending_plan();
         }
-        if first {
+        if first && node != self.identity.me {
             self.want_plan(now, Urgency::Soon, format!("{name} joined"));
-        } else if has_changed {
-            self.want_plan(now, Urgency::Soon, format!("{name} told its history again"));
+        } else if first || has_changed {
+            self.want_plan(now, Urgency::Soon, format!("{name} reported its resources"));
         }
         self.continue_reunion(now, node, out);
     }
@@ -566,7 +567,7 @@ impl Controller {
                 RecordState::Fenced => self.fencing_confirmed(now, &record, out),
                 RecordState::Condemned => {
                     let name = self.name(record.node);
-                    self.want_plan(now, Urgency::Now, format!("{name} is condemned"));
+                    self.want_plan(now, Urgency::Now, format!("{name} must be fenced"));
                 }
             }
         }

@@ -42,7 +42,7 @@ use super::controller::Controller;
 use super::entry::NodeRecord;
 use super::graph::{ActionKind, GraphAction, TransitionGraph};
 use super::interface::{Effect, Now, Severity};
-use super::journal::JournalEvent;
+use super::journal::{CONTINUED, JournalEvent, PlannedAction};
 use super::runner::ABORT_ALL;
 use super::state::{Transition, Urgency};
 use super::task::Task;
@@ -54,9 +54,6 @@ const BATCH_DELAY_MS: u64 = 5;
 /// The delay before recovering a resource that fails again immediately. Without it, a fast agent
 /// would keep its node in a busy loop.
 const REPEATED_FAILURE_DELAY_MS: u64 = 1_000;
-
-/// The maximum number of a plan's actions listed in the journal.
-const ACTIONS_MAX: usize = 40;
 
 impl Controller {
     /// Schedules a new plan. Unless `urgency` is `Later`, the current transition is aborted.
@@ -107,7 +104,11 @@ impl Controller {
     pub(super) fn ask_for_plan(&mut self, now: Now, out: &mut Vec<Effect>) {
         if self.planning.take_due_recheck(now.monotonic) {
             self.config.reload_options(now.wall);
-            self.want_plan(now, Urgency::Soon, "rules and expiries are checked again".to_owned());
+            self.want_plan(
+                now,
+                Urgency::Soon,
+                "it is time to check rules and failure timeouts".to_owned(),
+            );
         }
         if let Some(plan) = self.planning.timed_out(now.monotonic) {
             self.plan_failed(now, plan, "the scheduler did not answer".to_owned(), out);
@@ -203,6 +204,9 @@ impl Controller {
         }
         self.set_recheck(now, &graph);
         let actions = describe_actions(&graph);
+        if asked.reasons.len() > 1 {
+            asked.reasons.retain(|reason| reason != CONTINUED);
+        }
         Self::journal(now, JournalEvent::Plan { plan, reasons: asked.reasons, actions }, out);
         self.unbind_operations();
         let number = self.planning.begin_transition();
@@ -275,9 +279,9 @@ fn describe_actions(graph: &TransitionGraph) -> Vec<String> {
         .filter_map(describe)
         .filter(|text| known.insert(text.clone()))
         .collect();
-    if told.len() > ACTIONS_MAX {
-        let more = told.len() - ACTIONS_MAX;
-        told.truncate(ACTIONS_MAX);
+    if told.len() > PlannedAction::LISTED_MAX {
+        let more = told.len() - PlannedAction::LISTED_MAX;
+        told.truncate(PlannedAction::LISTED_MAX);
         told.push(format!("and {more} more"));
     }
     told

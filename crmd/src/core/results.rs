@@ -1,5 +1,6 @@
 //! Processes executor reports: records results, matches them to the plan and counts failures.
 
+use model::operation::UNPLANNED_TRANSITION_KEY;
 use model::{
     AgentAction, Authority, ExecStatus, ExecutorCommand, ExecutorReport, NodeId, OcfCode, OpRecord,
 };
@@ -8,9 +9,12 @@ use super::controller::Controller;
 use super::history;
 use super::in_flight::{InFlight, OperationKey};
 use super::interface::{Duty, Effect, Now};
-use super::journal::JournalEvent;
+use super::journal::{CONTINUED, JournalEvent};
 use super::state::Urgency;
 use super::status::StatusChange;
+
+/// The age above which a stop without a plan is no longer added to the journal.
+const UNPLANNED_STOP_AGE_MAX_MS: u64 = 120_000;
 
 /// The classification of an operation result against the recorded history.
 struct ResultClass {
@@ -213,17 +217,13 @@ impl Controller {
             return;
         };
         if let Some(transition) = self.transition.as_mut().filter(|_| under_way.outdated) {
-            transition.follow_up = Some(format!("{what} had begun before its plan"));
+            transition.follow_up = Some(CONTINUED.to_owned());
             return;
         }
         let is_cancelled = record.status == ExecStatus::Cancelled;
         if is_cancelled && !is_expected {
             // A later plan may rely on this monitor, because the status section still listed it.
-            return self.want_plan(
-                now,
-                Urgency::Soon,
-                format!("{what} was cancelled after its plan"),
-            );
+            return self.want_plan(now, Urgency::Soon, CONTINUED.to_owned());
         }
         if is_expected || is_cancelled || self.planning.is_computing() {
             return;
@@ -236,7 +236,7 @@ impl Controller {
                 return; // it is in the plan again, and counts when its turn comes
             }
         }
-        self.want_plan(now, Urgency::Soon, format!("{what} ended after its plan"));
+        self.want_plan(now, Urgency::Soon, CONTINUED.to_owned());
     }
 
     /// Handles an operation that was cancelled before it started.
@@ -252,6 +252,26 @@ impl Controller {
         }
         self.drop_operation(key);
         self.withdrawal_ended(now, key.node, out);
+    }
+
+    /// Records the stops that an executor has recently run without a plan, for example at the end of a
+    /// split. They arrive in its response to a join, not as results.
+    pub(super) fn journal_unplanned_stops(
+        &mut self,
+        now: Now,
+        node: NodeId,
+        records: &[OpRecord],
+        out: &mut Vec<Effect>,
+    ) {
+        for record in records {
+            if record.transition_key == UNPLANNED_TRANSITION_KEY
+                && record.status != ExecStatus::Pending
+                && record.last_rc_change + UNPLANNED_STOP_AGE_MAX_MS > now.wall
+                && !self.is_recorded(node, record)
+            {
+                self.journal_operation(now, node, record, !record.is_unexpected(), out);
+            }
+        }
     }
 
     fn journal_operation(

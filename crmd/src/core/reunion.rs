@@ -13,6 +13,7 @@ use model::{ExecutorCommand, NodeId, ResourceId};
 
 use super::controller::Controller;
 use super::interface::{Duty, Effect, Now};
+use super::journal::JournalEvent;
 use super::state::Reunion;
 
 /// The state of an active resource on one node, derived from its history.
@@ -92,6 +93,12 @@ impl Controller {
         let mut joins = BTreeMap::new();
         for (node, resources) in stops.clone() {
             let Some(member) = self.view.members.get(&node).cloned() else { continue };
+            let what = JournalEvent::SplitHealed {
+                node: member.name.clone(),
+                peer: self.name(if node == me { other } else { me }),
+                resources: resources.clone(),
+            };
+            Self::journal(now, what, out);
             let command = ExecutorCommand::GiveWay { keeps_authority: true, only: Some(resources) };
             out.push(Effect::Executor { node, command });
             // The executor responds to this join after its last stop, and the next plan waits for

@@ -2,6 +2,7 @@
 //! own thread, and lines that cannot be written are counted and dropped.
 
 mod file;
+mod line;
 mod queue;
 mod system;
 mod time;
@@ -23,6 +24,7 @@ pub use file::{open, with_rotated};
 
 use crate::files::{FileOptions, Owner};
 use crate::pacemaker::Settings;
+use line::LineFormat;
 use queue::Queue;
 use time::LocalTime;
 
@@ -35,6 +37,9 @@ const JOURNAL_VARIABLE: &str = "JOURNAL_STREAM";
 
 /// The log target for links, membership and quorum, which corresponds to corosync's log.
 pub const MEMBERSHIP: &str = "membership";
+
+/// The log target for lines that the log file gets from another daemon.
+pub const SYSTEM_ONLY: &str = "system_only";
 
 /// The crates for which debug logging can be enabled. Third-party libraries stay at the info level.
 const OWN_CRATES: [&str; 8] =
@@ -158,10 +163,12 @@ pub fn start(setup: &Setup) -> Log {
         main.add(None, "log to stderr", system::Stderr, &mut warnings);
     }
     let time = LocalTime(crate::zone::local_zone());
+    let daemon = setup.name.trim_start_matches("systole-");
     let main = tracing_subscriber::fmt::layer()
         .with_ansi(false)
-        .with_timer(time.clone())
-        .with_writer(main);
+        .event_format(LineFormat { time: time.clone(), daemon })
+        .with_writer(main)
+        .with_filter(filter_fn(|line| line.target() != SYSTEM_ONLY));
 
     let mut system = Route::default();
     if journal {

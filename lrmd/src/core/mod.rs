@@ -199,13 +199,19 @@ impl Executor {
                     self.without_daemon.defer_join(authority);
                 }
                 Ok(()) => out.push(Effect::Report(self.history_report(authority))),
-                Err(refusal) => self.refuse(refusal, authority, "join", "", out),
+                Err(refusal) => self.refuse(
+                    refusal,
+                    authority,
+                    "a request for the state of the resources",
+                    "",
+                    out,
+                ),
             },
             ExecutorCommand::Execute { authority, operation } => {
                 match self.gate.execute(authority, &operation.name()) {
                     Ok(()) => self.execute(now, Arc::new(operation), out),
                     Err(refusal) => {
-                        let what = operation.key();
+                        let what = operation.label();
                         self.refuse(refusal, authority, &what, &operation.transition_key, out);
                     }
                 }
@@ -216,13 +222,19 @@ impl Executor {
                         self.withdraw(now, &resource, operation, transition_key, out);
                     }
                     Ok(()) => self.cancel(now, &resource, operation, transition_key, out),
-                    Err(refusal) => self.refuse(refusal, authority, "cancel", &transition_key, out),
+                    Err(refusal) => self.refuse(
+                        refusal,
+                        authority,
+                        "the cancellation of an operation",
+                        &transition_key,
+                        out,
+                    ),
                 }
             }
             ExecutorCommand::Forget { authority, resource, operation } => {
                 match self.gate.command(authority) {
                     Ok(()) => self.forget(now, &resource, operation, out),
-                    Err(refusal) => self.refuse(refusal, authority, "forget", "", out),
+                    Err(refusal) => self.refuse(refusal, authority, "a cleanup", "", out),
                 }
             }
             ExecutorCommand::Acknowledge { through } => {
@@ -253,11 +265,11 @@ impl Executor {
     ) {
         let highest = self.gate.highest();
         let text = match refusal {
-            Refusal::StaleAuthority => format!(
-                "refused {what} under authority {authority}: {highest} has been here already"
-            ),
+            Refusal::StaleAuthority => {
+                format!("{what} was not run: the order is older than one already received")
+            }
             Refusal::Inquorate => {
-                format!("refused {what}: this side has no quorum and may start nothing")
+                format!("{what} was not run: this node has no quorum")
             }
         };
         out.push(Effect::Log { level: Level::Warn, resource: None, text });
@@ -338,9 +350,8 @@ impl Executor {
         out.push(Effect::Report(report));
         if let Some(dropped) = dropped {
             let text = format!(
-                "dropped the unacknowledged result of {}: no node daemon has taken results for long; \
-                 the next join will read the history instead",
-                dropped.key()
+                "too many results wait for the node daemon, so this one is only kept as the state of the resource: {}",
+                dropped.describe()
             );
             out.push(Effect::Log { level: Level::Error, resource: Some(dropped.resource), text });
             out.push(Effect::Discard { call_id: dropped.call_id });
@@ -352,12 +363,13 @@ impl Executor {
         match self.adopt(&operation) {
             Adoption::New => {}
             Adoption::InFlight => {
-                let text = format!("{} is under way already and adopted", operation.key());
+                let text =
+                    format!("{} is already running and is not started again", operation.label());
                 out.push(Effect::Log { level: Level::Info, resource: Some(resource), text });
                 return;
             }
             Adoption::Done(record) => {
-                let text = format!("{} was done already; telling its result", operation.key());
+                let text = format!("{} has already ended and is not run again", operation.label());
                 out.push(Effect::Log { level: Level::Info, resource: Some(resource), text });
                 self.report_result(*record, out);
                 return;
@@ -573,7 +585,10 @@ impl Executor {
         let began = now.at - ran_ms;
         let job =
             Job { operation, call_id, queued_at: began, not_before: began, arrival: self.arrivals };
-        let text = format!("took up {} (call {call_id}) of a former life", job.operation.key());
+        let text = format!(
+            "{} began before the executor restarted; waiting for its result",
+            job.operation.label()
+        );
         let resource = Some(job.operation.resource.clone());
         out.push(Effect::Log { level: Level::Info, resource, text });
         // The operation may have succeeded long ago, so allow time to read its result before timing
@@ -640,7 +655,7 @@ impl Executor {
             let token = self.run(job, repeat, now.at, now.wall, deadline);
             if !repeat {
                 let text = format!("running {} (call {call_id})", operation.key());
-                out.push(Effect::Log { level: Level::Info, resource: Some(resource), text });
+                out.push(Effect::Log { level: Level::Debug, resource: Some(resource), text });
             }
             out.push(Effect::Spawn { token, call_id, operation });
         }

@@ -25,7 +25,7 @@ impl Executor {
         out: &mut Vec<Effect>,
     ) {
         let Some(running) = self.running.remove(&token) else {
-            let text = format!("a process ended long after its time was up (token {})", token.0);
+            let text = "an agent that had timed out and could not be killed has ended".to_owned();
             out.push(Effect::Log { level: Level::Warn, resource: None, text });
             return;
         };
@@ -89,7 +89,7 @@ impl Executor {
         }
         lane.history.add(&record);
         if should_report {
-            let text = describe(&record);
+            let text = record.describe();
             let resource = Some(operation.resource.clone());
             out.push(Effect::Log { level, resource, text });
             self.report_result(record, out);
@@ -114,7 +114,7 @@ impl Executor {
             let operation = Arc::clone(&running.job.operation);
             let text = format!(
                 "{} did not end {} s after it was killed; going on without it",
-                operation.key(),
+                operation.label(),
                 STUCK_MS / 1000
             );
             let resource = Some(operation.resource.clone());
@@ -178,24 +178,4 @@ fn with_output(mut outcome: Outcome) -> Outcome {
         outcome.exit_reason.push_str(&format!("; its last output: {output}"));
     }
     outcome
-}
-
-fn describe(record: &OpRecord) -> String {
-    let mut text = format!(
-        "{} (call {}): {} ({}) after {} ms",
-        record.key(),
-        record.call_id,
-        if record.status == ExecStatus::Done {
-            OcfCode::from_code(record.rc).text()
-        } else {
-            record.status.text()
-        },
-        record.rc,
-        record.exec_time_ms
-    );
-    if !record.exit_reason.is_empty() {
-        text.push_str(": ");
-        text.push_str(&record.exit_reason);
-    }
-    text
 }

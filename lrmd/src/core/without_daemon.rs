@@ -6,6 +6,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use model::operation::UNPLANNED_TRANSITION_KEY;
 use model::{AgentAction, Authority, Monotonic, Operation, ResourceId};
 
 use super::lane::{Activity, Job};
@@ -15,8 +16,8 @@ use super::{Effect, Executor, Level, Now};
 /// default action timeout.
 const STOP_TIMEOUT_MS: u64 = 20_000;
 
-/// A placeholder transition key with an expected return code of 0.
-const TRANSITION_KEY: &str = "0:0:0:00000000-0000-0000-0000-000000000000";
+/// The maximum number of resources that a log line names.
+const LISTED_MAX: usize = 10;
 
 /// The state for stopping resources without commands from a DC.
 #[derive(Clone, Debug, Default)]
@@ -89,7 +90,7 @@ impl Executor {
         let left = left.map(|(resource, _)| resource);
         let only: Option<Vec<ResourceId>> = only.map(|new| left.chain(new).cloned().collect());
         let why = match only {
-            None => "another part of the cluster has won",
+            None => "the rest of the cluster went on without this node and may run its resources",
             Some(_) => "both nodes ran the same resources while they were apart",
         };
         self.begin_stopping(why, only.as_deref(), out);
@@ -113,7 +114,8 @@ impl Executor {
     pub(super) fn stop_without_daemon(&mut self, now: Now, out: &mut Vec<Effect>) {
         if self.without_daemon.due().is_some_and(|due| due <= now.at) {
             let policy_ms = self.without_daemon.policy_ms.unwrap_or_default();
-            let why = format!("no node daemon for {policy_ms} ms and fencing is off");
+            let why =
+                format!("the node daemon has been gone for {policy_ms} ms and fencing is disabled");
             self.begin_stopping(&why, None, out);
         }
         let Some(mut stopping) = self.without_daemon.stopping.take() else { return };
@@ -167,7 +169,11 @@ impl Executor {
             self.reindex(resource);
         }
         if !names.is_empty() {
-            let text = format!("{why}: stopping {} resources", names.len());
+            let listed: Vec<&str> = names.iter().take(LISTED_MAX).map(ResourceId::as_str).collect();
+            let mut text = format!("{why}; this node stops {}", listed.join(", "));
+            if names.len() > LISTED_MAX {
+                text.push_str(&format!(" and {} more", names.len() - LISTED_MAX));
+            }
             out.push(Effect::Log { level: Level::Error, resource: None, text });
         }
         let untouched = names.into_iter().map(|resource| (resource, Stage::Untouched));
@@ -194,7 +200,7 @@ impl Executor {
             timeout_ms,
             start_delay_ms: 0,
             parameters,
-            transition_key: TRANSITION_KEY.to_owned(),
+            transition_key: UNPLANNED_TRANSITION_KEY.to_owned(),
             ..(**latest).clone()
         });
         let call_id = self.next_call;

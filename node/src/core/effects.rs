@@ -398,6 +398,7 @@ impl NodeCore {
                     return;
                 }
                 if changed.node == self.settings.me && !changed.name.starts_with('#') {
+                    self.record_server_state(now, &changed, out);
                     let happened = AlertEvent::Attribute {
                         node: self.name_of(changed.node),
                         name: changed.name.clone(),

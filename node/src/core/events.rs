@@ -2,15 +2,17 @@
 
 use cib::secrets::{self, Masking};
 use crmd::core::Now;
+use crmd::core::attributes::Changed;
 use crmd::core::entry::RecordState;
 use crmd::core::interface::Duty;
 use crmd::core::journal::{JournalEntry, JournalEvent};
+use director::service::{self, Server};
 use model::{NodeId, NodeName};
-use status::events::{Departure, Event};
+use status::events::{Departure, Event, Observer};
 
 use super::interface::Output;
 use super::journal::{JournalMessage, describe_change};
-use super::message::PeerMessage;
+use super::message::{Caller, PeerMessage};
 use super::node_core::NodeCore;
 
 /// The size limit above which a patch's individual changes are not described in the journal.
@@ -27,9 +29,63 @@ impl NodeCore {
         self.fencer.merge_archive(archive);
     }
 
+    /// Describes this node and its view, or returns `None` before the first view.
+    fn observer(&self) -> Option<Observer> {
+        let members = &self.view.members;
+        (!members.is_empty()).then(|| Observer {
+            node: self.name_of(self.settings.me),
+            members: members.keys().map(|node| self.name_of(*node)).collect(),
+            quorate: self.view.quorate,
+            is_whole: self.settings.nodelist.keys().all(|node| members.contains_key(node)),
+        })
+    }
+
+    /// Records a user's request to fence `target`, or the confirmation that it is off.
+    pub(super) fn record_fencing_request(
+        &mut self,
+        now: Now,
+        caller: &Caller,
+        target: &str,
+        action: &str,
+        out: &mut Vec<Output>,
+    ) {
+        let tool = caller.client.rsplit('/').next().unwrap_or_default();
+        let what = JournalEvent::FencingRequested {
+            node: self.target(target).name.as_str().into(),
+            action: action.to_owned(),
+            user: caller.user.clone(),
+            client: format!("{}/{tool}", self.name_of(self.settings.me)),
+        };
+        self.record_event(JournalEntry { time: now.wall, what }, out);
+    }
+
+    /// Records the state of a real server if an attribute of this node publishes one.
+    pub(super) fn record_server_state(
+        &mut self,
+        now: Now,
+        changed: &Changed,
+        out: &mut Vec<Output>,
+    ) {
+        let name = changed.name.strip_prefix(service::ATTRIBUTE);
+        // The address of a server has no hyphen, but the ID of a director can.
+        let Some((director, server)) = name.and_then(|name| name.rsplit_once('-')) else { return };
+        let server = changed.value.as_deref().and_then(|value| Server::from_value(server, value));
+        let Some(server) = server.filter(|server| server.state != service::State::Unknown) else {
+            return;
+        };
+        let what = JournalEvent::Server {
+            resource: director.into(),
+            node: self.name_of(changed.node).as_str().into(),
+            server: server.name,
+            up: server.state == service::State::Up,
+            reason: server.why,
+        };
+        self.record_event(JournalEntry { time: now.wall, what }, out);
+    }
+
     /// Records an event in the local journal and sends it to the other members.
     pub(super) fn record_event(&mut self, entry: JournalEntry, out: &mut Vec<Output>) {
-        let event = self.journal.note(self.settings.me, &entry);
+        let event = self.journal.note(self.settings.me, self.observer().as_ref(), &entry);
         for node in self.others() {
             if self.journal.is_up_to_date(node) {
                 let message = JournalMessage::Events(vec![event.clone()]);
@@ -91,17 +147,24 @@ impl NodeCore {
             return;
         }
         let patch = Some(&change.patch).filter(|patch| patch.len() <= PATCH_BYTES_MAX);
-        let changes = match patch.map(|patch| cib::parse(patch)) {
+        let what = match patch.map(|patch| cib::parse(patch)) {
             Some(Ok(patch)) => {
                 let masking = Masking::new(|agent| match agent.class.as_str() {
                     "stonith" => self.journal.fence_secrets(&agent.kind),
                     _ => secrets::recorded(&self.document(), agent),
                 });
-                cib::patch_words::in_words(&before, &patch, &masking)
+                describe_change(&change.author, &change.client, &before, &patch, &masking)
             }
-            _ => vec!["a large part of it".to_owned()],
+            _ => Some(JournalEvent::Changed {
+                user: change.author.clone(),
+                client: change.client.clone(),
+                changes: vec!["a large part of it".to_owned()],
+                more: 0,
+                subjects: Vec::new(),
+                summary: None,
+            }),
         };
-        if let Some(what) = describe_change(&change.author, &change.client, changes) {
+        if let Some(what) = what {
             self.record_event(JournalEntry { time: change.time, what }, out);
         }
     }

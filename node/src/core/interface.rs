@@ -6,7 +6,7 @@ use std::sync::Arc;
 use cib::Element;
 use cib::versions::Version;
 use crmd::core::interface::Severity;
-use crmd::core::journal::JournalEntry;
+use crmd::core::journal::{JournalEntry, JournalEvent};
 use membership::raft::record::Record;
 use model::{
     BootId, ExecutorCommand, ExecutorReport, Incarnation, NodeId, NodeName, View, WallTime,
@@ -122,6 +122,8 @@ pub enum Input {
     ReloadEverywhere,
     /// A warning for the operator about this host.
     HostWarning(String),
+    /// An event that the I/O layer has observed, for the journal.
+    Observed(JournalEvent),
     /// A message from a peer.
     Peer { from: NodeId, message: PeerMessage },
     /// The connection to a peer is established or restored. Earlier messages to the peer may have

@@ -5,11 +5,12 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use cib::secrets::PrivateParameters;
+use cib::secrets::{Masking, PrivateParameters};
+use cib::{Element, patch_words};
 use crmd::core::journal::{JournalEntry, JournalEvent};
 use model::{NodeId, View, WallTime};
 use serde::{Deserialize, Serialize};
-use status::events::{Departure, Event};
+use status::events::{Departure, Event, Observer};
 use stonithd::core::device::AgentTraits;
 
 /// The maximum number of events kept in memory for synchronizing other members.
@@ -22,8 +23,15 @@ const SAME_LOSS_MS: i64 = 10_000;
 /// The maximum number of individual changes listed in a configuration change event.
 const PARTS_MAX: usize = 10;
 
-/// Returns the event for a configuration change, or `None` if `changes` is empty.
-pub fn describe_change(user: &str, client: &str, mut changes: Vec<String>) -> Option<JournalEvent> {
+/// Returns the event for a configuration change, or `None` if the patch changes nothing.
+pub fn describe_change(
+    user: &str,
+    client: &str,
+    before: &Element,
+    patch: &Element,
+    masking: &Masking<'_>,
+) -> Option<JournalEvent> {
+    let mut changes = patch_words::in_words(before, patch, masking);
     let more = changes.len().saturating_sub(PARTS_MAX);
     changes.truncate(PARTS_MAX);
     (!changes.is_empty()).then(|| JournalEvent::Changed {
@@ -31,6 +39,8 @@ pub fn describe_change(user: &str, client: &str, mut changes: Vec<String>) -> Op
         client: client.to_owned(),
         changes,
         more,
+        subjects: patch_words::subjects(before, patch).into_iter().collect(),
+        summary: patch_words::summary(before, patch),
     })
 }
 
@@ -78,10 +88,22 @@ impl Journal {
 
     /// Records an event of this node. Event numbers are based on the clock, so a node that has lost
     /// its files does not reuse numbers.
-    pub(super) fn note(&mut self, me: NodeId, entry: &JournalEntry) -> Event {
+    pub(super) fn note(
+        &mut self,
+        me: NodeId,
+        observer: Option<&Observer>,
+        entry: &JournalEntry,
+    ) -> Event {
+        #[derive(Serialize)]
+        struct Fields<'a> {
+            #[serde(flatten)]
+            what: &'a JournalEvent,
+            observer: Option<&'a Observer>,
+        }
         let last = self.seen.get(&me).copied().unwrap_or(0);
         let number = u64::try_from(entry.time.0).unwrap_or(0).max(last + 1);
-        let event = Event::new(me, number, entry.time, &entry.what, entry.what.to_string());
+        let fields = Fields { what: &entry.what, observer };
+        let event = Event::new(me, number, entry.time, &fields, entry.what.to_string());
         self.insert(event.clone());
         event
     }
@@ -206,7 +228,7 @@ mod tests {
         let mut journal = Journal::default();
         let mut at = |time| {
             let what = JournalEvent::Aborted { plan: 1, reason: "x".to_owned() };
-            journal.note(NodeId(1), &JournalEntry { time: WallTime(time), what }).number
+            journal.note(NodeId(1), None, &JournalEntry { time: WallTime(time), what }).number
         };
         assert_eq!([at(100), at(50), at(200)], [100, 101, 200]);
     }

@@ -210,6 +210,9 @@ impl NodeCore {
                 }
             }
             Input::HostWarning(text) => out.push(Output::Warn(text)),
+            Input::Observed(what) => {
+                self.record_event(crmd::core::journal::JournalEntry { time: now.wall, what }, out);
+            }
             Input::Peer { from, message } => self.handle_peer_message(now, from, message, out),
             Input::PeerUp(node) => self.handle_peer_up(now, node, out),
             Input::PeerDown(node) => self.handle_peer_down(now, node),

@@ -47,10 +47,14 @@ impl NodeCore {
                 }
             }
             ToolRequest::Act { caller, action: Action::Fence(wish) } => {
+                self.record_fencing_request(now, &caller, &wish.target, wish.action.as_str(), out);
                 self.fence_for_tool(now, id, caller.client, wish);
             }
             ToolRequest::Act { caller, action: Action::ConfirmOff { target } } => {
-                let outcome = self.confirm_off(now, caller.client, &target);
+                let outcome = self.confirm_off(now, caller.client.clone(), &target);
+                if outcome.code == ExitCode::Ok {
+                    self.record_fencing_request(now, &caller, &target, "confirm", out);
+                }
                 out.push(Output::Reply { id, outcome });
             }
             ToolRequest::Act { caller: _, action: Action::ForgetFencings { target } } => {

@@ -17,7 +17,8 @@ use exec::files::{self, FileOptions};
 use membership::raft::log_store::{self, AppendError, LogStore};
 use membership::raft::record::Record;
 use model::WallTime;
-use status::event_files::EventFiles;
+
+use super::event_writer::EventWriter;
 
 /// An event from the thread that writes the replicated log.
 #[derive(Debug)]
@@ -180,7 +181,7 @@ pub(crate) fn spawn_file_writer(
     cib_dir: PathBuf,
     view_file: PathBuf,
     attributes_file: PathBuf,
-    events: EventFiles,
+    events: EventWriter,
     inputs: Inputs,
 ) -> std::io::Result<FileWriter> {
     let (error_sender, write_error) = watch::channel(None);
@@ -214,7 +215,7 @@ struct Writer {
     cib_dir: PathBuf,
     view_file: PathBuf,
     attributes_file: PathBuf,
-    events: EventFiles,
+    events: EventWriter,
     /// `true` while writing events fails, so that the warning is logged only once.
     events_fail: bool,
     inputs: Inputs,
@@ -467,7 +468,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let path = |name: &str| directory.path().join(name);
         let inputs = Inputs::new(path("pengine"));
-        let events = EventFiles::new(path("events"));
+        let events = EventWriter::new(path("events"));
         let file_writes =
             spawn_file_writer(path(""), path("view"), path("attributes"), events, inputs).unwrap();
         let text = |epoch: u32| format!("<cib epoch=\"{epoch}\"/>\n");

@@ -169,7 +169,11 @@ pub(super) async fn offer(offer: Offer, tools: &mpsc::Sender<ToolInput>, shown: 
     let change = Change {
         action: take_over::ACTION.to_owned(),
         xml: offer.document.to_xml(),
-        caller: Caller { user: "root".to_owned(), client: "node".to_owned(), ..Caller::default() },
+        caller: Caller {
+            user: "root".to_owned(),
+            client: crmd::core::journal::TAKE_OVER_CLIENT.to_owned(),
+            ..Caller::default()
+        },
         ..Change::default()
     };
     let outcome = loop {

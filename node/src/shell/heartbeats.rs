@@ -34,8 +34,10 @@ pub(super) enum GroupInput {
     OneTimeWarning { text: String },
     /// A warning that the membership status also shows for as long as it applies.
     OngoingWarning { text: String },
-    /// An informational event for watchers, such as a link change.
-    Info { kind: &'static str, text: String },
+    /// A change in the contact with a peer, for the log and for watchers.
+    Info { kind: &'static str, text: String, is_warning: bool },
+    /// A link to a peer went down or came up.
+    Link { peer: String, link: u8, up: bool },
     /// The peers have been notified that this node is leaving.
     Left,
 }
@@ -161,21 +163,20 @@ fn input(notice: Notice, name: &impl Fn(&NodeId) -> String) -> GroupInput {
         Notice::Peer { node, change } => {
             let name = name(&node);
             let (kind, text) = match change {
-                PeerChange::Appeared { .. } => ("appeared", format!("{name} is heard")),
+                PeerChange::Appeared { .. } => {
+                    ("appeared", format!("heartbeats from {name} arrive"))
+                }
                 PeerChange::Lost { silent_ms } => {
                     ("lost", format!("{name} is lost: silent for {silent_ms} ms"))
                 }
                 PeerChange::Rebooted => ("rebooted", format!("{name} was booted again")),
                 PeerChange::Left => ("left", format!("{name} has left")),
             };
-            GroupInput::Info { kind, text }
+            let is_warning = matches!(change, PeerChange::Lost { .. } | PeerChange::Rebooted);
+            GroupInput::Info { kind, text, is_warning }
         }
         Notice::LinkChange { node, link, up } => {
-            let state = if up { "is up" } else { "is down" };
-            GroupInput::Info {
-                kind: "link",
-                text: format!("link {link} to {} {state}", name(&node)),
-            }
+            GroupInput::Link { peer: name(&node), link: link.0, up }
         }
         Notice::Warning(pause @ Warning::OwnPause { .. }) => {
             GroupInput::OneTimeWarning { text: pause.to_string() }

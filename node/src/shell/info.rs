@@ -1,9 +1,8 @@
-//! Builds the live status that the daemon serves in addition to the CIB, and logs journal entries.
+//! Builds the live status that the daemon serves in addition to the CIB.
 
 use std::collections::BTreeSet;
 
 use crmd::core::interface::Severity;
-use crmd::core::journal::JournalEntry;
 use membership::raft::CommitBlocker;
 use model::group::GroupStatus;
 use model::{ExitCode, NodeId};
@@ -231,18 +230,4 @@ pub(super) fn scheduler_messages(report: &serde_json::Value) -> (Severity, BTree
         (true, true) => Severity::Good,
     };
     (severity, errors.into_iter().chain(warnings).collect())
-}
-
-/// Logs a journal entry with its resource and node as structured fields.
-pub(super) fn log(entry: &JournalEntry) {
-    let text = entry.what.to_string();
-    let value = serde_json::to_value(&entry.what).unwrap_or_default();
-    let field = |key: &str| value.get(key).and_then(|v| v.as_str()).unwrap_or_default().to_owned();
-    let (resource, node) = (field("resource"), field("node"));
-    match (resource.as_str(), node.as_str()) {
-        ("", "") => tracing::info!("{text}"),
-        ("", node) => tracing::info!(node, "{text}"),
-        (resource, "") => tracing::info!(resource, "{text}"),
-        (resource, node) => tracing::info!(resource, node, "{text}"),
-    }
 }

@@ -121,7 +121,15 @@ impl Visibility {
                 event["actions"] = actions.clone().into();
                 event["text"] = JournalEvent::Plan { plan, reasons, actions }.to_string().into();
             }
+            Ok(JournalEvent::SplitHealed { resources, .. })
+                if !resources.iter().all(|id| self.allows(id.as_str())) =>
+            {
+                return None;
+            }
             Ok(_) | Err(_) => {}
+        }
+        if event.get("observer").is_some_and(|observer| !self.allows(&observer.to_string())) {
+            event["observer"] = Value::Null;
         }
         let resource = event.get("resource").and_then(Value::as_str);
         let is_visible = self.allows(event.get("text")?.as_str()?)
@@ -211,11 +219,10 @@ impl Watcher {
         let masking = Masking::new(|agent| {
             secrets::recorded(document, agent).filter(|_| agent.class != "stonith")
         });
-        let changes =
-            cib::patch_words::in_words(&before, &cib::patch::diff(&before, &after), &masking);
+        let patch = cib::patch::diff(&before, &after);
         let field = |name: &str| document.get(name).unwrap_or_default();
         let client = format!("{}/{}", field("update-origin"), field("update-client"));
-        let what = describe_change(field("update-user"), &client, changes)?;
+        let what = describe_change(field("update-user"), &client, &before, &patch, &masking)?;
         let dc = NodeId(field("dc-uuid").parse().unwrap_or(0));
         Some(Event::new(dc, u64::try_from(now.0).unwrap_or(0), now, &what, what.to_string()).line)
     }
@@ -319,6 +326,7 @@ mod tests {
             resource: id.into(),
             node: "ser1".into(),
             by: "plan".to_owned(),
+            deleted: false,
         };
         assert_eq!(
             ["web:0", "db:0", "new"].map(|id| published(cleared(id)).is_some()),

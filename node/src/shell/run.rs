@@ -11,6 +11,7 @@ use tokio::task::JoinSet;
 use cib::Element;
 use crmd::core::Now;
 use crmd::core::interface::Severity;
+use crmd::core::journal::JournalEvent;
 use model::{ExecutorCommand, Monotonic, NodeId, WallTime};
 
 use crate::core::message::{Action, Caller, Outcome, ToolId, ToolRequest};
@@ -29,6 +30,7 @@ use super::fencing_file::FencingFile;
 use super::heartbeats::{GroupInput, Heartbeats};
 use super::info;
 use super::liveness_checks::LivenessChecks;
+use super::log_lines::{self, SchedulerRemarks};
 use super::peers::{PeerInput, Peers};
 use super::publisher::Publisher;
 use super::quorum_memory::QuorumMemory;
@@ -93,8 +95,7 @@ pub(super) struct Daemon {
     pub(super) partition_warnings: WarningTracker,
     /// The pcsd reachability checks of offline nodes.
     pub(super) pcsd_probes: PcsdProbes,
-    /// The scheduler's messages for its last input, kept so that each is logged only once.
-    pub(super) remarks: BTreeSet<String>,
+    pub(super) remarks: SchedulerRemarks,
     /// The time of the last refresh of the warnings, relative to the daemon's start.
     pub(super) warnings_refreshed_at: Duration,
     /// The members without a connection, with the time since which it is missing, relative to the
@@ -184,6 +185,7 @@ impl Daemon {
                     self.ticks.ticked(self.began.elapsed());
                     self.step(Input::Tick);
                     self.follow_token();
+                    self.remarks.log_due(self.began.elapsed());
                     self.refresh_warnings();
                     let now = self.began.elapsed();
                     if self.sbd.is_due(now) {
@@ -340,13 +342,7 @@ impl Daemon {
     fn handle_membership_input(&mut self, input: GroupInput) {
         match input {
             GroupInput::View(view) => {
-                tracing::info!(
-                    target: exec::log::MEMBERSHIP,
-                    view = view.number,
-                    quorate = view.quorate,
-                    members = ?view.members.keys().map(|id| id.0).collect::<Vec<_>>(),
-                    "a new view"
-                );
+                log_lines::view(&view);
                 let lost: Vec<NodeId> = self
                     .core
                     .view()
@@ -382,9 +378,23 @@ impl Daemon {
                 self.step(Input::HostWarning(text));
             }
             GroupInput::OngoingWarning { text } => tracing::warn!("{text}"),
-            GroupInput::Info { kind, text } => {
-                tracing::info!(target: exec::log::MEMBERSHIP, "{text}");
+            GroupInput::Info { kind, text, is_warning } => {
+                if is_warning {
+                    tracing::warn!(target: exec::log::MEMBERSHIP, "{text}");
+                } else {
+                    tracing::info!(target: exec::log::MEMBERSHIP, "{text}");
+                }
                 self.emit_event(kind, &text);
+            }
+            GroupInput::Link { peer, link, up } => {
+                if up {
+                    tracing::info!(target: exec::log::MEMBERSHIP, "link {link} to {peer} is up");
+                } else {
+                    tracing::warn!(target: exec::log::MEMBERSHIP, "link {link} to {peer} is down");
+                }
+                let node = self.name(self.core.settings().me).as_str().into();
+                let (peer, link) = (peer.as_str().into(), link.into());
+                self.step(Input::Observed(JournalEvent::Link { node, peer, link, up }));
             }
             GroupInput::Left => {}
         }
@@ -443,7 +453,10 @@ impl Daemon {
                 self.executor_connected = false;
                 tracing::warn!("the executor is away");
             }
-            ExecutorInput::Report(report) => self.step(Input::Executor(report)),
+            ExecutorInput::Report(report) => {
+                log_lines::own_failure(&report);
+                self.step(Input::Executor(report));
+            }
         }
     }
 
@@ -451,10 +464,7 @@ impl Daemon {
         let input = match answer {
             Err(reason) => Input::PlanFailed { plan, reason },
             Ok(Plan { graph, severity, remarks }) => {
-                for remark in remarks.difference(&self.remarks) {
-                    tracing::warn!("the scheduler says: {remark}");
-                }
-                self.remarks = remarks;
+                self.remarks.replace(remarks, self.began.elapsed());
                 Input::Planned { plan, graph, severity }
             }
         };
@@ -581,9 +591,10 @@ impl Daemon {
                 Output::SaveInput { plan: _, severity, document, now } => {
                     self.write(FileWrite::Input { severity, document, now });
                 }
-                Output::Journal(entry) => info::log(&entry),
+                Output::Journal(entry) => {
+                    log_lines::event(&entry.what, &self.name(self.core.settings().me))
+                }
                 Output::Event(event) => {
-                    self.log_own_failure(&event);
                     self.publisher.queue_event(event.line.clone());
                     self.write(FileWrite::Event(event.line));
                 }
@@ -614,19 +625,6 @@ impl Daemon {
         }
         for to in snapshots {
             self.step(Input::SnapshotSent { to, delivered: true });
-        }
-    }
-
-    /// Logs a failed local operation that the DC recorded, so that `journalctl -u pacemaker` shows
-    /// it on this node too.
-    fn log_own_failure(&self, event: &status::events::Event) {
-        let me = self.core.settings().me;
-        let has_failed = event.by != me && event.line.contains(r#""expected":false"#);
-        let failure = has_failed.then(|| event.operation().zip(event.summary())).flatten();
-        if let Some((_, told)) =
-            failure.filter(|(operation, told)| operation.node == self.name(me) && !told.is_routine)
-        {
-            tracing::warn!("{}", told.text);
         }
     }
 

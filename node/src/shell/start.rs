@@ -3,7 +3,7 @@
 //!
 //! A startup error is reported as one sentence to the user of `pcs cluster start`.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fs;
 use std::io;
 use std::net::{SocketAddr, TcpListener};
@@ -35,7 +35,8 @@ use super::alerts::Alerts;
 use super::bootstrap::Bootstrap;
 use super::startup_tasks::{self, StartupTasks};
 use crate::core::journal::KEPT_MAX;
-use status::event_files::{self, EventFiles};
+use status::event_files;
+use status::start_failure::StartFailure;
 
 use super::conf::{
     Fatal, cluster_name, fatal, host_name, local_node, log_warnings, nodelist, peer_addresses,
@@ -92,6 +93,7 @@ pub fn main() -> ExitCode {
         tracing::warn!("these settings of /etc/default/pacemaker have no effect here: {names}");
     }
     if let Err(error) = sbd::unit::check_started(&paths) {
+        record_start_failure(&paths, &error);
         refuse(&error.to_string());
         return ExitCode::from(NO_RESTART);
     }
@@ -106,7 +108,9 @@ pub fn main() -> ExitCode {
         (Err(error), _) | (_, Err(error)) => return refuse(&format!("failed to start: {error}")),
     };
     let ended = runtime.block_on(async {
-        let started = start(&paths, host.start_state, large.handle()).await?;
+        let started = start(&paths, host.start_state, large.handle()).await;
+        let started = started.inspect_err(|error| record_start_failure(&paths, error))?;
+        StartFailure::clear(&paths);
         let Started { daemon, first, file_writer, lock } = started;
         exec::notify::ready("running");
         tracing::info!(version = model::version::get(), "the node daemon is up");
@@ -116,6 +120,8 @@ pub fn main() -> ExitCode {
         if !matches!(ended, Ok(End::StartAgain)) && file_writer.join().is_err() {
             tracing::error!("the thread that writes configurations has failed");
         }
+        // A second daemon may have failed to take the lock in the meantime.
+        StartFailure::clear(&paths);
         drop(lock);
         ended
     });
@@ -134,6 +140,13 @@ pub fn main() -> ExitCode {
             ExitCode::SUCCESS
         }
         Err(error) => refuse(&error.to_string()),
+    }
+}
+
+/// Leaves the reason of a failed start for `pcs status`.
+fn record_start_failure(paths: &Paths, reason: &impl std::fmt::Display) {
+    if let Err(error) = StartFailure::record(paths, reason.to_string()) {
+        tracing::warn!("'pcs status' cannot show why the start failed: {error}");
     }
 }
 
@@ -300,7 +313,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     let cannot = |what: &str, e: &io::Error| fatal(format!("cannot start {what}: {e}"));
     let log = log_thread(store, log_done_sender).map_err(|e| cannot("the log's thread", &e))?;
     let inputs = Inputs::new(paths.pengine_dir());
-    let events = EventFiles::new(paths.events_dir());
+    let events = super::event_writer::EventWriter::new(paths.events_dir());
     let file_writer =
         spawn_file_writer(paths.cib_dir(), view_file, attributes_file, events, inputs)
             .map_err(|e| cannot("the configurations' thread", &e))?;
@@ -362,7 +375,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         host_warnings,
         partition_warnings: WarningTracker::default(),
         pcsd_probes: PcsdProbes::new(paths),
-        remarks: BTreeSet::new(),
+        remarks: super::log_lines::SchedulerRemarks::default(),
         warnings_refreshed_at: Duration::ZERO,
         unconnected: BTreeMap::new(),
         bootstrap,

@@ -1,81 +1,99 @@
 //! `pcs status history`: prints past cluster events.
 
-use jiff::Timestamp;
+use admin::history::{Entry, History, HistoryRequest, Omitted};
+use serde_json::json;
 use status::clock;
-use status::event_files;
-use status::events::{Event, EventSummary};
+use status::time::Time;
 
 use crate::cluster::report::parse_time;
 use crate::context::{Cli, Context, Failure, fail};
-use crate::hosts;
 
 /// The number of recent events shown unless `--from` or `--full` is given.
 const DEFAULT_EVENT_COUNT: usize = 50;
 
+/// The length above which `--full` continues an entry on the next line.
+const LINE_CHARS_MAX: usize = 240;
+
 /// Runs `pcs status history [ID…]`.
-pub(super) fn run(context: &mut Context, ids: &[String]) -> Cli {
+pub(super) fn run(context: &mut Context, names: &[String]) -> Cli {
     context.supports(&["--from", "--full", "--output-format", "--to"])?;
-    if ids.iter().any(|id| id.starts_with('-')) {
+    if names.iter().any(|name| name.starts_with('-')) {
         return Err(Failure::Usage { area: "status", command: "history" });
     }
     let format = context.output_format(&["text", "json"])?;
-    let limit = |context: &Context, option: &str| -> Cli<Option<i64>> {
+    let time = |option: &str| -> Cli<Option<Time>> {
         let time = context.arguments.value(option).map(parse_time).transpose()?;
-        Ok(time.map(Timestamp::as_millisecond))
+        Ok(time.map(|time| Time::from_unix_ms(time.as_millisecond())))
     };
-    let (from, to) = (limit(context, "--from")?, limit(context, "--to")?);
+    let (from, to, is_full) = (time("--from")?, time("--to")?, context.has("--full"));
     if from.zip(to).is_some_and(|(from, to)| from > to) {
         return fail("Option '--from' names a time after that of '--to'");
     }
-    let directory = hosts::paths().events_dir();
-    let events = event_files::read(&directory, usize::MAX).or_else(|error| {
-        let who = "only root may read what happened in the cluster";
-        match error.kind() {
-            std::io::ErrorKind::PermissionDenied => {
-                fail(format!("{who} ({})", directory.display()))
-            }
-            _ => fail(format!("cannot read {}: {error}", directory.display())),
-        }
-    })?;
-    let mut entry: Vec<(EventSummary, Event)> =
-        events.into_iter().filter_map(|event| Some((event.summary()?, event))).collect();
-    let is_full = context.has("--full");
-    entry.retain(|(entry, _)| {
-        let time = entry.time.0;
-        from.is_none_or(|from| time >= from)
-            && to.is_none_or(|to| time <= to)
-            && (ids.is_empty() || ids.iter().any(|id| entry.is_about(id)))
-            && (is_full || !entry.is_routine)
-    });
-    // Events that a node missed are appended later, so the files are not in time order.
-    entry.sort_by_key(|(entry, event)| (entry.time, event.number));
-    if from.is_none() && !is_full {
-        entry.drain(..entry.len().saturating_sub(DEFAULT_EVENT_COUNT));
-    }
+    let limit = (from.is_none() && !is_full).then_some(DEFAULT_EVENT_COUNT);
+    let request = HistoryRequest { names: names.to_vec(), from, to, is_full, limit };
+    let history = context.call(|session| session.history(&request))?;
     if format == "json" {
-        let lines: Vec<&str> = entry.iter().map(|(_, event)| event.line.as_str()).collect();
-        context.print(&format!("[{}]", lines.join(",\n ")));
+        context.print(&json_array(&history));
         return Ok(());
     }
-    if entry.is_empty() {
-        context.print(&no_events_text(ids, from, to));
+    if history.entries.is_empty() && history.omitted == Omitted::default() {
+        context.print(&no_events_text(&request));
     }
-    for (entry, _) in entry {
-        context.print(&format!("{}  {}", clock::local(entry.time.0), entry.text_about(ids)));
+    for entry in &history.entries {
+        context.print(&if is_full { wrap(entry) } else { entry.to_string() });
     }
+    context.print_lines(&Vec::from_iter(omitted_text(history.omitted)));
     Ok(())
 }
 
-/// Returns the message for an empty result. The message repeats the filters, in case one was
-/// mistyped.
-fn no_events_text(ids: &[String], from: Option<i64>, to: Option<i64>) -> String {
-    let mut text = "Nothing is known to have happened".to_owned();
-    if !ids.is_empty() {
-        text.push_str(&format!(" to {}", ids.join(" or ")));
+/// Formats one event a line. An element of the kind `omitted` comes first if events are left out.
+fn json_array(History { entries, omitted }: &History) -> String {
+    let time = entries.first().map_or(Time::from_unix_ms(0), |entry| entry.time);
+    let note = omitted_text(*omitted).map(|text| {
+        json!({
+            "kind": "omitted", "by": 0, "number": 0, "time": time.unix_ms(), "event_time": time,
+            "text": text, "older": omitted.older, "details": omitted.details,
+        })
+    });
+    let elements = note.into_iter().chain(entries.iter().map(|entry| json!(entry)));
+    format!("[{}]", elements.map(|element| element.to_string()).collect::<Vec<_>>().join(",\n "))
+}
+
+fn omitted_text(Omitted { details, older }: Omitted) -> Option<String> {
+    let older = match older {
+        0 => None,
+        1 => Some("1 older entry (--from=TIME)".to_owned()),
+        count => Some(format!("{count} older entries (--from=TIME)")),
+    };
+    let details =
+        (details > 0).then(|| format!("{details} plans, probes and repetitions (--full)"));
+    let parts: Vec<String> = older.into_iter().chain(details).collect();
+    (!parts.is_empty()).then(|| format!("Not shown: {}", parts.join(", ")))
+}
+
+/// Breaks a long entry between the items of its lists.
+fn wrap(entry: &Entry) -> String {
+    let (mut text, mut length) = (String::new(), 0);
+    for item in entry.to_string().split_inclusive([',', ';']) {
+        if length > 0 && length + item.len() > LINE_CHARS_MAX {
+            text.push_str("\n                      ");
+            length = 0;
+        }
+        text.push_str(item);
+        length += item.len();
     }
-    for (word, time) in [("since", from), ("until", to)] {
+    text
+}
+
+/// Returns the message for an empty result, which repeats the filters.
+fn no_events_text(request: &HistoryRequest) -> String {
+    let mut text = "Nothing is known to have happened".to_owned();
+    if !request.names.is_empty() {
+        text.push_str(&format!(" to {}", request.names.join(" or ")));
+    }
+    for (word, time) in [("since", request.from), ("until", request.to)] {
         if let Some(time) = time {
-            text.push_str(&format!(" {word} {}", clock::local(time)));
+            text.push_str(&format!(" {word} {}", clock::local(time.unix_ms())));
         }
     }
     text
@@ -86,10 +104,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_finds_nothing_hears_what_was_looked_for() {
-        assert_eq!(no_events_text(&[], None, None), "Nothing is known to have happened");
-        let ids = ["web".to_owned(), "db".to_owned()];
-        let text = no_events_text(&ids, Some(0), None);
+    fn an_empty_result_repeats_the_filters() {
+        assert_eq!(no_events_text(&HistoryRequest::default()), "Nothing is known to have happened");
+        let names = vec!["web".to_owned(), "db".to_owned()];
+        let from = Some(Time::from_unix_ms(0));
+        let text = no_events_text(&HistoryRequest { names, from, ..HistoryRequest::default() });
         let since = clock::local(0);
         assert_eq!(text, format!("Nothing is known to have happened to web or db since {since}"));
     }

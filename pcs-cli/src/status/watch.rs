@@ -4,11 +4,8 @@ use std::io::Write as _;
 use std::time::Duration;
 
 use client::terminal;
-use status::event_files;
-use status::events::EventSummary;
 
 use crate::context::{Cli, Context, Failure, fail};
-use crate::hosts;
 
 /// The default polling interval. A cluster event triggers an earlier refresh.
 const DEFAULT_INTERVAL: Duration = Duration::from_secs(2);
@@ -59,7 +56,7 @@ pub(crate) fn run(
         let mut text = std::mem::take(&mut context.stdout);
         let terminal = terminal::size();
         if let Some(size) = terminal {
-            text = screen(&text, &last_events(context, &text), size);
+            text = screen(&text, &last_events(context), size);
         }
         if former.as_ref() != Some(&text) {
             context.stdout = if terminal.is_some() {
@@ -81,14 +78,14 @@ pub(crate) fn run(
     }
 }
 
-/// Returns the latest events of the running cluster. Returns none if `state` is JSON.
-fn last_events(context: &Context, state: &str) -> Vec<String> {
-    if !context.is_live() || state.starts_with(['{', '[']) {
+/// Returns the latest events of the running cluster. Returns none if the output is JSON.
+fn last_events(context: &Context) -> Vec<String> {
+    if !context.is_live() || context.arguments.value("--output-format") == Some("json") {
         return Vec::new();
     }
     // Only root can read the events, and the status is still useful without them.
-    let told = event_files::last(&hosts::paths().events_dir(), EVENTS).unwrap_or_default();
-    told.iter().map(EventSummary::line).collect()
+    let entries = context.session.recent_history(EVENTS).unwrap_or_default();
+    entries.iter().map(ToString::to_string).collect()
 }
 
 /// Fits the status and the newest events on one screen. The events take at most a third of the

@@ -9,6 +9,7 @@ use model::{Monotonic, WallTime};
 use crate::core::graph::TransitionGraph;
 use crate::core::in_flight::{OperationKey, planned_operations};
 use crate::core::interface::Now;
+use crate::core::journal::CONTINUED;
 
 /// The maximum time for which stale plans are discarded. After that, a stale plan is executed as if
 /// it had arrived before the change, so that constant changes cannot block all progress.
@@ -105,13 +106,8 @@ impl Asked {
             return;
         }
         let planned = planned_operations(graph);
-        let unforeseen = self.early_results.keys().filter(|key| !planned.contains(*key)).count();
-        if unforeseen > 0 {
-            let what = match unforeseen {
-                1 => "an operation".to_owned(),
-                count => format!("{count} operations"),
-            };
-            self.later_changes.push(format!("{what} ended while it was made"));
+        if self.early_results.keys().any(|key| !planned.contains(key)) {
+            self.later_changes.push(CONTINUED.to_owned());
         }
     }
 

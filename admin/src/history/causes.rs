@@ -1,0 +1,163 @@
+//! Finds the cause of each operation.
+//!
+//! The triggers of a plan are the events that its DC recorded since the previous plan. An action
+//! keeps its cause when the next plan repeats it.
+
+use std::collections::BTreeMap;
+
+use crmd::core::journal::{
+    CONFIGURATION_CHANGED, JournalEvent, PlannedAction, base_id, list_within,
+};
+
+use super::entry::{Cause, Entry};
+
+/// The maximum number of characters of a change or of a plan's reasons in a cause.
+const CAUSE_CHARS_MAX: usize = 100;
+
+/// An action of a plan, as its name, its resource without an instance number, and its node.
+type ActionKey = (String, String, String);
+
+/// The plans of one DC. Entries are identified by their index.
+#[derive(Default)]
+struct Plans {
+    /// The possible triggers since the last plan.
+    triggers: Vec<usize>,
+    /// The last plan and its triggers.
+    last: Option<(usize, Vec<usize>)>,
+    /// The actions without a result, each with the last plan that has it and with its cause.
+    open: BTreeMap<ActionKey, (usize, Cause)>,
+}
+
+/// Sets the causes. If `is_contiguous`, an action that a long plan does not list gets that plan's
+/// cause.
+pub(super) fn assign(entries: &mut [Entry], is_contiguous: bool) {
+    // A DC numbers its events in the order in which it acts, whatever their times are.
+    let mut order: Vec<usize> = (0..entries.len()).collect();
+    order.sort_by_key(|at| entries[*at].id);
+    let mut by_dc: BTreeMap<u32, Plans> = BTreeMap::new();
+    for at in order {
+        let plans = by_dc.entry(entries[at].id.by).or_default();
+        match &entries[at].event {
+            Some(JournalEvent::Plan { reasons, actions, .. }) => {
+                plans.add(entries, at, reasons, actions);
+            }
+            Some(JournalEvent::Operation { resource, node, action, expected, .. }) => {
+                if !expected {
+                    plans.triggers.push(at);
+                }
+                if action != "monitor" {
+                    let resource = base_id(resource.as_str()).to_owned();
+                    let key = (action.clone(), resource, node.to_string());
+                    let listed = plans.open.remove(&key).map(|(_, cause)| cause);
+                    entries[at].cause =
+                        listed.or_else(|| plans.unlisted(entries, &key).filter(|_| is_contiguous));
+                }
+            }
+            Some(JournalEvent::SplitHealed { node, resources, .. }) => {
+                let cause = cause_from(&entries[at], "it ran on both nodes".to_owned());
+                for resource in resources {
+                    let key = ("stop".to_owned(), resource.to_string(), node.to_string());
+                    plans.open.insert(key, (at, cause.clone()));
+                }
+                plans.triggers.push(at);
+            }
+            _ if !entries[at].is_detail && clause(&entries[at]).is_some() => {
+                plans.triggers.push(at)
+            }
+            _ => {}
+        }
+    }
+}
+
+impl Plans {
+    fn add(&mut self, entries: &[Entry], plan: usize, reasons: &[String], actions: &[String]) {
+        let (previous, mut earlier) = self.last.take().unzip();
+        let mut triggers = std::mem::take(&mut self.triggers);
+        if triggers.is_empty() && reasons.iter().any(|reason| reason == CONFIGURATION_CHANGED) {
+            // The change arrived while the previous plan was being computed.
+            triggers = earlier.take().unwrap_or_default();
+            triggers.retain(|at| matches!(entries[*at].event, Some(JournalEvent::Changed { .. })));
+        }
+        for action in actions.iter().filter_map(|action| PlannedAction::parse(action)) {
+            let key = (action.name.to_owned(), action.resource.to_owned(), action.node.to_owned());
+            let repeated = self.open.remove(&key).filter(|(by, _)| Some(*by) == previous);
+            let cause = repeated.map(|(_, cause)| cause);
+            let cause = cause.or_else(|| choose(entries, plan, &triggers, &key));
+            self.open.extend(cause.map(|cause| (key, (plan, cause))));
+        }
+        self.last = Some((plan, triggers));
+    }
+
+    /// Returns the cause of the last plan if the plan's list of actions is cut.
+    fn unlisted(&self, entries: &[Entry], key: &ActionKey) -> Option<Cause> {
+        let (plan, triggers) = self.last.as_ref()?;
+        let Some(JournalEvent::Plan { actions, .. }) = &entries[*plan].event else { return None };
+        let is_cut = actions.len() > PlannedAction::LISTED_MAX;
+        is_cut.then(|| choose(entries, *plan, triggers, key)).flatten()
+    }
+}
+
+/// Returns the trigger that is closest to an action, or else the plan's own reasons.
+fn choose(entries: &[Entry], plan: usize, triggers: &[usize], key: &ActionKey) -> Option<Cause> {
+    let (action, resource, node) = key;
+    let triggers = || triggers.iter().map(|at| &entries[*at]);
+    let about = |name: &str| {
+        triggers().rfind(|entry| entry.event.as_ref().is_some_and(|event| event.concerns(name)))
+    };
+    // A fencing only follows from the event that matters.
+    let is_consequence = |entry: &&Entry| matches!(entry.event, Some(JournalEvent::Fenced { .. }));
+    let is_stop = matches!(action.as_str(), "stop" | "demote");
+    let without_quorum =
+        triggers().find(|entry| matches!(entry.event, Some(JournalEvent::TookOver { .. })));
+    let trigger = without_quorum
+        .filter(|_| is_stop)
+        .or_else(|| about(resource))
+        .or_else(|| about(node))
+        .or_else(|| triggers().find(|entry| !is_consequence(entry)))
+        .or_else(|| triggers().next());
+    if let Some(trigger) = trigger {
+        return Some(cause_from(trigger, clause(trigger)?));
+    }
+    let Some(JournalEvent::Plan { reasons, .. }) = &entries[plan].event else { return None };
+    let text = list_within(reasons, ", ", CAUSE_CHARS_MAX, 0);
+    Some(Cause { text, time: entries[plan].time, user: None, id: None })
+}
+
+fn cause_from(trigger: &Entry, text: String) -> Cause {
+    Cause {
+        text,
+        time: trigger.time,
+        user: trigger.user().map(str::to_owned),
+        id: Some(trigger.id),
+    }
+}
+
+/// Describes an event as a cause. Returns `None` if events of its kind trigger no plan.
+fn clause(entry: &Entry) -> Option<String> {
+    Some(match entry.event.as_ref()? {
+        JournalEvent::Changed { user, summary: Some(summary), .. } => format!("{user} {summary}"),
+        JournalEvent::Changed { user, changes, more, .. } => {
+            let changes = list_within(changes, "; ", CAUSE_CHARS_MAX, *more);
+            format!("{user} changed the configuration ({changes})")
+        }
+        JournalEvent::Operation { resource, node, action, interval_ms: 0, .. }
+            if action == "monitor" =>
+        {
+            format!("a probe of {resource} on {node} had an unexpected result")
+        }
+        JournalEvent::Operation { resource, node, action, .. } => {
+            format!("the {action} of {resource} on {node} failed")
+        }
+        JournalEvent::TookOver { quorate: false, .. } => "there was no quorum".to_owned(),
+        JournalEvent::Lost { node, orderly: true } => format!("{node} left"),
+        JournalEvent::Lost { node, orderly: false } => format!("{node} was lost"),
+        JournalEvent::Joined { node, .. } => format!("{node} joined"),
+        JournalEvent::Fenced { node, .. } => format!("{node} was fenced"),
+        JournalEvent::LeaveAsked { node } => format!("the cluster was being stopped on {node}"),
+        JournalEvent::Cleared { resource, node, .. } => {
+            format!("the records of {resource} on {node} were cleared")
+        }
+        JournalEvent::SplitHealed { .. } => "a split of the cluster ended".to_owned(),
+        _ => return None,
+    })
+}

@@ -1,0 +1,141 @@
+//! Separates the events of the default account from the details.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crmd::core::journal::JournalEvent;
+use model::{BootId, NodeName};
+use status::events::Observer;
+use status::time::Time;
+
+use super::entry::Entry;
+
+/// The time around a node's departure in which the loss of a link to it is not worth an entry.
+const DEPARTURE_MS: u64 = 15_000;
+
+/// The state of the cluster according to the events so far.
+#[derive(Default)]
+struct Known {
+    dc: Option<NodeName>,
+    boots: BTreeMap<NodeName, BootId>,
+    /// The absent nodes, each with the node that recorded the departure, if that is known.
+    absent: BTreeSet<(NodeName, Option<String>)>,
+    fenced: BTreeSet<NodeName>,
+    /// The links that are down, as the observing node, its peer and the link number.
+    links_down: BTreeSet<(NodeName, NodeName, u32)>,
+    /// The real servers that are down, as the director's node, the director and the server.
+    servers_down: BTreeSet<(NodeName, String, String)>,
+    /// The time and description of each operation, since a new DC can record one again.
+    operations: BTreeSet<(Time, String)>,
+}
+
+/// Marks the routine events, and those that repeat a known state.
+pub(super) fn mark(entries: &mut [Entry]) {
+    let departures: Vec<(NodeName, Time)> = entries
+        .iter()
+        .filter_map(|entry| match &entry.event {
+            Some(JournalEvent::Lost { node, .. }) => Some((node.clone(), entry.time)),
+            _ => None,
+        })
+        .collect();
+    let mut known = Known::default();
+    for entry in entries {
+        entry.is_detail = !known.is_news(entry, &departures);
+        if let (true, Some(JournalEvent::Joined { node, .. })) = (entry.is_detail, &entry.event) {
+            entry.text = format!("{node} reported its resources");
+        }
+    }
+}
+
+impl Known {
+    fn is_news(&mut self, entry: &Entry, departures: &[(NodeName, Time)]) -> bool {
+        let Some(event) = &entry.event else { return true };
+        let observer = entry.observer.as_ref();
+        let has_quorum = observer.is_none_or(|observer| observer.quorate);
+        match event {
+            JournalEvent::Plan { .. }
+            | JournalEvent::Aborted { .. }
+            | JournalEvent::Finished { .. }
+            | JournalEvent::MayLeave { .. } => false,
+            JournalEvent::Cleared { deleted, .. } => !deleted,
+            JournalEvent::FailCount { count, .. } => count.parse::<u32>().is_err(),
+            JournalEvent::Operation { action, expected, .. } => {
+                let is_routine = *expected && matches!(action.as_str(), "monitor" | "notify");
+                !is_routine && self.operations.insert((entry.time, entry.text.clone()))
+            }
+            JournalEvent::TookOver { dc, quorate: true } => {
+                self.dc.replace(dc.clone()).as_ref() != Some(dc)
+            }
+            // Every node is without quorum for a moment when it starts.
+            JournalEvent::TookOver { dc, quorate: false } => {
+                self.dc.take_if(|known| known == dc);
+                let is_near = |time: &Time| is_within(*time, entry.time);
+                departures.iter().any(|(node, time)| node != dc && is_near(time))
+            }
+            JournalEvent::Lost { node, .. } => {
+                if has_quorum {
+                    self.absent.insert((node.clone(), observer.map(|seen| seen.node.clone())));
+                    self.dc.take_if(|dc| dc == node);
+                }
+                true
+            }
+            JournalEvent::Joined { node, boot, .. } => {
+                has_quorum && self.is_arrival(node, *boot, observer)
+            }
+            JournalEvent::Fenced { node, .. } => self.fenced.insert(node.clone()),
+            JournalEvent::Link { node, peer, link, up } => {
+                let key = (node.clone(), peer.clone(), *link);
+                let has_departed = |(gone, time): &(NodeName, Time)| {
+                    (gone == peer || gone == node) && is_within(*time, entry.time)
+                };
+                match up {
+                    true => self.links_down.remove(&key),
+                    false => !departures.iter().any(has_departed) && self.links_down.insert(key),
+                }
+            }
+            JournalEvent::Server { resource, node, server, up, .. } => {
+                let key = (node.clone(), resource.to_string(), server.clone());
+                // After a failover, another node's director reports the recovery.
+                let was_down =
+                    self.servers_down.iter().any(|down| down.1 == key.1 && down.2 == key.2);
+                if *up {
+                    self.servers_down.retain(|down| down.1 != key.1 || down.2 != key.2);
+                    was_down
+                } else {
+                    self.servers_down.insert(key)
+                }
+            }
+            JournalEvent::Silent { .. }
+            | JournalEvent::PlanFailed { .. }
+            | JournalEvent::FencingFailed { .. }
+            | JournalEvent::FencingRequested { .. }
+            | JournalEvent::Changed { .. }
+            | JournalEvent::Warned { .. }
+            | JournalEvent::LeaveAsked { .. }
+            | JournalEvent::SplitHealed { .. }
+            | JournalEvent::AlertFailed { .. } => true,
+        }
+    }
+
+    /// Returns `true` if a join ends an absence. Every member also joins each new DC.
+    fn is_arrival(&mut self, node: &NodeName, boot: BootId, observer: Option<&Observer>) -> bool {
+        let is_here =
+            |name: &str| observer.is_none_or(|seen| seen.members.iter().any(|m| m == name));
+        let mut was_absent = false;
+        self.absent.retain(|(absent, by)| {
+            let has_returned = absent == node && by.as_deref().is_none_or(is_here);
+            was_absent |= has_returned;
+            // The returning node's own view of the others is obsolete, too.
+            let is_obsolete = by.as_deref() == Some(node.as_str()) && is_here(absent.as_str());
+            !has_returned && !is_obsolete
+        });
+        let is_arrival = self.boots.insert(node.clone(), boot) != Some(boot) || was_absent;
+        if is_arrival {
+            self.fenced.remove(node);
+        }
+        is_arrival
+    }
+}
+
+fn is_within(one: Time, other: Time) -> bool {
+    one.unix_ms().abs_diff(other.unix_ms()) <= DEPARTURE_MS
+}

@@ -1,0 +1,170 @@
+//! One entry of the history, as text and as JSON.
+
+use std::fmt;
+
+use crmd::core::journal::{JournalEvent, list_within};
+use serde::{Deserialize, Serialize, Serializer};
+use serde_json::{Map, Value, json};
+use status::clock;
+use status::events::Observer;
+use status::time::Time;
+
+/// The maximum number of characters of a description in the default account.
+const TEXT_CHARS_MAX: usize = 240;
+
+/// The number of characters that a list of changes may take in the default account.
+pub(super) const LIST_CHARS_MAX: usize = 130;
+
+/// The identity of an event: the ID of the node that recorded it, and that node's number for it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct EventId {
+    pub(super) by: u32,
+    pub(super) number: u64,
+}
+
+/// An event, with the context that the other events give it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Entry {
+    pub time: Time,
+    /// The event, or `None` if this version does not know its kind.
+    pub event: Option<JournalEvent>,
+    /// The description, without the cause, the repetition and the side.
+    pub text: String,
+    /// The cause of an operation, if it is known.
+    pub cause: Option<Cause>,
+    /// The series of equal events that ends with this one.
+    pub repetition: Option<Repetition>,
+    /// The part of the cluster that saw the event. `None` unless the cluster was split.
+    pub side: Option<Side>,
+    /// `true` if only the full history has this entry.
+    pub is_detail: bool,
+    pub(super) id: EventId,
+    pub(super) observer: Option<Observer>,
+    /// The stored JSON object.
+    line: String,
+}
+
+/// The reason for which the cluster ran an operation.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Cause {
+    /// A clause that follows "because", such as "root put ser3 in standby".
+    pub text: String,
+    pub time: Time,
+    /// The user whose change or request was the cause.
+    pub user: Option<String>,
+    /// The causing event, or `None` if only the plan's own reasons are known.
+    #[serde(skip)]
+    pub(super) id: Option<EventId>,
+}
+
+/// A series of equal events.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub struct Repetition {
+    pub count: usize,
+    pub first_time: Time,
+}
+
+/// One part of a split cluster.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Side {
+    pub nodes: Vec<String>,
+    pub has_quorum: bool,
+}
+
+/// The fields that events of every kind have.
+#[derive(Deserialize)]
+struct Header {
+    #[serde(default)]
+    by: u32,
+    #[serde(default)]
+    number: u64,
+    time: i64,
+    text: String,
+    observer: Option<Observer>,
+}
+
+impl Entry {
+    /// Parses a stored or streamed event. Returns `None` if the line is not an event.
+    pub fn parse(line: String) -> Option<Self> {
+        let Header { by, number, time, text, observer } = serde_json::from_str(&line).ok()?;
+        let event: Option<JournalEvent> = serde_json::from_str(&line).ok();
+        Some(Self {
+            time: Time::from_unix_ms(time),
+            // Events of older versions get the present wording.
+            text: event.as_ref().map_or(text, ToString::to_string),
+            event,
+            cause: None,
+            repetition: None,
+            side: None,
+            is_detail: false,
+            id: EventId { by, number },
+            observer,
+            line,
+        })
+    }
+
+    /// Returns the user who made the change or the request.
+    pub fn user(&self) -> Option<&str> {
+        match self.event.as_ref()? {
+            JournalEvent::Changed { user, .. } | JournalEvent::FencingRequested { user, .. } => {
+                Some(user)
+            }
+            _ => None,
+        }
+    }
+
+    /// Returns the description with the cause, the repetition and the side.
+    pub fn sentence(&self) -> String {
+        let mut text = self.text.clone();
+        if let Some(cause) = &self.cause {
+            let is_failure =
+                matches!(self.event, Some(JournalEvent::Operation { expected: false, .. }));
+            text.push_str(if is_failure { "; it was tried because " } else { ", because " });
+            text.push_str(&cause.text);
+        }
+        if let Some(Repetition { count, first_time }) = self.repetition {
+            text.push_str(&format!(
+                " ({count} times since {})",
+                clock::local(first_time.unix_ms())
+            ));
+        }
+        if let Some(Side { nodes, has_quorum }) = &self.side {
+            let quorum = if *has_quorum { "" } else { ", without quorum" };
+            text.push_str(&format!(" [seen by {}{quorum}]", nodes.join(", ")));
+        }
+        text
+    }
+
+    /// Cuts a long description. The event keeps all its fields.
+    pub fn shorten(&mut self) {
+        if self.text.len() > LIST_CHARS_MAX
+            && let Some(event) = &self.event
+            && matches!(event, JournalEvent::Changed { .. } | JournalEvent::Plan { .. })
+        {
+            self.text = event.brief(LIST_CHARS_MAX);
+        }
+        self.text = list_within(std::slice::from_ref(&self.text), "", TEXT_CHARS_MAX, 0);
+    }
+}
+
+impl fmt::Display for Entry {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}  {}", clock::local(self.time.unix_ms()), self.sentence())
+    }
+}
+
+impl Serialize for Entry {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let mut fields: Map<String, Value> =
+            serde_json::from_str(&self.line).map_err(serde::ser::Error::custom)?;
+        let added = [
+            ("text", json!(self.sentence())),
+            ("event_time", json!(self.time)),
+            ("cause", json!(self.cause)),
+            ("repetition", json!(self.repetition)),
+            ("side", json!(self.side)),
+        ];
+        fields.extend(added.map(|(name, value)| (name.to_owned(), value)));
+        fields.serialize(serializer)
+    }
+}

@@ -1,0 +1,205 @@
+//! The history of a cluster, from the event files of this host.
+//!
+//! The files hold every plan, probe and operation. The default account keeps the events that an
+//! administrator asks about, gives each operation its cause, and counts repetitions.
+
+mod causes;
+mod details;
+mod entry;
+mod repetitions;
+mod scope;
+mod sides;
+#[cfg(test)]
+mod tests;
+
+use std::io;
+use std::path::PathBuf;
+
+use cib::Element;
+use crmd::core::journal::JournalEvent;
+use status::event_files;
+use status::events::Event;
+use status::time::Time;
+
+pub use entry::{Cause, Entry, Repetition, Side};
+
+use crate::{Result, Session};
+use scope::Scope;
+
+/// The number of newest entries in [`Session::resource_history`].
+const RESOURCE_ENTRIES: usize = 6;
+
+/// The maximum number of names to search the files for. With more names, reading all is faster.
+const SEARCHED_MAX: usize = 40;
+
+/// The number of bytes that [`Session::recent_history`] reads first, and the factor for each retry.
+const TAIL_BYTES: u64 = 64 << 10;
+const TAIL_GROWTH: u64 = 4;
+
+/// A selection of events.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct HistoryRequest {
+    /// Resources, nodes, constraints, alerts or addresses of real servers. Empty selects all events.
+    pub names: Vec<String>,
+    pub from: Option<Time>,
+    pub to: Option<Time>,
+    /// `true` to include plans, probes and every repetition.
+    pub is_full: bool,
+    /// The maximum number of entries. The newest ones are kept.
+    pub limit: Option<usize>,
+}
+
+/// The selected events, oldest first.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct History {
+    pub entries: Vec<Entry>,
+    pub omitted: Omitted,
+}
+
+/// The numbers of events that match a request but are not in its result.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Omitted {
+    /// Plans, probes, successful monitors and repetitions.
+    pub details: usize,
+    /// Entries beyond the limit.
+    pub older: usize,
+}
+
+/// An error in reading the history.
+#[derive(Debug, thiserror::Error)]
+pub enum HistoryError {
+    /// Access lists cannot filter stored events, so other users may not read them.
+    #[error("only root may read what happened in the cluster ({})", directory.display())]
+    Denied { directory: PathBuf },
+    #[error("cannot read {}: {source}", directory.display())]
+    Read { directory: PathBuf, source: io::Error },
+    /// The name is neither in the configuration nor in any event.
+    #[error(
+        "there is no resource, node or server '{name}' in the configuration or in the history{}",
+        similar.as_ref().map(|similar| format!("; did you mean '{similar}'?")).unwrap_or_default()
+    )]
+    UnknownName { name: String, similar: Option<String> },
+}
+
+impl Session {
+    /// Returns the events that match a request. The cluster need not be running.
+    ///
+    /// The events of a resource include changes of its constraints, of its node and of the resources
+    /// that it depends on.
+    pub fn history(&mut self, request: &HistoryRequest) -> Result<History> {
+        let events = self.read_events(|directory| event_files::read(directory, usize::MAX))?;
+        let mut entries = analyze(events, true);
+        if !request.names.is_empty() {
+            let document = self.last_configuration();
+            for name in &request.names {
+                scope::check_name(name, &document, &entries)?;
+            }
+            entries = Scope::new(&document, &request.names).select(entries, request.is_full);
+        }
+        Ok(account(entries, request))
+    }
+
+    /// Returns the few events that explain the present state of a resource, oldest first.
+    ///
+    /// These are its newest events, its last start, stop and failure, and their causes. `document`
+    /// must contain the resource and its constraints. The call sends no request to the cluster.
+    pub fn resource_history(&self, document: &Element, id: &str) -> Result<Vec<Entry>> {
+        let scope = Scope::new(document, &[id.to_owned()]);
+        let words = scope.search_words();
+        let is_complete = words.len() > SEARCHED_MAX;
+        let events = self.read_events(|directory| match is_complete {
+            true => event_files::read(directory, usize::MAX),
+            false => event_files::read_with_triggers(directory, &words),
+        })?;
+        let entries = scope.select(analyze(events, is_complete), false);
+        Ok(key_entries(account(entries, &HistoryRequest::default()).entries, &scope))
+    }
+
+    /// Returns the newest `count` entries of the default account, reading only the end of the files.
+    pub fn recent_history(&self, count: usize) -> Result<Vec<Entry>> {
+        let request = HistoryRequest { limit: Some(count), ..HistoryRequest::default() };
+        let mut bytes = TAIL_BYTES;
+        loop {
+            let tail = self.read_events(|directory| event_files::tail(directory, bytes))?;
+            let history = account(analyze(tail.events, true), &request);
+            if tail.is_complete || history.omitted.older > 0 {
+                return Ok(history.entries);
+            }
+            bytes *= TAIL_GROWTH;
+        }
+    }
+
+    fn read_events<T>(
+        &self,
+        read: impl FnOnce(&std::path::Path) -> io::Result<T>,
+    ) -> Result<T, HistoryError> {
+        let directory = self.host().paths.events_dir();
+        if self.host().endpoint.user().is_some_and(|user| !cib::acl::is_exempt(user)) {
+            return Err(HistoryError::Denied { directory });
+        }
+        read(&directory).map_err(|source| match source.kind() {
+            io::ErrorKind::PermissionDenied => HistoryError::Denied { directory },
+            _ => HistoryError::Read { directory, source },
+        })
+    }
+
+    /// Returns the current configuration, or the saved one while the cluster is stopped.
+    fn last_configuration(&mut self) -> Element {
+        let saved = self.host().paths.cib_dir().join("cib.xml");
+        let current = self.configuration().ok();
+        current.or_else(|| client::cib_source::read(&saved).ok()).unwrap_or_else(cib::edit::empty)
+    }
+}
+
+/// Sorts events by time, and determines the side, importance and cause of each.
+///
+/// `is_contiguous` is `false` if the events are the result of a search.
+fn analyze(events: Vec<Event>, is_contiguous: bool) -> Vec<Entry> {
+    let mut entries: Vec<Entry> = events.into_iter().filter_map(|e| Entry::parse(e.line)).collect();
+    // A node appends the events that it missed later, so the files are not in time order.
+    entries.sort_by_key(|entry| (entry.time, entry.id.number));
+    sides::assign(&mut entries);
+    details::mark(&mut entries);
+    causes::assign(&mut entries, is_contiguous);
+    entries
+}
+
+/// Applies the time range, the level of detail and the limit of a request.
+fn account(mut entries: Vec<Entry>, request: &HistoryRequest) -> History {
+    entries.retain(|entry| {
+        request.from.is_none_or(|from| entry.time >= from)
+            && request.to.is_none_or(|to| entry.time <= to)
+    });
+    let matching = entries.len();
+    if !request.is_full {
+        entries.retain(|entry| !entry.is_detail);
+        repetitions::fold(&mut entries);
+        entries.iter_mut().for_each(Entry::shorten);
+    }
+    let details = matching - entries.len();
+    let older = request.limit.map_or(0, |limit| entries.len().saturating_sub(limit));
+    entries.drain(..older);
+    History { entries, omitted: Omitted { details, older } }
+}
+
+/// Keeps the newest entries, the resource's last start, stop and failure, and their causes.
+fn key_entries(entries: Vec<Entry>, scope: &Scope) -> Vec<Entry> {
+    let last = |is_wanted: &dyn Fn(&str, bool) -> bool| {
+        entries.iter().rposition(|entry| {
+            matches!(&entry.event, Some(JournalEvent::Operation { resource, action, expected, .. })
+                if scope.is_own(resource.as_str()) && is_wanted(action, *expected))
+        })
+    };
+    let operations = [
+        last(&|action, _| matches!(action, "start" | "migrate_from")),
+        last(&|action, _| action == "promote"),
+        last(&|action, _| action == "stop"),
+        last(&|_, expected| !expected),
+    ];
+    let newest = entries.len().saturating_sub(RESOURCE_ENTRIES)..entries.len();
+    let kept: Vec<usize> = operations.into_iter().flatten().chain(newest).collect();
+    let causes: Vec<_> = kept.iter().filter_map(|at| entries[*at].cause.as_ref()?.id).collect();
+    let entries = entries.into_iter().enumerate();
+    let is_kept = |(at, entry): &(usize, Entry)| kept.contains(at) || causes.contains(&entry.id);
+    entries.filter(is_kept).map(|(_, entry)| entry).collect()
+}

@@ -1,0 +1,228 @@
+//! Selects the events that concern some resources, nodes or other named things.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use cib::Element;
+use cib::resources::is_resource;
+use crmd::core::journal::{JournalEvent, base_id, mentions};
+
+use super::HistoryError;
+use super::entry::Entry;
+
+/// The names whose events belong to a history.
+pub(super) struct Scope {
+    /// The requested names, with the members of groups, clones and tags.
+    own: BTreeSet<String>,
+    /// The groups and clones around them, the resources that they depend on, and the constraints of all.
+    related: BTreeSet<String>,
+}
+
+/// The resources and tags of a configuration.
+struct Resources<'a> {
+    by_id: BTreeMap<&'a str, &'a Element>,
+    /// The groups, clones and tags that directly contain each ID.
+    parents: BTreeMap<&'a str, Vec<&'a Element>>,
+}
+
+impl<'a> Resources<'a> {
+    fn of(document: &'a Element) -> Self {
+        let mut resources = Self { by_id: BTreeMap::new(), parents: BTreeMap::new() };
+        let mut open: Vec<&Element> =
+            section(document, "resources").chain(section(document, "tags")).collect();
+        while let Some(element) = open.pop() {
+            resources.by_id.extend(element.id().map(|id| (id, element)));
+            for member in members(element) {
+                resources.parents.entry(member).or_default().push(element);
+            }
+            open.extend(element.children().filter(|child| is_resource(child)));
+        }
+        resources
+    }
+
+    /// Returns `ids` with all that they contain.
+    fn with_members(&self, mut open: Vec<&'a str>) -> BTreeSet<&'a str> {
+        let mut found = BTreeSet::new();
+        while let Some(id) = open.pop() {
+            if found.insert(id) {
+                open.extend(self.by_id.get(id).into_iter().flat_map(|element| members(element)));
+            }
+        }
+        found
+    }
+}
+
+fn section<'a>(document: &'a Element, name: &str) -> impl Iterator<Item = &'a Element> + use<'a> {
+    document.at(&["configuration", name]).into_iter().flat_map(Element::children)
+}
+
+fn members(element: &Element) -> impl Iterator<Item = &str> {
+    let is_member = |child: &&Element| is_resource(child) || child.name() == "obj_ref";
+    element.children().filter(is_member).filter_map(Element::id)
+}
+
+/// Returns each resource that a constraint restricts, with the resources that it then depends on.
+fn restrictions(constraint: &Element) -> Vec<(&str, Vec<&str>)> {
+    let sets = constraint.children_named("resource_set");
+    let in_sets: Vec<&str> = sets.flat_map(Element::children).filter_map(Element::id).collect();
+    let awaited = |at: usize| match constraint.name() {
+        "rsc_order" => in_sets[..at].to_vec(),
+        "rsc_colocation" => in_sets.clone(),
+        _ => Vec::new(),
+    };
+    let of_sets = in_sets.iter().enumerate().map(|(at, id)| (*id, awaited(at)));
+    let primary = constraint.get("with-rsc").or_else(|| constraint.get("first"));
+    let dependent = constraint.get("rsc").or_else(|| constraint.get("then"));
+    of_sets.chain(dependent.map(|id| (id, Vec::from_iter(primary)))).collect()
+}
+
+impl Scope {
+    pub(super) fn new(document: &Element, names: &[String]) -> Self {
+        let resources = Resources::of(document);
+        let mut constraints: BTreeMap<&str, Vec<(&str, Vec<&str>)>> = BTreeMap::new();
+        for constraint in section(document, "constraints") {
+            for (id, awaited) in restrictions(constraint) {
+                constraints.entry(id).or_default().push((constraint.id().unwrap_or(id), awaited));
+            }
+        }
+        let instances = names.iter().map(|name| base_id(name));
+        let known = instances.filter(|id| resources.by_id.contains_key(id));
+        let own = resources.with_members(names.iter().map(String::as_str).chain(known).collect());
+        let (mut related, mut open) = (BTreeSet::new(), Vec::from_iter(own.iter().copied()));
+        while let Some(id) = open.pop() {
+            if !related.insert(id) {
+                continue;
+            }
+            for parent in resources.parents.get(id).into_iter().flatten() {
+                open.extend(parent.id());
+                if parent.name() == "group" {
+                    open.extend(members(parent).take_while(|member| *member != id));
+                }
+            }
+            for (constraint, awaited) in constraints.get(id).into_iter().flatten() {
+                open.push(constraint);
+                open.extend(resources.with_members(awaited.clone()));
+            }
+        }
+        let related = related.difference(&own).map(|id| (*id).to_owned()).collect();
+        Self { own: own.into_iter().map(str::to_owned).collect(), related }
+    }
+
+    pub(super) fn is_own(&self, resource: &str) -> bool {
+        self.own.contains(base_id(resource))
+    }
+
+    /// Returns words of which each event of a resource's scope contains at least one.
+    pub(super) fn search_words(&self) -> Vec<&str> {
+        let names = self.own.iter().chain(&self.related).map(String::as_str);
+        names.chain(["standby"]).collect()
+    }
+
+    /// Keeps the entries of this scope and their causes.
+    pub(super) fn select(&self, mut entries: Vec<Entry>, is_full: bool) -> Vec<Entry> {
+        // The nodes on which the resources run (`true`) or ran last (`false`).
+        let mut nodes: BTreeMap<String, bool> = BTreeMap::new();
+        let mut selected = BTreeSet::new();
+        for entry in &entries {
+            let is_selected = match &entry.event {
+                Some(event) => self.includes(event, &nodes),
+                None => self.own.iter().any(|name| mentions(&entry.text, name)),
+            };
+            if is_selected {
+                selected.insert(entry.id);
+                selected.extend(entry.cause.as_ref().and_then(|cause| cause.id));
+            }
+            match &entry.event {
+                Some(JournalEvent::Operation {
+                    resource, node, action, expected: true, ..
+                }) if self.is_own(resource.as_str()) => {
+                    if matches!(action.as_str(), "start" | "migrate_from") {
+                        nodes.retain(|_, is_active| *is_active);
+                        nodes.insert(node.to_string(), true);
+                    } else if action == "stop" {
+                        nodes.insert(node.to_string(), false);
+                    }
+                }
+                Some(JournalEvent::Fenced { node, .. } | JournalEvent::Lost { node, .. }) => {
+                    nodes.entry(node.to_string()).and_modify(|is_active| *is_active = false);
+                }
+                _ => {}
+            }
+        }
+        entries.retain(|entry| selected.contains(&entry.id));
+        if !is_full {
+            entries.iter_mut().for_each(|entry| self.put_own_changes_first(entry));
+        }
+        entries
+    }
+
+    fn includes(&self, event: &JournalEvent, nodes: &BTreeMap<String, bool>) -> bool {
+        let concerns = |names: &BTreeSet<String>| names.iter().any(|name| event.concerns(name));
+        match event {
+            JournalEvent::Operation { resource, node, expected, .. } => {
+                self.is_own(resource.as_str())
+                    || self.own.contains(node.as_str())
+                    || (!expected && self.related.contains(base_id(resource.as_str())))
+            }
+            JournalEvent::Changed { subjects, .. } => {
+                // Older versions recorded no subjects.
+                let is_changed = |name: &String| match subjects.is_empty() {
+                    true => event.concerns(name),
+                    false => subjects.contains(name),
+                };
+                concerns(&self.own) || self.related.iter().chain(nodes.keys()).any(is_changed)
+            }
+            JournalEvent::Lost { node, .. }
+            | JournalEvent::Fenced { node, .. }
+            | JournalEvent::FencingFailed { node, .. }
+            | JournalEvent::FencingRequested { node, .. }
+            | JournalEvent::LeaveAsked { node } => {
+                nodes.contains_key(node.as_str()) || concerns(&self.own)
+            }
+            _ => concerns(&self.own),
+        }
+    }
+
+    /// Reorders a long list of changes, so that shortening it keeps the changes of this scope.
+    fn put_own_changes_first(&self, entry: &mut Entry) {
+        if let Some(JournalEvent::Changed { changes, .. }) = &mut entry.event {
+            let lacks = |names: &BTreeSet<String>, change: &str| {
+                !names.iter().any(|name| mentions(change, name))
+            };
+            changes.sort_by_cached_key(|text| (lacks(&self.own, text), lacks(&self.related, text)));
+        }
+    }
+}
+
+/// Fails unless a name is in the configuration or in an event.
+pub(super) fn check_name(
+    name: &str,
+    document: &Element,
+    entries: &[Entry],
+) -> Result<(), HistoryError> {
+    let configured = || document.child("configuration").into_iter().flat_map(Element::descendants);
+    let is_configured = |element: &Element| {
+        [element.id(), element.get("uname")].contains(&Some(base_id(name)))
+            // The real servers of a load balancer are in a parameter.
+            || (name.contains(['.', ':']) && element.get("value").is_some_and(|v| mentions(v, name)))
+    };
+    let is_mentioned = |entry: &Entry| match &entry.event {
+        Some(event) => event.concerns(name),
+        None => mentions(&entry.text, name),
+    };
+    if configured().any(is_configured) || entries.iter().any(is_mentioned) {
+        return Ok(());
+    }
+    let mut known: BTreeSet<&str> = configured()
+        .filter(|element| is_resource(element) || matches!(element.name(), "node" | "alert"))
+        .filter_map(|element| element.get("uname").or_else(|| element.id()))
+        .collect();
+    for event in entries.iter().filter_map(|entry| entry.event.as_ref()) {
+        known.extend(event.resource().map(|id| base_id(id.as_str())));
+        known.extend(event.node().map(model::NodeName::as_str));
+        if let JournalEvent::Server { server, .. } = event {
+            known.insert(server);
+        }
+    }
+    let similar = model::nearest(name, known).map(str::to_owned);
+    Err(HistoryError::UnknownName { name: name.to_owned(), similar })
+}

@@ -1,0 +1,145 @@
+//! Tests of the account, on stored lines as released and present versions write them.
+
+use serde_json::{Value, json};
+
+use super::*;
+
+const DOCUMENT: &str = r#"<cib><configuration><nodes><node id="1" uname="ser1"/></nodes><resources>
+    <group id="g"><primitive id="ip"/><primitive id="web"/><primitive id="after"/></group>
+    <primitive id="db"/><primitive id="other"/></resources><constraints>
+    <rsc_order id="db-first" first="db" then="g"/><rsc_location id="here" rsc="web" node="ser1"/>
+    </constraints></configuration></cib>"#;
+
+/// Numbers the events, one second apart, and analyzes them.
+fn analyzed(events: Vec<Value>) -> Vec<Entry> {
+    let stored = events.into_iter().zip(1_u64..).map(|(mut event, number)| {
+        (event["number"], event["time"]) = (json!(number), json!(number * 1_000));
+        event["by"] = event.get("by").cloned().unwrap_or(json!(1));
+        event["text"] = event.get("text").cloned().unwrap_or(json!(""));
+        Event::read(&event.to_string()).unwrap()
+    });
+    analyze(stored.collect(), true)
+}
+
+fn sentences(entries: Vec<Entry>) -> Vec<String> {
+    account(entries, &HistoryRequest::default()).entries.iter().map(Entry::sentence).collect()
+}
+
+fn operation(action: &str, resource: &str, node: &str, rc: i32) -> Value {
+    json!({"kind": "operation", "resource": resource, "node": node, "action": action, "rc": rc,
+        "interval_ms": if action == "monitor" { 1_000 } else { 0 }, "target_rc": 0,
+        "status": model::ExecStatus::Done, "exit_reason": "", "expected": rc == 0, "exec_time_ms": 5})
+}
+
+fn plan(reason: &str, actions: &[&str]) -> Value {
+    json!({"kind": "plan", "plan": 1, "reasons": [reason], "actions": actions})
+}
+
+fn change(text: &str) -> Value {
+    json!({"kind": "changed", "user": "anna", "client": "ser1/pcs", "changes": [text], "more": 0})
+}
+
+fn seen(mut event: Value, by: u32, members: &[&str], quorate: bool) -> Value {
+    event["by"] = json!(by);
+    event["observer"] = json!({"node": format!("ser{by}"), "members": members, "quorate": quorate,
+        "is_whole": members.len() == 3});
+    event
+}
+
+#[test]
+fn an_action_keeps_its_cause_when_the_next_plan_repeats_it() {
+    let mut standby = change("ser1: standby=on");
+    standby["summary"] = json!("put ser1 in standby");
+    let entries = analyzed(vec![
+        standby,
+        plan("the configuration changed", &["stop web:0 on ser1", "start web:0 on ser2"]),
+        operation("stop", "web", "ser1", 0),
+        change("other: note=1"),
+        plan("the configuration changed", &["start web:0 on ser2"]),
+        operation("start", "web", "ser2", 0),
+        operation("monitor", "web", "ser2", 0),
+    ]);
+    let history = account(entries, &HistoryRequest { limit: Some(3), ..HistoryRequest::default() });
+    assert_eq!(history.omitted, Omitted { details: 3, older: 1 });
+    assert_eq!(
+        history.entries[2].sentence(),
+        "start of web on ser2: ok after 5 ms, because anna put ser1 in standby"
+    );
+}
+
+#[test]
+fn each_side_of_a_split_is_named_and_only_the_absent_node_joins() {
+    let lost = |node: &str| json!({"kind": "lost", "node": node, "orderly": false});
+    let joined = |node: &str| json!({"kind": "joined", "node": node, "boot": model::BootId::default(), "adopted": 0});
+    let all = ["ser1", "ser2", "ser3"];
+    let texts = sentences(analyzed(vec![
+        seen(joined("ser1"), 1, &all, true),
+        seen(joined("ser3"), 1, &all, true),
+        seen(lost("ser3"), 1, &all[..2], true),
+        seen(lost("ser1"), 3, &all[2..], false),
+        seen(joined("ser3"), 3, &all[2..], false),
+        seen(joined("ser1"), 2, &all, true),
+        seen(joined("ser3"), 2, &all, true),
+        seen(lost("ser2"), 1, &["ser1", "ser3"], true),
+    ]));
+    let expected = [
+        "ser3 is lost [seen by ser1, ser2]",
+        "ser3 lost contact with ser1 [seen by ser3, without quorum]",
+        "ser3 joined",
+        "ser2 is lost",
+    ];
+    assert_eq!(texts[2..], expected);
+}
+
+#[test]
+fn events_of_older_and_newer_versions_are_shown() {
+    let texts = sentences(analyzed(vec![
+        json!({"by": 3, "kind": "took-over", "dc": "ser3", "quorate": false}),
+        json!({"by": 3, "kind": "lost", "node": "ser1", "orderly": false}),
+        json!({"kind": "future", "text": "something new"}),
+    ]));
+    assert_eq!(
+        texts[1..],
+        ["ser3 lost contact with ser1 [seen by ser3, without quorum]", "something new"]
+    );
+}
+
+#[test]
+fn a_restart_loop_is_one_round_with_a_count() {
+    let round = [
+        operation("monitor", "web", "ser1", 7),
+        plan("web failed", &["stop web on ser1", "start web on ser1"]),
+        operation("stop", "web", "ser1", 0),
+        operation("start", "web", "ser1", 0),
+    ];
+    let texts = sentences(analyzed(round.iter().cycle().take(20).cloned().collect()));
+    assert_eq!(texts.len(), 3, "{texts:?}");
+    assert!(texts[2].contains("because the monitor of web on ser1 failed (5 times since"));
+}
+
+#[test]
+fn a_resource_has_the_changes_of_its_constraints_its_node_and_its_dependencies() {
+    let wanted = ["location constraint here: score=7", "ser1: standby=on", "db: a=1", "ip: a=1"];
+    let unwanted = ["ser2: standby=on", "after: a=1", "other: a=1"];
+    let changes = wanted.into_iter().chain(unwanted).map(change);
+    let entries =
+        analyzed([operation("start", "web", "ser1", 0)].into_iter().chain(changes).collect());
+    let document = cib::parse(DOCUMENT).unwrap();
+    let error = scope::check_name("wbe", &document, &entries).unwrap_err();
+    assert!(error.to_string().ends_with("did you mean 'web'?"), "{error}");
+    let texts = sentences(Scope::new(&document, &["web".to_owned()]).select(entries, false));
+    let head = "anna changed the configuration on ser1 with pcs: ";
+    assert_eq!(texts[1..], wanted.map(|text| format!("{head}{text}")));
+}
+
+#[test]
+fn a_long_entry_is_shortened_and_its_json_is_complete() {
+    let mut event = change("");
+    event["changes"] = json!(vec!["x".repeat(60); 10]);
+    let history = account(analyzed(vec![event]), &HistoryRequest::default());
+    assert!(history.entries[0].text.ends_with("; and 8 more"), "{}", history.entries[0]);
+    let json = json!(history.entries[0]);
+    assert_eq!(json["changes"].as_array().unwrap().len(), 10);
+    assert_eq!(json["time"], 1_000);
+    assert_eq!(json["event_time"], "1970-01-01T00:00:01.000Z");
+}

@@ -1,0 +1,191 @@
+//! The descriptions of journal events.
+
+use std::fmt;
+
+use model::{ExecStatus, OcfCode};
+
+use super::{JournalEvent, TAKE_OVER_CLIENT};
+
+/// The number of characters that a list of resources may take.
+const NAMES_CHARS_MAX: usize = 120;
+
+/// Joins as many items as fit into `chars_max` characters, and counts the others together with
+/// `more` items that are not given. A first item that does not fit is cut.
+pub fn list_within(
+    items: &[impl AsRef<str>],
+    separator: &str,
+    chars_max: usize,
+    more: usize,
+) -> String {
+    let mut text = String::new();
+    let mut listed = 0;
+    for item in items.iter().map(AsRef::as_ref) {
+        if listed == 0 {
+            text.extend(item.chars().take(chars_max));
+            text.extend((text.len() < item.len()).then_some('…'));
+        } else if text.len().saturating_add(separator.len() + item.len()) <= chars_max {
+            text.extend([separator, item]);
+        } else {
+            break;
+        }
+        listed += 1;
+    }
+    match (items.len() - listed).saturating_add(more) {
+        0 => text,
+        rest => format!("{text}{separator}and {rest} more"),
+    }
+}
+
+impl JournalEvent {
+    /// Returns the description with each list cut to about `chars_max` characters.
+    pub fn brief(&self, chars_max: usize) -> String {
+        if let Self::Plan { plan, reasons, actions } = self {
+            let (actions, more) = super::split_unlisted(actions);
+            let reasons = list_within(reasons, ", ", chars_max, 0);
+            if actions.is_empty() {
+                return format!("plan {plan} because {reasons}: nothing to do");
+            }
+            format!(
+                "plan {plan} because {reasons}: {}",
+                list_within(actions, ", ", chars_max, more)
+            )
+        } else if let Self::Changed { user, client, changes, more, .. } = self {
+            format!("{}: {}", author(user, client), list_within(changes, "; ", chars_max, *more))
+        } else {
+            self.to_string()
+        }
+    }
+}
+
+/// Describes the origin of a change. The daemons make their own changes as privileged users.
+fn author(user: &str, client: &str) -> String {
+    let (host, tool) = client.split_once('/').unwrap_or((client, ""));
+    let is_privileged = user.is_empty() || cib::acl::is_exempt(user);
+    match tool {
+        TAKE_OVER_CLIENT if is_privileged => {
+            format!("the cluster took over the configuration that it found on {host}")
+        }
+        "node" | "controller" if is_privileged => {
+            format!("the cluster updated its configuration on {host}")
+        }
+        "" => format!("{user} changed the configuration on {host}"),
+        tool => format!("{user} changed the configuration on {host} with {tool}"),
+    }
+}
+
+impl fmt::Display for JournalEvent {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::TookOver { dc, quorate: true } => write!(f, "{dc} is DC"),
+            Self::TookOver { dc, quorate: false } => {
+                write!(f, "{dc} coordinates a partition without quorum")
+            }
+            Self::Joined { node, boot: _, adopted: 0 } => write!(f, "{node} joined"),
+            Self::Joined { node, boot: _, adopted } => {
+                write!(f, "{node} joined; operations still running there: {adopted}")
+            }
+            Self::Silent { node } => write!(
+                f,
+                "{node} has not yet said what it runs; the cluster assumes that its resources still run"
+            ),
+            Self::Lost { node, orderly: true } => write!(f, "{node} left"),
+            Self::Lost { node, orderly: false } => write!(f, "{node} is lost"),
+            Self::Plan { .. } | Self::Changed { .. } => f.write_str(&self.brief(usize::MAX)),
+            Self::Aborted { plan, reason } => write!(f, "plan {plan} is interrupted: {reason}"),
+            // The counts include the scheduler's internal steps, which no plan lists.
+            Self::Finished { plan, done: _, skipped: 0 } => write!(f, "plan {plan} is complete"),
+            Self::Finished { plan, .. } => {
+                write!(f, "plan {plan} ended early: some actions failed or could not start")
+            }
+            Self::PlanFailed { plan, reason } => {
+                write!(f, "plan {plan} could not be made, nothing is changed: {reason}")
+            }
+            Self::Operation {
+                resource,
+                node,
+                action,
+                interval_ms,
+                rc,
+                target_rc,
+                status,
+                exit_reason,
+                expected,
+                exec_time_ms,
+            } => {
+                let action = match (action.as_str(), interval_ms) {
+                    ("monitor", 0) => "probe",
+                    (action, _) => action,
+                };
+                write!(f, "{action} of {resource} on {node}")?;
+                match interval_ms {
+                    0 => {}
+                    whole if whole % 1000 == 0 => write!(f, " (every {} s)", whole / 1000)?,
+                    part => write!(f, " (every {part} ms)")?,
+                }
+                let is_done = *status == ExecStatus::Done;
+                let result = if is_done { OcfCode::from_code(*rc).text() } else { status.text() };
+                write!(f, ": {result} after {exec_time_ms} ms")?;
+                if !exit_reason.is_empty() {
+                    write!(f, " ({exit_reason})")?;
+                }
+                if !expected && *target_rc != 0 {
+                    let wanted = OcfCode::from_code(*target_rc).text();
+                    write!(f, "; expected was '{wanted}'")?;
+                }
+                Ok(())
+            }
+            Self::FailCount { resource, node, operation, count } => {
+                // Strip the interval from a name such as `monitor_10000`.
+                let action = operation.rsplit_once('_').map_or(&**operation, |(action, _)| action);
+                write!(f, "fail count of {resource} on {node} is {count} after a failed {action}")
+            }
+            Self::Cleared { resource, node, deleted: true, .. } => {
+                write!(f, "{resource} was deleted; its records on {node} are removed")
+            }
+            Self::Cleared { resource, node, by, .. } if by == "plan" => write!(
+                f,
+                "the records of {resource} on {node} have expired or are outdated, and are removed"
+            ),
+            Self::Cleared { resource, node, by, .. } => {
+                write!(f, "a {by} removed the failures and records of {resource} on {node}")
+            }
+            Self::FencingRequested { node, action, user, client } => {
+                let (host, tool) = client.split_once('/').unwrap_or((client, ""));
+                match action.as_str() {
+                    "confirm" => write!(f, "{user} confirmed that {node} is off")?,
+                    "on" => write!(f, "{user} asked to unfence {node}")?,
+                    action => write!(f, "{user} asked to fence {node} ({action})")?,
+                }
+                write!(f, ", on {host} with {tool}")
+            }
+            Self::FencingFailed { node, reason } => {
+                write!(f, "{node} must be fenced and cannot be: {reason}")
+            }
+            Self::Fenced { node, proof } => write!(f, "{node} is confirmed off: {proof}"),
+            Self::Warned { node, text } => write!(f, "{node}: {text}"),
+            Self::LeaveAsked { node } => {
+                write!(f, "{node} asks to leave; its resources are stopped first")
+            }
+            Self::MayLeave { node } => write!(f, "{node} has nothing running and may leave"),
+            Self::SplitHealed { node, peer, resources } => {
+                let names: Vec<&str> = resources.iter().map(model::ResourceId::as_str).collect();
+                let names = list_within(&names, ", ", NAMES_CHARS_MAX, 0);
+                write!(
+                    f,
+                    "a split has ended: {peer} and {node} both ran {names}; {peer} goes on, and {node} stops"
+                )
+            }
+            Self::Link { node, peer, link, up } => {
+                let state = if *up { "up again" } else { "down" };
+                write!(f, "link {link} from {node} to {peer} is {state}")
+            }
+            Self::Server { resource, node, server, up, reason } => {
+                let state = if *up { "up" } else { "down" };
+                write!(f, "server {server} of {resource} is {state}, checked from {node}: {reason}")
+            }
+            Self::AlertFailed { alert, node, reason } => {
+                write!(f, "alert {alert} failed on {node}: {reason}")
+            }
+        }
+    }
+}

@@ -1,0 +1,82 @@
+//! Writes the cluster's events to the log, each once and at the level that it deserves.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use crmd::core::journal::JournalEvent;
+use model::{AgentAction, ExecStatus, ExecutorReport, OcfCode, View};
+
+/// The number of characters that the reasons or the actions of a plan may take in a line.
+const LIST_CHARS_MAX: usize = 180;
+
+/// The time for which a message of the scheduler must apply before it is logged. While a cluster
+/// starts, its first plans are made from an incomplete configuration.
+const REMARK_DELAY: Duration = Duration::from_secs(3);
+
+/// Logs an event that this node, which is called `me`, has recorded.
+pub(super) fn event(event: &JournalEvent, me: &str) {
+    match event {
+        // The executor, the membership or the source of a warning has logged these.
+        JournalEvent::Operation { node, .. } | JournalEvent::Joined { node, .. }
+            if node.as_str() == me => {}
+        JournalEvent::Lost { .. }
+        | JournalEvent::Warned { .. }
+        | JournalEvent::Link { .. }
+        | JournalEvent::Server { .. }
+        | JournalEvent::AlertFailed { .. } => {}
+        JournalEvent::Operation { expected: false, .. }
+        | JournalEvent::Silent { .. }
+        | JournalEvent::FencingFailed { .. }
+        | JournalEvent::Fenced { .. }
+        | JournalEvent::SplitHealed { .. }
+        | JournalEvent::TookOver { quorate: false, .. } => tracing::warn!("{event}"),
+        JournalEvent::PlanFailed { .. } => tracing::error!("{event}"),
+        JournalEvent::Finished { skipped: 0, .. } => tracing::debug!("{event}"),
+        JournalEvent::Plan { actions, .. } if actions.is_empty() => tracing::debug!("{event}"),
+        JournalEvent::Plan { .. } => tracing::info!("{}", event.brief(LIST_CHARS_MAX)),
+        _ => tracing::info!("{event}"),
+    }
+}
+
+/// Logs a failed operation of this node, so that `journalctl -u pacemaker` shows it. The log file
+/// has the executor's line.
+pub(super) fn own_failure(report: &ExecutorReport) {
+    let ExecutorReport::Result { record, .. } = report else { return };
+    let is_probe = record.action == AgentAction::Monitor && record.interval_ms == 0;
+    let is_found = record.status == ExecStatus::Done
+        && matches!(OcfCode::from_code(record.rc), OcfCode::Ok | OcfCode::RunningPromoted);
+    if record.is_unexpected() && !(is_probe && is_found) {
+        tracing::warn!(target: exec::log::SYSTEM_ONLY, "{}", record.describe());
+    }
+}
+
+/// Logs the members of a new view.
+pub(super) fn view(view: &View) {
+    let names: Vec<&str> = view.members.values().map(|member| member.name.as_str()).collect();
+    let quorum = if view.quorate { "with" } else { "without" };
+    tracing::info!(target: exec::log::MEMBERSHIP, "the members are now {}, {quorum} quorum", names.join(", "));
+}
+
+/// The errors and warnings of the scheduler's last run.
+#[derive(Debug, Default)]
+pub(super) struct SchedulerRemarks {
+    /// The time at which to log each message, or `None` if it has been logged.
+    due: BTreeMap<String, Option<Duration>>,
+}
+
+impl SchedulerRemarks {
+    pub(super) fn replace(&mut self, remarks: BTreeSet<String>, now: Duration) {
+        self.due.retain(|text, _| remarks.contains(text));
+        for text in remarks {
+            self.due.entry(text).or_insert(Some(now + REMARK_DELAY));
+        }
+    }
+
+    pub(super) fn log_due(&mut self, now: Duration) {
+        for (text, due) in &mut self.due {
+            if due.take_if(|due| *due <= now).is_some() {
+                tracing::warn!("the scheduler says: {text}");
+            }
+        }
+    }
+}
