@@ -33,8 +33,8 @@ impl Session {
         if settings(before).eq(settings(after)) {
             return;
         }
-        for warning in self.status_if_responsive().iter().flat_map(status::left_running::warnings) {
-            self.warn(Progress::LeftRunning { warning });
+        for problem in self.status_if_responsive().iter().flat_map(status::left_running::problems) {
+            self.warn(Progress::LeftRunning { warning: problem.to_string() });
         }
     }
 

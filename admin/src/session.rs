@@ -7,6 +7,7 @@ use cib::Element;
 use client::agents::Agents;
 use client::cib_source::{self, Cluster, SourceError};
 use client::live::{self, Excerpt, Live, LiveError};
+use status::start_failure::StartFailure;
 
 use crate::plan::DryRun;
 use crate::progress::{InterruptGuard, Observer, Progress, TemporaryChange};
@@ -132,7 +133,8 @@ impl Session {
                 Ok(connection) => connection.with_force(self.is_forced),
                 Err(LiveError::NotRunning) => {
                     let is_set_up = self.host.paths.corosync_conf().exists();
-                    return Err(Error::NotRunning { is_set_up });
+                    let start_failure = StartFailure::read(&self.host.paths);
+                    return Err(Error::NotRunning { is_set_up, start_failure });
                 }
                 Err(error) => return Err(error.into()),
             },

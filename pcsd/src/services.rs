@@ -209,7 +209,13 @@ impl Services {
         Ok([
             (
                 "corosync",
-                ServiceState { enabled, running: daemon, note: daemon_note, ..service.clone() },
+                ServiceState {
+                    enabled,
+                    running: daemon,
+                    note: daemon_note,
+                    start_failure: status::start_failure::StartFailure::read(paths),
+                    ..service.clone()
+                },
             ),
             (
                 "pacemaker",

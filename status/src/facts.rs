@@ -14,10 +14,6 @@ use crate::clock;
 
 use crate::effective::{effective, effective_below};
 
-/// The maximum number of "Waiting" warnings. Without a limit, many simultaneous starts would hide
-/// all other warnings.
-const WAITING_MAX: usize = 5;
-
 /// Reads the cluster state from a CIB, evaluated at the current time.
 pub fn seen(cib: &Element) -> ClusterSnapshot {
     let (now, options) = clock::scheduler();
@@ -30,41 +26,10 @@ pub fn seen(cib: &Element) -> ClusterSnapshot {
 /// all nodes hold the same text.
 pub fn add_live(seen: &mut ClusterSnapshot, info: &LiveInfo) {
     seen.merge_live(info);
-    if let Some(at) = &mut seen.summary.last_change.at
-        && let Ok(read) = jiff::fmt::strtime::parse("%a %b %d %H:%M:%S %Y", &*at)
-        && let Ok(moment) =
-            read.to_datetime().and_then(|time| time.to_zoned(jiff::tz::TimeZone::UTC))
-    {
-        *at = crate::summary_text::time(moment.timestamp().as_second());
+    let change = &mut seen.summary.last_change;
+    if let Some(time) = change.time {
+        change.at = Some(crate::summary_text::time(time.unix_secs()));
     }
-}
-
-/// Returns the warnings of a live cluster: first the conditions that block it, then absent nodes,
-/// then the rest. A warning includes the time of its event or the start of its condition, if known.
-pub fn warnings(info: &LiveInfo, status: &Status) -> Vec<String> {
-    let with_time = |text: &String| match (info.noted.get(text), info.since.get(text)) {
-        (Some(at), _) => format!("{text} ({})", crate::summary_text::time(*at)),
-        (None, Some(since)) => format!("{text} (since {})", crate::summary_text::time(*since)),
-        (None, None) => text.clone(),
-    };
-    let (urgent, others): (Vec<&String>, Vec<&String>) =
-        info.warnings.iter().partition(|text| text.starts_with("UNSAFE"));
-    let mut warnings: Vec<String> = urgent.into_iter().map(with_time).collect();
-    // Skip the obstacle if a warning already quotes it as its reason.
-    let is_known = |text: &&String| info.warnings.iter().any(|known| known.contains(*text));
-    warnings.extend(info.log.obstacle.iter().filter(|text| !is_known(text)).cloned());
-    let (named, more) = info.waiting.split_at(info.waiting.len().min(WAITING_MAX));
-    warnings.extend(named.iter().map(|what| format!("Waiting: {what}")));
-    if !more.is_empty() {
-        warnings.push(format!(
-            "Waiting: {} more; 'pcs status --output-format=json' has all of them",
-            more.len()
-        ));
-    }
-    warnings.extend(crate::missing::lines(info, status));
-    warnings.extend(crate::left_running::warnings(status));
-    warnings.extend(others.into_iter().map(with_time));
-    warnings
 }
 
 /// Returns the nodes that are lost and not yet fenced. The state of their resources is unknown.

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use cib::Element;
+use pengine::status::{FailedOperation, Status};
 use serde::Serialize;
 
 /// One operation that failed.
@@ -20,7 +21,7 @@ pub struct FailedAction {
     pub reason: String,
     /// The call ID.
     pub call: i64,
-    /// The time of the failure, in seconds since the epoch.
+    /// The time at which the operation began, in seconds since the epoch.
     pub at: Option<i64>,
     /// The time spent in the queue.
     pub queued_ms: u64,
@@ -31,7 +32,7 @@ pub struct FailedAction {
 impl FailedAction {
     /// Converts a failed operation reported by the scheduler. The resource name is taken from the
     /// operation key.
-    pub fn of(failed: &pengine::status::FailedOperation) -> Self {
+    pub fn of(failed: &FailedOperation) -> Self {
         let key = failed.key.rsplit_once('_').map_or("", |(key, _interval)| key);
         let resource = key.strip_suffix(&failed.task).and_then(|name| name.strip_suffix('_'));
         Self {
@@ -48,6 +49,22 @@ impl FailedAction {
             took_ms: failed.exec_ms,
         }
     }
+}
+
+/// Returns the time at which an operation failed, in seconds since the epoch.
+///
+/// The history records the beginning of the operation, and the fail count records the end of the
+/// last failed one. All outputs use the end, so that a timeout has only one time.
+pub fn failure_time(status: &Status, operation: &FailedOperation) -> Option<i64> {
+    let began = operation.last_change?;
+    let is_same =
+        |resource: &str, node: &str| resource == operation.resource && node == operation.node;
+    let mut others =
+        status.failed_operations.iter().filter(|one| is_same(&one.resource, &one.node));
+    let is_last = others.all(|other| other.last_change <= Some(began));
+    let count = status.fail_counts.iter().find(|count| is_same(&count.resource, &count.node));
+    let counted = count.and_then(|count| count.last_failure).filter(|at| is_last && *at >= began);
+    counted.or_else(|| began.checked_add_unsigned(operation.exec_ms / 1_000))
 }
 
 fn states(cib: &Element) -> impl Iterator<Item = &Element> {

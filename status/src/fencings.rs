@@ -1,8 +1,10 @@
 //! Formats the fencing history.
 
 use cib::Element;
+use pengine::status::NodeStatus;
 use serde::{Deserialize, Serialize};
 
+use crate::problem::Remedy;
 use crate::summary_text::time;
 
 /// The state of a fencing.
@@ -46,6 +48,11 @@ pub struct Fencing {
 }
 
 impl Fencing {
+    /// Returns `true` for an operator's confirmation that the target is off, which uses no device.
+    pub fn is_confirmation(&self) -> bool {
+        self.outcome == Outcome::Done && self.action == "off" && self.devices.is_empty()
+    }
+
     /// Formats the fencing as one line.
     pub fn line(&self) -> String {
         let (how, when) = match self.outcome {
@@ -74,6 +81,56 @@ impl Fencing {
     /// Returns the note shown for a fencing whose confirmation proved wrong.
     fn refutation(&self) -> String {
         format!("wrong: {} was never off, it is back without a reboot", self.target)
+    }
+}
+
+/// The reason why a failed fencing holds nothing back any more.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Resolution {
+    /// The target is a member that need not be fenced.
+    Member,
+    /// An operator has confirmed that the target is off.
+    Confirmed,
+    /// A later fencing of the target has succeeded.
+    Fenced,
+    /// The target is absent and need not be fenced, or has left the cluster.
+    NotNeeded,
+}
+
+impl Resolution {
+    /// Returns the resolution of a failed fencing, or `None` if its target still needs it.
+    pub fn of(failed: &Fencing, all: &[Fencing], nodes: &[NodeStatus]) -> Option<Self> {
+        let node = nodes.iter().find(|node| node.name == failed.target);
+        let is_proof = |one: &&Fencing| {
+            one.target == failed.target
+                && one.outcome == Outcome::Done
+                && one.action != "on"
+                && one.ended >= Some(failed.began)
+        };
+        match (node, all.iter().rfind(is_proof)) {
+            // A node that is waiting to be unfenced looks healthy.
+            _ if failed.action == "on" => None,
+            (Some(node), _) if node.unclean => None,
+            (Some(node), _) if node.online => Some(Self::Member),
+            (_, Some(proof)) if proof.is_confirmation() => Some(Self::Confirmed),
+            (_, Some(_)) => Some(Self::Fenced),
+            (_, None) => Some(Self::NotNeeded),
+        }
+    }
+
+    pub(crate) fn describe(self, target: &str) -> String {
+        match self {
+            Self::Member => format!("{target} is online and need not be fenced"),
+            Self::Confirmed => format!("an operator has confirmed that {target} is off"),
+            Self::Fenced => format!("a later fencing of {target} has succeeded"),
+            Self::NotNeeded => format!("nothing waits for a fencing of {target}"),
+        }
+    }
+
+    pub(crate) fn remedy(target: &str) -> Remedy {
+        let advice = "Correct the cause, then clear the entry";
+        Remedy::run(advice, ["pcs", "stonith", "history", "cleanup", target])
     }
 }
 

@@ -2,22 +2,28 @@
 
 use pengine::status::{NodeKind, NodeStatus, ResourceStatus, Status};
 
-/// The maximum number of resources that a warning names.
-const NAMED_MAX: usize = 5;
+use crate::names::abridged;
+use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 
-/// Returns a warning for each stopped node that left resources running.
-pub fn warnings(status: &Status) -> Vec<String> {
+/// Returns a problem for each stopped node that left resources running.
+pub fn problems(status: &Status) -> Vec<Problem> {
     let is_stopped = |node: &&NodeStatus| {
         node.kind == NodeKind::Member && !node.online && !node.unclean && !node.expected_up
     };
-    let warning = |node: &NodeStatus| {
+    let problem = |node: &NodeStatus| {
         let (name, names) = (&node.name, list(node.running.iter().map(String::as_str))?);
-        Some(format!(
-            "{name} was stopped and left {names} running, which no other node takes over; {}",
-            remedy(name)
-        ))
+        let message = format!(
+            "{name} was stopped and left {names} running, which no other node takes over until {name} is back, \
+             or is confirmed off with 'pcs stonith confirm {name}'"
+        );
+        let subject = Subject::Node(name.clone());
+        let remedy = Remedy::run("Start the cluster there", ["pcs", "cluster", "start", name]);
+        Some(
+            Problem::new(ProblemKind::LeftRunning, Severity::Warning, subject, message)
+                .with_remedy(remedy),
+        )
     };
-    status.nodes.iter().filter(is_stopped).filter_map(warning).collect()
+    status.nodes.iter().filter(is_stopped).filter_map(problem).collect()
 }
 
 /// Returns a warning if a stop of the cluster on `node` would leave resources running there.
@@ -50,7 +56,5 @@ pub(crate) fn remedy(node: &str) -> String {
 
 fn list<'a>(ids: impl Iterator<Item = &'a str>) -> Option<String> {
     let names: Vec<&str> = ids.map(|id| id.split(':').next().unwrap_or(id)).collect();
-    let (named, more) = names.split_at(names.len().min(NAMED_MAX));
-    let more = if more.is_empty() { String::new() } else { format!(" and {} more", more.len()) };
-    (!named.is_empty()).then(|| format!("{}{more}", named.join(", ")))
+    (!names.is_empty()).then(|| abridged(&names))
 }

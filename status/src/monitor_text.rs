@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::failures::FailedAction;
-use crate::fencings::{self, Outcome};
+use crate::failures::{FailedAction, failure_time};
+use crate::fencings::{self, Fencing, Outcome, Resolution};
 use crate::node_text::{kind_name, node_lines, node_state};
 use crate::scope::{Scope, node_name};
 use crate::seen::ClusterSnapshot;
@@ -12,7 +12,7 @@ use cib::Element;
 use model::OcfCode;
 use pengine::status::Status;
 
-use crate::summary_text;
+use crate::summary_text::{self, Topic};
 
 use crate::facts::{self as facts, HistoryFilter};
 
@@ -184,7 +184,11 @@ pub fn sections(
         sections.extend(counts.map(|lines| ("Migration Summary:", lines)));
     }
     if has(Part::Failures) {
-        let failed = failures(status, scope);
+        // The detailed form names its time `last-rc-change`, and a file is shown as Pacemaker does.
+        let failed = match seen.is_live && !wanted.detail {
+            true => failures_at_their_end(status, scope),
+            false => failures(status, scope),
+        };
         let lines = summary_text::failures(&failed, wanted.detail);
         sections.push(("Failed Resource Actions:", lines));
     }
@@ -196,7 +200,8 @@ pub fn sections(
         if has(part) {
             let shown = fencings::with_outcome(&seen.fencings, outcome);
             let shown = shown.iter().filter(|fencing| scope.has_node(&fencing.target));
-            sections.push((title, shown.map(|fencing| format!("* {}", fencing.line())).collect()));
+            sections
+                .push((title, shown.flat_map(|fencing| fencing_lines(fencing, seen)).collect()));
         }
     }
     if has(Part::Tickets) {
@@ -221,28 +226,40 @@ pub fn failures(status: &Status, scope: Scope<'_>) -> Vec<FailedAction> {
     failed
 }
 
+/// Like [`failures`], but each action has the time of its failure instead of its beginning.
+fn failures_at_their_end(status: &Status, scope: Scope<'_>) -> Vec<FailedAction> {
+    let ended = |one| FailedAction { at: failure_time(status, one), ..FailedAction::of(one) };
+    let failed = status.failed_operations.iter().map(ended);
+    failed.filter(|one| scope.has_node(&one.node) && scope.has_resource(&one.resource)).collect()
+}
+
+/// Returns the line of a fencing, and a note if it is a failure that is over.
+fn fencing_lines(fencing: &Fencing, seen: &ClusterSnapshot) -> Vec<String> {
+    let mut lines = vec![format!("* {}", fencing.line())];
+    if fencing.outcome == Outcome::Failed
+        && let Some(resolution) = Resolution::of(fencing, &seen.fencings, &seen.status.nodes)
+    {
+        let (reason, remedy) =
+            (resolution.describe(&fencing.target), Resolution::remedy(&fencing.target));
+        lines.push(format!("  * This is over: {reason}. {remedy}"));
+    }
+    lines
+}
+
 /// The number of lines that `Part::Options` adds to the end of the summary.
 pub const OPTION_LINES: usize = 3;
 
 fn summary(cib: &Element, seen: &ClusterSnapshot, wanted: &DisplayOptions) -> Vec<String> {
-    let part_of = |line: &str| {
-        let line = line.trim_start_matches("* ");
-        let starts = |text: &str| line.starts_with(text);
-        if starts("Stack") {
-            Part::Stack
-        } else if starts("Current DC") {
-            Part::Dc
-        } else if starts("Last ") {
-            Part::Times
-        } else if line.contains(" configured") {
-            Part::Counts
-        } else {
-            Part::Maintenance
-        }
+    let part_of = |topic: &Topic| match topic {
+        Topic::Stack => Part::Stack,
+        Topic::Dc => Part::Dc,
+        Topic::Times => Part::Times,
+        Topic::Counts => Part::Counts,
+        Topic::Maintenance => Part::Maintenance,
     };
     let mut lines: Vec<String> = summary_text::summary(&seen.summary, wanted.detail)
         .into_iter()
-        .filter(|line| wanted.parts.contains(&part_of(line)))
+        .filter_map(|(topic, line)| wanted.parts.contains(&part_of(&topic)).then_some(line))
         .collect();
     if wanted.parts.contains(&Part::Options) {
         let property = |name| crate::summary::property(cib, name);

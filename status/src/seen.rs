@@ -17,6 +17,8 @@ pub struct ClusterSnapshot {
     pub status: Status,
     /// The fencing history. It is empty unless the cluster is live.
     pub fencings: Vec<Fencing>,
+    /// `true` if the state is that of a running cluster.
+    pub is_live: bool,
 }
 
 impl ClusterSnapshot {
@@ -24,7 +26,8 @@ impl ClusterSnapshot {
     /// upgraded.
     pub fn of(cib: &Element, now: WallTime, options: &pengine::Options) -> Self {
         let status = pengine::status::read(cib, now, options);
-        Self { summary: Summary::from_status(cib, &status), status, fencings: Vec::new() }
+        let summary = Summary::from_status(cib, &status);
+        Self { summary, status, fencings: Vec::new(), is_live: false }
     }
 
     /// Merges the runtime information of a live cluster into the state read from the CIB.
@@ -47,6 +50,7 @@ impl ClusterSnapshot {
                 }),
             }
         }
+        self.is_live = true;
         self.fencings.clone_from(&info.fencings);
         self.status.nodes.sort_by(|a, b| a.name.cmp(&b.name));
         self.summary.nodes_configured = self.status.nodes.len();

@@ -3,6 +3,8 @@
 use cib::Element;
 use serde::Serialize;
 
+use crate::time::Time;
+
 /// A summary of the cluster as a whole.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Summary {
@@ -42,6 +44,7 @@ impl Summary {
             quorate: cib.get("have-quorum").is_some_and(|text| text == "1" || text == "true"),
             last_change: LastChange {
                 at: owned("cib-last-written"),
+                time: cib.get("cib-last-written").and_then(parse_utc),
                 user: owned("update-user"),
                 client: owned("update-client"),
                 node: owned("update-origin"),
@@ -74,14 +77,21 @@ impl Summary {
 /// The time and origin of the last change to the CIB.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct LastChange {
-    /// The time of the change.
+    /// The time of the change, as text.
     pub at: Option<String>,
+    pub time: Option<Time>,
     /// The user who made the change.
     pub user: Option<String>,
     /// The program that made the change.
     pub client: Option<String>,
     /// The node on which the change was made.
     pub node: Option<String>,
+}
+
+fn parse_utc(text: &str) -> Option<Time> {
+    let parsed = jiff::fmt::strtime::parse("%a %b %d %H:%M:%S %Y", text).ok()?;
+    let zoned = parsed.to_datetime().ok()?.to_zoned(jiff::tz::TimeZone::UTC).ok()?;
+    Some(Time::from_unix_secs(zoned.timestamp().as_second()))
 }
 
 /// Returns the value of a property of the cluster.

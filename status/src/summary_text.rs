@@ -22,8 +22,18 @@ pub fn now() -> String {
     time(Timestamp::now().as_second())
 }
 
+/// The subject of a line in the cluster summary.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Topic {
+    Stack,
+    Dc,
+    Times,
+    Counts,
+    Maintenance,
+}
+
 /// Returns the lines of the cluster summary. If `full` is `true`, includes the DC's node ID.
-pub fn summary(s: &Summary, full: bool) -> Vec<String> {
+pub fn summary(s: &Summary, full: bool) -> Vec<(Topic, String)> {
     let dc = match &s.dc {
         Some((name, id)) => {
             let with_id = full && name != id;
@@ -49,24 +59,31 @@ pub fn summary(s: &Summary, full: bool) -> Vec<String> {
     }
     let counts =
         if counts.is_empty() { String::new() } else { format!(" ({})", counts.join(", ")) };
+    let last_change = format!(
+        "* Last change:  {}{}{}{}",
+        change.at.as_deref().unwrap_or_default(),
+        part("by", &change.user),
+        part("via", &change.client),
+        part("on", &change.node)
+    );
     let mut lines = vec![
-        format!("* Stack: {}", s.stack.as_deref().unwrap_or("unknown")),
-        format!("* Current DC: {dc}"),
-        format!("* Last updated: {}", now()),
-        format!(
-            "* Last change:  {}{}{}{}",
-            change.at.as_deref().unwrap_or_default(),
-            part("by", &change.user),
-            part("via", &change.client),
-            part("on", &change.node)
+        (Topic::Stack, format!("* Stack: {}", s.stack.as_deref().unwrap_or("unknown"))),
+        (Topic::Dc, format!("* Current DC: {dc}")),
+        (Topic::Times, format!("* Last updated: {}", now())),
+        (Topic::Times, last_change),
+        (Topic::Counts, format!("* {} configured", plural(s.nodes_configured, "node"))),
+        (
+            Topic::Counts,
+            format!("* {} configured{counts}", plural(s.instances, "resource instance")),
         ),
-        format!("* {} configured", plural(s.nodes_configured, "node")),
-        format!("* {} configured{counts}", plural(s.instances, "resource instance")),
     ];
     if s.maintenance {
-        lines.push(String::new());
-        lines.push("            *** Resource management is DISABLED ***".to_owned());
-        lines.push("The cluster will not attempt to start, stop or recover services".to_owned());
+        let banner = [
+            "",
+            "            *** Resource management is DISABLED ***",
+            "The cluster will not attempt to start, stop or recover services",
+        ];
+        lines.extend(banner.map(|line| (Topic::Maintenance, line.to_owned())));
     }
     lines
 }
@@ -91,7 +108,8 @@ fn result_text(action: &FailedAction) -> String {
     crate::exit_codes::exit_status(action.result).1.to_owned()
 }
 
-fn status_text(action: &FailedAction) -> &'static str {
+/// Returns the execution status of a failed action as text.
+pub fn status_text(action: &FailedAction) -> &'static str {
     match action.status {
         0 => "Done",
         2 => "Timed Out",

@@ -44,6 +44,7 @@ mod partition;
 mod program;
 mod quorum;
 mod shared_disk;
+mod status_problems;
 mod steps;
 mod stopping;
 mod tutorial;
@@ -101,6 +102,7 @@ fn stories() -> Vec<TestCase> {
         imported::TESTS,
         keepalived::stories(),
         shared_disk::TESTS,
+        status_problems::TESTS,
         watchdog::TESTS,
         partition::TESTS,
         absence::TESTS,

@@ -6,20 +6,20 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
+use admin::status::StatusRequest;
+use admin::{Host, Session, Source};
 use cib::Element;
 use model::ExitCode;
 use pengine::status::NodeStatus;
-use status::clock;
 use status::facts;
-use status::last_known;
 use status::monitor_html;
 use status::monitor_text::{self, DEFAULT_PARTS, DisplayOptions, Part, SUMMARY};
 use status::scope::Scope;
 use status::seen::ClusterSnapshot;
 use status::status_xml;
 
-use client::cib_source::{CibSource, Cluster as _, SourceError};
-use client::live::Live;
+use client::cib_source::{CibSource, SourceError};
+use client::live::{Endpoint, LiveError};
 use client::replace::replace;
 use client::terminal::Keys;
 
@@ -285,11 +285,12 @@ fn refresh_loop(
     }
 }
 
-/// Reads the CIB and returns it with the cluster status and the live cluster's warnings.
+/// Reads the CIB and the cluster status. With `warns`, also returns the warnings of a live cluster.
 fn read_status(
     options: &Options,
     wanted: &DisplayOptions,
-) -> Result<(Element, ClusterSnapshot, Vec<String>), SourceError> {
+    warns: bool,
+) -> Result<(Element, ClusterSnapshot, Vec<String>), ReadError> {
     // A saved CIB may use an old schema.
     let current = |cib: Element| cib::upgrade::to_current(&cib).unwrap_or(cib);
     let saved = match options.value("xml-file") {
@@ -301,21 +302,44 @@ fn read_status(
         let seen = facts::seen(&cib);
         return Ok((cib, seen, Vec::new()));
     }
-    let mut live = Live::connect(TOOL)?;
-    live.prefetch_info();
-    // The reduced CIB is enough unless the operation history is shown.
-    let cib = match wanted.parts.contains(&Part::Operations) {
-        true => live.query(None)?,
-        false => live.state()?.document,
+    let host = Host {
+        paths: client::hosts::paths(),
+        endpoint: Endpoint::from_environment(TOOL),
+        ..Host::new(TOOL)
     };
-    let cib = current(cib);
-    let mut seen = facts::seen(&cib);
-    let info = live.info_with_obstacles()?;
-    facts::add_live(&mut seen, &info);
-    let (now, options) = clock::scheduler();
-    last_known::add(&mut seen.status, &cib, now, &options);
-    let warnings = facts::warnings(&info, &seen.status);
-    Ok((cib, seen, warnings))
+    let mut session = Session::new(Source::Cluster, host);
+    let operations = wanted.parts.contains(&Part::Operations);
+    let request = StatusRequest { operations, ..StatusRequest::default() };
+    let (state, warnings) = match warns {
+        true => session.status(&request).map(|status| (status.state, status.warnings))?,
+        false => (session.state(&request)?, Vec::new()),
+    };
+    Ok((state.cib, state.snapshot, warnings))
+}
+
+/// A failure to read the status.
+struct ReadError {
+    code: ExitCode,
+    message: String,
+}
+
+impl From<SourceError> for ReadError {
+    fn from(error: SourceError) -> Self {
+        Self { code: error.code(), message: error.chain() }
+    }
+}
+
+impl From<admin::Error> for ReadError {
+    fn from(error: admin::Error) -> Self {
+        match error {
+            admin::Error::Read(error) => error.into(),
+            admin::Error::Daemon(error) => SourceError::from(error).into(),
+            admin::Error::NotRunning { start_failure: None, .. } => {
+                SourceError::from(LiveError::NotRunning).into()
+            }
+            _ => Self { code: error.exit_code(), message: error.to_string() },
+        }
+    }
 }
 
 fn show(
@@ -324,8 +348,9 @@ fn show(
     form: OutputFormat,
     wanted: &DisplayOptions,
 ) -> Result<ToolOutput, ToolOutput> {
-    let (cib, seen, warnings) = read_status(options, wanted).map_err(|error| {
-        let answer = fail(error.code(), format!("Connection to cluster failed: {}", error.chain()));
+    let warns = matches!(form, OutputFormat::Console | OutputFormat::Text);
+    let (cib, seen, warnings) = read_status(options, wanted, warns).map_err(|error| {
+        let answer = fail(error.code, format!("Connection to cluster failed: {}", error.message));
         let xml = matches!(form, OutputFormat::Xml | OutputFormat::OldXml);
         frame::failed(TOOL, arguments, xml, answer)
     })?;
@@ -439,13 +464,13 @@ fn html_frame(options: &Options) -> monitor_html::PageOptions<'_> {
 
 /// Returns the one-line status for monitoring systems.
 fn simple(options: &Options) -> ToolOutput {
-    let (_, seen, _) = match read_status(options, &DisplayOptions::default()) {
+    let (_, seen, _) = match read_status(options, &DisplayOptions::default(), false) {
         Ok(result) => result,
         Err(error) => {
             return ToolOutput {
                 err: format!(
                     "{TOOL}: CLUSTER CRIT: Connection to cluster failed: {}\n",
-                    error.chain()
+                    error.message
                 ),
                 code: Some(ExitCode::InvalidParam),
                 ..ToolOutput::default()

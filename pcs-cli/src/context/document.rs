@@ -1,6 +1,7 @@
 //! Calls of the library from a command, and the printing of its errors.
 
 use admin::plan::Teardown;
+use admin::status::{ClusterState, StatusRequest};
 use admin::{Error, Session};
 use cib::Element;
 use client::cib_source::SourceError;
@@ -25,6 +26,7 @@ impl Context {
             Error::Invalid { .. } if !self.terse => return Failure::Text(format!("{error}\n")),
             Error::Read(SourceError::NotWhole { .. }) => self
                 .remark("'pcs cluster cib FILE', without --config and scope, writes a whole one"),
+            Error::Hosts(error) => return Failure::of_hosts(error),
             Error::Resource(error) => self.hint_text(error.similar_ids()),
             _ => {}
         }
@@ -88,13 +90,21 @@ impl Context {
         self.call(Session::cib).inspect(|cib| self.keep_until_exit(cib))
     }
 
-    pub(crate) fn configuration(&mut self) -> Cli<Element> {
-        self.call(Session::configuration).inspect(|cib| self.keep_until_exit(cib))
+    /// Returns the default request for the status. Only `--watch` reads the status more than once.
+    pub(crate) fn status_request(&self) -> StatusRequest {
+        let teardown = if self.has("--watch") { Teardown::Free } else { Teardown::ProcessExit };
+        StatusRequest { teardown, ..StatusRequest::default() }
     }
 
-    /// Reads the part of the CIB that determines the state of nodes and resources.
-    pub(crate) fn state(&mut self) -> Cli<Excerpt> {
-        self.call(Session::state_excerpt).inspect(|read| self.keep_until_exit(&read.document))
+    /// Reads the state of nodes and resources.
+    pub(crate) fn cluster_state(&mut self) -> Cli<ClusterState> {
+        let request = self.status_request();
+        self.call(|session| session.state(&request))
+            .inspect(|state| self.keep_until_exit(&state.cib))
+    }
+
+    pub(crate) fn configuration(&mut self) -> Cli<Element> {
+        self.call(Session::configuration).inspect(|cib| self.keep_until_exit(cib))
     }
 
     /// Reads the part of the CIB that determines the placement of a resource.

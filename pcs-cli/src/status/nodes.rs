@@ -1,13 +1,13 @@
 //! `pcs status nodes`, `status corosync`, `status quorum`.
 
-use ::status::corosync_text::{self, MemberStyle};
-use ::status::live::LiveInfo;
-use ::status::summary_text;
+use admin::status::members_json;
 use pengine::status::{NodeKind, NodeStatus};
+use status::corosync_text::{self, MemberStyle};
+use status::live::LiveInfo;
+use status::summary_text;
 
 use crate::context::{Cli, Context, Failure, fail};
 use crate::hosts;
-use crate::status;
 
 /// Runs `pcs status nodes [config|corosync|both]`.
 pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
@@ -31,14 +31,14 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
 fn as_json(context: &mut Context, which: &str) -> Cli {
     let mut all = serde_json::Map::new();
     if matches!(which, "pacemaker" | "both") {
-        let nodes = status::read_snapshot(context)?.seen.status.nodes;
+        let nodes = context.cluster_state()?.snapshot.status.nodes;
         all.insert("pacemaker".to_owned(), serde_json::json!(nodes));
     }
     match which {
         "pacemaker" => {}
         "corosync" | "both" => {
             let info = info(context)?;
-            all.insert("corosync".to_owned(), serde_json::json!(info.nodes));
+            all.insert("corosync".to_owned(), members_json(&info));
         }
         "config" => {
             let (corosync, pacemaker) = configured_names(context)?;
@@ -57,11 +57,11 @@ fn line(title: &str, names: &[&str]) -> String {
 }
 
 fn pacemaker(context: &mut Context) -> Cli {
-    let snapshot = status::read_snapshot(context)?;
+    let state = context.cluster_state()?;
     let busy = |node: &NodeStatus| !node.running.is_empty();
     for (title, remote) in [("Pacemaker Nodes:", false), ("Pacemaker Remote Nodes:", true)] {
         let pick = |is: &dyn Fn(&NodeStatus) -> bool| -> Vec<&str> {
-            let nodes = snapshot.seen.status.nodes.iter();
+            let nodes = state.snapshot.status.nodes.iter();
             let nodes = nodes.filter(|n| (n.kind != NodeKind::Member) == remote && is(n));
             nodes.map(|n| n.name.as_str()).collect()
         };
@@ -127,7 +127,7 @@ pub(crate) fn corosync(context: &mut Context, words: &[String]) -> Cli {
         return Err(Failure::Usage { area: "status", command: "corosync" });
     }
     let info = info(context)?;
-    if context.as_json(|| serde_json::json!({ "view": info.view, "nodes": info.nodes }))? {
+    if context.as_json(|| serde_json::json!({ "view": info.view, "nodes": members_json(&info) }))? {
         return Ok(());
     }
     let table = corosync_text::members_table(&info.membership, MemberStyle::default());

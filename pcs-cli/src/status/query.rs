@@ -1,10 +1,10 @@
 //! `pcs status query resource`: queries for scripts, which get the result as text and as the exit
 //! status.
 
+use admin::status::{Condition, Quantifier, StateQuery};
 use cib::Element;
 use pcs::resource;
 use pcs::text::quoted;
-use pengine::status::{ResourceKind, ResourceStatus, Status};
 
 use crate::context::{Cli, Context, Failure, fail};
 
@@ -30,29 +30,29 @@ fn usage(question: &str) -> Failure {
     Failure::Usage { area: "status", command }
 }
 
-const STATES: [&str; 22] = [
-    "active",
-    "blocked",
-    "demoting",
-    "disabled",
-    "enabled",
-    "failed",
-    "failure_ignored",
-    "locked_to",
-    "maintenance",
-    "managed",
-    "migrating",
-    "monitoring",
-    "orphaned",
-    "pending",
-    "promoted",
-    "promoting",
-    "started",
-    "starting",
-    "stopped",
-    "stopping",
-    "unmanaged",
-    "unpromoted",
+const STATES: [(&str, Condition); 22] = [
+    ("active", Condition::Active),
+    ("blocked", Condition::Blocked),
+    ("demoting", Condition::Demoting),
+    ("disabled", Condition::Disabled),
+    ("enabled", Condition::Enabled),
+    ("failed", Condition::Failed),
+    ("failure_ignored", Condition::FailureIgnored),
+    ("locked_to", Condition::LockedTo),
+    ("maintenance", Condition::Maintenance),
+    ("managed", Condition::Managed),
+    ("migrating", Condition::Migrating),
+    ("monitoring", Condition::Monitoring),
+    ("orphaned", Condition::Orphaned),
+    ("pending", Condition::Pending),
+    ("promoted", Condition::Promoted),
+    ("promoting", Condition::Promoting),
+    ("started", Condition::Started),
+    ("starting", Condition::Starting),
+    ("stopped", Condition::Stopped),
+    ("stopping", Condition::Stopping),
+    ("unmanaged", Condition::Unmanaged),
+    ("unpromoted", Condition::Unpromoted),
 ];
 
 /// The result of a query.
@@ -261,41 +261,26 @@ fn inside(
 /// The keywords that may follow the state in `is-state`.
 const QUALIFIERS: [&str; 3] = ["on-node", "members", "instances"];
 
-/// The quantifier for the members or instances that must be in a state.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Quantifier {
-    All,
-    Any,
-    None,
-}
-
-impl Quantifier {
-    fn parse(name: &str, word: &str) -> Cli<Self> {
-        match &*word.to_lowercase() {
-            "all" => Ok(Self::All),
-            "any" => Ok(Self::Any),
-            "none" => Ok(Self::None),
-            _ => fail(format!("'{word}' is not a valid {name} value, use 'all', 'any', 'none'")),
-        }
-    }
-
-    fn holds(self, mut truths: impl Iterator<Item = bool>) -> bool {
-        match self {
-            Self::All => truths.all(|t| t),
-            Self::Any => truths.any(|t| t),
-            Self::None => !truths.any(|t| t),
-        }
+fn quantifier(name: &str, word: &str) -> Cli<Quantifier> {
+    match &*word.to_lowercase() {
+        "all" => Ok(Quantifier::All),
+        "any" => Ok(Quantifier::Any),
+        "none" => Ok(Quantifier::None),
+        _ => fail(format!("'{word}' is not a valid {name} value, use 'all', 'any', 'none'")),
     }
 }
 
 fn is_state(context: &mut Context, cib: &Element, id: &str, words: &[String]) -> Cli<QueryResult> {
     let [state, rest @ ..] = words else { return Err(usage("is-state")) };
-    if !STATES.contains(&state.as_str()) {
-        return fail(format!("'{state}' is not a valid state value, use {}", quoted(STATES)));
-    }
+    let Some(&(_, condition)) = STATES.iter().find(|(name, _)| name == state) else {
+        let names = quoted(STATES.map(|(name, _)| name));
+        return fail(format!("'{state}' is not a valid state value, use {names}"));
+    };
     // `locked_to` may be followed directly by a node name.
     let (mut node, rest) = match rest {
-        [lock, rest @ ..] if state == "locked_to" && !QUALIFIERS.contains(&lock.as_str()) => {
+        [lock, rest @ ..]
+            if condition == Condition::LockedTo && !QUALIFIERS.contains(&lock.as_str()) =>
+        {
             (Some(lock.as_str()), rest)
         }
         _ => (None, rest),
@@ -306,8 +291,8 @@ fn is_state(context: &mut Context, cib: &Element, id: &str, words: &[String]) ->
     for pair in &mut pairs {
         match pair[0].as_str() {
             "on-node" => node = Some(pair[1].as_str()),
-            "members" => members = Some(Quantifier::parse("members", &pair[1])?),
-            "instances" => instances = Some(Quantifier::parse("instances", &pair[1])?),
+            "members" => members = Some(quantifier("members", &pair[1])?),
+            "instances" => instances = Some(quantifier("instances", &pair[1])?),
             _ => return Err(usage("is-state")),
         }
     }
@@ -331,14 +316,15 @@ fn is_state(context: &mut Context, cib: &Element, id: &str, words: &[String]) ->
             );
         }
     }
-    let status = crate::status::read_snapshot(context)?.seen.status;
-    let groups = instances_of(&status, id);
-    let each = |instance: &Vec<&ResourceStatus>| {
-        members.unwrap_or(Quantifier::All).holds(instance.iter().map(|p| holds(p, state, node)))
+    let query = StateQuery {
+        id,
+        condition,
+        node,
+        members: members.unwrap_or(Quantifier::All),
+        // By default, one matching instance is enough.
+        instances: instances.unwrap_or(Quantifier::Any),
     };
-    // By default, one matching instance is enough.
-    let quantity = instances.unwrap_or(Quantifier::Any);
-    Ok(QueryResult::Boolean(quantity.holds(groups.iter().map(each)), Vec::new()))
+    Ok(QueryResult::Boolean(context.cluster_state()?.matches(&query), Vec::new()))
 }
 
 /// Returns `true` if the resource is a clone or bundle, or is inside one.
@@ -352,86 +338,4 @@ fn has_instances(cib: &Element, element: &Element) -> bool {
         at = here.id().and_then(|id| resource::parent(cib, id));
     }
     false
-}
-
-/// Returns the instances of a resource, each with its primitives.
-fn instances_of<'a>(status: &'a Status, id: &str) -> Vec<Vec<&'a ResourceStatus>> {
-    let Some(top) = status.resources.iter().find(|top| is_or_holds(top, id)) else {
-        return Vec::new();
-    };
-    let parts = |resource: &'a ResourceStatus| {
-        let mut found = Vec::new();
-        collect(resource, id, top.configured_id() == id, &mut found);
-        found
-    };
-    match top.kind {
-        // The state of a bundle instance is the state of the replica itself.
-        ResourceKind::Bundle { .. } if top.id == id => {
-            top.children.iter().map(|replica| vec![replica]).collect()
-        }
-        ResourceKind::Clone { .. } | ResourceKind::Bundle { .. } => {
-            top.children.iter().map(parts).filter(|parts| !parts.is_empty()).collect()
-        }
-        _ => vec![parts(top)],
-    }
-}
-
-fn is_or_holds(resource: &ResourceStatus, id: &str) -> bool {
-    resource.configured_id() == id || resource.children.iter().any(|child| is_or_holds(child, id))
-}
-
-/// Collects the primitives that are, or are inside, resource `id`. `is_inside` is `true` if an
-/// ancestor of `resource` has that id.
-fn collect<'a>(
-    resource: &'a ResourceStatus,
-    id: &str,
-    is_inside: bool,
-    found: &mut Vec<&'a ResourceStatus>,
-) {
-    let is_inside = is_inside || resource.configured_id() == id;
-    if is_inside && resource.kind == ResourceKind::Primitive {
-        found.push(resource);
-    }
-    resource.children.iter().for_each(|child| collect(child, id, is_inside, found));
-}
-
-fn holds(p: &ResourceStatus, state: &str, node: Option<&str>) -> bool {
-    let here = node.is_none_or(|node| p.nodes.iter().any(|name| name == node));
-    let role = |name: &str| p.role == name && here;
-    let under_way_here = node.is_none_or(|node| p.pending_node.as_deref() == Some(node)) || here;
-    let pending = |word: &str| {
-        under_way_here && p.pending.as_deref().map(status::status_text::pending_text) == Some(word)
-    };
-    match state {
-        "active" => p.active && here,
-        "started" => role("Started"),
-        "promoted" => role("Promoted"),
-        "unpromoted" => role("Unpromoted"),
-        "stopped" => p.role == "Stopped" && node.is_none(),
-        "blocked" => p.blocked && here,
-        "disabled" => is_disabled(p) && here,
-        "enabled" => !is_disabled(p) && here,
-        "failed" => p.failed && here,
-        "failure_ignored" => p.failure_ignored && here,
-        "locked_to" => {
-            let locked = p.locked_to.as_deref();
-            locked.is_some_and(|lock| node.is_none_or(|node| node == lock))
-        }
-        "maintenance" => p.maintenance && here,
-        "managed" => p.managed && here,
-        "unmanaged" => !p.managed && here,
-        "orphaned" => p.orphaned && here,
-        "pending" => p.pending.is_some() && under_way_here,
-        "starting" => pending("Starting"),
-        "stopping" => pending("Stopping"),
-        "promoting" => pending("Promoting"),
-        "demoting" => pending("Demoting"),
-        "migrating" => pending("Migrating"),
-        "monitoring" => pending("Monitoring"),
-        _ => false,
-    }
-}
-
-fn is_disabled(resource: &ResourceStatus) -> bool {
-    resource.target_role.as_deref() == Some("Stopped")
 }

@@ -221,6 +221,9 @@ pub struct ServiceState {
     /// extension.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
+    /// The last failed start of the node daemon, for the service `corosync`. Systole extension.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub start_failure: Option<status::start_failure::StartFailure>,
 }
 
 /// The response to [`Request::PacemakerNodeStatus`].

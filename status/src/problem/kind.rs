@@ -94,6 +94,42 @@ pub enum ProblemKind {
 
     // Derived from the state of the cluster.
     NoQuorum,
+    /// Enabled resources are stopped because the partition has no quorum.
+    StoppedWithoutQuorum,
+    /// The replicated log cannot commit, so the configuration cannot change.
+    LogBlocked,
+    /// A node left in order.
+    NodeStopped,
+    /// A node disappeared, or has never been seen.
+    NodeLost,
+    /// An absent node was fenced, or an operator confirmed that it is off.
+    NodeFenced,
+    /// An absent node is heard again.
+    NodeJoining,
+    /// The cluster runs on an absent node, but its packets do not pass in both directions.
+    NodeUnreachable,
+    /// The node daemon of an absent node failed to start.
+    NodeStartFailed,
+    /// A stopped node left unmanaged resources running.
+    LeftRunning,
+    /// Resources can run only on absent nodes.
+    StoppedUntilNodeReturns,
+    /// An operation has failed, and the failure does not restrict the resource.
+    ResourceFailed,
+    /// A resource keeps failing and being restarted on the same node.
+    RestartLoop,
+    /// A resource runs, but its failures keep it off some nodes.
+    ResourceExcluded,
+    /// A resource is stopped, and its failures keep it off some or all nodes.
+    StoppedByFailures,
+    /// The cluster does not recover a failed resource, usually because its stop failed.
+    ResourceBlocked,
+    /// The last fencing of a node with one action has failed.
+    FencingFailed,
+    /// A fence device has a risky or invalid option.
+    FenceDeviceOption,
+    /// A real server of a load balancer fails its checks.
+    ServerDown,
 
     // Found by `pcs cluster doctor`.
     /// A problem that another version has reported, and that has no kind in this version.

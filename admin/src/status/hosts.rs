@@ -1,0 +1,58 @@
+//! The parts of the status that pcsd provides. The status is shown without them if it does not
+//! respond.
+
+use std::collections::BTreeMap;
+use std::os::unix::net::UnixStream;
+use std::time::Duration;
+
+use pcs::cluster::protocol::{HostState, Request};
+use status::diagnosis::HostReport;
+use status::live::LiveInfo;
+
+use super::value::Service;
+use crate::Host;
+use crate::hosts::RemoteHost;
+
+const LOCAL_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// The timeout for an absent node. It is short because a frozen host still accepts connections.
+const ABSENT_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// Returns the services of a host whose node daemon is running.
+pub(super) fn services(host: &Host) -> Vec<Service> {
+    let response = host.request_local(Request::Status, &Vec::new(), LOCAL_TIMEOUT).ok();
+    let Some(state) = response.and_then(|body| serde_json::from_str::<HostState>(&body).ok())
+    else {
+        let is_listening = UnixStream::connect(host.paths.pcsd_socket()).is_ok();
+        let known = [("corosync", true), ("pacemaker", true), ("pcsd", is_listening)];
+        return known
+            .map(|(name, active)| Service { name: name.to_owned(), active, enabled: None })
+            .into();
+    };
+    let services = state.services.into_iter();
+    services
+        .map(|(name, state)| Service { name, active: state.running, enabled: Some(state.enabled) })
+        .collect()
+}
+
+/// Asks each absent node whose pcsd accepts connections for the state of its node daemon.
+pub(super) fn absent(host: &Host, info: &LiveInfo) -> BTreeMap<String, HostReport> {
+    let reachable = info.nodes.iter().filter(|node| !node.member && node.pcsd == Some(true));
+    let names: Vec<&String> = reachable.map(|node| &node.name).collect();
+    if names.is_empty() {
+        return BTreeMap::new();
+    }
+    // Only root can read the tokens.
+    let known = host.known_hosts().unwrap_or_default().known_hosts.into_iter();
+    let peers: Vec<RemoteHost> = known
+        .filter(|(name, _)| names.contains(&name))
+        .map(|(name, host)| RemoteHost { name, host })
+        .collect();
+    let responses = host.request_all(&peers, Request::Status, &Vec::new(), ABSENT_TIMEOUT);
+    let report = |body: &str| {
+        let daemon = serde_json::from_str::<HostState>(body).ok()?.services.remove("corosync")?;
+        Some(HostReport { is_running: daemon.running, start_failure: daemon.start_failure })
+    };
+    let responses = responses.unwrap_or_default().into_iter();
+    responses.filter_map(|(name, response)| Some((name, report(&response.ok()?)?))).collect()
+}

@@ -1,0 +1,132 @@
+//! The status of a cluster: its state, its problems, and their text and JSON views.
+
+mod devices;
+mod hosts;
+mod json;
+mod query;
+mod resources;
+mod servers;
+mod text;
+mod value;
+
+use std::collections::BTreeMap;
+
+use client::live::Excerpt;
+use pengine::status::ResourceStatus;
+use status::diagnosis::{self, Diagnosis, Listing, Observation};
+use status::problem::{Problem, ProblemKind};
+use status::seen::ClusterSnapshot;
+use status::time::Time;
+use status::{clock, facts, last_known, summary};
+
+pub use json::members_json;
+pub use query::{Condition, Quantifier, StateQuery};
+pub use resources::{ResourceFilter, ResourceList};
+pub use text::Layout;
+pub use value::{ClusterState, ClusterStatus, Service};
+
+use crate::plan::{self, Teardown};
+use crate::{Result, Session};
+
+/// The parts of the status to read.
+#[derive(Clone, Copy, Debug)]
+pub struct StatusRequest {
+    /// `true` to read the history of all operations, and not only of failed and pending ones.
+    pub operations: bool,
+    /// `true` to ask the local pcsd for the state of this host's services.
+    pub services: bool,
+    pub teardown: Teardown,
+}
+
+impl Default for StatusRequest {
+    fn default() -> Self {
+        Self { operations: false, services: false, teardown: Teardown::Free }
+    }
+}
+
+impl Session {
+    /// Reads the state of nodes and resources. Unlike [`Self::status`], derives no problems.
+    pub fn state(&mut self, request: &StatusRequest) -> Result<ClusterState> {
+        let Excerpt { document, is_whole } = match request.operations {
+            true => Excerpt { document: self.cib()?, is_whole: true },
+            false => self.state_excerpt()?,
+        };
+        let (now, options) = clock::scheduler();
+        let is_last = request.teardown == Teardown::ProcessExit;
+        let options = pengine::Options { is_last, ..options };
+        // A saved CIB may use an old schema.
+        let cib = plan::upgrade(document)?;
+        let mut snapshot = ClusterSnapshot::of(&cib, now, &options);
+        let live = if self.is_live() { Some(self.cluster()?.info_with_obstacles()?) } else { None };
+        if let Some(info) = &live {
+            facts::add_live(&mut snapshot, info);
+            last_known::add(&mut snapshot.status, &cib, now, &options);
+        }
+        Ok(ClusterState { time: Time::from_unix_secs(now.secs()), cib, is_whole, snapshot, live })
+    }
+
+    /// Reads the state of the cluster and derives its problems.
+    ///
+    /// If a node is absent but its host is up, also asks its pcsd for the reason.
+    pub fn status(&mut self, request: &StatusRequest) -> Result<ClusterStatus> {
+        let host = (request.services && self.is_live()).then(|| self.host().clone());
+        let services = host.map(|host| std::thread::spawn(move || hosts::services(&host)));
+        let state = self.state(request)?;
+        let cluster_name = match &state.live {
+            Some(info) => info.cluster_name.clone(),
+            None if self.host().conf_file.is_detached() => {
+                self.host().corosync_conf()?.totem.cluster_name.unwrap_or_default()
+            }
+            None => summary::property(&state.cib, "cluster-name").unwrap_or_default().to_owned(),
+        };
+        let mut diagnosis = self.diagnose(&state)?;
+        let mut warnings = devices::warnings(&state);
+        warnings.extend(diagnosis.warnings());
+        let is_reported = diagnosis.problems().any(|one| one.kind == ProblemKind::NoFenceDevice);
+        diagnosis.add(devices::missing(&state).filter(|_| !is_reported), Listing::Elsewhere);
+        diagnosis.add(devices::option_problems(&state.cib), Listing::Elsewhere);
+        let problems = diagnosis.problems().cloned().collect();
+        let services = services.and_then(|thread| thread.join().ok()).unwrap_or_default();
+        Ok(ClusterStatus { cluster_name, state, problems, warnings, services })
+    }
+
+    /// Returns all current problems of the cluster, most urgent first.
+    pub fn problems(&mut self) -> Result<Vec<Problem>> {
+        Ok(self.status(&StatusRequest::default())?.problems)
+    }
+
+    fn diagnose(&mut self, state: &ClusterState) -> Result<Diagnosis> {
+        let ClusterState { cib, snapshot, time, .. } = state;
+        let live = state.live.as_ref();
+        let hosts = live.map_or_else(BTreeMap::new, |info| hosts::absent(self.host(), info));
+        let mut diagnosis =
+            Diagnosis::of(&Observation { cib, snapshot, live, hosts: &hosts, now: *time });
+        if live.is_some() {
+            diagnosis.add(servers::problems(state), Listing::Plain);
+        }
+        if may_await_nodes(state) {
+            // Only a scheduler run on the whole CIB tells which resources wait for a node.
+            let whole = if state.is_whole { cib.clone() } else { plan::upgrade(self.cib()?)? };
+            let waiting = status::verdict::waiting_for_absent_nodes(&whole);
+            let problems =
+                waiting.iter().map(|(nodes, ids)| diagnosis::stopped_until_return(nodes, ids));
+            diagnosis.add(problems, Listing::Plain);
+        }
+        Ok(diagnosis)
+    }
+}
+
+/// Returns `true` if a resource may be stopped because a node is absent.
+fn may_await_nodes(state: &ClusterState) -> bool {
+    fn is_stopped(resource: &ResourceStatus) -> bool {
+        match resource.children.as_slice() {
+            [] => resource.nodes.is_empty() && resource.target_role.as_deref() != Some("Stopped"),
+            children => children.iter().any(is_stopped),
+        }
+    }
+    state
+        .live
+        .as_ref()
+        .is_some_and(|info| info.quorate && info.nodes.iter().any(|node| !node.member))
+        && state.snapshot.status.resources.iter().any(is_stopped)
+}

@@ -1,0 +1,80 @@
+//! The status of selected resources or fence devices.
+
+use pcs::stonith::level::Levels;
+use pengine::status::{ResourceKind, ResourceStatus};
+use serde::Serialize;
+use status::scope::Scope;
+use status::status_text;
+
+use super::value::ClusterState;
+
+/// A selection of resources.
+#[derive(Clone, Debug, Default)]
+pub struct ResourceFilter {
+    /// The id of a resource or a tag.
+    pub id: Option<String>,
+    pub node: Option<String>,
+    /// `true` to select fence devices, `false` to select other resources. `id` selects either.
+    pub fence_devices: bool,
+    pub active_only: bool,
+}
+
+/// The top-level resources that match a [`ResourceFilter`].
+#[derive(Clone, Debug, Serialize)]
+pub struct ResourceList<'a> {
+    pub resources: Vec<&'a ResourceStatus>,
+    /// The fencing levels, if the filter selects all fence devices.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub fencing_levels: Option<Levels>,
+    /// The text of `resources`.
+    #[serde(skip)]
+    pub lines: Vec<String>,
+    /// `false` if the filter names an id that is neither a resource nor a tag.
+    #[serde(skip)]
+    pub is_id_known: bool,
+    /// `true` if the cluster has any resource of the selected class.
+    #[serde(skip)]
+    pub has_class: bool,
+}
+
+fn is_fence_device(resource: &ResourceStatus) -> bool {
+    resource.kind == ResourceKind::Primitive && resource.agent.starts_with("stonith:")
+}
+
+impl ClusterState {
+    /// Selects resources.
+    pub fn resources(&self, filter: &ResourceFilter) -> ResourceList<'_> {
+        let status = &self.snapshot.status;
+        let tag =
+            pcs::tag::tags(&self.cib).into_iter().find(|tag| Some(&tag.id) == filter.id.as_ref());
+        let is_id_known = tag.is_some()
+            || filter.id.as_ref().is_none_or(|id| pcs::resource::find(&self.cib, id).is_some());
+        let ids = tag.map_or_else(|| filter.id.iter().cloned().collect(), |tag| tag.idref_list);
+        let scope = Scope {
+            active_only: filter.active_only,
+            node: filter.node.as_deref(),
+            resources: &ids,
+            ..Scope::default()
+        };
+        let is_of_class =
+            |resource: &ResourceStatus| is_fence_device(resource) == filter.fence_devices;
+        let (mut resources, mut lines) = (Vec::new(), Vec::new());
+        for resource in
+            status_text::listed(status).filter(|one| filter.id.is_some() || is_of_class(one))
+        {
+            let own = status_text::resource_lines(resource, status, scope);
+            if !own.is_empty() {
+                resources.push(resource);
+                lines.extend(own);
+            }
+        }
+        let has_levels = filter.fence_devices && filter.id.is_none() && filter.node.is_none();
+        ResourceList {
+            resources,
+            fencing_levels: has_levels.then(|| Levels::of(&self.cib)),
+            lines,
+            is_id_known,
+            has_class: status_text::listed(status).any(is_of_class),
+        }
+    }
+}

@@ -1,0 +1,52 @@
+//! The values that describe the status of a cluster.
+
+use cib::Element;
+use serde::Serialize;
+use status::live::LiveInfo;
+use status::problem::Problem;
+use status::seen::ClusterSnapshot;
+use status::time::Time;
+
+/// The state of a cluster's nodes and resources at one moment.
+#[derive(Clone, Debug)]
+pub struct ClusterState {
+    pub time: Time,
+    /// The CIB, or the part of it that determines the state.
+    pub cib: Element,
+    /// `true` if `cib` is the whole CIB.
+    pub is_whole: bool,
+    /// The summary, nodes, resources, failures and fencings.
+    pub snapshot: ClusterSnapshot,
+    /// The membership and the controller's waits, or `None` for a CIB file.
+    pub live: Option<LiveInfo>,
+}
+
+impl ClusterState {
+    /// Returns the lost nodes that must be fenced before their resources can start elsewhere.
+    pub fn nodes_to_fence(&self) -> Vec<&str> {
+        let lost = status::facts::lost_nodes(&self.snapshot.status).into_iter();
+        lost.filter(|_| self.snapshot.summary.fencing).collect()
+    }
+}
+
+/// The state and the problems of a cluster. [`Self::text`] and `Serialize` give its two views.
+#[derive(Clone, Debug)]
+pub struct ClusterStatus {
+    pub cluster_name: String,
+    pub state: ClusterState,
+    /// All problems, most urgent first.
+    pub problems: Vec<Problem>,
+    /// The lines for those problems that no other part of the text shows.
+    pub warnings: Vec<String>,
+    /// The services of this host. Empty unless they were requested from a running cluster.
+    pub services: Vec<Service>,
+}
+
+/// The state of a service on this host.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Service {
+    pub name: String,
+    pub active: bool,
+    /// `true` if the service starts at boot, or `None` if pcsd did not respond.
+    pub enabled: Option<bool>,
+}

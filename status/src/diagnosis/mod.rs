@@ -1,0 +1,166 @@
+//! Derives the problems of a cluster from its state, and merges them with those that its daemons
+//! report. The functions have no side effects, so a problem ends with the state that causes it.
+
+mod fencing;
+mod nodes;
+mod quorum;
+mod resources;
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use cib::Element;
+
+pub use nodes::HostReport;
+pub use resources::stopped_until_return;
+
+use crate::live::LiveInfo;
+use crate::problem::{Problem, ProblemKind, Subject};
+use crate::seen::ClusterSnapshot;
+use crate::summary_text;
+use crate::time::Time;
+
+/// The maximum number of warnings about waits, and about resources or servers with the same kind
+/// of problem. Without a limit, one fault of many resources would hide all other warnings.
+const SIMILAR_MAX: usize = 5;
+
+/// The state from which problems are derived.
+#[derive(Clone, Copy, Debug)]
+pub struct Observation<'a> {
+    pub cib: &'a Element,
+    pub snapshot: &'a ClusterSnapshot,
+    /// The runtime state, or `None` for a CIB file.
+    pub live: Option<&'a LiveInfo>,
+    /// The responses of pcsd on absent nodes, by node name.
+    pub hosts: &'a BTreeMap<String, HostReport>,
+    pub now: Time,
+}
+
+/// The form in which a problem appears among the warnings of `pcs status`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Listing {
+    /// The message and the remedy.
+    Plain,
+    /// The message, its time and the remedy.
+    WithTime,
+    /// The message and the remedy, after `Waiting: `.
+    Wait,
+    /// No warning, because another part of the output shows the problem.
+    Elsewhere,
+}
+
+/// The problems of a cluster, most urgent first.
+#[derive(Clone, Debug, Default)]
+pub struct Diagnosis {
+    entries: Vec<(Problem, Listing)>,
+}
+
+impl Diagnosis {
+    pub fn of(observation: &Observation<'_>) -> Self {
+        let Observation { cib, snapshot, live, hosts, now } = *observation;
+        let status = &snapshot.status;
+        let mut diagnosis = Self::default();
+        if let Some(info) = live {
+            let reported = info.all_problems();
+            let quorum = quorum::problems(cib, status, info);
+            let waits = info.all_waits().into_iter().map(|wait| wait.problem);
+            // The derived problem also names the cause.
+            let waits: Vec<Problem> = waits
+                .filter(|wait| quorum.is_empty() || wait.kind != ProblemKind::NoQuorum)
+                .collect();
+            let absent = nodes::problems(status, info, hosts, &reported);
+            diagnosis.add(quorum, Listing::Plain);
+            diagnosis.add(quorum::log_obstacle(info, &reported), Listing::Plain);
+            diagnosis.add(waits, Listing::Wait);
+            diagnosis.add(absent, Listing::Plain);
+            diagnosis.add(reported, Listing::WithTime);
+        }
+        // The output for a file has only the warnings that the original pcs gives.
+        let listing = if live.is_some() { Listing::Plain } else { Listing::Elsewhere };
+        let (failed, others): (Vec<_>, Vec<_>) = resources::problems(status, now)
+            .into_iter()
+            .partition(|problem| problem.kind == ProblemKind::ResourceFailed);
+        diagnosis.add(crate::left_running::problems(status), listing);
+        diagnosis.add(others, listing);
+        diagnosis.add(failed, Listing::Elsewhere);
+        diagnosis.add(fencing::problems(snapshot), Listing::Elsewhere);
+        diagnosis
+    }
+
+    /// Adds problems, each after the known ones of the same urgency.
+    pub fn add(&mut self, problems: impl IntoIterator<Item = Problem>, listing: Listing) {
+        self.entries.extend(problems.into_iter().map(|problem| (problem, listing)));
+        self.entries.sort_by_key(|(problem, _)| {
+            (
+                problem.kind != ProblemKind::PeerNotFenced,
+                Reverse(problem.severity),
+                problem.is_event,
+            )
+        });
+    }
+
+    pub fn problems(&self) -> impl Iterator<Item = &Problem> {
+        self.entries.iter().map(|(problem, _)| problem)
+    }
+
+    /// Returns one line for each listed problem, and a count of the similar ones that are left out.
+    pub fn warnings(&self) -> Vec<String> {
+        let mut lines = Vec::new();
+        let mut counts: BTreeMap<Option<ProblemKind>, usize> = BTreeMap::new();
+        for (problem, listing) in &self.entries {
+            let group = match (listing, &problem.subject) {
+                (Listing::Elsewhere, _) => continue,
+                (Listing::Wait, _) => Some(None),
+                (_, Subject::Resource(_) | Subject::Server(_)) => Some(Some(problem.kind)),
+                _ => None,
+            };
+            let count =
+                group.map(|group| *counts.entry(group).and_modify(|n| *n += 1).or_insert(1));
+            if count.is_none_or(|count| count <= SIMILAR_MAX) {
+                lines.push(line(problem, *listing));
+            }
+        }
+        let omitted: usize = counts.values().map(|count| count.saturating_sub(SIMILAR_MAX)).sum();
+        if omitted > 0 {
+            lines.push(format!(
+                "{omitted} more like these; 'pcs status --output-format=json' has all of them"
+            ));
+        }
+        lines
+    }
+}
+
+fn line(problem: &Problem, listing: Listing) -> String {
+    match (listing, problem.time) {
+        (Listing::Wait, _) => format!("Waiting: {problem}"),
+        (Listing::WithTime, Some(time)) => {
+            let since = if problem.is_event { "" } else { "since " };
+            let time = summary_text::time(time.unix_secs());
+            let message = format!("{} ({since}{time})", problem.message);
+            Problem { message, ..problem.clone() }.to_string()
+        }
+        _ => problem.to_string(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::problem::Severity;
+
+    #[test]
+    fn many_similar_problems_do_not_hide_the_others() {
+        let problem = |kind, severity, id: usize| {
+            Problem::new(kind, severity, Subject::Resource(format!("r{id}")), format!("r{id}"))
+        };
+        let mut diagnosis = Diagnosis::default();
+        diagnosis.add([problem(ProblemKind::RestartLoop, Severity::Warning, 9)], Listing::Plain);
+        let blocked =
+            (1..=7).map(|id| problem(ProblemKind::ResourceBlocked, Severity::Critical, id));
+        diagnosis.add(blocked, Listing::Plain);
+        let warnings = diagnosis.warnings();
+        assert_eq!(warnings[..6], ["r1", "r2", "r3", "r4", "r5", "r9"]);
+        assert!(warnings[6].starts_with("2 more"), "{warnings:?}");
+        assert_eq!(diagnosis.problems().count(), 8);
+    }
+}

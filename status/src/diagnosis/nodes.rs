@@ -1,0 +1,329 @@
+//! Problems of absent nodes: the way in which each one left, its present state, and the resources
+//! that wait for its fencing.
+
+use std::collections::BTreeMap;
+
+use model::group::ContactState;
+use pengine::status::Status;
+
+use crate::fencings::{Fencing, Outcome};
+use crate::live::{LiveInfo, LiveNode};
+use crate::names::abridged;
+use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use crate::start_failure::StartFailure;
+use crate::summary_text::time;
+use crate::time::Time;
+
+/// The time by which a fencing may end before the cluster notices that the node is gone.
+const NOTICE_DELAY_SECS: i64 = 15;
+
+/// The state of the cluster's daemons on an absent node, as its pcsd reports it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct HostReport {
+    /// `true` if the node daemon is running.
+    pub is_running: bool,
+    pub start_failure: Option<StartFailure>,
+}
+
+/// The way in which a node left.
+#[derive(Clone, Copy)]
+enum Exit<'a> {
+    NeverSeen,
+    Stopped(i64),
+    Lost(i64),
+    /// A device or the watchdog fenced the node.
+    Fenced(&'a Fencing),
+    /// An operator confirmed that the node is off.
+    Confirmed(&'a Fencing),
+}
+
+/// The present state of an absent node.
+#[derive(Clone, Copy)]
+enum Presence<'a> {
+    /// A daemon has reported the reason why the node cannot join.
+    Explained,
+    Joining,
+    Leaving,
+    /// The node's heartbeats arrive, but the node receives none.
+    OneWay,
+    /// The node daemon runs, but its heartbeats do not arrive.
+    Blocked,
+    StartFailed(&'a StartFailure),
+    /// The host is up, and pcsd has said that the node daemon does not run.
+    NotRunning,
+    /// The host is up, and the state of the node daemon is unknown.
+    HostUp,
+    HostDown,
+    Unknown,
+}
+
+/// Returns a problem for each absent node, unless a problem in `reported` says all that is known.
+pub(super) fn problems(
+    status: &Status,
+    info: &LiveInfo,
+    hosts: &BTreeMap<String, HostReport>,
+    reported: &[Problem],
+) -> Vec<Problem> {
+    if info.membership.quorum.removed {
+        // A node that was removed from the cluster sees all other nodes as lost.
+        return Vec::new();
+    }
+    let problem = |node: &LiveNode| {
+        let presence = presence(node, info, hosts.get(&node.name), reported);
+        describe(&node.name, exit(node, info), presence, &awaiting_fencing(&node.name, status))
+    };
+    info.nodes.iter().filter(|node| !node.member).filter_map(problem).collect()
+}
+
+fn exit<'a>(node: &LiveNode, info: &'a LiveInfo) -> Exit<'a> {
+    let is_since_departure = |ended: i64| {
+        // A node that was fenced cannot also stop in order, so that stop is a later one.
+        let delay = |is_orderly| if is_orderly { 0 } else { NOTICE_DELAY_SECS };
+        node.away.is_none_or(|away| away.since <= ended.saturating_add(delay(away.orderly)))
+    };
+    let done = info.fencings.iter().filter(|one| {
+        one.target == node.name
+            && one.outcome == Outcome::Done
+            && !one.refuted
+            && (one.is_confirmation() || !one.devices.is_empty())
+            && one.ended.is_some_and(is_since_departure)
+    });
+    match (done.max_by_key(|one| one.ended), node.away) {
+        (Some(fencing), _) if fencing.is_confirmation() => Exit::Confirmed(fencing),
+        (Some(fencing), _) => Exit::Fenced(fencing),
+        (None, Some(away)) if away.orderly => Exit::Stopped(away.since),
+        (None, Some(away)) => Exit::Lost(away.since),
+        (None, None) => Exit::NeverSeen,
+    }
+}
+
+fn presence<'a>(
+    node: &LiveNode,
+    info: &LiveInfo,
+    host: Option<&'a HostReport>,
+    reported: &[Problem],
+) -> Presence<'a> {
+    use ProblemKind::{ClusterNameMismatch, KeyMismatch, TrafficBlocked, VersionMismatch};
+    let explains = |problem: &Problem| {
+        matches!(&problem.subject, Subject::Node(name) if *name == node.name)
+            && matches!(
+                problem.kind,
+                KeyMismatch | ClusterNameMismatch | VersionMismatch | TrafficBlocked
+            )
+    };
+    let heard = info.membership.node(node.id);
+    // The daemon of an earlier version reports unreadable packets in a warning without a kind.
+    let is_explained = reported.iter().any(explains)
+        || (heard.is_some_and(|heard| heard.unreadable) && !reported.is_empty());
+    match (heard.map_or(ContactState::Silent, |heard| heard.contact), host) {
+        (_, Some(HostReport { is_running: false, start_failure: Some(failure) })) => {
+            Presence::StartFailed(failure)
+        }
+        (_, Some(HostReport { is_running: false, .. })) => Presence::NotRunning,
+        _ if is_explained => Presence::Explained,
+        (ContactState::Leaving, _) => Presence::Leaving,
+        (ContactState::OneWay, _) => Presence::OneWay,
+        (ContactState::Mutual | ContactState::Local, _) => Presence::Joining,
+        (ContactState::Silent, Some(_)) => Presence::Blocked,
+        (ContactState::Silent, None) => match node.pcsd {
+            Some(true) => Presence::HostUp,
+            Some(false) => Presence::HostDown,
+            None => Presence::Unknown,
+        },
+    }
+}
+
+fn describe(
+    name: &str,
+    exit: Exit<'_>,
+    presence: Presence<'_>,
+    waiting: &[&str],
+) -> Option<Problem> {
+    let (kind, since, departure) = describe_exit(exit);
+    let start = |advice| Some(Remedy::run(advice, ["pcs", "cluster", "start", name]));
+    let open_ports = || {
+        let advice = format!("Open the cluster's port, as a rule 5405, for UDP and TCP on {name}");
+        Some(Remedy::manual(advice))
+    };
+    // A stop or a fencing is outdated once the node daemon runs again.
+    let absent = since
+        .map_or_else(|| "not a member".to_owned(), |at| format!("not a member since {}", time(at)));
+    let (kind, text, remedy) = match (presence, exit) {
+        (Presence::Explained, _) if waiting.is_empty() => return None,
+        (Presence::Explained, _) => (ProblemKind::NodeUnreachable, absent, None),
+        (Presence::Joining, _) => {
+            (ProblemKind::NodeJoining, "answers again and is joining".to_owned(), None)
+        }
+        (Presence::Leaving, _) => (kind, format!("{departure}; it is leaving"), None),
+        (Presence::OneWay, _) => {
+            let text = format!("{absent}; its packets arrive, but ours do not reach it");
+            (ProblemKind::NodeUnreachable, text, open_ports())
+        }
+        (Presence::Blocked, _) => {
+            let text = format!(
+                "{absent}; the cluster runs there, but its packets do not arrive: a firewall or the network drops them"
+            );
+            (ProblemKind::NodeUnreachable, text, open_ports())
+        }
+        (Presence::StartFailed(failure), _) => {
+            let text = format!("{absent}; the cluster does not run there, because {failure}");
+            (
+                ProblemKind::NodeStartFailed,
+                text,
+                start("Correct that, then start the cluster there"),
+            )
+        }
+        (Presence::NotRunning | Presence::HostUp | Presence::Unknown, Exit::Stopped(_)) => {
+            (kind, departure, start("Start the cluster there"))
+        }
+        (Presence::NotRunning, _) => {
+            let text = format!("{departure}; its host is up, but the cluster does not run there");
+            (kind, text, start("Start the cluster there"))
+        }
+        (Presence::HostUp, _) => {
+            let text = format!(
+                "{departure}; its pcsd answers, but no packets of the cluster arrive: the cluster does not run \
+                 there, or a firewall drops them"
+            );
+            (kind, text, start("Start the cluster there"))
+        }
+        (Presence::HostDown | Presence::Unknown, Exit::Fenced(fencing))
+            if fencing.action == "off" =>
+        {
+            (
+                kind,
+                departure,
+                Some(Remedy::run("Switch it on", ["stonith_admin", "--unfence", name])),
+            )
+        }
+        (Presence::HostDown | Presence::Unknown, Exit::Fenced(_)) => {
+            let remedy = Remedy::manual("If it does not finish booting, look at its console");
+            (kind, format!("{departure}; it has not returned yet"), Some(remedy))
+        }
+        (Presence::HostDown | Presence::Unknown, Exit::Confirmed(_)) => {
+            (kind, departure, Some(Remedy::manual("Boot it when it is repaired")))
+        }
+        (Presence::HostDown, _) => {
+            let text = format!(
+                "{departure}; neither packets arrive nor does its pcsd answer: it is off, or the network is cut"
+            );
+            (kind, text, Some(Remedy::manual("Check its power and its network")))
+        }
+        (Presence::Unknown, _) => (kind, format!("{departure}; no packets arrive"), None),
+    };
+    let waits = match waiting {
+        [] => String::new(),
+        [only] => format!("; {only} waits for its fencing"),
+        _ => format!("; {} wait for its fencing", abridged(waiting)),
+    };
+    let severity = match kind {
+        _ if !waiting.is_empty() => Severity::Critical,
+        ProblemKind::NodeStopped | ProblemKind::NodeJoining => Severity::Notice,
+        _ => Severity::Warning,
+    };
+    let subject = Subject::Node(name.to_owned());
+    let problem = Problem::new(kind, severity, subject, format!("{name}: {text}{waits}"));
+    Some(Problem { time: since.map(Time::from_unix_secs), remedy, ..problem })
+}
+
+/// Returns the kind of problem, the time and the description of a node's departure.
+fn describe_exit(exit: Exit<'_>) -> (ProblemKind, Option<i64>, String) {
+    let ended = |fencing: &Fencing| fencing.ended.unwrap_or(fencing.began);
+    let (kind, at, text) = match exit {
+        Exit::NeverSeen => return (ProblemKind::NodeLost, None, "not seen yet".to_owned()),
+        Exit::Stopped(at) => (ProblemKind::NodeStopped, at, "stopped since".to_owned()),
+        Exit::Lost(at) => (ProblemKind::NodeLost, at, "lost since".to_owned()),
+        Exit::Confirmed(fencing) => {
+            (ProblemKind::NodeFenced, ended(fencing), "confirmed off by an operator at".to_owned())
+        }
+        Exit::Fenced(fencing) => {
+            let verb = match fencing.action.as_str() {
+                "off" => "switched off",
+                "on" => "switched on",
+                _ => "rebooted",
+            };
+            let text = format!("{verb} by its fencing ({}) at", fencing.devices.join(", "));
+            (ProblemKind::NodeFenced, ended(fencing), text)
+        }
+    };
+    (kind, Some(at), format!("{text} {}", time(at)))
+}
+
+/// Returns the resources that may still run on a lost node, and that cannot start elsewhere until
+/// the node is fenced.
+fn awaiting_fencing<'a>(name: &str, status: &'a Status) -> Vec<&'a str> {
+    let lost = status.nodes.iter().find(|node| node.name == name && node.unclean && !node.online);
+    let running = lost.filter(|_| status.fencing).into_iter().flat_map(|node| &node.running);
+    running.map(String::as_str).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::events::Departure;
+
+    /// Returns the state with the absent node `n2`, which left at second 1,000.
+    fn absent(orderly: bool, pcsd: bool, fencings: Vec<Fencing>) -> LiveInfo {
+        let away = Some(Departure { since: 1_000, orderly });
+        let node = LiveNode {
+            id: 2,
+            name: "n2".to_owned(),
+            away,
+            pcsd: Some(pcsd),
+            ..LiveNode::default()
+        };
+        LiveInfo { nodes: vec![node], fencings, ..LiveInfo::default() }
+    }
+
+    fn fencing(action: &str, devices: &[&str], ended: i64) -> Fencing {
+        Fencing {
+            target: "n2".to_owned(),
+            action: action.to_owned(),
+            devices: devices.iter().map(|device| (*device).to_owned()).collect(),
+            outcome: Outcome::Done,
+            ended: Some(ended),
+            ..Fencing::default()
+        }
+    }
+
+    fn problem(info: &LiveInfo, host: Option<HostReport>) -> Problem {
+        let hosts = host.into_iter().map(|host| ("n2".to_owned(), host)).collect();
+        problems(&Status::default(), info, &hosts, &[]).remove(0)
+    }
+
+    #[test]
+    fn only_a_device_that_switched_a_node_off_can_switch_it_on() {
+        let text = |fencing| problem(&absent(false, false, vec![fencing]), None).to_string();
+        assert!(text(fencing("off", &["power"], 1_002)).ends_with("stonith_admin --unfence n2"));
+        let confirmed = text(fencing("off", &[], 1_002));
+        assert!(
+            confirmed.contains("confirmed off by an operator") && !confirmed.contains("unfence")
+        );
+        assert!(
+            text(fencing("reboot", &["power"], 998)).contains("rebooted by its fencing (power)")
+        );
+        assert!(text(fencing("reboot", &["power"], 500)).starts_with("n2: lost since"));
+    }
+
+    #[test]
+    fn the_report_of_pcsd_overrides_an_earlier_stop() {
+        let info = absent(true, true, Vec::new());
+        let kind = |host| problem(&info, host).kind;
+        assert_eq!(kind(None), ProblemKind::NodeStopped);
+        assert_eq!(kind(Some(HostReport::default())), ProblemKind::NodeStopped);
+        let running = HostReport { is_running: true, start_failure: None };
+        assert_eq!(kind(Some(running)), ProblemKind::NodeUnreachable);
+        let failure =
+            StartFailure { time: Time::from_unix_secs(2_000), reason: "no address".into() };
+        let failed = HostReport { is_running: false, start_failure: Some(failure) };
+        assert!(problem(&info, Some(failed)).message.ends_with("no address"));
+    }
+
+    #[test]
+    fn a_cause_that_a_daemon_reports_is_the_only_warning() {
+        let subject = Subject::Node("n2".to_owned());
+        let reported = [Problem::new(ProblemKind::KeyMismatch, Severity::Warning, subject, "")];
+        let info = absent(true, true, Vec::new());
+        assert_eq!(problems(&Status::default(), &info, &BTreeMap::new(), &reported), []);
+    }
+}

@@ -1,0 +1,144 @@
+//! The lack of quorum, and other reasons why the configuration cannot change.
+
+use cib::Element;
+use pengine::status::{ResourceStatus, Status};
+
+use crate::live::{LiveInfo, LiveNode, ObstacleKind};
+use crate::names::{abridged, joined};
+use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use crate::summary::property;
+use crate::time::Time;
+
+/// Returns the cause of a missing quorum, followed by its effect on the resources.
+pub(super) fn problems(cib: &Element, status: &Status, info: &LiveInfo) -> Vec<Problem> {
+    let Some(mut cause) = no_quorum(info) else { return Vec::new() };
+    let policy = property(cib, "no-quorum-policy").unwrap_or("stop");
+    let effect = match policy {
+        // The controller reports that this policy is unsafe.
+        "ignore" => return vec![cause],
+        "freeze" => "running resources stay and no others are started",
+        "demote" => "promoted resources are demoted and others are stopped",
+        "fence" | "suicide" => "this partition is to be fenced",
+        _ => "resources are stopped",
+    };
+    cause.message = format!("{}; {effect} (no-quorum-policy={policy})", cause.message);
+    let stopped: Vec<&str> =
+        status.resources.iter().filter(|one| is_held_back(one)).map(|one| &*one.id).collect();
+    if stopped.is_empty() {
+        return vec![cause];
+    }
+    let message = format!("Stopped because there is no quorum: {}", abridged(&stopped));
+    let kind = ProblemKind::StoppedWithoutQuorum;
+    let effect = Problem::new(kind, Severity::Critical, Subject::Cluster, message);
+    let effect = Problem { time: cause.time, ..effect };
+    vec![cause, effect]
+}
+
+/// Returns `true` for a service that is enabled and active nowhere.
+fn is_held_back(resource: &ResourceStatus) -> bool {
+    let is_wanted = resource.managed && resource.target_role.as_deref() != Some("Stopped");
+    is_wanted && !resource.active && !resource.orphaned && !resource.agent.starts_with("stonith:")
+}
+
+fn no_quorum(info: &LiveInfo) -> Option<Problem> {
+    let quorum = &info.membership.quorum;
+    if info.quorate || quorum.removed {
+        return None;
+    }
+    let absent: Vec<&LiveNode> = info.nodes.iter().filter(|node| !node.member).collect();
+    let names = |matches: &dyn Fn(&LiveNode) -> bool| -> Vec<&str> {
+        absent.iter().filter(|node| matches(node)).map(|node| &*node.name).collect()
+    };
+    let is_stopped = |node: &LiveNode| node.away.is_some_and(|away| away.orderly);
+    let (stopped, silent) = (names(&is_stopped), names(&|node| !is_stopped(node)));
+    let is_alone = absent.len() + 1 >= info.nodes.len();
+    let mut parts = Vec::new();
+    if !stopped.is_empty() {
+        let verb = if stopped.len() == 1 { "was" } else { "were" };
+        parts.push(format!("{} {verb} stopped", joined(&stopped)));
+    }
+    if !silent.is_empty() {
+        let verb = if silent.len() == 1 { "is" } else { "are" };
+        // A node that hears no other node is more likely the faulty one.
+        let guess = if is_alone && stopped.is_empty() { ", or this node is cut off" } else { "" };
+        parts.push(format!("{} {verb} missing{guess}", joined(&silent)));
+    }
+    let votes = match quorum.waiting_for.is_empty() {
+        true => {
+            format!("{} of {} votes, {} are needed", quorum.total, quorum.expected, quorum.needed)
+        }
+        false => "wait_for_all waits until each node has been seen once".to_owned(),
+    };
+    let mut message = match parts.is_empty() {
+        true => format!("no quorum: {votes}"),
+        false => format!("no quorum: {} ({votes})", parts.join(", and ")),
+    };
+    let all = names(&|_| true);
+    let can_unblock = !quorum.waiting_for.is_empty() || info.log.voters.len() == 2;
+    if can_unblock && !all.is_empty() {
+        let verb = if all.len() == 1 { "is" } else { "are" };
+        let names = joined(&all);
+        message = format!("{message}; if {names} {verb} certainly off, type 'pcs quorum unblock'");
+    }
+    let startable =
+        names(&|node| node.pcsd == Some(true) || (node.pcsd.is_none() && is_stopped(node)));
+    let remedy = match startable.as_slice() {
+        [] if all.is_empty() => Remedy::run("Check the votes", ["pcs", "quorum", "status"]),
+        [] => Remedy::manual(format!("Check the network and the power of {}", joined(&all))),
+        [_, _, ..] if startable == all => {
+            Remedy::run("Start the cluster there", ["pcs", "cluster", "start", "--all"])
+        }
+        _ => Remedy::run(
+            "Start the cluster there",
+            [&["pcs", "cluster", "start"], &*startable].concat(),
+        ),
+    };
+    let since = absent.iter().filter_map(|node| node.away).map(|away| away.since).max();
+    let problem =
+        Problem::new(ProblemKind::NoQuorum, Severity::Critical, Subject::Cluster, message);
+    Some(Problem { time: since.map(Time::from_unix_secs), ..problem.with_remedy(remedy) })
+}
+
+/// Returns the reason why the replicated log cannot commit, unless another problem gives it.
+pub(super) fn log_obstacle(info: &LiveInfo, reported: &[Problem]) -> Option<Problem> {
+    let message = info.log.obstacle.as_ref()?;
+    let has_stopped = || reported.iter().any(|problem| problem.kind == ProblemKind::LogStopped);
+    let severity = match info.log.obstacle_kind {
+        Some(ObstacleKind::VotersMissing) if !info.quorate => return None,
+        Some(ObstacleKind::Stopped) if has_stopped() => return None,
+        Some(ObstacleKind::Election | ObstacleKind::Fencing | ObstacleKind::NotAdmitted) => {
+            Severity::Notice
+        }
+        _ => Severity::Critical,
+    };
+    Some(Problem::new(ProblemKind::LogBlocked, severity, Subject::Cluster, message))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::events::Departure;
+
+    fn alone(orderly: bool, pcsd: bool) -> Problem {
+        let node = |id: u32| LiveNode {
+            id,
+            name: format!("n{id}"),
+            member: id == 1,
+            away: (id != 1).then_some(Departure { since: id.into(), orderly }),
+            pcsd: Some(pcsd),
+            ..LiveNode::default()
+        };
+        no_quorum(&LiveInfo { nodes: (1..=3).map(node).collect(), ..LiveInfo::default() }).unwrap()
+    }
+
+    #[test]
+    fn the_network_is_suspected_only_if_no_node_was_stopped() {
+        let stopped = alone(true, true);
+        assert!(stopped.message.starts_with("no quorum: n2 and n3 were stopped ("), "{stopped}");
+        assert_eq!(stopped.time, Some(Time::from_unix_secs(3)));
+        assert_eq!(stopped.remedy.unwrap().command_line(), "pcs cluster start --all");
+        let lost = alone(false, false);
+        assert!(lost.message.contains("or this node is cut off"), "{lost}");
+        assert!(lost.remedy.unwrap().command.is_empty());
+    }
+}

@@ -1,0 +1,204 @@
+//! Problems of resources that follow from their failures or from absent nodes.
+
+use std::collections::BTreeMap;
+
+use model::{Interval, Score};
+use pengine::status::{FailCountStatus, FailedOperation, ResourceStatus, Status};
+
+use crate::exit_codes::exit_status;
+use crate::failures::failure_time;
+use crate::names::{abridged, joined};
+use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use crate::summary_text::time;
+use crate::time::Time;
+
+/// The number of failures from which a resource is in a restart loop.
+const LOOP_FAILURES: i64 = 3;
+
+/// A restart loop is over after this time without a failure, plus two monitor intervals.
+const LOOP_END_SECS: i64 = 120;
+
+/// The execution status of an operation that timed out.
+const TIMED_OUT: i32 = 2;
+
+/// The recorded failures of one resource.
+#[derive(Default)]
+struct Failures<'a> {
+    /// The instances of the resource. A resource outside a clone has one.
+    instances: Vec<&'a ResourceStatus>,
+    operations: Vec<&'a FailedOperation>,
+    counts: Vec<&'a FailCountStatus>,
+}
+
+/// Returns the most serious problem of each resource that has failed.
+pub(super) fn problems(status: &Status, now: Time) -> Vec<Problem> {
+    let mut failed: BTreeMap<&str, Failures<'_>> = BTreeMap::new();
+    for operation in &status.failed_operations {
+        failed.entry(base_id(&operation.resource)).or_default().operations.push(operation);
+    }
+    if failed.is_empty() {
+        return Vec::new();
+    }
+    for count in &status.fail_counts {
+        failed.entry(base_id(&count.resource)).and_modify(|failures| failures.counts.push(count));
+    }
+    let mut open: Vec<&ResourceStatus> = status.resources.iter().collect();
+    while let Some(resource) = open.pop() {
+        open.extend(&resource.children);
+        failed
+            .entry(resource.configured_id())
+            .and_modify(|failures| failures.instances.push(resource));
+    }
+    failed.iter().filter_map(|(id, failures)| failures.problem(id, status, now)).collect()
+}
+
+fn base_id(id: &str) -> &str {
+    id.split(':').next().unwrap_or(id)
+}
+
+fn is_at_threshold(count: &FailCountStatus) -> bool {
+    count.threshold > 0 && count.count >= count.threshold
+}
+
+impl Failures<'_> {
+    fn problem(&self, id: &str, status: &Status, now: Time) -> Option<Problem> {
+        let any =
+            |matches: fn(&ResourceStatus) -> bool| self.instances.iter().any(|one| matches(one));
+        let is_device = any(|one| one.agent.starts_with("stonith:"));
+        let area = if is_device { "stonith" } else { "resource" };
+        let cleanup = |advice| Remedy::run(advice, ["pcs", area, "cleanup", id]);
+        let is_wanted = any(|one| {
+            one.managed && !one.orphaned && one.target_role.as_deref() != Some("Stopped")
+        });
+        let excluded = self.counts.iter().filter(|count| is_at_threshold(count));
+        let excluded: Vec<&str> = excluded.map(|count| &*count.node).collect();
+        // A failure on a node that the resource has left explains more than a later one elsewhere.
+        let last = *self
+            .operations
+            .iter()
+            .max_by_key(|one| (excluded.contains(&&*one.node), failure_time(status, one)))?;
+        let (cause, at) = (describe(last, status), failure_time(status, last));
+        let (kind, severity, message, remedy) = if any(|one| one.blocked && one.failed) {
+            let message = format!("{id} is blocked and is not recovered: {cause}");
+            let remedy = cleanup("Correct the cause, then let the cluster try again");
+            (ProblemKind::ResourceBlocked, Severity::Critical, message, remedy)
+        } else if let Some(repetition) = self.repetition(status, now).filter(|_| is_wanted) {
+            let message =
+                format!("{id} is in a restart loop: it has failed {repetition}; last, {cause}");
+            let remedy = Remedy::run("Find the cause", ["pcs", "resource", "explain", id]);
+            (ProblemKind::RestartLoop, Severity::Critical, message, remedy)
+        } else if excluded.is_empty() || !is_wanted {
+            let remedy = cleanup("Clear the failure");
+            (ProblemKind::ResourceFailed, Severity::Notice, format!("{id}: {cause}"), remedy)
+        } else if any(|one| one.active || one.pending.is_some()) {
+            let message =
+                format!("{id} is kept off {} by its failures: {cause}", joined(&excluded));
+            let remedy = cleanup("Correct the cause, then allow it there again");
+            (ProblemKind::ResourceExcluded, Severity::Warning, message, remedy)
+        } else {
+            let nodes = joined(&excluded);
+            let message =
+                format!("{id} is stopped, and is kept off {nodes} by its failures: {cause}");
+            let remedy = cleanup("Correct the cause, then let the cluster try again");
+            (ProblemKind::StoppedByFailures, Severity::Critical, message, remedy)
+        };
+        let subject = if is_device { Subject::FenceDevice } else { Subject::Resource };
+        Some(Problem {
+            time: at.map(Time::from_unix_secs),
+            is_event: kind == ProblemKind::ResourceFailed,
+            ..Problem::new(kind, severity, subject(id.to_owned()), message).with_remedy(remedy)
+        })
+    }
+
+    /// Describes the fail counts on the nodes where the resource keeps failing and being restarted.
+    fn repetition(&self, status: &Status, now: Time) -> Option<String> {
+        let is_recent = |operation: &FailedOperation| {
+            let intervals = i64::try_from(operation.interval_ms / 500).unwrap_or(0);
+            let age = failure_time(status, operation).map(|at| now.unix_secs().saturating_sub(at));
+            age.is_some_and(|age| age <= LOOP_END_SECS.saturating_add(intervals))
+        };
+        let is_looping = |count: &&&FailCountStatus| {
+            (LOOP_FAILURES..i64::from(Score::INFINITY.value())).contains(&count.count)
+                && !is_at_threshold(count)
+                && self.operations.iter().any(|one| one.node == count.node && is_recent(one))
+        };
+        let counts = self.counts.iter().filter(is_looping);
+        let counts: Vec<String> =
+            counts.map(|one| format!("{} times on {}", one.count, one.node)).collect();
+        let is_restarted = !self.instances.iter().any(|one| one.failure_ignored);
+        (is_restarted && !counts.is_empty()).then(|| counts.join(" and "))
+    }
+}
+
+/// Describes a failure, such as `its start failed on ser1 at … (the disk is full)`.
+fn describe(operation: &FailedOperation, status: &Status) -> String {
+    let FailedOperation { task, node, exit_reason, .. } = operation;
+    let task = if task == "monitor" && operation.interval_ms == 0 { "probe" } else { task };
+    let reason = match operation.status {
+        _ if !exit_reason.is_empty() => exit_reason.clone(),
+        TIMED_OUT => format!("timed out after {}", Interval(operation.exec_ms)),
+        _ => exit_status(operation.rc).1.to_lowercase(),
+    };
+    let at = failure_time(status, operation).map(|at| format!(" at {}", time(at)));
+    format!("its {task} failed on {node}{} ({reason})", at.unwrap_or_default())
+}
+
+/// Returns the problem of resources that can run only on absent nodes. `nodes` lists those as
+/// alternatives, such as `ser2 or ser3`.
+pub fn stopped_until_return(nodes: &str, resources: &[String]) -> Problem {
+    let subject = match resources {
+        [only] => Subject::Resource(only.clone()),
+        _ => Subject::Cluster,
+    };
+    let names: Vec<&str> = resources.iter().map(String::as_str).collect();
+    let message = format!("Stopped until {nodes} is back: {}", abridged(&names));
+    let problem =
+        Problem::new(ProblemKind::StoppedUntilNodeReturns, Severity::Critical, subject, message);
+    let explain =
+        |id: &&str| Remedy::run("See the constraints", ["pcs", "resource", "explain", base_id(id)]);
+    Problem { remedy: names.first().map(explain), ..problem }
+}
+
+#[cfg(test)]
+mod tests {
+    use model::WallTime;
+
+    use super::*;
+
+    /// Returns the kinds of problems at second `now`, after `web` last failed at second 1,000.
+    fn kinds(operation: &str, interval: u32, count: &str, now: i64) -> Vec<ProblemKind> {
+        let text = format!(
+            "<cib have-quorum='1'><configuration><crm_config><cluster_property_set id='s'>\
+             <nvpair id='f' name='stonith-enabled' value='false'/></cluster_property_set></crm_config>\
+             <nodes><node id='1' uname='n1'/></nodes><resources>\
+             <primitive id='web' class='ocf' provider='pacemaker' type='Dummy'/></resources></configuration>\
+             <status><node_state id='1' uname='n1' in_ccm='true' crmd='online' join='member' expected='member'>\
+             <transient_attributes id='1'><instance_attributes id='a'>\
+             <nvpair id='c' name='fail-count-web#{operation}_{interval}' value='{count}'/>\
+             <nvpair id='l' name='last-failure-web#{operation}_{interval}' value='1000'/>\
+             </instance_attributes></transient_attributes><lrm id='1'><lrm_resources>\
+             <lrm_resource id='web' class='ocf' provider='pacemaker' type='Dummy'>\
+             <lrm_rsc_op id='web_last_failure_0' operation='{operation}' operation_key='web_{operation}_{interval}' \
+             call-id='3' rc-code='1' op-status='0' interval='{interval}' transition-key='3:1:0:u' \
+             transition-magic='0:1;3:1:0:u' last-rc-change='1000'/>\
+             </lrm_resource></lrm_resources></lrm></node_state></status></cib>"
+        );
+        let cib = cib::parse(&text).unwrap();
+        let status =
+            pengine::status::read(&cib, WallTime::from_secs(now), &pengine::Options::default());
+        problems(&status, Time::from_unix_secs(now)).iter().map(|problem| problem.kind).collect()
+    }
+
+    #[test]
+    fn a_restart_loop_begins_with_the_third_failure_and_ends_without_new_ones() {
+        assert_eq!(kinds("monitor", 1_000, "2", 1_001), [ProblemKind::ResourceFailed]);
+        assert_eq!(kinds("monitor", 1_000, "3", 1_001), [ProblemKind::RestartLoop]);
+        assert_eq!(kinds("monitor", 1_000, "3", 2_000), [ProblemKind::ResourceFailed]);
+        assert_eq!(kinds("monitor", 600_000, "3", 2_000), [ProblemKind::RestartLoop]);
+    }
+
+    #[test]
+    fn a_failed_stop_without_fencing_blocks() {
+        assert_eq!(kinds("stop", 0, "INFINITY", 1_001), [ProblemKind::ResourceBlocked]);
+    }
+}

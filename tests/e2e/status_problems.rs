@@ -1,0 +1,168 @@
+//! Tests of the problems that `pcs status` derives from the state. The text and the JSON must name
+//! each cause, and each remedy must end its problem.
+
+use serde_json::Value;
+
+use crate::balancer::{serve, stop_server};
+use crate::world::{TestResult, World, ensure};
+
+pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
+    ("status_names_failing_resources_stopped_nodes_and_a_failed_start", || {
+        World::with_cluster(3, 2, |world| {
+            failing_resources(world)?;
+            real_server(world)?;
+            stopped_nodes(world)?;
+            failed_start(world)
+        })
+    }),
+    ("status_tells_a_confirmation_from_a_fencing_and_marks_a_failure_as_over", || {
+        World::with_fencing(3, fenced_nodes)
+    }),
+];
+
+fn status(world: &World, on: usize) -> TestResult<Value> {
+    let output = world.run_ok(on, "pcs status --output-format=json")?;
+    Ok(serde_json::from_str(&output.stdout).map_err(|error| error.to_string())?)
+}
+
+fn find(world: &World, on: usize, kind: &str) -> TestResult<Option<Value>> {
+    let status = status(world, on)?;
+    let mut problems = status["problems"].as_array().into_iter().flatten();
+    Ok(problems.find(|problem| problem["kind"] == kind).cloned())
+}
+
+/// Waits for a problem in the JSON, and for `needles` in the text.
+fn problem(world: &World, on: usize, kind: &str, needles: &[&str]) -> TestResult<Value> {
+    world.until_output(on, "pcs status", needles)?;
+    let mut found = None;
+    world.wait(kind, || {
+        found = find(world, on, kind)?;
+        Ok(found.is_some())
+    })?;
+    let found = found.unwrap_or_default();
+    let has_time = found["time"].as_str().is_some_and(|time| time.ends_with('Z'));
+    ensure(has_time, || format!("a problem has no time: {found}"))?;
+    Ok(found)
+}
+
+/// Runs the remedy of a problem, and waits until the problem has ended.
+fn apply_remedy(world: &World, on: usize, problem: &Value) -> TestResult {
+    let words = problem["remedy"]["command"].as_array().into_iter().flatten();
+    let words: Vec<&str> = words.filter_map(Value::as_str).collect();
+    ensure(!words.is_empty(), || format!("a problem has no command: {problem}"))?;
+    world.run_ok(on, &words.join(" "))?;
+    let kind = problem["kind"].as_str().unwrap_or_default();
+    world.wait(&format!("the end of {kind}"), || Ok(find(world, on, kind)?.is_none()))
+}
+
+fn failing_resources(world: &World) -> TestResult {
+    world.run_ok(0, "pcs resource create web ocf:test:journal op monitor interval=1s")?;
+    let home = world.wait_started(0, "web")?;
+    for starts in 2..=4 {
+        world.run_ok(home, "rm /run/test-web")?;
+        world.wait("a restart", || Ok(world.journal.count("web", "start end")? >= starts))?;
+        world.wait_started(0, "web")?;
+    }
+    let count = format!("web is in a restart loop: it has failed 3 times on {}", world.name(home));
+    problem(world, 1, "restart_loop", &[&count])?;
+    world.run_ok(0, "pcs resource meta web migration-threshold=3")?;
+    let kept_off = format!("web is kept off {}", world.name(home));
+    apply_remedy(world, 1, &problem(world, 1, "resource_excluded", &[&kept_off])?)?;
+
+    // A start that times out has the same time in all outputs.
+    world.run_ok(
+        0,
+        "pcs resource create slow ocf:test:journal start_time=50 op start timeout=2s --disabled",
+    )?;
+    world.run_ok(0, "pcs constraint location slow avoids ser2 ser3 && pcs resource enable slow")?;
+    problem(world, 1, "stopped_by_failures", &["slow is stopped", "pcs resource cleanup slow"])?;
+    world.wait("one time for the timeout", || {
+        let json = status(world, 1)?;
+        let mut actions = json["failed_actions"].as_array().into_iter().flatten();
+        let Some(action) = actions.find(|action| action["resource"] == "slow") else {
+            return Ok(false);
+        };
+        let time = world.run_ok(1, &format!("date -d {} +%T", action["time"]))?.stdout;
+        let shows = |line| world.run(1, line).map(|output| output.stdout.contains(time.trim()));
+        Ok(action["time"] != action["start_time"]
+            && shows("pcs status | grep 'slow start on'")?
+            && shows("pcs resource explain slow")?)
+    })?;
+    world.run_ok(0, "pcs resource delete slow").map(drop)
+}
+
+fn real_server(world: &World) -> TestResult {
+    serve(world, 2, 80, "ser3")?;
+    world.run_ok(0, "pcs director create www 172.25.0.100:80 server=172.25.0.3 check=http:/ interval=200ms --wait")?;
+    stop_server(world, 2, 80)?;
+    let down = ["server 172.25.0.3 of director www is down since", "no server is left"];
+    problem(world, 1, "server_down", &down)?;
+    world.expect_output(0, "crm_mon -1", &["Warnings:"])?;
+    serve(world, 2, 80, "ser3")?;
+    world.until_absent(1, "pcs status", "is down")
+}
+
+fn stopped_nodes(world: &World) -> TestResult {
+    world.run_ok(0, "pcs cluster stop ser3")?;
+    problem(world, 0, "node_stopped", &["ser3: stopped since", "pcs cluster start ser3"])?;
+    world.run_ok(0, "pcs cluster stop ser2 --force")?;
+    let needles =
+        ["no quorum: ser2 and ser3 were stopped", "Stopped because there is no quorum: web"];
+    let no_quorum = problem(world, 0, "no_quorum", &needles)?;
+    let text = world.run_ok(0, "pcs status")?.stdout;
+    ensure(!text.contains("firewall"), || text.clone())?;
+    apply_remedy(world, 0, &no_quorum)?;
+    world.wait_online(0, 3)
+}
+
+fn failed_start(world: &World) -> TestResult {
+    let address = world.host(2).address(1).ok_or_else(|| "ser3 has no second link".to_owned())?;
+    let shown = world
+        .run_ok(2, &format!("ip -o address show to {address} | awk '{{print $4, \"dev\", $2}}'"))?;
+    let assignment = shown.stdout.trim();
+    world.run_ok(2, &format!("pcs cluster stop && ip address delete {assignment}"))?;
+    world.expect_failure(2, "pcs cluster start", &[])?;
+    let cause = [&*address.to_string(), "this host has no such address"];
+    world.expect_failure(2, "pcs status", &cause)?;
+    problem(world, 0, "node_start_failed", &cause)?;
+
+    // A node that runs behind a firewall is not called stopped.
+    let wall = "nft add table inet t && nft add chain inet t out '{ type filter hook output priority 0; }' \
+                && nft add rule inet t out udp dport 5405 drop";
+    world.run_ok(2, &format!("ip address add {assignment} && {wall} && pcs cluster start"))?;
+    world.until(0, "pcs status", "a firewall as the only cause", |output| {
+        output.stdout.contains("firewall") && !output.stdout.contains("stopped since")
+    })?;
+    world.run_ok(2, "nft delete table inet t")?;
+    world.wait_online(0, 3)
+}
+
+fn fenced_nodes(world: &mut World) -> TestResult {
+    world.run_ok(
+        0,
+        "pcs resource create one ocf:test:journal && pcs constraint location one prefers ser3",
+    )?;
+    world.wait_started_on(0, "one", 2)?;
+    world.power.set_broken(true)?;
+    world.crash(2)?;
+    world.until_output(0, "pcs status", &["Failed Fencing Actions", "pcs stonith confirm ser3"])?;
+    let text = world.run_ok(0, "pcs status")?.stdout;
+    ensure(!text.contains("This is over"), || text.clone())?;
+    world.run_ok(0, "pcs stonith confirm ser3 --force")?;
+    problem(world, 0, "node_fenced", &["ser3: confirmed off by an operator"])?;
+    world.until_absent(0, "pcs status", "--unfence")?;
+    world.power.set_broken(false)?;
+    world.cluster.reboot(2)?;
+    world.wait_online(0, 3)?;
+
+    // An attempt that was under way during the confirmation may have replaced the first failure.
+    world.power.set_broken(true)?;
+    world.expect_failure(0, "pcs stonith fence ser3", &[])?;
+    let over = ["This is over: ser3 is online", "pcs stonith history cleanup ser3"];
+    apply_remedy(world, 0, &problem(world, 0, "fencing_failed", &over)?)?;
+
+    world.power.set_broken(false)?;
+    world.run_ok(2, "pcs cluster disable")?;
+    world.run_ok(0, "pcs stonith fence ser3")?;
+    problem(world, 0, "node_fenced", &["ser3: rebooted by its fencing (power) at"]).map(drop)
+}
