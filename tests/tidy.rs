@@ -9,13 +9,13 @@ use std::path::{Path, PathBuf};
 const LAYERS: &[&[&str]] = &[
     &["model", "wire"],
     &["cib", "corosync-conf"],
-    &["exec", "pengine", "import"],
+    &["exec", "pengine"],
     &["director"],
     &["agents"],
     &["membership", "lrmd", "crmd", "stonithd", "sbd"],
     &["status"],
     &["pcs"],
-    &["client"],
+    &["client", "import"],
     &["admin"],
     &["pcs-cli", "tools", "pcsd", "node", "lab"],
     &["sim", "ladder", "parsers", "trials"],
@@ -493,6 +493,40 @@ fn messages_have_no_words_of_ours() {
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+/// Returns `true` if the arguments of a logging macro format a value with `Debug`.
+fn has_debug_output(arguments: &str) -> bool {
+    let outside_strings: String = arguments.replace("\\\"", "").split('"').step_by(2).collect();
+    let is_debug_field = |field: &str| field.trim_start().starts_with('?');
+    outside_strings.split([',', '=']).any(is_debug_field)
+        || arguments.contains(":?}")
+        || arguments.contains(":#?}")
+}
+
+#[test]
+fn log_lines_have_no_debug_output() {
+    assert!(has_debug_output(r#"a = ?b, "x""#) && has_debug_output(r#""{a:?}""#));
+    assert!(!has_debug_output(r#""is it off, ? {}", a()?"#));
+    let mut wrong = Vec::new();
+    for path in rust_files(&root()).into_iter().filter(|path| !is_test_file(path)) {
+        let text = fs::read_to_string(&path).unwrap();
+        let code = code_lines(&text).map(|(_, line)| line).collect::<Vec<_>>().join("\n");
+        for (at, name) in ["info!(", "warn!(", "error!("].iter().flat_map(|n| code.match_indices(n))
+        {
+            let rest = &code[at + name.len()..];
+            let mut depth = 1;
+            let end = rest.find(|c| {
+                depth += i32::from(c == '(') - i32::from(c == ')');
+                depth == 0
+            });
+            let arguments = &rest[..end.unwrap_or(rest.len())];
+            if has_debug_output(arguments) {
+                wrong.push(format!("{}: {name}{arguments})", relative_path(&path)));
+            }
+        }
+    }
+    assert!(wrong.is_empty(), "use `Display` or the level debug:\n{}", wrong.join("\n"));
 }
 
 /// Code patterns that indicate a duplicated helper, each with the files that may contain it.

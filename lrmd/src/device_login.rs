@@ -42,7 +42,10 @@ impl DeviceLogin {
             lock(&self.monitor, File::try_lock_shared).await
         };
         if timeout(PREEMPT_TIMEOUT, both).await.is_err() {
-            tracing::warn!(lock = %self.monitor.display(), "the monitor of a fence device does not end");
+            tracing::warn!(
+                "the monitor of a fence device still holds {}; fencing does not wait for it any longer",
+                self.monitor.display()
+            );
         }
         held
     }

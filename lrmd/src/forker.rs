@@ -76,7 +76,7 @@ impl Forker {
         if self.started == line.forker
             && let Some((kill, _)) = self.process.take()
         {
-            tracing::error!("the process that forks runners hangs and is started anew");
+            tracing::error!("the helper process that starts agents hangs, and is restarted");
             // The send fails only if the forker has already exited.
             let _told = kill.send(());
         }

@@ -172,7 +172,7 @@ impl Task {
             if operation.action != AgentAction::Stop {
                 return self.report_outcome(agent::no_secrets(error.to_string())).await;
             }
-            tracing::warn!(%resource, %error, "stopping without it");
+            tracing::warn!("{resource} is stopped without its secret parameters: {error}");
         }
         if let Some(name) = self.reload_action(&located).await {
             operation.action = name;
@@ -288,10 +288,9 @@ impl Task {
         if let Err(error) = call.create(&request) {
             // Run the agent directly, because a stop must work even if `/run` is full.
             tracing::warn!(
-                resource = %self.operation.resource,
-                directory = %call.directory().display(),
-                %error,
-                "no runner: this operation would be lost with this daemon"
+                "the {} will be lost if the executor restarts: cannot use {}: {error}",
+                self.operation.label(),
+                call.directory().display()
             );
             return self.as_child(&request.program).await;
         }
@@ -299,12 +298,14 @@ impl Task {
             return self.watch_runner(&call).await;
         }
         tracing::warn!(
-            resource = %self.operation.resource,
-            "the runner did not begin; running the agent without it"
+            "the {} will be lost if the executor restarts: its helper process did not start",
+            self.operation.label()
         );
         let finished = self.as_child(&request.program).await;
         if let Err(error) = call.finish(&finished) {
-            tracing::warn!(%error, "the next executor will not know how this operation ended");
+            tracing::warn!(
+                "cannot save the result of an operation for a restart of the executor: {error}"
+            );
         }
         finished
     }
@@ -330,7 +331,7 @@ impl Task {
             let mut line = match forked {
                 Ok(line) => line,
                 Err(error) => {
-                    tracing::error!(%error, "no runner can be started");
+                    tracing::error!("cannot start the helper process for agents: {error}");
                     return false;
                 }
             };
@@ -435,7 +436,7 @@ fn log_output(operation: &Operation, finished: &Finished, outcome: &Outcome) {
             if quiet || (stream == "stdout" && !is_killed) {
                 tracing::debug!(%resource, action, stream, "{line}");
             } else {
-                tracing::info!(%resource, action, stream, "{line}");
+                tracing::info!("the agent of {resource} says during {action}: {line}");
             }
         }
     }
@@ -446,6 +447,6 @@ pub(crate) fn discard(paths: &Paths, call_id: i64) {
     let call = OperationDir::of(paths, call_id);
     if let Err(error) = call.discard() {
         let directory: &Path = call.directory();
-        tracing::warn!(directory = %directory.display(), %error, "could not be removed");
+        tracing::warn!("cannot remove {}: {error}", directory.display());
     }
 }

@@ -42,7 +42,7 @@ pub fn main(options: &Options) -> ExitCode {
     let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => {
-            tracing::error!(%error, "failed to start");
+            tracing::error!("the executor cannot start: {error}");
             return ExitCode::FAILURE;
         }
     };

@@ -174,7 +174,9 @@ impl Cache {
             Ok(traits) => Arc::new(traits),
             Err(error) => {
                 let error = model::with_causes(&error);
-                tracing::warn!(%agent, error, "changed parameters will lead to restarts");
+                tracing::warn!(
+                    "cannot read the metadata of {agent}, so every change of a parameter restarts its resources: {error}"
+                );
                 Arc::default()
             }
         };

@@ -35,7 +35,7 @@ pub(crate) async fn run(listener: UnixListener, inputs: mpsc::Sender<Input>) {
         .serve_with_incoming(service, UnixListenerStream::new(listener))
         .await;
     if let Err(error) = served {
-        tracing::error!(%error, "the node daemon's socket is gone");
+        tracing::error!("the executor no longer accepts connections from the node daemon: {error}");
     }
 }
 
@@ -73,7 +73,9 @@ impl Hands for ExecutorService {
                             break;
                         }
                     }
-                    Err(error) => tracing::error!(daemon, %error, "a command was not understood"),
+                    Err(error) => {
+                        tracing::error!("cannot decode a command of the node daemon: {error}")
+                    }
                 }
             }
             if inputs.send(Input::DaemonDisconnected { daemon }).await.is_err() {

@@ -114,7 +114,7 @@ pub async fn serve(config: Config) -> Result<(), LrmdError> {
     // Listen only after recovery, so that commands see all state from the previous executor.
     let listener = listen(&paths.socket())?;
     let mut server = tokio::spawn(server::run(listener, inputs));
-    tracing::info!(%boot, %executor, "the executor is ready");
+    tracing::info!("the executor has started");
     exec::notify::ready("running agents");
     let mut end = Box::pin(shutdown_signal());
     loop {
@@ -128,7 +128,7 @@ pub async fn serve(config: Config) -> Result<(), LrmdError> {
             _ = &mut server => break,
         }
     }
-    tracing::info!("the executor ends; resources and operations go on");
+    tracing::info!("the executor exits; resources and running operations continue");
     Ok(())
 }
 
@@ -147,7 +147,9 @@ fn prepare(paths: &Paths) -> Result<File, LrmdError> {
     }
     if let Err(error) = exec::secrets::Secrets::below(&paths.secrets).restrict_to_root() {
         let directory = paths.secrets.display();
-        tracing::warn!(%error, "others may be able to read what is in {directory}");
+        tracing::warn!(
+            "cannot restrict access to {directory}, so other users may read it: {error}"
+        );
     }
     // The agents of the resource-agents package keep their state here.
     let agents_state = Path::new("/run/resource-agents");
@@ -157,7 +159,10 @@ fn prepare(paths: &Paths) -> Result<File, LrmdError> {
             .create(agents_state)
             .and_then(|()| fs::set_permissions(agents_state, PermissionsExt::from_mode(0o1755)))
     {
-        tracing::warn!(directory = %agents_state.display(), %error, "agents will miss it");
+        tracing::warn!(
+            "cannot create {}, in which agents keep their state: {error}",
+            agents_state.display()
+        );
     }
     Ok(lock)
 }
@@ -235,9 +240,15 @@ impl Shell {
                 Ok(None) => launcher::discard(&self.paths, call_id),
                 Err(error) => {
                     let file = call.directory().join("request.json");
-                    tracing::error!(file = %file.display(), %error, "an operation that is under way cannot be read and is not taken up");
+                    tracing::error!(
+                        "cannot read {}, so the result of its operation is lost: {error}",
+                        file.display()
+                    );
                     if let Err(error) = call.set_aside() {
-                        tracing::error!(file = %file.display(), %error, "it stays in the way of another one");
+                        tracing::error!(
+                            "cannot move {} aside, so it may block a later operation: {error}",
+                            file.display()
+                        );
                     }
                 }
             }
@@ -248,14 +259,16 @@ impl Shell {
     fn input(&mut self, input: Input) {
         match input {
             Input::DaemonConnected { daemon, reports } => {
-                tracing::info!(daemon, "a node daemon has come");
+                tracing::debug!(daemon, "the node daemon has connected");
                 self.daemon = Some((daemon, reports));
                 // Read the file only now, because a node daemon with an empty replicated log
                 // removes it before connecting.
                 match state_files::stored_authority(&self.paths) {
                     Ok(Some(authority)) => self.event(Event::StoredAuthority(authority)),
                     Ok(None) => {}
-                    Err(error) => tracing::warn!(%error, "cannot read the stored authority"),
+                    Err(error) => {
+                        tracing::warn!("cannot read which DC the executor obeyed last: {error}")
+                    }
                 }
                 self.event(Event::Connected);
             }
@@ -265,7 +278,7 @@ impl Shell {
             Input::DaemonCommand { .. } => {}
             Input::DaemonDisconnected { daemon } if self.is_current(daemon) => {
                 // The exit reason is logged by pcsd, which started the node daemon.
-                tracing::info!(daemon, "the node daemon is gone; going on without it");
+                tracing::info!("the node daemon has disconnected; resources and monitors continue");
                 self.daemon = None;
                 self.event(Event::Disconnected);
             }
@@ -316,19 +329,23 @@ impl Shell {
                         &resource,
                         started.as_ref(),
                     ) {
-                        tracing::warn!(%resource, %error, "its parameters are not remembered");
+                        tracing::warn!(
+                            "cannot save the parameters of {resource} for a restart of the executor: {error}"
+                        );
                     }
                 }
                 Effect::StoreAuthority(authority) => {
                     if let Err(error) = state_files::store_authority(&self.paths, authority) {
-                        tracing::warn!(%error, "cannot store the authority of the DC");
+                        tracing::warn!("cannot save which DC the executor obeys: {error}");
                     }
                 }
                 Effect::Log { level, resource, text } => log(level, resource.as_ref(), &text),
             }
         }
         if cut_off {
-            tracing::error!("the node daemon takes no reports; cutting it off until it comes back");
+            tracing::error!(
+                "the node daemon does not read the executor's reports; closing its connection"
+            );
             self.daemon = None;
             self.event(Event::Disconnected);
         }

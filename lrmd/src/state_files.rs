@@ -188,7 +188,7 @@ pub(crate) fn stored_start_parameters(paths: &Paths) -> Vec<(ResourceId, Started
                 all.push((resource, Started { agent, parameters }));
             }
             Ok(None) => {}
-            Err(error) => tracing::warn!(file = %entry.path().display(), %error, "unreadable"),
+            Err(error) => tracing::warn!("cannot read {}: {error}", entry.path().display()),
         }
     }
     all.sort_by(|a: &(ResourceId, Started), b| a.0.cmp(&b.0));

@@ -19,7 +19,7 @@ pub(crate) async fn query(
     let elapsed_ms = || u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX);
     let resource = &operation.resource;
     let answer =
-        units.act(unit, operation.action.name(), |text| tracing::warn!(%resource, "{text}"));
+        units.act(unit, operation.action.name(), |text| tracing::warn!("{resource}: {text}"));
     let (status, code, exit_reason) = tokio::select! {
         (code, exit_reason) = answer => match code {
             OcfCode::NotInstalled => (ExecStatus::NotInstalled, code, exit_reason),

@@ -36,6 +36,8 @@ mod stonith;
 mod tag;
 #[cfg(test)]
 mod tests;
+mod text;
+mod time_option;
 mod usage;
 mod words;
 

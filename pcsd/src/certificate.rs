@@ -9,6 +9,7 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::server::{ClientHello, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
 
+use crate::error::RequestError;
 use crate::store::{self, PUBLIC, SECRET, StoreError};
 
 /// An error in loading or generating the TLS certificate.
@@ -72,7 +73,7 @@ pub(crate) fn load(paths: &Paths, host: &str) -> Result<Arc<ServerCertificate>, 
         _ => {
             let (certificate, key) = generate(host)?;
             save(paths, &certificate, &key)?;
-            tracing::info!(path = %certificate_path.display(), "made a new certificate");
+            tracing::info!("created a new certificate in {}", certificate_path.display());
             (certificate.into_bytes(), key.into_bytes())
         }
     };
@@ -102,11 +103,13 @@ pub(crate) fn save(paths: &Paths, certificate: &str, key: &str) -> Result<(), St
 }
 
 /// Checks that a certificate and a key are usable and match.
-pub(crate) fn check(certificate: &[u8], key: &[u8]) -> Result<CertifiedKey, String> {
+pub(crate) fn check(certificate: &[u8], key: &[u8]) -> Result<CertifiedKey, RequestError> {
     let parsed = parse((certificate, "ssl_cert"), (key, "ssl_key"));
     parsed.and_then(|(chain, key)| pair(chain, key)).map_err(|error| match error {
-        CertificateError::InvalidPem { what, .. } => format!("this is no usable {what} in PEM"),
-        other => model::with_causes(&other),
+        CertificateError::InvalidPem { what, .. } => {
+            RequestError::Invalid(format!("this is no usable {what} in PEM"))
+        }
+        other => RequestError::Invalid(model::with_causes(&other)),
     })
 }
 

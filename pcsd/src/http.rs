@@ -143,7 +143,7 @@ pub(crate) async fn serve_local(listener: UnixListener, remote: Arc<Remote>) {
 /// Logs a failed `accept` and sleeps briefly. The likely cause is a temporary lack of file
 /// descriptors.
 async fn pause_after(error: &std::io::Error) {
-    tracing::warn!(%error, "cannot accept a connection");
+    tracing::warn!("cannot accept a connection: {error}");
     tokio::time::sleep(Duration::from_millis(100)).await;
 }
 

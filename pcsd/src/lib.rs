@@ -7,14 +7,17 @@
 mod booth;
 mod certificate;
 mod disks;
+mod error;
 mod executor;
 mod files;
 pub mod form;
 mod host_facts;
 mod http;
+mod library;
 mod node_daemon;
 mod other_clients;
 mod remote;
+mod report;
 mod sbd_daemon;
 mod sbd_state;
 mod services;
@@ -172,7 +175,12 @@ async fn run(
         tokio::spawn(http::serve(listener, tls.clone(), Arc::clone(&remote)));
     }
     tokio::spawn(http::serve_local(local, remote));
-    tracing::info!(version = model::version::get(), listen = ?settings.listen, "pcsd is up");
+    let addresses: Vec<String> = settings.listen.iter().map(ToString::to_string).collect();
+    tracing::info!(
+        "pcsd has started (version {}) and listens on {}",
+        model::version::get(),
+        addresses.join(", ")
+    );
     exec::notify::ready("serving");
     let mut terminate = signal(SignalKind::terminate()).map_err(StartError::Runtime)?;
     let mut interrupt = signal(SignalKind::interrupt()).map_err(StartError::Runtime)?;
@@ -183,7 +191,7 @@ async fn run(
     }
     autostart.abort();
     // The node daemon and the executor keep running, and the next pcsd adopts them.
-    tracing::info!("pcsd ends, the cluster's daemons go on");
+    tracing::info!("pcsd exits; the cluster's daemons keep running");
     exec::notify::stopping("ending");
     Ok(())
 }

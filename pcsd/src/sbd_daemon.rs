@@ -89,7 +89,9 @@ impl SbdDaemon {
         let Some(process) = self.running() else { return false };
         match process {
             Ok(process) => self.watch(process),
-            Err(error) => tracing::error!(%error, "nobody will start sbd again when it dies"),
+            Err(error) => {
+                tracing::error!("cannot watch sbd, so it will not be restarted if it dies: {error}")
+            }
         }
         self.is_wanted.store(true, Ordering::Release);
         true
@@ -200,7 +202,7 @@ impl SbdDaemon {
             if !self.is_wanted.load(Ordering::Acquire) {
                 return;
             }
-            tracing::error!(ended, "sbd has ended and is started again");
+            tracing::error!("sbd has ended ({ended}) and is restarted");
             process = loop {
                 tokio::time::sleep(RESTART_PAUSE).await;
                 if !self.is_wanted.load(Ordering::Acquire) {
@@ -230,7 +232,7 @@ impl SbdDaemon {
         }
         let Some(process) = sbd::process_id(&self.paths).and_then(Pid::from_raw) else { return };
         if let Err(error) = kill_process(process, Signal::TERM) {
-            tracing::warn!(%error, "sbd cannot be told to end");
+            tracing::warn!("cannot stop sbd: {error}");
         }
         let ended = async {
             while sbd::process_id(&self.paths).is_some() {

@@ -80,7 +80,7 @@ impl Services {
                 if states.values().any(|state| state.running)
                     && let Err(error) = crate::node_daemon::leave(&paths.node_socket(), all).await
                 {
-                    tracing::warn!(error, "the node daemon could not be asked to leave");
+                    tracing::warn!("cannot ask the node daemon to leave the cluster: {error}");
                 }
                 systemd.run(&["stop", UNIT, EXECUTOR_UNIT]).await.map(drop)
             }
@@ -153,10 +153,12 @@ impl Services {
             }
             match self.start().await {
                 Ok(()) => {
-                    tracing::info!("the cluster is enabled and up");
+                    tracing::info!("started the cluster, because it is enabled at boot");
                     return;
                 }
-                Err(reason) => tracing::error!("the cluster is enabled but not up: {reason}"),
+                Err(reason) => {
+                    tracing::error!("the cluster is enabled at boot but did not start: {reason}")
+                }
             }
             tokio::time::sleep(AUTOSTART_PAUSE).await;
         }

@@ -63,7 +63,7 @@ impl Systemd {
         // Use `--kill-who`, because older versions of systemd do not accept `--kill-whom`.
         let kill = ["kill", "--kill-who=main", "--signal=SIGKILL", UNIT, EXECUTOR_UNIT];
         if let Err(error) = self.run(&kill).await {
-            tracing::info!(error, "no daemon was there to be killed");
+            tracing::info!("no daemon had to be killed: {error}");
         }
         self.run(&["stop", UNIT, EXECUTOR_UNIT]).await.map(drop)
     }

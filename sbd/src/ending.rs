@@ -46,6 +46,17 @@ enum Method {
     Syscall,
 }
 
+impl Method {
+    fn verb(self) -> &'static str {
+        match self {
+            Self::Reset => "reset",
+            Self::PowerOff => "power off",
+            Self::Crash => "crash",
+            Self::Syscall => "reboot",
+        }
+    }
+}
+
 /// Returns the number of seconds by which `ending` may take longer than a reset.
 pub(crate) fn delay_seconds(ending: Ending) -> u32 {
     match ending {
@@ -80,7 +91,7 @@ pub(crate) fn end_host(ending: Ending, flush: bool) -> io::Error {
     for way in methods(ending, has_own_machine(&namespace, is_test)) {
         refusal =
             try_method(*way, ending).err().unwrap_or_else(|| io::Error::other("the host goes on"));
-        tracing::error!(?way, %refusal, "this host has not ended");
+        tracing::error!("cannot {} this host: {refusal}", way.verb());
     }
     refusal
 }

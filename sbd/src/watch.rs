@@ -72,7 +72,9 @@ pub(crate) fn run(paths: &Paths, options: &Options, signals: SigSet) -> Result<(
     if let Err(error) =
         files::replace(&paths.run_dir().join(SETTINGS_COPY), text.as_bytes(), FileOptions::RUNTIME)
     {
-        tracing::warn!(%error, "cannot keep a copy of /etc/default/sbd: a restart of sbd reads the file again");
+        tracing::warn!(
+            "cannot keep a copy of /etc/default/sbd, so a restart of sbd reads the file again: {error}"
+        );
     }
     warn_of_ignored(settings);
     if !realtime::lock_memory() {
@@ -290,7 +292,9 @@ fn guard(settings: &Settings, paths: &Paths, inputs: &Receiver<Event>) -> Result
                     tracing::error!("this host ends now: {why}");
                     loop {
                         let error = end_host(ending, flush);
-                        tracing::error!(%error, "the kernel does not end this host");
+                        tracing::error!(
+                            "this host must go down but is still running, trying again: {error}"
+                        );
                         pause(RETRY);
                     }
                 }
@@ -313,7 +317,9 @@ fn record_relied_on(settings: &Settings, paths: &Paths, relies: bool, watchdog: 
         delay_seconds: delay_seconds(settings.timeout_action.ending),
     });
     if let Err(error) = report::record_protection(paths, relies.then_some(guard)) {
-        tracing::error!(%error, "cannot update /run/systole/sbd-guard, by which the cluster knows of this watchdog");
+        tracing::error!(
+            "cannot update /run/systole/sbd-guard, which tells the cluster of this watchdog: {error}"
+        );
     }
 }
 
@@ -426,7 +432,7 @@ impl Mailbox {
         }
         table::write_mail(disk, slot, Message::Clear, &self.node)?;
         if let Err(error) = File::create(&cleared) {
-            tracing::warn!(%error, "cannot note that the mailbox was emptied");
+            tracing::warn!("cannot save that this node's mailbox was emptied: {error}");
         }
         Ok(())
     }
@@ -452,8 +458,7 @@ impl Mailbox {
             Ok(message) => Some(Event::MessageReceived { message, sender: mail.sender }),
             Err(number) => {
                 tracing::warn!(
-                    number,
-                    "the message from {} in this node's mailbox is unknown and is ignored",
+                    "the message from {} in this node's mailbox has the unknown type {number} and is ignored",
                     mail.sender
                 );
                 None

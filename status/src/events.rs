@@ -54,23 +54,6 @@ pub struct Operation {
     pub exec_time_ms: u64,
 }
 
-/// The parts of an event that status displays show.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct EventSummary {
-    pub time: WallTime,
-    /// The kind of event, such as `operation`.
-    pub kind: String,
-    /// The human-readable description.
-    pub text: String,
-    /// `true` for uninteresting events, such as an empty plan or a monitor with the expected
-    /// result.
-    pub is_routine: bool,
-    /// `true` if an operation returned an unexpected result.
-    pub is_failure: bool,
-    /// The actions of a plan, as listed at the end of `text`.
-    pub actions: Vec<String>,
-}
-
 impl Event {
     /// Creates an event. The fields of `what` become fields of the JSON line.
     pub fn new(
@@ -144,69 +127,11 @@ impl Event {
         is_one.then(|| serde_json::from_str(&self.line).ok()).flatten()
     }
 
-    /// Extracts the fields that status displays show.
-    pub fn summary(&self) -> Option<EventSummary> {
+    /// Returns the description as it was recorded.
+    pub fn text(&self) -> Option<String> {
         let value: Value = serde_json::from_str(&self.line).ok()?;
-        let text = |name: &str| value.get(name).and_then(Value::as_str).map(str::to_owned);
-        Some(EventSummary {
-            time: WallTime(value.get("time")?.as_i64()?),
-            kind: text("kind").unwrap_or_default(),
-            text: text("text")?,
-            is_routine: is_routine(&value),
-            is_failure: value.get("expected").and_then(Value::as_bool) == Some(false),
-            actions: value
-                .get("actions")
-                .and_then(Value::as_array)
-                .into_iter()
-                .flatten()
-                .filter_map(|action| action.as_str().map(str::to_owned))
-                .collect(),
-        })
+        Some(value.get("text")?.as_str()?.to_owned())
     }
-}
-
-fn is_routine(event: &Value) -> bool {
-    let is = |name: &str, text: &str| event.get(name).and_then(Value::as_str) == Some(text);
-    let has_no_actions =
-        || event.get("actions").and_then(Value::as_array).is_some_and(Vec::is_empty);
-    let went_well = || event.get("expected").and_then(Value::as_bool) == Some(true);
-    is("kind", "finished")
-        || (is("kind", "plan") && has_no_actions())
-        || (is("kind", "operation") && is("action", "monitor") && went_well())
-}
-
-impl EventSummary {
-    /// Formats the event as its local time followed by its description.
-    pub fn line(&self) -> String {
-        format!("{}  {}", crate::clock::local(self.time.0), self.text)
-    }
-
-    /// Returns `true` if the description mentions the resource or node `id`, or an instance of that
-    /// resource.
-    pub fn is_about(&self, id: &str) -> bool {
-        is_about(&self.text, id)
-    }
-
-    /// Returns the description, with a plan's actions reduced to those that mention one of `ids`.
-    pub fn text_about(&self, ids: &[String]) -> String {
-        let is_own = |action: &&String| ids.iter().any(|id| is_about(action, id));
-        let own: Vec<&str> = self.actions.iter().filter(is_own).map(String::as_str).collect();
-        let head = self.text.strip_suffix(&self.actions.join(", "));
-        match head {
-            Some(head) if !own.is_empty() && own.len() < self.actions.len() => {
-                format!("{head}{}, and others", own.join(", "))
-            }
-            _ => self.text.clone(),
-        }
-    }
-}
-
-/// Returns `true` if `text` mentions the resource or node `id`, or an instance of that resource.
-pub fn is_about(text: &str, id: &str) -> bool {
-    let is_end = |letter: char| letter.is_whitespace() || matches!(letter, ',' | ';' | '(' | ')');
-    text.split(is_end)
-        .map(|word| word.trim_end_matches([':', '.']))
-        .any(|word| word == id || word.strip_prefix(id).is_some_and(|rest| rest.starts_with(':')))
 }
 
 #[cfg(test)]
@@ -233,8 +158,7 @@ mod tests {
         let what = What { kind: "operation", rc: 7 };
         let event = Event::new(NodeId(2), 5, WallTime(1_000), &what, "start of web: 7".to_owned());
         assert_eq!(Event::read(&event.line), Some(event.clone()));
-        let summary = event.summary().unwrap();
-        assert_eq!((summary.time, summary.kind.as_str()), (WallTime(1_000), "operation"));
+        assert_eq!(event.text().as_deref(), Some("start of web: 7"));
         assert!(event.line.contains("\"rc\":7"));
         assert_eq!(Event::read("{\"by\":1,\"num"), None);
     }
@@ -255,54 +179,6 @@ mod tests {
         ] {
             let expected = expected.map(|away| ("n3".to_owned(), WallTime(5_000), away));
             assert_eq!(event(fields).membership_change(), expected, "{fields}");
-        }
-    }
-
-    #[test]
-    fn what_found_what_it_should_is_routine() {
-        for (fields, is_routine) in [
-            (r#""kind":"operation","action":"monitor","expected":true"#, true),
-            (r#""kind":"operation","action":"monitor","expected":false"#, false),
-            (r#""kind":"operation","action":"start","expected":true"#, false),
-            (r#""kind":"plan","actions":[]"#, true),
-            (r#""kind":"plan","actions":["start web"]"#, false),
-        ] {
-            let line = format!("{{{fields},\"time\":1,\"text\":\"x\"}}");
-            let event = Event { by: NodeId(1), number: 1, line };
-            assert_eq!(event.summary().unwrap().is_routine, is_routine, "{fields}");
-        }
-    }
-
-    #[test]
-    fn an_event_is_about_whom_it_names() {
-        let summary = |text: &str| EventSummary {
-            time: WallTime(0),
-            kind: String::new(),
-            text: text.to_owned(),
-            is_routine: false,
-            is_failure: false,
-            actions: Vec::new(),
-        };
-        let plan = summary("plan 3 because ser1 is lost: start web on ser2, stop db:1 on ser2");
-        for (id, is_about) in [
-            ("web", true),
-            ("db", true),
-            ("ser2", true),
-            ("ser1", true),
-            ("we", false),
-            ("d", false),
-        ] {
-            assert_eq!(plan.is_about(id), is_about, "{id}");
-        }
-        assert!(summary("web: target-role=Stopped").is_about("web"));
-        let actions = ["start web on ser2", "stop db:1 on ser2"].map(str::to_owned).to_vec();
-        let plan = EventSummary { actions, ..plan };
-        let about = |ids: &[&str]| {
-            plan.text_about(&ids.iter().map(|id| (*id).to_owned()).collect::<Vec<_>>())
-        };
-        assert_eq!(about(&["web"]), "plan 3 because ser1 is lost: start web on ser2, and others");
-        for all in [&["ser2"][..], &["web", "db"], &["ser1"], &[]] {
-            assert_eq!(about(all), plan.text);
         }
     }
 }

@@ -20,8 +20,8 @@ use exec::secrets::Secrets;
 use model::Paths;
 use tokio::process::{Child, Command};
 
-use crate::agent;
 use crate::core::{AgentCall, CallOrigin};
+use crate::{AgentError, agent};
 
 /// The subcommand that starts a runner.
 pub const ROLE: &str = "fence-runner";
@@ -35,7 +35,10 @@ const GRACE: Duration = Duration::from_secs(4);
 /// The maximum age of a result that a restarted node daemon still uses.
 const RESULT_MAX_AGE: Duration = Duration::from_secs(60);
 
-type AgentResult = Result<String, String>;
+type AgentResult = Result<String, AgentError>;
+
+/// A result as the runner writes it. A node daemon of another version may read it.
+type StoredResult = Result<String, String>;
 
 /// The files of one run.
 #[derive(Clone, Debug)]
@@ -67,7 +70,10 @@ impl Run {
         let runner = match self.spawn(&call) {
             Ok(runner) => runner,
             Err(error) => {
-                tracing::warn!("the fence agent of {} runs without a runner: {error}", call.device);
+                tracing::warn!(
+                    "the result of fence device {} will be lost if the node daemon restarts: {error}",
+                    call.device
+                );
                 self.remove();
                 return agent::run(call, secrets, stop).await;
             }
@@ -95,7 +101,7 @@ impl Run {
     async fn supervise(
         &self,
         timeout_ms: u64,
-        result: impl Future<Output = Option<AgentResult>>,
+        result: impl Future<Output = Option<StoredResult>>,
         stop: impl Future<Output = ()>,
     ) -> AgentResult {
         let stopping = async {
@@ -110,7 +116,7 @@ impl Run {
             () = tokio::time::sleep(Duration::from_millis(timeout_ms).saturating_add(GRACE)) => None,
         };
         self.remove();
-        result.unwrap_or_else(|| Err("the process that ran the agent left no result".to_owned()))
+        result.ok_or(AgentError::NoResult)?.map_err(|reason| AgentError::Failed { reason })
     }
 
     fn spawn(&self, call: &AgentCall) -> io::Result<Child> {
@@ -187,6 +193,7 @@ fn serve(call_file: &Path) -> io::Result<()> {
     };
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let result = runtime.block_on(agent::run(call, &Secrets::below(paths.secrets_dir()), stop));
+    let result: StoredResult = result.map_err(|error| error.to_string());
     let result = serde_json::to_vec(&result)?;
     // Either copy of the result is enough. The pipe fails if the node daemon has exited, and the
     // file fails if `/run` is full.

@@ -109,6 +109,16 @@ fn balance(world: &mut World) -> TestResult {
     serve(world, 2, 80, "ser3")?;
     wait_for_servers(world, &["ser3", "ser4"])?;
     world.until_output(other, "pcs director status", &["172.25.0.3  up", "answers again"])?;
+    let history = "pcs status history 172.25.0.3";
+    let outage = ["server 172.25.0.3 of web is down", "refuses connections", "of web is up"];
+    world.until_output(other, history, &outage)?;
+    for _ in 0..2 {
+        stop_server(world, 2, 80)?;
+        world.until_output(other, "pcs director status", &["172.25.0.3  down"])?;
+        serve(world, 2, 80, "ser3")?;
+        world.until_output(other, "pcs director status", &["172.25.0.3  up"])?;
+    }
+    world.until_output(other, history, &[" times since "])?;
 
     // Draining a server must not fail any request.
     let client = WebClient::start(ADDRESS.parse().map_err(|error| format!("{error}"))?);

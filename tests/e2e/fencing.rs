@@ -287,6 +287,8 @@ fn dies_while_it_joins(world: &mut World) -> TestResult {
         // The node's daemons are starting at this point.
         if fenced {
             world.run_ok(0, "pcs stonith fence ser3")?;
+            let asked = "root asked to fence ser3 (reboot), on ser1 with pcs";
+            world.until_output(0, "pcs status history ser3", &[asked])?;
         } else {
             pause(Duration::from_millis(150));
             world.crash(2)?;

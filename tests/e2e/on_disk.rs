@@ -96,7 +96,7 @@ fn settings(world: &mut World) -> TestResult {
     )?;
     world.run_ok(1, "pcs cluster start --wait")?;
     world.until_output(0, "pcs node attribute ser2", &["standby=on"])?;
-    world.until_output(1, "cat /var/log/ring.log", &["a new view"])?;
+    world.until_output(1, "cat /var/log/ring.log", &["the members are now"])?;
     world.run_ok(0, "pcs resource create web ocf:systole:check command=true")?;
     world.wait("details of the executor", || Ok(world.log(1).contains("DEBUG lrmd")))?;
     ensure(!world.log(0).contains("DEBUG"), || "the other host logs details, too".to_owned())

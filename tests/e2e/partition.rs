@@ -109,6 +109,8 @@ fn changed_apart(world: &mut World) -> TestResult {
         world.until_idle(half)?;
         let status = world.run_ok(half, "pcs status")?;
         ensure(!status.stdout.contains("apart from each other"), || status.stdout.clone())?;
+        let healed = ["a split has ended", "stop of shared on", "because it ran on both nodes"];
+        world.until_output(half, "pcs status history shared", &healed)?;
     }
     world.host(0).cut(0)?;
     for half in [0, 1] {

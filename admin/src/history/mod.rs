@@ -6,6 +6,7 @@
 mod causes;
 mod details;
 mod entry;
+mod error;
 mod repetitions;
 mod scope;
 mod sides;
@@ -13,7 +14,7 @@ mod sides;
 mod tests;
 
 use std::io;
-use std::path::PathBuf;
+use std::path::Path;
 
 use cib::Element;
 use crmd::core::journal::JournalEvent;
@@ -22,6 +23,7 @@ use status::events::Event;
 use status::time::Time;
 
 pub use entry::{Cause, Entry, Repetition, Side};
+pub use error::HistoryError;
 
 use crate::{Result, Session};
 use scope::Scope;
@@ -65,22 +67,6 @@ pub struct Omitted {
     pub older: usize,
 }
 
-/// An error in reading the history.
-#[derive(Debug, thiserror::Error)]
-pub enum HistoryError {
-    /// Access lists cannot filter stored events, so other users may not read them.
-    #[error("only root may read what happened in the cluster ({})", directory.display())]
-    Denied { directory: PathBuf },
-    #[error("cannot read {}: {source}", directory.display())]
-    Read { directory: PathBuf, source: io::Error },
-    /// The name is neither in the configuration nor in any event.
-    #[error(
-        "there is no resource, node or server '{name}' in the configuration or in the history{}",
-        similar.as_ref().map(|similar| format!("; did you mean '{similar}'?")).unwrap_or_default()
-    )]
-    UnknownName { name: String, similar: Option<String> },
-}
-
 impl Session {
     /// Returns the events that match a request. The cluster need not be running.
     ///
@@ -103,7 +89,13 @@ impl Session {
     ///
     /// These are its newest events, its last start, stop and failure, and their causes. `document`
     /// must contain the resource and its constraints. The call sends no request to the cluster.
-    pub fn resource_history(&self, document: &Element, id: &str) -> Result<Vec<Entry>> {
+    /// `inspect` receives all events of the resource before the selection.
+    pub fn resource_history(
+        &self,
+        document: &Element,
+        id: &str,
+        inspect: impl FnOnce(&[Entry]),
+    ) -> Result<Vec<Entry>> {
         let scope = Scope::new(document, &[id.to_owned()]);
         let words = scope.search_words();
         let is_complete = words.len() > SEARCHED_MAX;
@@ -112,6 +104,7 @@ impl Session {
             false => event_files::read_with_triggers(directory, &words),
         })?;
         let entries = scope.select(analyze(events, is_complete), false);
+        inspect(&entries);
         Ok(key_entries(account(entries, &HistoryRequest::default()).entries, &scope))
     }
 
@@ -129,10 +122,7 @@ impl Session {
         }
     }
 
-    fn read_events<T>(
-        &self,
-        read: impl FnOnce(&std::path::Path) -> io::Result<T>,
-    ) -> Result<T, HistoryError> {
+    fn read_events<T>(&self, read: impl FnOnce(&Path) -> io::Result<T>) -> Result<T, HistoryError> {
         let directory = self.host().paths.events_dir();
         if self.host().endpoint.user().is_some_and(|user| !cib::acl::is_exempt(user)) {
             return Err(HistoryError::Denied { directory });

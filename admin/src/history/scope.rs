@@ -6,8 +6,8 @@ use cib::Element;
 use cib::resources::is_resource;
 use crmd::core::journal::{JournalEvent, base_id, mentions};
 
-use super::HistoryError;
 use super::entry::Entry;
+use super::error::HistoryError;
 
 /// The names whose events belong to a history.
 pub(super) struct Scope {

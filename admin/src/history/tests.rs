@@ -70,7 +70,7 @@ fn an_action_keeps_its_cause_when_the_next_plan_repeats_it() {
 #[test]
 fn each_side_of_a_split_is_named_and_only_the_absent_node_joins() {
     let lost = |node: &str| json!({"kind": "lost", "node": node, "orderly": false});
-    let joined = |node: &str| json!({"kind": "joined", "node": node, "boot": model::BootId::default(), "adopted": 0});
+    let joined = |node: &str| json!({"kind": "joined", "node": node, "boot": "1", "adopted": 0});
     let all = ["ser1", "ser2", "ser3"];
     let texts = sentences(analyzed(vec![
         seen(joined("ser1"), 1, &all, true),

@@ -71,7 +71,9 @@ async fn apply_changes(mut changes: mpsc::UnboundedReceiver<(String, Option<Stri
         };
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
         if !command.status().await.is_ok_and(|status| status.success()) {
-            tracing::warn!("node attribute {name} could not be changed");
+            tracing::warn!(
+                "cannot update the node attribute {name}, so other nodes may show an old state of this server"
+            );
         }
     }
 }

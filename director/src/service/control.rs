@@ -89,8 +89,8 @@ pub(super) fn send_request(id: &str, request: &ControlRequest) -> RequestOutcome
 pub(super) fn kill(id: &str) {
     let Ok(stream) = UnixStream::connect(socket(id)) else { return };
     let listener = getsockopt(&stream, PeerCredentials).map(|peer| Pid::from_raw(peer.pid()));
-    if let Ok(process) = listener.and_then(|process| signal::kill(process, Signal::SIGKILL)) {
-        tracing::warn!(?process, "director {id} did not answer and was killed");
+    if listener.and_then(|process| signal::kill(process, Signal::SIGKILL)).is_ok() {
+        tracing::warn!("director {id} did not answer and was killed");
     }
 }
 

@@ -461,7 +461,10 @@ impl Director {
         if !gone.is_empty()
             && let Err(error) = self.kernel.close_connections(&self.settings, &gone)
         {
-            tracing::warn!("director {}: connections to lost servers stay: {error}", self.id);
+            tracing::warn!(
+                "director {}: cannot close the connections to servers that are down: {error}",
+                self.id
+            );
         }
         for (address, pool) in &self.table {
             let had_quorum = former.get(address).map(|pool| pool.has_quorum);
@@ -526,7 +529,7 @@ impl Director {
             ControlRequest::Check => {
                 if !self.kernel.verify().await {
                     tracing::warn!(
-                        "director {}: its rules were removed and are made again",
+                        "director {}: another program removed its rules from the kernel; restoring them",
                         self.id
                     );
                     self.is_changed = true;

@@ -342,7 +342,7 @@ impl LogStore {
         if let Some(old) = old
             && let Err(error) = std::fs::remove_file(&old.path)
         {
-            tracing::warn!(path = %old.path.display(), %error, "an old log file could not be removed; it is tried again at the next start");
+            tracing::warn!("cannot remove {} until the next start: {error}", old.path.display());
         }
         Ok(end)
     }
@@ -375,7 +375,10 @@ impl LogStore {
             })
             .and_then(|()| files::sync_directory(&dir));
         kept.map_err(|source| append_error("keep a copy as", path.clone(), source))?;
-        tracing::info!(path = %path.display(), "this node follows another log now; its own is kept here");
+        tracing::info!(
+            "this node now uses the configuration log of the other nodes; its own is saved in {}",
+            path.display()
+        );
         self.prune_archive(&dir);
         Ok(())
     }
@@ -388,10 +391,16 @@ impl LogStore {
         for oldest in &names[..surplus] {
             match std::fs::remove_file(oldest) {
                 Ok(()) => {
-                    tracing::warn!(path = %oldest.display(), "the oldest kept log was removed");
+                    tracing::warn!(
+                        "removed {}, the oldest saved configuration log",
+                        oldest.display()
+                    );
                 }
                 Err(error) => {
-                    tracing::warn!(path = %oldest.display(), %error, "the oldest kept log could not be removed");
+                    tracing::warn!(
+                        "cannot remove {}, the oldest saved configuration log: {error}",
+                        oldest.display()
+                    );
                 }
             }
         }

@@ -418,7 +418,9 @@ impl Consensus {
         };
         let found = raw.store().after(self.applied).find(made_it).map(|entry| entry.index);
         if let Some(index) = found {
-            tracing::info!(index, "this node had gone on alone, as its peer knows");
+            tracing::info!(
+                "the other node confirms that this node had continued alone before it restarted"
+            );
             raw.raft.raft_log.commit_to(index);
             self.pump(out);
         }
@@ -512,7 +514,10 @@ impl Consensus {
             let witnesses = first.map(|a| a.witnesses.clone()).unwrap_or_default();
             self.create_log(witnesses, out);
         } else if !greeting.untouched && !greeting.blank {
-            tracing::info!(node = %from, life = token.incarnation, "this node's store is empty: it joins the log of its peers as a learner");
+            tracing::debug!(%from, incarnation = token.incarnation, "joining as a learner");
+            tracing::info!(
+                "this node has no configuration log yet, and copies it from the other nodes"
+            );
             self.adopt(greeting.lineage.clone(), Vec::new(), out);
         }
     }

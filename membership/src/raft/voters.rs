@@ -131,7 +131,7 @@ impl Consensus {
     /// Discards a newly created log because its creation did not complete on all nodes.
     fn discard_new_log(&mut self, out: &mut Vec<Effect>) {
         tracing::info!(
-            "this node's log was born without all of its peers: it waits for them again"
+            "the first start of the cluster did not include all nodes; this node waits for them again"
         );
         self.replace(Base::default(), Vec::new(), Replacement::Emptied, out);
     }
@@ -274,7 +274,7 @@ impl Consensus {
             } else {
                 continue;
             };
-            tracing::info!(?change, "who takes part in the log changes");
+            tracing::debug!(?change, "changing the voters of the log");
             self.propose_change(None, &[change], context, &mut Vec::new());
             return true;
         }
@@ -286,7 +286,7 @@ impl Consensus {
     fn shrink(&mut self) -> bool {
         let busy = self.raw.as_ref().is_none_or(|raw| raw.raft.has_pending_conf());
         let Some(node) = self.removable_node().filter(|_| !busy) else { return false };
-        tracing::info!(%node, "takes no part in the log any more: it is in no nodelist and gone");
+        tracing::debug!(%node, "removing a voter that is absent and not in the nodelist");
         self.propose_change(
             None,
             &[VoterChange::Remove(node)],

@@ -223,7 +223,7 @@ impl NodeCore {
 impl NodeCore {
     /// Counts the journal events whose text contains `part`.
     pub(super) fn times_noted(&self, part: &str) -> usize {
-        let texts = self.journal.kept().filter_map(|event| Some(event.summary()?.text));
+        let texts = self.journal.kept().filter_map(Event::text);
         texts.filter(|text| text.contains(part)).count()
     }
 }
@@ -247,7 +247,7 @@ mod tests {
             let away = cluster.core(node).away(&name.as_str().into());
             assert!(away.is_some_and(|away| !away.orderly), "{node}: {away:?}");
             let kept = cluster.core(node).journal.kept();
-            let texts = kept.filter_map(|event| Some(event.summary()?.text));
+            let texts = kept.filter_map(Event::text);
             assert_eq!(texts.filter(|text| *text == format!("{name} is lost")).count(), 1);
         }
     }
@@ -261,7 +261,7 @@ mod tests {
             cluster.hosts.keys().copied().filter(|node| *node != away).collect();
         let told = |cluster: &Cluster, node: NodeId| -> Vec<String> {
             let kept = cluster.core(node).journal.kept();
-            let texts = kept.filter_map(|event| Some(event.summary()?.text));
+            let texts = kept.filter_map(Event::text);
             texts.filter(|text| text.contains("changed the configuration")).collect()
         };
         cluster.view(&rest, true);

@@ -376,8 +376,7 @@ fn verified_patch(head: &Element, document: Element) -> Result<(String, Element)
         Err(error) => error,
     };
     tracing::error!(
-        problem,
-        "a patch does not give the new configuration: the log gets the whole configuration instead"
+        "a change is replicated as a whole configuration, because its patch is faulty: {problem}"
     );
     let text = whole_document(patch, &document).to_xml_compact();
     match read(&text) {

@@ -94,7 +94,9 @@ impl NodeCore {
             TaskResult::Change { requester, made: Err(outcome), offered_by } => {
                 if requester == Requester::Controller {
                     let error = &outcome.message;
-                    tracing::error!(%error, "a change that the cluster itself makes to the configuration was refused");
+                    tracing::error!(
+                        "the cluster cannot update its own entries in the configuration: {error}"
+                    );
                 }
                 if outcome.code == ExitCode::DataErr {
                     self.offers_refused.extend(offered_by);

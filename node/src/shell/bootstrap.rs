@@ -65,7 +65,7 @@ impl Bootstrap {
     pub(super) fn discard_if_configured(&mut self, document: &Element) {
         if self.configuration.take_if(|_| !is_untouched(document)).is_some() {
             let done = fs::remove_file(&self.first);
-            log_failure(done, "the configuration that the cluster began with stays");
+            log_failure(done, "cannot remove the file with the cluster's first configuration");
         }
     }
 }
@@ -74,7 +74,7 @@ fn log_failure(done: io::Result<()>, what: &str) {
     if let Err(error) = done
         && error.kind() != io::ErrorKind::NotFound
     {
-        tracing::error!(%error, "{what}");
+        tracing::error!("{what}: {error}");
     }
 }
 

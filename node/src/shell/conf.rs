@@ -99,6 +99,7 @@ pub(super) fn peer_addresses(conf: &Conf, me: NodeId, known: &Addresses) -> Vec<
     let peers = conf.nodes.keys().filter(|id| **id != me);
     let address = |id: &NodeId| PeerAddress {
         id: *id,
+        name: conf.nodes[id].name.to_string(),
         addresses: known.get(id).into_iter().flat_map(|links| links.values().copied()).collect(),
     };
     peers.map(address).collect()

@@ -271,14 +271,16 @@ impl Writer {
                 let text = number.to_string();
                 let view = files::replace(&self.view_file, text.as_bytes(), AUXILIARY);
                 if let Err(error) = view {
-                    tracing::warn!(%error, "the view's number was not kept");
+                    tracing::warn!("cannot save the number of the membership view: {error}");
                 }
             }
             FileWrite::Attributes(text) => {
                 if let Err(error) =
                     files::replace(&self.attributes_file, text.as_bytes(), FileOptions::RUNTIME)
                 {
-                    tracing::warn!(%error, "cannot keep this node's attributes for a restart of the node daemon");
+                    tracing::warn!(
+                        "cannot save this node's attributes for a restart of the node daemon: {error}"
+                    );
                 }
             }
             FileWrite::Decisions(text) => {
@@ -286,7 +288,7 @@ impl Writer {
                 if let Err(error) =
                     files::replace(&path, text.as_bytes(), FileOptions::CONFIGURATION)
                 {
-                    tracing::error!(%error, path = %path.display(), "could not be written");
+                    tracing::error!("cannot write {}: {error}", path.display());
                 }
             }
             FileWrite::Archive { document, why } => archive(&self.cib_dir, &document, &why),
@@ -296,14 +298,16 @@ impl Writer {
                 if let Err(error) =
                     files::replace(&path, text.as_bytes(), FileOptions::CONFIGURATION)
                 {
-                    tracing::error!(%error, path = %path.display(), "could not be written");
+                    tracing::error!("cannot write {}: {error}", path.display());
                 }
             }
             FileWrite::Fencings { path, archive } => super::fencing_file::write(&path, &archive),
             FileWrite::Event(line) => {
                 let added = self.events.add(&line);
                 if let (Err(error), false) = (&added, self.events_fail) {
-                    tracing::warn!(%error, "events are not kept");
+                    tracing::warn!(
+                        "cannot save events, so 'pcs status history' will lack them: {error}"
+                    );
                 }
                 self.events_fail = added.is_err();
             }
@@ -338,7 +342,7 @@ impl Writer {
         let kept = inputs.save(severity, input, now, |worked| self.rest(worked * THROTTLE_RATIO));
         self.inputs = inputs;
         if let Err(error) = kept {
-            tracing::warn!(error = model::with_causes(&error), "an input was not kept");
+            tracing::warn!("cannot save the scheduler's input: {}", model::with_causes(&error));
         }
     }
 
@@ -390,20 +394,29 @@ fn archive(cib_dir: &Path, document: &Element, why: &str) {
         let path = path.with_extension("patch");
         match files::replace(&path, patch.to_xml().as_bytes(), FileOptions::CONFIGURATION) {
             Ok(()) => {
-                tracing::warn!(path = %path.display(), "what was changed here alone is kept here")
+                tracing::warn!(
+                    "the changes that only this node had are saved in {}",
+                    path.display()
+                )
             }
             Err(error) => {
-                tracing::error!(%error, path = %path.display(), "what was changed here alone was not kept");
+                tracing::error!(
+                    "cannot save the changes that only this node had in {}: {error}",
+                    path.display()
+                );
             }
         }
     }
     match files::replace(&path, document.to_xml().as_bytes(), FileOptions::CONFIGURATION) {
         Ok(()) => tracing::info!(
-            path = %path.display(),
-            "the cluster continued without this node, whose former configuration is kept here"
+            "the cluster continued without this node; its former configuration is saved in {}",
+            path.display()
         ),
         Err(error) => {
-            tracing::error!(%error, path = %path.display(), "the former configuration of this node was not kept");
+            tracing::error!(
+                "cannot save this node's former configuration in {}: {error}",
+                path.display()
+            );
         }
     }
 }

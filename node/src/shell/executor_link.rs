@@ -36,7 +36,10 @@ pub(crate) fn forget_authority(socket: &std::path::Path) {
     if let Err(error) = std::fs::remove_file(&file)
         && error.kind() != std::io::ErrorKind::NotFound
     {
-        tracing::warn!(%error, "cannot remove {}; the executor may refuse the DC", file.display());
+        tracing::warn!(
+            "cannot remove {}, so the executor may refuse the DC's commands: {error}",
+            file.display()
+        );
     }
 }
 
@@ -91,7 +94,7 @@ async fn run_connection(
                             return false;
                         }
                     }
-                    Err(error) => tracing::error!(%error, "the executor says what makes no sense"),
+                    Err(error) => tracing::error!("cannot decode a report of the executor: {error}"),
                 },
                 Ok(None) | Err(_) => break,
             },

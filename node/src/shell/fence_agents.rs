@@ -8,9 +8,9 @@ use tokio::sync::{mpsc, oneshot};
 use exec::secrets::Secrets;
 use lrmd::device_login::DeviceLogin;
 use model::Paths;
-use stonithd::agent;
 use stonithd::core::AgentCall;
 use stonithd::runner::{self, Inherited, Run};
+use stonithd::{AgentError, agent};
 
 use crate::core::Input;
 
@@ -53,7 +53,7 @@ impl FenceAgents {
     pub(super) fn describe(&self, agent: String) {
         let ended = self.ended.clone();
         tokio::spawn(async move {
-            let traits = agent::describe(&agent).await;
+            let traits = agent::describe(&agent).await.map_err(|error| error.to_string());
             // The event loop may have ended.
             let _sent = ended.send(Input::FenceAgentDescribed { agent, traits });
         });
@@ -95,17 +95,17 @@ impl FenceAgents {
         run: u64,
         device: String,
         action: String,
-        result: impl Future<Output = Result<String, String>> + Send + 'static,
+        result: impl Future<Output = Result<String, AgentError>> + Send + 'static,
     ) {
         let ended = self.ended.clone();
         let login = DeviceLogin::new(&self.paths.lrmd_socket().with_file_name(""), &device);
         tokio::spawn(async move {
             let held = login.preempt().await;
-            let result = result.await;
+            let result = result.await.map_err(|error| error.to_string());
             drop(held);
             match &result {
-                Ok(_) => tracing::info!(device, "'{action}' is done"),
-                Err(why) => tracing::warn!(device, "'{action}' failed: {why}"),
+                Ok(_) => tracing::info!("fence device {device}: '{action}' is done"),
+                Err(why) => tracing::warn!("fence device {device}: '{action}' failed: {why}"),
             }
             let _sent = ended.send(Input::FenceAgentEnded { run, result });
         });

@@ -26,7 +26,7 @@ impl FencingFile {
             Ok(archive) => core.restore_fencings(archive),
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
             Err(error) => {
-                tracing::warn!(%error, path = %path.display(), "cannot read the fencing history")
+                tracing::warn!("cannot read the fencing history in {}: {error}", path.display())
             }
         }
         Self { path, revision: core.fencer().archive_revision() }
@@ -44,6 +44,6 @@ impl FencingFile {
 pub(super) fn write(path: &Path, archive: &Archive) {
     let bytes = serde_json::to_vec(archive).map_err(io::Error::from);
     if let Err(error) = bytes.and_then(|bytes| files::replace(path, &bytes, FileOptions::SECRET)) {
-        tracing::warn!(%error, path = %path.display(), "cannot save the fencing history");
+        tracing::warn!("cannot save the fencing history in {}: {error}", path.display());
     }
 }

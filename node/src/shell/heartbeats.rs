@@ -105,7 +105,9 @@ impl Heartbeats {
             }
         };
         if tokio::time::timeout(LEAVE_TIMEOUT, until_left).await.is_err() {
-            tracing::warn!("left without an answer: the others will notice by silence");
+            tracing::warn!(
+                "no other node acknowledged that this node leaves; they will notice when its heartbeats stop"
+            );
         }
     }
 

@@ -77,6 +77,7 @@ struct Batch {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct PeerAddress {
     pub(crate) id: NodeId,
+    pub(crate) name: String,
     /// The peer's listening addresses, preferred link first.
     pub(crate) addresses: Vec<SocketAddr>,
 }
@@ -92,6 +93,7 @@ pub(crate) struct Peers {
 
 #[derive(Debug)]
 struct Outbox {
+    name: String,
     queue: mpsc::Sender<Batch>,
     /// The newest connection that the event loop has acknowledged.
     connection: Connection,
@@ -193,7 +195,9 @@ impl Peers {
                 .serve_with_incoming(service, stream);
             tokio::spawn(async move {
                 if let Err(error) = server.await {
-                    tracing::error!(%error, "the listener for peers ended");
+                    tracing::error!(
+                        "this node no longer accepts connections from other nodes: {error}"
+                    );
                 }
             });
         }
@@ -252,7 +256,16 @@ impl Peers {
         };
         let buffer = SendBuffer::new(Instant::now());
         let connection = link.connection;
-        Outbox { queue, connection, queued, buffer, dial, task: tokio::spawn(link.run()), is_up }
+        Outbox {
+            name: peer.name.clone(),
+            queue,
+            connection,
+            queued,
+            buffer,
+            dial,
+            task: tokio::spawn(link.run()),
+            is_up,
+        }
     }
 
     /// Switches to the connection that [`PeerInput::Up`] announced, and drops earlier messages.
@@ -283,7 +296,8 @@ impl Peers {
             })
             .collect();
         for peer in stuck {
-            tracing::warn!(%peer, "the peer takes no messages; its link is begun anew");
+            let name = self.outboxes.get(&peer).map_or("a node", |outbox| &outbox.name);
+            tracing::warn!("{name} does not read this node's messages; connecting again");
             self.reconnect(peer);
         }
     }
@@ -373,7 +387,7 @@ impl Link {
                 .keep_alive_timeout(PING_INTERVAL)
                 .keep_alive_while_idle(true),
             Err(error) => {
-                tracing::error!(peer = %self.peer, %address, %error, "cannot dial this address");
+                tracing::error!("cannot connect to {address}: {error}");
                 return;
             }
         };
@@ -554,7 +568,7 @@ mod tests {
         let (peer, addresses) = (NodeId(2), vec![listener.local_addr().unwrap()]);
         let (_receiver, mut received) = start(2, vec![listener]);
         let (mut sender, mut links) = start(1, Vec::new());
-        sender.configure(&[PeerAddress { id: peer, addresses }]);
+        sender.configure(&[PeerAddress { id: peer, name: "peer".to_owned(), addresses }]);
         let Some(PeerInput::Up(_, connection)) = links.recv().await else { panic!("no link") };
 
         sender.send(peer, message::Kind::Raft(b"queued".to_vec()));

@@ -118,6 +118,8 @@ pub(super) struct PlanRequest {
 
 /// The parsed result of a scheduler run.
 pub(super) struct Plan {
+    /// The reason for each fencing, by node name.
+    fence_reasons: BTreeMap<String, String>,
     graph: Arc<Element>,
     severity: Severity,
     remarks: BTreeSet<String>,
@@ -131,7 +133,8 @@ fn read(answer: &SchedulerResponse) -> Result<Plan, String> {
     }
     let graph = cib::parse(&answer.graph).map_err(|e| format!("its graph is no XML: {e}"))?;
     let (severity, remarks) = info::scheduler_messages(&answer.report);
-    Ok(Plan { graph: Arc::new(graph), severity, remarks })
+    let fence_reasons = info::fence_reasons(&answer.report);
+    Ok(Plan { fence_reasons, graph: Arc::new(graph), severity, remarks })
 }
 
 /// Serves scheduler requests. A new request replaces an older one that has not started.
@@ -141,7 +144,7 @@ pub(super) async fn scheduler_task(
     planned: mpsc::Sender<(u64, Result<Plan, String>)>,
 ) {
     if let Err(error) = scheduler.warm() {
-        tracing::error!(error = model::with_causes(&error), "no scheduler");
+        tracing::error!("cannot start the scheduler: {}", model::with_causes(&error));
     }
     while requests.changed().await.is_ok() {
         let Some(request) = requests.borrow_and_update().clone() else { continue };
@@ -152,7 +155,7 @@ pub(super) async fn scheduler_task(
             return;
         }
         if let Err(error) = scheduler.warm() {
-            tracing::error!(error = model::with_causes(&error), "no scheduler");
+            tracing::error!("cannot start the scheduler: {}", model::with_causes(&error));
         }
     }
 }
@@ -370,7 +373,7 @@ impl Daemon {
                 self.remember_quorum();
             }
             GroupInput::Restarted(node) => {
-                tracing::info!(target: exec::log::MEMBERSHIP, peer = %node, "the peer's node daemon has started again");
+                tracing::info!(target: exec::log::MEMBERSHIP, "the node daemon of {} has restarted", self.name(node));
                 self.peers.reconnect(node);
             }
             GroupInput::Listen { ms } => self.step(Input::Listen { ms }),
@@ -436,7 +439,9 @@ impl Daemon {
                 }
                 match message_from_wire(message) {
                     Ok(message) => self.step(Input::Peer { from, message }),
-                    Err(error) => tracing::error!(peer = %from, %error, "dropped a message"),
+                    Err(error) => {
+                        tracing::error!("cannot decode a message from {}: {error}", self.name(from))
+                    }
                 }
             }
         }
@@ -446,12 +451,14 @@ impl Daemon {
         match input {
             ExecutorInput::Up => {
                 self.executor_connected = true;
-                tracing::info!("the executor is there");
+                tracing::info!("connected to the executor (systole-lrmd)");
                 self.step(Input::ExecutorUp);
             }
             ExecutorInput::Down => {
                 self.executor_connected = false;
-                tracing::warn!("the executor is away");
+                tracing::warn!(
+                    "lost the connection to the executor (systole-lrmd); no resource can start or stop here until it is back"
+                );
             }
             ExecutorInput::Report(report) => {
                 log_lines::own_failure(&report);
@@ -463,7 +470,10 @@ impl Daemon {
     fn handle_plan(&mut self, plan: u64, answer: Result<Plan, String>) {
         let input = match answer {
             Err(reason) => Input::PlanFailed { plan, reason },
-            Ok(Plan { graph, severity, remarks }) => {
+            Ok(Plan { fence_reasons, graph, severity, remarks }) => {
+                if !fence_reasons.is_empty() {
+                    self.step(Input::FenceReasons(fence_reasons));
+                }
                 self.remarks.replace(remarks, self.began.elapsed());
                 Input::Planned { plan, graph, severity }
             }
@@ -508,7 +518,10 @@ impl Daemon {
         let outcome = match reread.read {
             Ok(_) if reread.is_outdated => Outcome::done(),
             Ok((file, found)) => {
-                tracing::info!(version = file.totem.config_version, "corosync.conf is read again");
+                tracing::info!(
+                    "corosync.conf is read again (config_version {})",
+                    file.totem.config_version
+                );
                 conf::log_warnings(&file);
                 let me = self.core.settings().me;
                 self.sbd.configure(&file);
@@ -519,7 +532,9 @@ impl Daemon {
                 Outcome::done()
             }
             Err(error) => {
-                tracing::error!("corosync.conf stays as it was read before: {error}");
+                tracing::error!(
+                    "cannot reload corosync.conf, so the previous settings stay in effect: {error}"
+                );
                 Outcome::refused(model::ExitCode::Config, error)
             }
         };
@@ -548,7 +563,9 @@ impl Daemon {
                 }
                 Output::Persist { seq, records, sync } => {
                     if self.log.send(Batch { seq, records, sync }).is_err() {
-                        tracing::error!("the log's thread has ended");
+                        tracing::error!(
+                            "cannot save configuration changes: the thread that writes them has ended"
+                        );
                     }
                 }
                 Output::Work(job) => drop(self.jobs.spawn_blocking(move || job.run())),
@@ -564,21 +581,26 @@ impl Daemon {
                 }
                 Output::LogCreated => {
                     self.bootstrap.consume_marker();
-                    tracing::info!("the log of this cluster is born");
+                    tracing::info!("the cluster has started for the first time");
                 }
                 Output::Executor(command) => {
                     if let Err(error) = self.executor.try_send(command) {
-                        tracing::error!(%error, "the executor takes no commands");
+                        tracing::error!("cannot send a command to the executor: {error}");
                     }
                 }
                 Output::PingExecutor => self.checks.ping_executor(),
                 Output::RestartExecutor => self.checks.restart_executor(),
                 Output::TestOwnPort => self.checks.test_own_port(),
                 Output::SuspendHeartbeats(suspend) => {
-                    tracing::warn!(
-                        suspend,
-                        "heartbeats follow the test of this node's own TCP port"
-                    );
+                    if suspend {
+                        tracing::warn!(
+                            "this node's own cluster port accepts no connections; it stops its heartbeats, so that the others take over"
+                        );
+                    } else {
+                        tracing::info!(
+                            "this node's own cluster port accepts connections again; its heartbeats resume"
+                        );
+                    }
                     self.heartbeats_suspended = suspend;
                 }
                 Output::Reply { id, outcome } => self.publisher.answer(id, outcome),
@@ -607,7 +629,7 @@ impl Daemon {
                 Output::SoleVoter => self.heartbeats.wait_for_all_satisfied(),
                 Output::HoldsTieBreaker(holds) => self.heartbeats.set_holds_tie_breaker(holds),
                 Output::ExpectVotes(votes) => {
-                    tracing::info!(votes, "an operator has set the votes expected");
+                    tracing::info!("an operator has set the expected votes to {votes}");
                     self.heartbeats.set_expected_votes(votes);
                 }
                 Output::Announce(addresses) => {
@@ -630,7 +652,7 @@ impl Daemon {
 
     fn write(&self, file_write: FileWrite) {
         if self.file_writes.send(file_write).is_err() {
-            tracing::error!("the thread that writes configurations has ended");
+            tracing::error!("cannot save a file: the thread that writes files has ended");
         }
     }
 }

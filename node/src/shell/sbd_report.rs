@@ -86,7 +86,7 @@ impl SbdClient {
         }
         match report::note_unguarded(&self.paths, &nodes) {
             Ok(()) => self.unguarded = Some(nodes),
-            Err(error) => tracing::warn!(%error, "cannot note which nodes run no sbd daemon"),
+            Err(error) => tracing::warn!("cannot save which nodes run no sbd daemon: {error}"),
         }
     }
 

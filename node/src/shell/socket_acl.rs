@@ -47,7 +47,10 @@ pub(super) fn read(directory: &Path) -> AllowedIds {
                 None if name.is_empty() => {}
                 None => {
                     let file = entry.path();
-                    tracing::warn!(name, file = %file.display(), "nobody is called so here");
+                    tracing::warn!(
+                        "{} names the user or group '{name}', which does not exist on this host",
+                        file.display()
+                    );
                 }
             }
         }

@@ -113,12 +113,12 @@ pub fn main() -> ExitCode {
         StartFailure::clear(&paths);
         let Started { daemon, first, file_writer, lock } = started;
         exec::notify::ready("running");
-        tracing::info!(version = model::version::get(), "the node daemon is up");
+        tracing::info!("the node daemon has started (version {})", model::version::get());
         let ended = daemon.run(first).await.map_err(|e| fatal(format!("failed to run: {e}")));
         // Wait for the file writer to finish. A daemon that must restart before it is declared lost
         // skips this, which is safe because files are replaced atomically.
         if !matches!(ended, Ok(End::StartAgain)) && file_writer.join().is_err() {
-            tracing::error!("the thread that writes configurations has failed");
+            tracing::error!("the thread that writes files has failed; cib.xml may be out of date");
         }
         // A second daemon may have failed to take the lock in the meantime.
         StartFailure::clear(&paths);
@@ -128,13 +128,13 @@ pub fn main() -> ExitCode {
     match ended {
         Ok(End::StartAgain) => {
             tracing::warn!(
-                "there is room for the log again: the daemon starts again to take part in it"
+                "the disk has space again; the node daemon restarts to catch up with the configuration"
             );
             ExitCode::FAILURE
         }
         Ok(End::Left { in_order }) => {
             let how = if in_order { "left in order" } else { "left, and may still run resources" };
-            tracing::info!("{how}");
+            tracing::info!("this node has {how}");
             startup_tasks::remove_marker(&paths);
             exec::notify::stopping(how);
             ExitCode::SUCCESS
@@ -305,7 +305,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     let mut core = NodeCore::open(settings, recovered.state, now, &mut first);
     match event_files::read(&paths.events_dir(), KEPT_MAX) {
         Ok(events) => core.restore_events(events),
-        Err(error) => tracing::warn!(%error, "the events that were kept cannot be read"),
+        Err(error) => tracing::warn!("cannot read the saved events: {error}"),
     }
     let fencing_file = FencingFile::open(&paths.events_dir(), &mut core);
 
@@ -412,7 +412,9 @@ fn restrict_permissions(paths: &Paths) {
     ] {
         if let Err(error) = files::restrict(&directory, mode, keeping) {
             let directory = directory.display();
-            tracing::warn!(%error, "others may be able to read what is in {directory}");
+            tracing::warn!(
+                "cannot restrict access to {directory}, so other users may read it: {error}"
+            );
         }
     }
 }

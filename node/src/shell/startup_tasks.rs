@@ -42,7 +42,7 @@ pub(super) fn mark(paths: &Paths) -> PathBuf {
 pub(super) fn remove_marker(paths: &Paths) {
     match std::fs::remove_file(mark(paths)) {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
-            tracing::warn!(%error, "PCMK_node_start_state will have no effect at the next start");
+            tracing::warn!("PCMK_node_start_state will have no effect at the next start: {error}");
         }
         _ => {}
     }
@@ -98,7 +98,9 @@ impl StartupTasks {
         if outcome.code == ExitCode::Ok {
             tracing::info!("PCMK_node_start_state: standby is {standby} on this node");
             if let Err(error) = files::replace(&self.mark, b"", FileOptions::RUNTIME) {
-                tracing::warn!(%error, "PCMK_node_start_state counts again after a crash");
+                tracing::warn!(
+                    "PCMK_node_start_state will be applied again if the node daemon crashes: {error}"
+                );
             }
             return;
         }

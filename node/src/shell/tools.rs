@@ -78,7 +78,7 @@ pub(crate) fn serve(
             UnixListenerStream::new(listener).map(|tool| tool.inspect(enlarge_send_buffer));
         let served = Server::builder().serve_with_incoming(service, incoming).await;
         if let Err(error) = served {
-            tracing::error!(%error, "the tools' socket ended");
+            tracing::error!("the node daemon no longer accepts pcs and the other tools: {error}");
         }
     });
     Ok(())
@@ -118,7 +118,7 @@ fn set_socket_permissions(socket: &Path, uidgid_dir: &Path) -> std::io::Result<(
     if let Some(group) = &group {
         // In a user namespace with a single ID the group cannot be set, so only root gets access.
         if let Err(error) = nix::unistd::chown(socket, None, Some(group.gid)) {
-            tracing::warn!(%error, "the group haclient cannot be let in");
+            tracing::warn!("cannot give the group haclient access to the node daemon: {error}");
         }
     }
     let mode = if group.is_some() { 0o660 } else { 0o600 };
@@ -127,7 +127,9 @@ fn set_socket_permissions(socket: &Path, uidgid_dir: &Path) -> std::io::Result<(
     if !guests.is_empty()
         && let Err(error) = socket_acl::set_acl(socket, &guests, group.is_some())
     {
-        tracing::warn!(%error, "the users of 'pcs cluster uidgid' cannot be let in");
+        tracing::warn!(
+            "cannot give the users of 'pcs cluster uidgid' access to the node daemon: {error}"
+        );
     }
     Ok(())
 }

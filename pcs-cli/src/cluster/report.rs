@@ -13,12 +13,11 @@ use exec::secrets::Secrets;
 use jiff::{Timestamp, ToSpan as _};
 use model::secret::{MASK, Scrubber};
 use pcs::cluster::protocol::Request;
-use status::typed_time;
 
-use crate::cluster::host_error;
 use crate::config::{self, checkpoint};
 use crate::context::{Cli, Context, Failure, fail, print_error};
 use crate::hosts::{self, progress};
+use crate::time_option::parse_time;
 use client::cib_source;
 use client::peers::{Fields, RemoteHost, send_to_all};
 use client::replace::replace_with_mode;
@@ -44,14 +43,6 @@ struct Span {
 impl Span {
     fn has(&self, time: SystemTime) -> bool {
         Timestamp::try_from(time).is_ok_and(|time| self.from <= time && time <= self.to)
-    }
-}
-
-/// Parses the value of an option that takes a time.
-pub(crate) fn parse_time(text: &str) -> Cli<Timestamp> {
-    match typed_time::parse(text) {
-        Some(time) => Ok(time),
-        None => fail(format!("'{text}' is not a valid time, use {}", typed_time::EXAMPLES)),
     }
 }
 
@@ -131,7 +122,7 @@ fn gather_from_all_nodes(context: &mut Context, span: Span) -> Cli<Vec<u8>> {
         vec![("from", span.from.to_string()), ("to", span.to.to_string())]
     };
     hosts::run(send_to_all(&peers, Request::Report, fields, limit, |name, answer| {
-        let unpacked = answer.map_err(|trouble| host_error(name, &trouble)).and_then(|answer| {
+        let unpacked = answer.map_err(|trouble| trouble.line(name)).and_then(|answer| {
             let packed =
                 STANDARD.decode(answer.body).map_err(|error| format!("{name}: {error}"))?;
             tarball::unpack(&packed).map_err(|error| format!("{name}: {error}"))

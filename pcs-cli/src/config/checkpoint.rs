@@ -7,9 +7,12 @@ use std::time::SystemTime;
 
 use cib::Element;
 use cib::secrets::Masking;
-use jiff::{Timestamp, Zoned};
+use jiff::Timestamp;
 use model::secret::Scrubber;
+use serde::Serialize;
 use serde_json::json;
+use status::clock;
+use status::time::Time;
 
 use crate::config;
 use crate::context::{Cli, Context, Failure, fail};
@@ -67,64 +70,135 @@ fn checkpoints() -> Cli<BTreeMap<u64, SystemTime>> {
         .collect())
 }
 
+/// A saved configuration in the list.
+#[derive(Serialize)]
+struct Listed {
+    /// The checkpoint's number, or `None` for the live configuration.
+    number: Option<u64>,
+    /// The time in the local time zone.
+    date: Option<String>,
+    time: Option<Time>,
+    #[serde(flatten)]
+    change: Option<Change>,
+    #[serde(skip)]
+    path: PathBuf,
+}
+
+/// The author of a configuration, and its differences from the previous one.
+#[derive(Serialize)]
+struct Change {
+    user: Option<String>,
+    client: Option<String>,
+    node: Option<String>,
+    changes: Vec<String>,
+}
+
+impl Listed {
+    fn new(number: Option<u64>, path: PathBuf, modified: SystemTime) -> Self {
+        let time = Timestamp::try_from(modified).ok();
+        let local = time.map(|time| time.to_zoned(clock::zone().clone()));
+        Self {
+            number,
+            date: local.map(|time| time.strftime("%FT%T%:z").to_string()),
+            time: time.map(|time| Time::from_unix_ms(time.as_millisecond())),
+            change: None,
+            path,
+        }
+    }
+
+    fn lines(&self) -> Vec<String> {
+        let name =
+            self.number.map_or("live configuration".to_owned(), |n| format!("checkpoint {n}"));
+        let date = self.time.map_or("unknown".to_owned(), |time| clock::local(time.unix_ms()));
+        let details = self.change.iter().flat_map(Change::lines).map(|line| format!("  {line}"));
+        std::iter::once(format!("{name}: date {date}")).chain(details).collect()
+    }
+}
+
+impl Change {
+    fn between(before: Option<&Element>, after: &Element, masking: &Masking<'_>) -> Self {
+        let field =
+            |name: &str| after.get(name).filter(|value| !value.is_empty()).map(str::to_owned);
+        let side = |document: &Element| {
+            let mut side = document.clone();
+            side.retain_children(|child| child.name() == "configuration");
+            side
+        };
+        let changes = before.map(side).map_or_else(Vec::new, |before| {
+            cib::patch_words::in_words(&before, &cib::patch::diff(&before, &side(after)), masking)
+        });
+        Self {
+            user: field("update-user"),
+            client: field("update-client"),
+            node: field("update-origin"),
+            changes,
+        }
+    }
+
+    fn lines(&self) -> Vec<String> {
+        let parts = [("", &self.user), ("with ", &self.client), ("on ", &self.node)];
+        let parts =
+            parts.iter().filter_map(|(word, value)| Some(format!("{word}{}", value.as_ref()?)));
+        let author = Some(parts.collect::<Vec<_>>().join(" ")).filter(|text| !text.is_empty());
+        let more = self.changes.len().saturating_sub(CHANGES_MAX);
+        let more = (more > 0).then(|| format!("and {more} more changes"));
+        author
+            .into_iter()
+            .chain(self.changes.iter().take(CHANGES_MAX).cloned())
+            .chain(more)
+            .collect()
+    }
+}
+
 fn list(context: &mut Context) -> Cli {
     context.supports(&["--full", "--output-format"])?;
-    let format = context.output_format(&["json", "text"])?;
-    let mut all: Vec<(u64, SystemTime)> = checkpoints()?.into_iter().collect();
+    let is_json = context.output_format(&["json", "text"])? == "json";
+    let mut saved: Vec<(u64, SystemTime)> = checkpoints()?.into_iter().collect();
     // Sort by time, because checkpoint numbers wrap around.
-    all.sort_by_key(|(_, time)| *time);
-    let moment = |time: SystemTime| -> Option<Zoned> {
-        Some(Timestamp::try_from(time).ok()?.to_zoned(::status::clock::zone().clone()))
-    };
-    if format == "json" {
-        let all: Vec<serde_json::Value> = all
-            .into_iter()
-            .map(|(number, time)| {
-                let date = moment(time).map(|time| time.strftime("%FT%T%:z").to_string());
-                json!({ "number": number, "date": date })
-            })
-            .collect();
-        context.print(&crate::json::pretty(&json!({ "checkpoints": all })));
-        return Ok(());
-    }
-    if all.is_empty() {
+    saved.sort_by_key(|(_, time)| *time);
+    if saved.is_empty() && !is_json {
         context.progress("No checkpoints available");
         return Ok(());
     }
-    let date =
-        |time| moment(time).map_or("unknown".to_owned(), |t| t.strftime("%F %T").to_string());
-    if !context.has("--full") && !std::io::stdout().is_terminal() {
-        // Scripts get the same output as from the original pcs.
-        for (number, time) in all {
-            context.print(&format!("checkpoint {number}: date {}", date(time)));
-        }
-        return Ok(());
+    let listed = |(number, time)| Listed::new(Some(number), path_of(number), time);
+    let mut all: Vec<Listed> = saved.into_iter().map(listed).collect();
+    // Scripts get the same text as from the original pcs.
+    if context.has("--full") || (!is_json && std::io::stdout().is_terminal()) {
+        context.shows_sentences |= !is_json;
+        add_details(context, &mut all);
     }
-    let mut all: Vec<(SystemTime, String, PathBuf)> = all
-        .into_iter()
-        .map(|(number, time)| (time, format!("checkpoint {number}"), path_of(number)))
-        .collect();
-    context.shows_sentences = true;
-    let live = hosts::paths().cib_dir().join("cib.xml");
-    if let Ok(time) = std::fs::metadata(&live).and_then(|about| about.modified()) {
-        all.push((time, "live configuration".to_owned(), live));
-    }
-    let without_details = all.len().saturating_sub(DETAILED_MAX);
-    let running = running_document(context);
-    let masking = agent_files::masking(&running);
-    let mut before = None;
-    for (at, (time, name, path)) in all.into_iter().enumerate() {
-        context.print(&format!("{name}: date {}", date(time)));
-        if at < without_details {
-            continue;
+    if is_json {
+        let live = all.pop_if(|last| last.number.is_none());
+        let mut value = json!({ "checkpoints": all });
+        if let Some(live) = live {
+            value["live"] = json!(live);
         }
-        let document = cib_source::read(&path).ok();
-        if let Some(document) = &document {
-            context.print_lines(&change(before.as_ref(), document, &masking));
-        }
-        before = document;
+        context.print(&crate::json::pretty(&value));
+    } else {
+        context.print_lines(&all.iter().flat_map(Listed::lines).collect::<Vec<_>>());
     }
     Ok(())
+}
+
+/// Appends the live configuration, and gives the newest entries their authors and changes.
+fn add_details(context: &mut Context, all: &mut Vec<Listed>) {
+    let live = hosts::paths().cib_dir().join("cib.xml");
+    if let Ok(time) = std::fs::metadata(&live).and_then(|about| about.modified()) {
+        all.push(Listed::new(None, live, time));
+    }
+    let running = running_document(context);
+    let masking = agent_files::masking(&running);
+    let (older, newest) = {
+        let at = all.len().saturating_sub(DETAILED_MAX);
+        all.split_at_mut(at)
+    };
+    let mut before = older.last().and_then(|listed| cib_source::read(&listed.path).ok());
+    for listed in newest {
+        let document = cib_source::read(&listed.path).ok();
+        listed.change =
+            document.as_ref().map(|after| Change::between(before.as_ref(), after, &masking));
+        before = document;
+    }
 }
 
 /// Returns the running cluster's CIB, whose status section identifies the secret parameters of
@@ -168,34 +242,6 @@ fn mark_changed_secrets([old, new]: [&Element; 2], shown_old: &Element, shown: &
             element.set("value", format!("{same}(changed)"));
         }
     }
-}
-
-/// Describes a checkpoint's author and its changes from the previous checkpoint.
-fn change(before: Option<&Element>, after: &Element, masking: &Masking<'_>) -> Vec<String> {
-    let part = |word: &str, name: &str| {
-        let value = after.get(name).filter(|value| !value.is_empty())?;
-        Some(format!("{word}{value}"))
-    };
-    let author =
-        [part("", "update-user"), part("with ", "update-client"), part("on ", "update-origin")];
-    let author: Vec<String> = author.into_iter().flatten().collect();
-    let mut changes = before.map_or_else(Vec::new, |before| {
-        let side = |document: &Element| {
-            let mut side = document.clone();
-            side.retain_children(|child| child.name() == "configuration");
-            side
-        };
-        let (before, after) = (side(before), side(after));
-        cib::patch_words::in_words(&before, &cib::patch::diff(&before, &after), masking)
-    });
-    let more = changes.len().saturating_sub(CHANGES_MAX);
-    changes.truncate(CHANGES_MAX);
-    if more > 0 {
-        changes.push(format!("and {more} more changes"));
-    }
-    let author = (!author.is_empty()).then(|| author.join(" "));
-    let text: Vec<String> = author.into_iter().chain(changes).collect();
-    text.into_iter().map(|line| format!("  {line}")).collect()
 }
 
 /// Reads the checkpoint with the number `typed`. `failure` is the prefix of the error message.

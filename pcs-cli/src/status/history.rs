@@ -5,8 +5,8 @@ use serde_json::json;
 use status::clock;
 use status::time::Time;
 
-use crate::cluster::report::parse_time;
 use crate::context::{Cli, Context, Failure, fail};
+use crate::time_option::parse_time;
 
 /// The number of recent events shown unless `--from` or `--full` is given.
 const DEFAULT_EVENT_COUNT: usize = 50;

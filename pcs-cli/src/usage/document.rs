@@ -165,7 +165,7 @@ pub(crate) const COMMANDS: &[Row] = &[
     ("status", "query resource <resource-id> get-members", "", "Print the ids of what it holds"),
     ("status", "query resource <resource-id> get-nodes", "", "Print the nodes on which it runs"),
     ("status", "query resource <resource-id> get-index-in-group", "", "Print its place in its group, from 0"),
-    ("status", "history", "[<resource or node>...] [--from=<time>] [--to=<time>] [--full] [--output-format=json|text]", "Tell what happened, the newest last; --full also tells of monitors that went well and plans that changed nothing"),
+    ("status", "history", "[<resource or node>...] [--from=<time>] [--to=<time>] [--full] [--output-format=json|text]", "Tell what happened and why, the newest last; --full also shows plans, probes and every repetition"),
     ("status", "wait", "[<timeout>]", "Wait until nothing more is to be done"),
     ("node", "attribute", "[<node> [<name>=<value>...]] [--name=<name>] [--output-format=cmd|json|text]", "Show or change attributes of nodes"),
     ("node", "utilization", "[<node> [<name>=<value>...]] [--name=<name>] [--output-format=cmd|json|text]", "Show or change what nodes offer"),

@@ -58,7 +58,7 @@ pub(crate) enum ProcessExit {
 }
 
 impl ProcessExit {
-    fn text(self) -> String {
+    pub(super) fn text(self) -> String {
         match self {
             Self::Code(code) => format!("ended with exit status {code}"),
             Self::Signal(signal) => format!("was killed by signal {signal}"),

@@ -155,7 +155,11 @@ impl Shell {
         }
         for daemon in Daemon::ALL {
             if let Some(process) = Process::adopt(&self.paths, daemon, &self.inputs) {
-                tracing::info!(daemon = daemon.program(), pid = process.pid, "still runs, adopted");
+                tracing::info!(
+                    "{} is still running (process {}); pcsd supervises it again",
+                    daemon.program(),
+                    process.pid
+                );
                 self.processes[slot(daemon)] = Some(process);
                 self.feed(Event::Adopted(daemon));
             }
@@ -223,7 +227,7 @@ impl Shell {
                 drop(answer.send(Status { daemons, notes: self.notes.clone() }));
             }
             Input::Ended(daemon, end, last_log_line) => {
-                tracing::info!(daemon = daemon.program(), ?end, "ended");
+                tracing::info!("{} {}", daemon.program(), end.text());
                 self.processes[slot(daemon)] = None;
                 self.feed(Event::Ended(daemon, end, last_log_line));
             }
@@ -247,7 +251,7 @@ impl Shell {
             self.notes[slot(daemon)] = status;
         }
         if value("READY=").as_deref() == Some("1") {
-            tracing::info!(daemon = daemon.program(), "ready");
+            tracing::info!("{} is ready", daemon.program());
             self.feed(Event::Ready(daemon));
         }
     }
@@ -272,7 +276,13 @@ impl Shell {
                     let (inputs, socket) = (self.inputs.clone(), self.paths.node_socket());
                     tokio::spawn(async move {
                         let answer = crate::node_daemon::leave(&socket, all).await;
-                        drop(inputs.send(Input::LeaveAnswered(answer)).await);
+                        drop(
+                            inputs
+                                .send(Input::LeaveAnswered(
+                                    answer.map_err(|error| error.to_string()),
+                                ))
+                                .await,
+                        );
                     });
                 }
                 Effect::StartDone(answer) => {
@@ -296,7 +306,7 @@ impl Shell {
     fn spawn(&mut self, daemon: Daemon) {
         match Process::spawn(&self.program, &self.paths, daemon, &self.inputs) {
             Ok(process) => {
-                tracing::info!(daemon = daemon.program(), pid = process.pid, "started");
+                tracing::info!("started {} (process {})", daemon.program(), process.pid);
                 self.processes[slot(daemon)] = Some(process);
             }
             Err(error) => {
@@ -309,7 +319,12 @@ impl Shell {
 
     fn signal(&self, daemon: Daemon, signal: Signal) {
         if let Some(process) = &self.processes[slot(daemon)] {
-            tracing::info!(daemon = daemon.program(), pid = process.pid, ?signal, "signalled");
+            tracing::info!(
+                "sent signal {} to {} (process {})",
+                signal.as_raw(),
+                daemon.program(),
+                process.pid
+            );
             process.signal(signal);
         }
     }
@@ -320,7 +335,10 @@ impl Shell {
         self.notes = [None, None];
         for daemon in Daemon::ALL {
             if let Err(error) = store::remove(&process::pid_file(&self.paths, daemon)) {
-                tracing::warn!(error = model::with_causes(&error), "cannot forget a daemon");
+                tracing::warn!(
+                    "cannot remove the process ID file of a daemon: {}",
+                    model::with_causes(&error)
+                );
             }
         }
     }

@@ -77,7 +77,10 @@ impl Process {
         let pid = pid.as_raw_nonzero().get();
         if let Err(error) = write_pid_file(&pid_file(paths, daemon), pid) {
             // The daemon works without a pid file, but a restarted pcsd cannot adopt it.
-            tracing::warn!(error = model::with_causes(&error), "cannot note a daemon's process id");
+            tracing::warn!(
+                "cannot save the process ID of a daemon: {}",
+                model::with_causes(&error)
+            );
         }
         let inputs = inputs.clone();
         tokio::spawn(async move {
@@ -156,7 +159,9 @@ impl Log {
                 Ok(file) => Some((file, path.clone())),
                 Err(error) => {
                     let path = path.display();
-                    tracing::error!(%error, %path, "the daemons start without their log");
+                    tracing::error!(
+                        "cannot open {path}, so the daemons start without their log: {error}"
+                    );
                     None
                 }
             }

@@ -111,7 +111,10 @@ async fn verify_credentials(paths: &Paths, user: &str, password: &str) -> bool {
         match own {
             Ok(Ok(true)) => return true,
             Ok(Ok(false)) | Err(_) => {}
-            Ok(Err(error)) => tracing::error!(error = model::with_causes(&error), "password"),
+            Ok(Err(error)) => tracing::error!(
+                "cannot read the stored password of {SUPERUSER}: {}",
+                model::with_causes(&error)
+            ),
         }
     }
     let member =

@@ -55,7 +55,7 @@ pub(crate) async fn check(paths: &Paths, user: &str, password: &str) -> Verdict 
     match tokio::time::timeout(TIMEOUT, run_helper(service(paths), user, password)).await {
         Ok(Ok(verdict)) => verdict,
         Ok(Err(error)) => {
-            tracing::warn!(%error, "cannot ask PAM");
+            tracing::warn!("cannot run the PAM check: {error}");
             Verdict::Unavailable
         }
         Err(_) => {
@@ -108,11 +108,11 @@ pub(crate) fn helper(service: &str) -> ExitCode {
             Err(_) => ExitCode::from(NO_PAM),
         },
         Err(Refusal::Refused(reason)) => {
-            tracing::info!(?user, reason, "PAM refuses");
+            tracing::info!(user = %user.to_string_lossy().escape_debug(), "PAM refuses the login: {reason}");
             ExitCode::from(REFUSED)
         }
         Err(Refusal::NoLibrary(reason)) => {
-            tracing::info!(reason, "no PAM on this host");
+            tracing::info!("this host has no PAM library: {reason}");
             ExitCode::from(NO_PAM)
         }
     }

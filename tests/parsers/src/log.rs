@@ -115,8 +115,7 @@ fn read_event(input: &[u8]) -> bool {
 
 /// Calls every accessor that is used to display an event.
 pub(crate) fn show_event(event: &Event) {
-    let ids = ["web".to_owned()];
-    let shown =
-        event.summary().map(|told| (told.line(), told.is_about(&ids[0]), told.text_about(&ids)));
+    let known = serde_json::from_str::<crmd::core::journal::JournalEvent>(&event.line).ok();
+    let shown = (event.text(), known.map(|known| (known.brief(20), known.concerns("web"))));
     std::hint::black_box((shown, event.membership_change(), event.operation()));
 }

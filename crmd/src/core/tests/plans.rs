@@ -43,7 +43,7 @@ fn a_plan_becomes_commands_in_its_order_and_results_become_history() {
     world.ends(&monitor, 0);
     assert!(world.controller.is_idle());
     assert_eq!(world.plan_requests.len(), 2, "expected results make no plan necessary");
-    assert!(world.journal().contains(&"plan 2 complete: 3 actions".to_owned()));
+    assert!(world.journal().contains(&"plan 2 is complete".to_owned()));
 }
 
 #[test]
@@ -108,7 +108,7 @@ fn a_repeated_operation_that_only_its_agent_knows_is_carried_out_beside_the_moni
     assert_eq!(sent.iter().map(|one| one.action.name()).collect::<Vec<_>>(), ["monitor", "backup"]);
     sent.iter().for_each(|one| world.ends(one, 0));
     assert!(world.controller.is_idle());
-    assert!(world.journal().contains(&"plan 2 complete: 2 actions".to_owned()));
+    assert!(world.journal().contains(&"plan 2 is complete".to_owned()));
     assert!(world.entry("web_monitor_10000").is_some());
     assert!(world.entry("web_backup_3600000").is_some());
     assert!(is_active(world.controller.status(), NodeId(2), "web"), "as the monitor says");

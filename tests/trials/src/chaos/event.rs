@@ -150,13 +150,11 @@ impl Event {
     /// Parses a line of a node's log. These events only trigger second faults and are not used to
     /// check the rules.
     pub(super) fn from_log(by: HostId, line: &str) -> Option<Self> {
-        let node = HostId::parse(line.rsplit_once(" node=")?.1.trim_matches('"'))?;
-        if line.contains(&format!("{node} is lost")) {
-            Some(Self::LossLogged { by, node })
-        } else {
-            // Ignore a node's own join, which it logs when it becomes the coordinator.
-            let has_joined = node != by && line.contains(&format!("{node} joined"));
-            has_joined.then_some(Self::JoinLogged { by, node })
+        let words: Vec<&str> = line.split_once(" node: ")?.1.split([' ', ':', ';']).collect();
+        match words[..] {
+            [node, "is", "lost", ..] => Some(Self::LossLogged { by, node: HostId::parse(node)? }),
+            [node, "joined", ..] => Some(Self::JoinLogged { by, node: HostId::parse(node)? }),
+            _ => None,
         }
     }
 }

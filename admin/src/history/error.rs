@@ -1,0 +1,20 @@
+//! The errors of the history.
+
+use std::io;
+use std::path::PathBuf;
+
+/// An error in reading the history.
+#[derive(Debug, thiserror::Error)]
+pub enum HistoryError {
+    /// Access lists cannot filter stored events, so other users may not read them.
+    #[error("only root may read what happened in the cluster ({})", directory.display())]
+    Denied { directory: PathBuf },
+    #[error("cannot read {}: {source}", directory.display())]
+    Read { directory: PathBuf, source: io::Error },
+    /// The name is neither in the configuration nor in any event.
+    #[error(
+        "there is no resource, node or server '{name}' in the configuration or in the history{}",
+        similar.as_ref().map(|similar| format!("; did you mean '{similar}'?")).unwrap_or_default()
+    )]
+    UnknownName { name: String, similar: Option<String> },
+}
