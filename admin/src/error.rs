@@ -12,7 +12,10 @@ use pcs::{Failed, Report};
 use status::start_failure::StartFailure;
 
 use crate::ConfigVersion;
+use crate::director::DirectorError;
+use crate::explain::error::ExplainError;
 use crate::hosts::HostsError;
+use crate::import::ImportError;
 use crate::resource::ResourceError;
 
 pub type Result<T = (), E = Error> = std::result::Result<T, E>;
@@ -92,6 +95,14 @@ pub enum Error {
     History(#[from] crate::history::HistoryError),
     #[error(transparent)]
     Resource(#[from] ResourceError),
+    #[error(transparent)]
+    Director(#[from] DirectorError),
+    #[error(transparent)]
+    Auth(#[from] crate::hosts::AuthError),
+    #[error(transparent)]
+    Import(#[from] ImportError),
+    #[error(transparent)]
+    Explain(#[from] ExplainError),
     #[error(transparent)]
     Hosts(#[from] HostsError),
 }

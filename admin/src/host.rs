@@ -1,5 +1,8 @@
 //! The local host, as the caller describes it.
 
+use std::path::PathBuf;
+use std::time::Duration;
+
 use client::agents::Agents;
 use client::live::Endpoint;
 use model::Paths;
@@ -11,6 +14,31 @@ pub struct Host {
     /// The node daemon's socket, and the user on whose behalf requests are sent.
     pub endpoint: Endpoint,
     pub agents: Agents,
+    pub conf_file: ConfFile,
+    /// The `known-hosts` file, or `None` for the one in `paths`.
+    pub known_hosts_file: Option<PathBuf>,
+    /// The file with the user's token for the local pcsd. Without one, pcsd identifies the user by uid.
+    pub token_file: Option<PathBuf>,
+    /// The timeout for requests to other hosts, or `None` for the default of each request.
+    pub request_timeout: Option<Duration>,
+}
+
+/// The location of the corosync.conf that a session reads.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum ConfFile {
+    /// The file in [`Host::paths`].
+    #[default]
+    Default,
+    /// The file of this host, at another path.
+    Relocated(PathBuf),
+    /// A file that belongs to no cluster. A change goes to this file and contacts no host.
+    Detached(PathBuf),
+}
+
+impl ConfFile {
+    pub fn is_detached(&self) -> bool {
+        matches!(self, Self::Detached(_))
+    }
 }
 
 impl Host {
@@ -21,6 +49,10 @@ impl Host {
             endpoint: Endpoint::new(paths.node_socket(), tool),
             paths,
             agents: Agents::default(),
+            conf_file: ConfFile::Default,
+            known_hosts_file: None,
+            token_file: None,
+            request_timeout: None,
         }
     }
 }

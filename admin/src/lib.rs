@@ -49,14 +49,19 @@
 //! ```
 
 mod change;
+pub mod director;
 mod error;
+pub mod explain;
 pub mod history;
 mod host;
 pub mod hosts;
+pub mod import;
 mod left_running;
+mod node_address;
 pub mod plan;
 pub mod progress;
 pub mod resource;
+mod sbd_mode;
 mod session;
 pub mod status;
 mod version;

@@ -2,7 +2,7 @@
 
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Output, Stdio};
+use std::process::{Child, Command, ExitStatus, Output, Stdio};
 use std::sync::mpsc;
 use std::time::Duration;
 
@@ -15,6 +15,7 @@ use pcs::agent::AgentName;
 use pcs::metadata::Validation;
 
 use crate::unit_files;
+pub use crate::unit_files::UnitError;
 
 const OCF: &str = "/usr/lib/ocf";
 const FENCE: [&str; 2] = ["/usr/sbin", "/sbin"];
@@ -124,14 +125,34 @@ pub fn program(name: &AgentName) -> Option<PathBuf> {
     }
 }
 
+/// The reason why an agent's metadata is not available.
+#[derive(Debug, thiserror::Error)]
+pub enum MetadataError {
+    #[error("No such agent is installed on this node")]
+    NotInstalled,
+    #[error("there is no executable {LSB}/{0}")]
+    NoInitScript(String),
+    #[error(transparent)]
+    Unit(#[from] UnitError),
+    #[error("cannot make a pipe: {0}")]
+    Pipe(std::io::Error),
+    /// The path of this program, which contains the built-in agents, is unknown.
+    #[error(transparent)]
+    OwnPath(std::io::Error),
+    #[error("{} can't be run: {source}", program.display())]
+    Spawn { program: PathBuf, source: std::io::Error },
+    #[error("{agent} printed no metadata ({status})")]
+    NoOutput { agent: String, status: ExitStatus },
+}
+
 /// Returns the metadata XML of an agent on this host.
-pub fn metadata(name: &AgentName) -> Result<String, String> {
+pub fn metadata(name: &AgentName) -> Result<String, MetadataError> {
     match name.standard.as_str() {
         "systemd" | "service" => return service_metadata(name),
         "lsb" => {
             return program(name)
                 .map(|_| plain_metadata(&name.kind, "LSB init script"))
-                .ok_or_else(|| format!("there is no executable {LSB}/{}", name.kind));
+                .ok_or_else(|| MetadataError::NoInitScript(name.kind.clone()));
         }
         _ => {}
     }
@@ -172,7 +193,7 @@ fn query_metadata(
     program: &Path,
     arguments: &[String],
     name: &AgentName,
-) -> Result<String, String> {
+) -> Result<String, MetadataError> {
     let mut command = Command::new(program);
     command.args(arguments).stdin(Stdio::null());
     if name.is_stonith() {
@@ -181,19 +202,23 @@ fn query_metadata(
         let input = std::io::pipe().and_then(|(reader, mut writer)| {
             std::io::Write::write_all(&mut writer, b"action=metadata\n").map(|()| reader)
         });
-        command.stdin(input.map_err(|error| format!("cannot make a pipe: {error}"))?);
+        command.stdin(input.map_err(MetadataError::Pipe)?);
     } else {
         command.arg("meta-data").env("OCF_ROOT", ocf_root());
         command.env("OCF_RESOURCE_TYPE", &name.kind);
         command.env("OCF_RESOURCE_PROVIDER", name.provider.as_deref().unwrap_or_default());
         command.env("OCF_RESOURCE_INSTANCE", &name.kind);
     }
-    let done =
-        command.output().map_err(|error| format!("{} can't be run: {error}", program.display()))?;
+    let done = command
+        .output()
+        .map_err(|source| MetadataError::Spawn { program: program.to_owned(), source })?;
     let text = String::from_utf8_lossy(&done.stdout);
     match text.find("<resource-agent") {
         Some(_) => Ok(text.into_owned()),
-        None => Err(format!("{} printed no metadata ({})", program.display(), done.status)),
+        None => Err(MetadataError::NoOutput {
+            agent: program.display().to_string(),
+            status: done.status,
+        }),
     }
 }
 
@@ -223,21 +248,24 @@ pub fn is_installed(name: &AgentName) -> bool {
 }
 
 /// Returns the metadata of a built-in OCF agent, or an error if there is no such agent.
-fn built_in_ocf_metadata(name: &AgentName) -> Result<String, String> {
+fn built_in_ocf_metadata(name: &AgentName) -> Result<String, MetadataError> {
     if !is_built_in_ocf(name) {
-        return Err("No such agent is installed on this node".to_owned());
+        return Err(MetadataError::NotInstalled);
     }
-    let ourselves = std::env::current_exe().map_err(|error| error.to_string())?;
+    let ourselves = std::env::current_exe().map_err(MetadataError::OwnPath)?;
     let done = Command::new(&ourselves)
         .args(["agent", &name.to_string(), "meta-data"])
         .stdin(Stdio::null())
         .output()
-        .map_err(|error| format!("{} can't be run: {error}", ourselves.display()))?;
+        .map_err(|source| MetadataError::Spawn { program: ourselves, source })?;
     let text = String::from_utf8_lossy(&done.stdout);
     if text.contains("<resource-agent") {
         Ok(text.into_owned())
     } else {
-        Err(format!("our own {name} printed no metadata ({})", done.status))
+        Err(MetadataError::NoOutput {
+            agent: format!("the built-in agent {name}"),
+            status: done.status,
+        })
     }
 }
 
@@ -250,7 +278,7 @@ fn plain_metadata(kind: &str, description: &str) -> String {
     )
 }
 
-fn service_metadata(name: &AgentName) -> Result<String, String> {
+fn service_metadata(name: &AgentName) -> Result<String, MetadataError> {
     let kind = &name.kind;
     // Prefer the init script, as the executor does.
     let script = AgentName { standard: "lsb".to_owned(), ..name.clone() };

@@ -128,7 +128,7 @@ impl Agents {
         let full = name.to_string();
         let text = match &self.crm_resource {
             Some(program) => output(program, &["--show-metadata", &full]),
-            None => crate::agent_files::metadata(name),
+            None => crate::agent_files::metadata(name).map_err(|error| error.to_string()),
         };
         let text = text.map_err(|reason| NoMetadata { reason })?;
         let mut metadata = AgentMetadata::parse(&text, name)?;

@@ -1,10 +1,11 @@
 //! The local host's file paths, known hosts and pcsd tokens.
 
-use std::path::PathBuf;
+use std::io;
+use std::path::{Path, PathBuf};
 
 use corosync_conf::Conf;
 use model::Paths;
-use pcs::cluster::known_hosts::KnownHosts;
+use pcs::cluster::known_hosts::{KnownHosts, KnownHostsError};
 
 /// The host name under which a user's `known-hosts` file stores the token for the local pcsd.
 pub const LOCAL_HOST_NAME: &str = "localhost";
@@ -34,24 +35,42 @@ pub fn node_names(conf: &Conf) -> Vec<String> {
     conf.nodes.values().map(|node| node.name.to_string()).collect()
 }
 
-/// Reads the list of known hosts.
-pub fn known_hosts() -> Result<KnownHosts, String> {
-    let path = std::env::var_os("PCS.SETTINGS.pcsd_known_hosts_location")
-        .map_or_else(|| paths().pcsd_known_hosts(), PathBuf::from);
+/// An error in reading a `known-hosts` file.
+#[derive(Debug, thiserror::Error)]
+pub enum ReadKnownHostsError {
+    #[error(
+        "Unable to read known-hosts '{}': Permission denied; run commands that reach other hosts as root",
+        path.display()
+    )]
+    Denied { path: PathBuf },
+    #[error("Unable to read known-hosts '{}': {source}", path.display())]
+    Read { path: PathBuf, source: io::Error },
+    #[error("'{}': {source}", path.display())]
+    Invalid { path: PathBuf, source: KnownHostsError },
+}
+
+/// Returns the `known-hosts` file that the environment selects instead of the default one.
+pub fn known_hosts_override() -> Option<PathBuf> {
+    std::env::var_os("PCS.SETTINGS.pcsd_known_hosts_location").map(PathBuf::from)
+}
+
+/// Reads the known hosts of this host.
+pub fn known_hosts() -> Result<KnownHosts, ReadKnownHostsError> {
+    read_known_hosts(&known_hosts_override().unwrap_or_else(|| paths().pcsd_known_hosts()))
+}
+
+/// Reads a `known-hosts` file. A missing file yields an empty list.
+pub fn read_known_hosts(path: &Path) -> Result<KnownHosts, ReadKnownHostsError> {
+    let path = path.to_owned();
     let text = match std::fs::read_to_string(&path) {
         Ok(text) => text,
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => String::new(),
-        Err(error) if error.kind() == std::io::ErrorKind::PermissionDenied => {
-            return Err(format!(
-                "Unable to read known-hosts '{}': Permission denied; run commands that reach other hosts as root",
-                path.display()
-            ));
+        Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
+        Err(error) if error.kind() == io::ErrorKind::PermissionDenied => {
+            return Err(ReadKnownHostsError::Denied { path });
         }
-        Err(error) => {
-            return Err(format!("Unable to read known-hosts '{}': {error}", path.display()));
-        }
+        Err(source) => return Err(ReadKnownHostsError::Read { path, source }),
     };
-    KnownHosts::parse(&text).map_err(|error| format!("'{}': {error}", path.display()))
+    KnownHosts::parse(&text).map_err(|source| ReadKnownHostsError::Invalid { path, source })
 }
 
 /// Returns the path of the user's `known-hosts` file, or `None` for root, who needs no token.
@@ -63,14 +82,14 @@ pub fn own_tokens() -> Option<PathBuf> {
     Some(PathBuf::from(home).join(".pcs/known-hosts"))
 }
 
-/// Returns the token for this host's pcsd, if the user has one.
-pub fn token() -> Option<String> {
-    let text = std::fs::read_to_string(own_tokens()?).ok()?;
+/// Returns the token for this host's pcsd from a user's `known-hosts` file, if it has one.
+pub fn read_token(path: &Path) -> Option<String> {
+    let text = std::fs::read_to_string(path).ok()?;
     Some(KnownHosts::parse(&text).ok()?.known_hosts.get(LOCAL_HOST_NAME)?.token.clone())
 }
 
 /// Returns the message of an I/O error without the `(os error N)` suffix.
-pub fn reason(error: &std::io::Error) -> String {
+pub fn reason(error: &io::Error) -> String {
     let text = error.to_string();
     text.split(" (os error").next().unwrap_or_default().to_owned()
 }

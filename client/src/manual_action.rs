@@ -234,7 +234,7 @@ fn finish(command: &Command, timeout: Duration) -> Result<Finished, RunError> {
         };
         exec::run(&program, &limits, interrupted).await
     };
-    peers::block_on(work).map_err(RunError::System)
+    peers::block_on(work).map_err(|error| RunError::System(error.to_string()))
 }
 
 /// Passes the resource's meta attributes to the agent, as the cluster would.

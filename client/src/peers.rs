@@ -1,7 +1,7 @@
 //! A pcsd client. It uses HTTPS with a pinned certificate for remote hosts, and a Unix socket for
 //! the local host.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use pcs::cluster::protocol::{Request, TOKEN_COOKIE};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::{CryptoProvider, verify_tls12_signature, verify_tls13_signature};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
-use rustls::{ClientConfig, DigitallySignedStruct, SignatureScheme};
+use rustls::{CertificateError, ClientConfig, DigitallySignedStruct, SignatureScheme};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpStream, UnixStream};
 use tokio::task::JoinSet;
@@ -24,6 +24,9 @@ use crate::hosts::reason;
 
 /// The connection timeout. A host on the same network normally responds within milliseconds.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// The body of a response with status 403. A colon and a reason may follow.
+pub const FORBIDDEN_BODY: &str = "Permission denied";
 
 /// The form fields of a request.
 pub type Fields = Vec<(&'static str, String)>;
@@ -46,13 +49,24 @@ pub enum PcsdError {
     TimedOut(Duration),
     /// The host rejected the token.
     NotAuthorized,
-    /// The user lacks permission for the request.
+    /// The user lacks permission for the request. Older versions and the original pcsd send an
+    /// empty reason.
     Forbidden(String),
     /// The host's certificate differs from the pinned certificate.
     OtherCertificate,
-    /// The request failed for the given reason.
+    /// The pcsd of this host does not accept connections on its socket.
+    NotRunning { socket: PathBuf, reason: String },
+    /// The request is invalid, or does not fit the state of the host. Older versions and the
+    /// original pcsd also report their own failures this way.
     Refused(String),
+    /// The host failed while it handled a valid request.
+    Failed(String),
 }
+
+/// An error in starting the runtime on which requests run.
+#[derive(Debug, thiserror::Error)]
+#[error("cannot start talking to hosts: {0}")]
+pub struct RuntimeError(std::io::Error);
 
 impl PcsdError {
     /// Returns the error message for the host `name`, with a suggested fix where possible.
@@ -65,17 +79,31 @@ impl PcsdError {
             Self::NotAuthorized => format!(
                 "Unable to authenticate to {name} (HTTP error: 401), try running 'pcs host auth {name}'"
             ),
-            Self::Forbidden(reply) => {
-                // Older Systole versions and the original pcsd send no reason.
-                let reason = reply.strip_prefix("Permission denied").unwrap_or_default();
-                format!("{name}: Permission denied (HTTP error: 403){}", reason.trim_end())
+            Self::Forbidden(reason) if reason.is_empty() => {
+                format!("{name}: Permission denied (HTTP error: 403)")
+            }
+            Self::Forbidden(reason) => {
+                format!("{name}: Permission denied (HTTP error: 403): {reason}")
             }
             Self::OtherCertificate => format!(
                 "The certificate of {name} is not the one it had at 'pcs host auth': if its pcsd \
                  was set up anew, run 'pcs host auth {name}' again, otherwise somebody else \
                  answers there"
             ),
-            Self::Refused(reason) => reason.clone(),
+            Self::NotRunning { socket, reason } => format!(
+                "pcsd does not run on this host ({}: {reason}), start it with 'systemctl start \
+                 pcsd' or 'systole pcsd'",
+                socket.display()
+            ),
+            Self::Refused(reason) | Self::Failed(reason) => reason.clone(),
+        }
+    }
+
+    /// Returns the error message as a line that begins with the host name and a colon.
+    pub fn line(&self, name: &str) -> String {
+        match self {
+            Self::Forbidden(_) => self.text(name),
+            _ => format!("{name}: {}", self.text(name)),
         }
     }
 }
@@ -97,8 +125,9 @@ struct PinnedVerifier {
     provider: Arc<CryptoProvider>,
 }
 
-/// The text that identifies a fingerprint mismatch in a rustls error.
-const OTHER_CERTIFICATE: &str = "not the pinned certificate";
+/// The error for a certificate that is not the pinned one.
+const OTHER_CERTIFICATE: rustls::Error =
+    rustls::Error::InvalidCertificate(CertificateError::ApplicationVerificationFailure);
 
 impl ServerCertVerifier for PinnedVerifier {
     fn verify_server_cert(
@@ -110,9 +139,7 @@ impl ServerCertVerifier for PinnedVerifier {
         _now: UnixTime,
     ) -> Result<ServerCertVerified, rustls::Error> {
         match &self.fingerprint {
-            Some(pinned) if *pinned != fingerprint(end_entity) => {
-                Err(rustls::Error::General(OTHER_CERTIFICATE.to_owned()))
-            }
+            Some(pinned) if *pinned != fingerprint(end_entity) => Err(OTHER_CERTIFICATE),
             _ => Ok(ServerCertVerified::assertion()),
         }
     }
@@ -148,11 +175,9 @@ pub fn fingerprint(certificate: &CertificateDer<'_>) -> String {
 }
 
 /// Runs a future to completion on a new single-threaded runtime.
-pub fn block_on<T>(work: impl Future<Output = T>) -> Result<T, String> {
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()
-        .map_err(|error| format!("cannot start talking to hosts: {error}"))?;
+pub fn block_on<T>(work: impl Future<Output = T>) -> Result<T, RuntimeError> {
+    let runtime =
+        tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(RuntimeError)?;
     Ok(runtime.block_on(work))
 }
 
@@ -203,23 +228,20 @@ pub async fn send_to_all(
     }
 }
 
-/// Sends a request to the local pcsd.
+/// Sends a request to the local pcsd. With an empty `token`, pcsd identifies the user by uid.
 pub async fn send_local(
     socket: &Path,
+    token: &str,
     request: Request,
     fields: &Fields,
     limit: Duration,
 ) -> Result<String, PcsdError> {
     let asked = async {
-        let stream = UnixStream::connect(socket).await.map_err(|error| {
-            PcsdError::Refused(format!(
-                "pcsd does not run on this host ({}: {error}), start it with 'systemctl start \
-                 pcsd' or 'systole pcsd'",
-                socket.display()
-            ))
+        let stream = UnixStream::connect(socket).await.map_err(|error| PcsdError::NotRunning {
+            socket: socket.to_owned(),
+            reason: error.to_string(),
         })?;
-        let token = crate::hosts::token().unwrap_or_default();
-        exchange(stream, "localhost", &token, request, fields).await
+        exchange(stream, "localhost", token, request, fields).await
     };
     tokio::time::timeout(limit, asked).await.unwrap_or(Err(PcsdError::TimedOut(limit)))
 }
@@ -246,7 +268,8 @@ async fn connect(
         let name = ServerName::try_from("pcsd")
             .map_err(|error| PcsdError::Unreachable(error.to_string()))?;
         TlsConnector::from(Arc::new(config)).connect(name, stream).await.map_err(|error| {
-            if error.to_string().contains(OTHER_CERTIFICATE) {
+            let cause = error.get_ref().and_then(|cause| cause.downcast_ref());
+            if cause == Some(&OTHER_CERTIFICATE) {
                 PcsdError::OtherCertificate
             } else {
                 unreachable(error)
@@ -314,7 +337,11 @@ where
     match status {
         200 => Ok(body),
         401 => Err(PcsdError::NotAuthorized),
-        403 => Err(PcsdError::Forbidden(body)),
+        403 => {
+            let reason = body.strip_prefix(FORBIDDEN_BODY).unwrap_or_default();
+            Err(PcsdError::Forbidden(reason.trim_start_matches(':').trim().to_owned()))
+        }
+        500.. => Err(PcsdError::Failed(body)),
         _ => Err(PcsdError::Refused(body)),
     }
 }

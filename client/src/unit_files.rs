@@ -35,11 +35,22 @@ pub(crate) fn services(root: &Path) -> Vec<String> {
     found
 }
 
+/// The reason why a systemd unit cannot be used.
+#[derive(Debug, thiserror::Error)]
+pub enum UnitError {
+    #[error("'{0}' is no name of a unit")]
+    InvalidName(String),
+    #[error("there is no unit {0}")]
+    Missing(String),
+    #[error("{0} is masked; `systemctl unmask {0}` allows it")]
+    Masked(String),
+}
+
 /// Checks that a unit has a file under `root` and is not masked.
-pub(crate) fn check(root: &Path, name: &str) -> Result<(), String> {
+pub(crate) fn check(root: &Path, name: &str) -> Result<(), UnitError> {
     let unit = unit_name(name);
     if name.contains('/') {
-        return Err(format!("'{name}' is no name of a unit"));
+        return Err(UnitError::InvalidName(name.to_owned()));
     }
     let find = |file: &str| {
         let mut places = DIRECTORIES.iter().map(|directory| root.join(directory).join(file));
@@ -52,10 +63,8 @@ pub(crate) fn check(root: &Path, name: &str) -> Result<(), String> {
     });
     let file = find(&unit).or_else(|| find(template.as_deref()?));
     match file {
-        None => Err(format!("there is no unit {}", template.unwrap_or(unit))),
-        Some(file) if is_mask(&file) => {
-            Err(format!("{unit} is masked; `systemctl unmask {unit}` allows it"))
-        }
+        None => Err(UnitError::Missing(template.unwrap_or(unit))),
+        Some(file) if is_mask(&file) => Err(UnitError::Masked(unit)),
         Some(_) => Ok(()),
     }
 }
@@ -99,7 +108,8 @@ mod tests {
             ("old", Some("old.service is masked; `systemctl unmask old.service` allows it")),
             ("../x", Some("'../x' is no name of a unit")),
         ] {
-            assert_eq!(check(root.path(), name).err().as_deref(), complaint, "{name}");
+            let error = check(root.path(), name).err().map(|error| error.to_string());
+            assert_eq!(error.as_deref(), complaint, "{name}");
         }
         assert_eq!(services(root.path()), ["db@", "init", "old", "web"]);
     }

@@ -5,7 +5,7 @@ use pcs::property;
 
 use crate::context::{Cli, Context, Failure};
 use crate::json;
-use crate::resource::text::{quote, word};
+use crate::text::{quote, word};
 
 fn usage(command: &'static str) -> Failure {
     Failure::Usage { area: "acl", command }

@@ -5,7 +5,7 @@ use pcs::nvset::SetView;
 
 use crate::context::{Cli, Context, Failure};
 use crate::json;
-use crate::resource::text::{indent, quote, shown, word};
+use crate::text::{indent, quote, shown, word};
 use crate::words::{self, Pairs, Sections};
 
 const USAGE: Failure = Failure::Usage { area: "alert", command: "" };

@@ -8,14 +8,12 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use pcs::booth::{self, Config};
 use pcs::cluster::protocol::{BoothFiles, Request};
-use pcs::text::quoted;
 
-use crate::cluster::request_on_all;
-use crate::cluster::steps::{pairs, random};
 use crate::context::{Cli, Context, Failure, fail, print_error};
 use crate::hosts::{self, progress};
 use crate::json;
-use client::peers::{Fields, send_request};
+use crate::words::sorted_pairs as pairs;
+use client::peers::send_request;
 use client::replace::replace_with_mode;
 
 /// The key length, which is the maximum that booth allows.
@@ -184,7 +182,7 @@ fn setup(context: &mut Context, words: &[String]) -> Cli {
         }
     }
     let mut key = [0; KEY_BYTES];
-    random(&mut key)?;
+    admin::hosts::fill_random(&mut key)?;
     write(&instance.key, &key, 0o600)?;
     instance.write(&config)
 }
@@ -400,16 +398,9 @@ fn sync(context: &mut Context, words: &[String]) -> Cli {
             return fail(format!("Unable to read '{}': {error}", instance.key.display()));
         }
     };
-    let conf = hosts::local_conf(context)?;
-    let peers = hosts::peers(&hosts::known_hosts()?, &hosts::node_names(&conf))?;
-    let peers = crate::cluster::steps::reachable(context, peers)?;
-    let files = BoothFiles { name: instance.name, config, key };
-    let fields: Fields = vec![("data_json", hosts::json(&files)?)];
-    progress("Sending booth configuration to cluster nodes...");
-    let limit = hosts::request_timeout(context);
-    let names = quoted(peers.iter().map(|peer| &peer.name));
-    let failure = format!("Unable to save the booth configuration on all of {names}");
-    request_on_all(&peers, Request::SetBoothConfig, &fields, limit, "Booth config saved", &failure)
+    let (files, offline) =
+        (BoothFiles { name: instance.name, config, key }, hosts::offline(context));
+    context.call(|session| session.distribute_booth_files(&files, offline))
 }
 
 /// Prints booth's tickets, peers and daemon status.

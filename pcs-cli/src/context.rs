@@ -2,13 +2,14 @@
 
 use std::io::Write as _;
 
+use admin::hosts::HostsError;
 use admin::plan::DryRun;
-use admin::{Host, Session, Source};
+use admin::{ConfFile, Host, Session, Source};
 use client::agents::Agents;
 use client::live::Endpoint;
 use client::terminal;
 
-pub(crate) use crate::output::{capture_errors, print_error};
+pub(crate) use crate::output::print_error;
 pub(crate) use client::hosts::reason;
 pub(crate) use waiting::wait_timeout;
 
@@ -43,6 +44,38 @@ impl From<String> for Failure {
     }
 }
 
+impl From<HostsError> for Failure {
+    fn from(error: HostsError) -> Self {
+        Self::of_hosts(&error)
+    }
+}
+
+impl Failure {
+    /// Returns the failure for an error on hosts. Prints the error if it has several messages.
+    fn of_hosts(error: &HostsError) -> Self {
+        let print = |message: &dyn std::fmt::Display| print_error(&format!("Error: {message}"));
+        let has_summary = match error {
+            HostsError::Unreachable(_) | HostsError::Checks(_) | HostsError::SbdChecks { .. } => {
+                true
+            }
+            HostsError::Action(failure) => failure.action.failure_heading().is_none(),
+            _ => false,
+        };
+        match (error, error.messages().as_slice()) {
+            (HostsError::SbdChecks { failures, reports }, _) => {
+                failures.iter().for_each(|failure| print(failure));
+                reports.iter().for_each(|report| print_error(&report.text()));
+            }
+            (_, [message]) if !has_summary => return Self::Text(message.clone()),
+            (_, messages) => messages.iter().for_each(|message| print(message)),
+        }
+        if has_summary {
+            print(&"Errors have occurred, therefore pcs is unable to continue");
+        }
+        Self::Reported
+    }
+}
+
 /// The result of a command.
 pub(crate) type Cli<T = ()> = Result<T, Failure>;
 
@@ -62,13 +95,24 @@ pub(crate) struct Context {
     pub(crate) shows_status: bool,
     /// `true` if the output is prose, which is word-wrapped on a terminal.
     pub(crate) shows_sentences: bool,
-    /// `true` if this command is a step of another command that was given `--force`. Some steps do
-    /// not accept that option themselves.
-    pub(crate) forces_steps: bool,
     hints: bool,
     /// `true` to omit a trailing blank line from the error about an invalid CIB, as some pcs
     /// commands do.
     pub(crate) terse: bool,
+}
+
+/// Describes this host according to the environment variables.
+pub(crate) fn local_host() -> Host {
+    let relocated = std::env::var_os("PCS.SETTINGS.corosync_conf_file");
+    Host {
+        paths: client::hosts::paths(),
+        endpoint: Endpoint::from_environment("pcs"),
+        agents: Agents::from_environment(),
+        conf_file: relocated.map_or(ConfFile::Default, |path| ConfFile::Relocated(path.into())),
+        known_hosts_file: client::hosts::known_hosts_override(),
+        token_file: client::hosts::own_tokens(),
+        ..Host::new("pcs")
+    }
 }
 
 fn source(arguments: &Arguments) -> Source {
@@ -82,11 +126,12 @@ impl Context {
             Some(_) => false,
             None => std::io::IsTerminal::is_terminal(&std::io::stderr()),
         };
-        let host = Host {
-            paths: client::hosts::paths(),
-            endpoint: Endpoint::from_environment("pcs"),
-            agents: Agents::from_environment(),
-        };
+        let mut host = local_host();
+        if let Some(file) = arguments.value("--corosync_conf") {
+            host.conf_file = ConfFile::Detached(file.into());
+        }
+        let seconds = arguments.value("--request-timeout").and_then(|text| text.parse().ok());
+        host.request_timeout = seconds.map(std::time::Duration::from_secs);
         let mut session = Session::new(source(&arguments), host)
             .with_observer(Printer { is_interactive: hints })
             .with_force(arguments.has("--force"));
@@ -97,7 +142,6 @@ impl Context {
             stdout: String::new(),
             session,
             shows_status: false,
-            forces_steps: false,
             hints,
             terse: false,
         }
@@ -148,7 +192,7 @@ impl Context {
 
     /// Returns `true` if `--force` applies to this command.
     pub(crate) fn force(&self) -> bool {
-        self.forces_steps || self.has("--force")
+        self.has("--force")
     }
 
     /// Returns an error if an option that is not in `options` is given.

@@ -6,7 +6,7 @@ use pcs::rule::RuleView;
 
 use crate::context::{Cli, Context, Failure, fail};
 use crate::json;
-use crate::resource;
+use crate::text;
 use crate::words::{self, Sections};
 
 /// Runs `pcs resource defaults …`.
@@ -161,25 +161,25 @@ fn text(title: &str, set: &SetView, ids: bool) -> Vec<String> {
     let mut lines = vec![format!("{title}{note}: {}{}", set.id, options.concat())];
     for pair in &set.nvpairs {
         let id = if ids { format!(" (id: {})", pair.id) } else { String::new() };
-        lines.push(format!("  {}{id}", resource::text::shown(&pair.name, &pair.value)));
+        lines.push(format!("  {}{id}", text::shown(&pair.name, &pair.value)));
     }
     if let Some(rule) = &set.rule {
-        lines.extend(resource::text::indent(rule.lines(ids)));
+        lines.extend(text::indent(rule.lines(ids)));
     }
     lines
 }
 
 fn command(set: &SetView, kind: Kind) -> String {
-    let mut words = vec![resource::text::pair("id", &set.id)];
-    words.extend(set.options.iter().map(|(k, v)| resource::text::pair(k, v)));
+    let mut words = vec![text::pair("id", &set.id)];
+    words.extend(set.options.iter().map(|(k, v)| text::pair(k, v)));
     let mut lines = vec![format!("pcs -- {} set create {}", kind.command(), words.join(" "))];
     if !set.nvpairs.is_empty() {
         let pairs: Vec<String> =
-            set.nvpairs.iter().map(|p| resource::text::pair(&p.name, &p.value)).collect();
+            set.nvpairs.iter().map(|p| text::pair(&p.name, &p.value)).collect();
         lines.push(format!("  meta {}", pairs.join(" ")));
     }
     if let Some(rule) = &set.rule {
-        lines.push(format!("  rule {}", resource::text::quote(&rule.as_string)));
+        lines.push(format!("  rule {}", text::quote(&rule.as_string)));
     }
     lines.join(" \\\n")
 }

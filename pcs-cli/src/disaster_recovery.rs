@@ -5,8 +5,6 @@
 use pcs::cluster::protocol::{FileKind, Request};
 use serde::{Deserialize, Serialize};
 
-use crate::cluster::host_error;
-use crate::cluster::steps::Steps;
 use crate::context::{Cli, Context, Failure, fail, print_error};
 use crate::hosts;
 use crate::json;
@@ -136,7 +134,7 @@ fn first(
     for peer in peers {
         match hosts::run(send_request(peer, request, fields, limit))? {
             Ok(answer) => return Ok(answer.body),
-            Err(error) => errors.push(host_error(&peer.name, &error)),
+            Err(error) => errors.push(error.line(&peer.name)),
         }
     }
     fail(errors.join("; "))
@@ -163,15 +161,14 @@ fn set(context: &mut Context, words: &[String]) -> Cli {
     let (local, remote) = (hosts::peers(&known, &here)?, hosts::peers(&known, &there)?);
     // Check that all nodes are reachable first, because a partial configuration is worse than none.
     let all_hosts = [local.clone(), remote.clone()].concat();
-    crate::cluster::steps::reachable(context, all_hosts)?;
-    let limit = hosts::request_timeout(context);
+    context.session.reachable(all_hosts, hosts::offline(context))?;
     // Configure the remote site first, so that the local site is unchanged if that fails.
     let steps = [
         (&remote, Sites::new(Role::Recovery, Role::Primary, &here)),
         (&local, Sites::new(Role::Primary, Role::Recovery, &there)),
     ];
     for (peers, sites) in steps {
-        Steps { peers, limit }.put(&[sites.file()?])?;
+        context.session.write_files(peers, &[sites.file()?])?;
     }
     Ok(())
 }
@@ -237,7 +234,6 @@ fn destroy(context: &mut Context, words: &[String]) -> Cli {
     let remote = sites.remote_sites.into_iter().flat_map(|site| site.nodes);
     names.extend(remote.map(|node| node.name));
     let peers = hosts::peers(&hosts::known_hosts()?, &names)?;
-    let peers = crate::cluster::steps::reachable(context, peers)?;
-    let limit = hosts::request_timeout(context);
-    Steps { peers: &peers, limit }.remove_file(FileKind::DisasterRecovery)
+    let peers = context.session.reachable(peers, hosts::offline(context))?;
+    Ok(context.session.remove_file(&peers, FileKind::DisasterRecovery)?)
 }

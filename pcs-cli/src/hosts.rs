@@ -1,60 +1,64 @@
-//! Helpers for commands that contact hosts: file paths, known hosts, requests to pcsd and terminal
-//! prompts.
+//! Terminal prompts, the options of commands that contact hosts, and shorthands for the functions of [`admin::hosts`].
 
 use std::collections::BTreeMap;
 use std::io::{BufRead as _, IsTerminal as _, Write as _};
 use std::path::PathBuf;
 use std::time::Duration;
 
+use admin::hosts::{Fields, Offline, RemoteHost};
 use corosync_conf::Conf;
 use pcs::cluster::known_hosts::{KnownHost, KnownHosts};
-use pcs::cluster::protocol::{KnownHostsChange, Request};
+use pcs::cluster::protocol::Request;
 use rustix::termios::{LocalModes, OptionalActions, tcgetattr, tcsetattr};
 
-pub(crate) use client::hosts::{known_hosts, node_names, paths};
+pub(crate) use admin::hosts::{LOCAL_TIMEOUT, node_names};
+pub(crate) use client::hosts::paths;
 
-use crate::context::{Cli, Context, Failure, fail, print_error, reason};
-use client::peers::{RemoteHost, block_on, send_local};
+use crate::context::{Cli, Context, fail, local_host, print_error};
 
-/// The timeout for requests to the local pcsd, except for starting and stopping the cluster.
-pub(crate) const LOCAL_TIMEOUT: Duration = Duration::from_secs(30);
+/// The timeout of `--wait` without a value.
+const WAIT_DEFAULT: Duration = Duration::from_secs(15 * 60);
 
-/// The default timeout for a request to another host.
-const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
-
-/// Returns the path of corosync.conf.
-pub(crate) fn corosync_conf_path(context: &Context) -> PathBuf {
-    if let Some(file) = context.arguments.value("--corosync_conf") {
-        return file.into();
+/// Parses `--wait[=SECONDS]`.
+pub(crate) fn wait_limit(context: &Context) -> Cli<Option<Duration>> {
+    if !context.has("--wait") {
+        return Ok(None);
     }
-    std::env::var_os("PCS.SETTINGS.corosync_conf_file")
-        .map_or_else(|| paths().corosync_conf(), PathBuf::from)
+    match context.arguments.value("--wait") {
+        None => Ok(Some(WAIT_DEFAULT)),
+        Some(text) => match text.parse() {
+            Ok(seconds) => Ok(Some(Duration::from_secs(seconds))),
+            Err(_) => fail(format!("'{text}' is not a valid number of seconds to wait")),
+        },
+    }
+}
+
+/// Parses the `--wait` of a command that starts nodes only with `--start`.
+pub(crate) fn wait_after_start(context: &Context) -> Cli<Option<Duration>> {
+    let wait = wait_limit(context)?;
+    if wait.is_some() && !context.has("--start") {
+        return fail("Cannot specify '--wait' without specifying '--start'");
+    }
+    Ok(wait)
+}
+
+/// Parses `--skip-offline`.
+pub(crate) fn offline(context: &Context) -> Offline {
+    if context.has("--skip-offline") { Offline::Skip } else { Offline::Refuse }
+}
+
+pub(crate) fn corosync_conf_path(context: &Context) -> PathBuf {
+    context.session.host().corosync_conf_path()
 }
 
 /// Returns the value of `--request-timeout`, or the default timeout.
 pub(crate) fn request_timeout(context: &Context) -> Duration {
-    let given = context.arguments.value("--request-timeout").and_then(|text| text.parse().ok());
-    given.map_or(REQUEST_TIMEOUT, Duration::from_secs)
+    context.session.host().timeout()
 }
 
-/// Reads the corosync.conf of this host.
+/// Reads the corosync.conf of this host, or the file of `--corosync_conf`.
 pub(crate) fn local_conf(context: &Context) -> Cli<Conf> {
-    let path = corosync_conf_path(context);
-    let file = path.display().to_string();
-    let bytes = match std::fs::read(&path) {
-        Ok(bytes) => bytes,
-        Err(error) if context.has("--corosync_conf") => {
-            return fail(format!("Unable to read {file}: {}", reason(&error)));
-        }
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
-            return fail(format!(
-                "Unable to read '{file}': No such file or directory; this host is no member of \
-                 a cluster, make one with 'pcs cluster setup'"
-            ));
-        }
-        Err(error) => return fail(format!("Unable to read '{file}': {}", reason(&error))),
-    };
-    corosync_conf::load(&bytes, &file).or_else(|error| fail(error.to_string()))
+    Ok(context.session.host().corosync_conf()?)
 }
 
 /// Reads the corosync.conf that belongs to the command's CIB.
@@ -68,60 +72,33 @@ pub(crate) fn conf_for_cib(context: &Context) -> Cli<Option<Conf>> {
     }
 }
 
+pub(crate) fn known_hosts() -> Cli<KnownHosts> {
+    Ok(local_host().known_hosts()?)
+}
+
 /// Looks up `names` in the known hosts. The error lists all names that are missing.
 pub(crate) fn peers(known: &KnownHosts, names: &[String]) -> Cli<Vec<RemoteHost>> {
-    let find = |name: &String| {
-        known
-            .known_hosts
-            .get(name)
-            .map(|host| RemoteHost { name: name.clone(), host: host.clone() })
-            .ok_or_else(|| name.clone())
-    };
-    let (found, missing): (Vec<_>, Vec<_>) = names.iter().map(find).partition(Result::is_ok);
-    let missing: Vec<String> = missing.into_iter().filter_map(Result::err).collect();
-    if missing.is_empty() {
-        return Ok(found.into_iter().flatten().collect());
-    }
-    fail(unknown_hosts(&missing))
+    Ok(admin::hosts::peers(known, names)?)
 }
 
-fn unknown_hosts(names: &[String]) -> String {
-    let (host, is, the) =
-        if names.len() == 1 { ("Host", "is", "host") } else { ("Hosts", "are", "hosts") };
-    format!(
-        "{host} {} {is} not known to pcs, try to authenticate the {the} using 'pcs host auth {}' \
-         command",
-        pcs::text::quoted(names),
-        names.join(" ")
-    )
-}
-
-/// Requests the local pcsd to add and remove known hosts.
+/// Makes the local pcsd add and remove known hosts.
 pub(crate) fn update_known_hosts(add: BTreeMap<String, KnownHost>, remove: Vec<String>) -> Cli {
-    let change = KnownHostsChange { known_hosts_add: add, known_hosts_remove: remove };
-    let data = json(&change)?;
-    local(Request::KnownHostsChange, vec![("data_json", data)], LOCAL_TIMEOUT).map(drop)
+    Ok(local_host().update_known_hosts(add, remove)?)
 }
 
 /// Serializes a value as JSON.
 pub(crate) fn json<T: serde::Serialize>(value: &T) -> Cli<String> {
-    serde_json::to_string(value).or_else(|error| fail(error.to_string()))
+    Ok(admin::hosts::to_json(value)?)
 }
 
 /// Sends a request to the local pcsd and returns the response body.
-pub(crate) fn local(
-    request: Request,
-    fields: client::peers::Fields,
-    limit: Duration,
-) -> Cli<String> {
-    let socket = paths().pcsd_socket();
-    let answer = run(send_local(&socket, request, &fields, limit))?;
-    answer.or_else(|error| fail(error.text("this host")))
+pub(crate) fn local(request: Request, fields: Fields, limit: Duration) -> Cli<String> {
+    Ok(local_host().request_local(request, &fields, limit)?)
 }
 
 /// Blocks until a future completes.
 pub(crate) fn run<T>(work: impl Future<Output = T>) -> Cli<T> {
-    block_on(work).map_err(Failure::Text)
+    Ok(admin::hosts::run(work)?)
 }
 
 /// Prints a progress message to stderr.
@@ -164,22 +141,4 @@ fn disable_echo() -> Option<rustix::termios::Termios> {
     hidden.local_modes.insert(LocalModes::ECHONL & former.local_modes);
     tcsetattr(&input, OptionalActions::Flush, &hidden).ok()?;
     Some(former)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn hosts_without_a_token_are_named_with_the_command_that_helps() {
-        let known = KnownHosts::default();
-        let Err(Failure::Text(text)) = peers(&known, &["n2".into(), "n1".into()]) else {
-            panic!("nobody is known")
-        };
-        assert_eq!(
-            text,
-            "Hosts 'n1', 'n2' are not known to pcs, try to authenticate the hosts using 'pcs host \
-             auth n2 n1' command"
-        );
-    }
 }

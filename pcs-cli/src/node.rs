@@ -5,7 +5,7 @@ use pcs::nvset::SetView;
 
 use crate::context::{Cli, Context, Failure, fail};
 use crate::json;
-use crate::resource;
+use crate::text;
 use crate::words;
 
 /// Runs `pcs node …`.
@@ -138,10 +138,10 @@ fn show(context: &mut Context, words: &[String], command: &str) -> Cli {
                     let pairs: Vec<String> = sets(node)
                         .iter()
                         .flat_map(|set| &set.nvpairs)
-                        .map(|pair| resource::text::word(&pair.name, &pair.value))
+                        .map(|pair| text::word(&pair.name, &pair.value))
                         .collect();
                     (!pairs.is_empty()).then(|| {
-                        let name = resource::text::quote(&node.uname);
+                        let name = text::quote(&node.uname);
                         format!("pcs -- node {command} {name} {}", pairs.join(" "))
                     })
                 })
@@ -160,9 +160,7 @@ fn show(context: &mut Context, words: &[String], command: &str) -> Cli {
                         .nvpairs
                         .iter()
                         .filter(|pair| only.as_ref().is_none_or(|name| pair.name == *name))
-                        .map(|pair| {
-                            format!("    {}", resource::text::shown(&pair.name, &pair.value))
-                        })
+                        .map(|pair| format!("    {}", text::shown(&pair.name, &pair.value)))
                         .collect();
                     if !values.is_empty() {
                         lines.push(format!("  {title}: {}", set.id));

@@ -1,15 +1,12 @@
 //! `pcs property`.
 
-use client::hosts;
 use pcs::metadata::{OptionClass, Parameter};
 use pcs::nvset::{PairView, SetView};
-use pcs::property::{self, GENERATED, Sbd};
+use pcs::property::{self, GENERATED};
 use pcs::text::quoted;
-use sbd::settings::Settings;
 
 use crate::context::{Cli, Context, Failure, fail};
 use crate::json;
-use crate::stonith::sbd_service;
 use crate::words;
 
 const AREA: &str = "property";
@@ -63,22 +60,8 @@ fn unset(context: &mut Context, words: &[String]) -> Cli {
 
 fn change(context: &mut Context, pairs: &words::Pairs) -> Cli {
     let force = context.force();
-    let sbd = match pairs.iter().any(|(name, _)| name == "stonith-watchdog-timeout") {
-        true => local_sbd_mode(context),
-        false => Sbd::Off,
-    };
+    let sbd = context.session.host().sbd_mode(pairs, context.is_live());
     context.change(|env| property::set(env, pairs, force, sbd))
-}
-
-/// Returns the SBD mode of this host. With `-f` the mode is unknown, so SBD is assumed to be
-/// enabled.
-fn local_sbd_mode(context: &Context) -> Sbd {
-    if context.is_live() && !sbd_service::is_enabled_here() {
-        return Sbd::Off;
-    }
-    let settings = Settings::of_host(&hosts::paths(), &sbd::Options::default());
-    let has_disks = settings.is_ok_and(|settings| !settings.disks.is_empty());
-    if has_disks { Sbd::Disks } else { Sbd::Watchdog }
 }
 
 fn config(context: &mut Context, words: &[String]) -> Cli {
@@ -140,7 +123,7 @@ pub(crate) fn text(sets: &[SetView]) -> Vec<String> {
     lines.sort();
     lines.insert(0, format!("{}{}", heading(&set.id), options.concat()));
     if let Some(rule) = &set.rule {
-        lines.extend(crate::resource::text::indent(rule.lines(false)));
+        lines.extend(crate::text::indent(rule.lines(false)));
     }
     lines
 }
@@ -165,7 +148,7 @@ fn with_defaults(set: Option<&SetView>, options: &[Parameter], words: &[String])
 }
 
 fn line(pair: &PairView) -> String {
-    format!("  {}", crate::resource::text::shown(&pair.name, &pair.value))
+    format!("  {}", crate::text::shown(&pair.name, &pair.value))
 }
 
 /// Returns the heading of a property set.
@@ -178,7 +161,7 @@ fn print_commands(context: &mut Context, sets: &[SetView]) {
     if let Some(set) = sets.first() {
         for pair in &set.nvpairs {
             if !GENERATED.contains(&pair.name.as_str()) {
-                pairs.push(crate::resource::text::word(&pair.name, &pair.value));
+                pairs.push(crate::text::word(&pair.name, &pair.value));
             }
         }
     }

@@ -6,10 +6,10 @@ use pcs::cluster::device::{self, DeviceRequest};
 use wire::tools::action::{ExpectedVotes, Fence, Kind, Recover, Unblock};
 
 use crate::cluster::config::{change, document, plain, section};
-use crate::cluster::steps::pairs;
 use crate::context::{Cli, Context, Failure, fail};
 use crate::json;
 use crate::words::Sections;
+use crate::words::sorted_pairs as pairs;
 
 fn usage<T>(command: &'static str) -> Cli<T> {
     Err(Failure::Usage { area: "quorum", command })
@@ -254,9 +254,7 @@ fn update(context: &mut Context, words: &[String]) -> Cli {
         return usage("");
     }
     let options = pairs(words)?;
-    change(context, |document, context| {
-        context.with_reports(|reports| config::update_quorum(document, &options, reports))
-    })
+    change(context, |document, reports| config::update_quorum(document, &options, reports))
 }
 
 fn run_device(context: &mut Context, words: &[String]) -> Cli {
@@ -265,23 +263,19 @@ fn run_device(context: &mut Context, words: &[String]) -> Cli {
             device_options(context, &["--force"])?;
             require_conf_file(context)?;
             let request = request(context, rest, true)?;
-            change(context, |document, context| {
-                context.with_reports(|reports| device::add(document, &request, reports))
-            })
+            change(context, |document, reports| device::add(document, &request, reports))
         }
         Some(("remove" | "delete", rest)) => {
             device_options(context, &[])?;
             if !rest.is_empty() {
                 return usage("device remove");
             }
-            change(context, |document, context| context.with_reports(|_| device::remove(document)))
+            change(context, |document, _| device::remove(document))
         }
         Some(("update", rest)) if !rest.is_empty() => {
             device_options(context, &["--force"])?;
             let request = request(context, rest, false)?;
-            change(context, |document, context| {
-                context.with_reports(|reports| device::update(document, &request, reports))
-            })
+            change(context, |document, reports| device::update(document, &request, reports))
         }
         Some(("status", [])) => {
             context.supports(&["--full", "--request-timeout"])?;
@@ -295,9 +289,7 @@ fn run_device(context: &mut Context, words: &[String]) -> Cli {
             if !rest.is_empty() {
                 return usage("device heuristics");
             }
-            change(context, |document, context| {
-                context.with_reports(|_| device::remove_heuristics(document))
-            })
+            change(context, |document, _| device::remove_heuristics(document))
         }
         Some(("heuristics", _)) => usage("device heuristics"),
         _ => usage("device"),

@@ -5,7 +5,7 @@ use pcs::tag;
 
 use crate::context::{Cli, Context, Failure, fail, print_error};
 use crate::json;
-use crate::resource::text::quote;
+use crate::text::quote;
 use crate::words::Sections;
 
 const USAGE: Failure = Failure::Usage { area: "tag", command: "" };

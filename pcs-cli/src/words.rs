@@ -31,6 +31,13 @@ pub(crate) fn pairs(words: &[String]) -> Cli<Pairs> {
     Ok(all)
 }
 
+/// Parses `name=value` words, and sorts them by name.
+pub(crate) fn sorted_pairs(words: &[String]) -> Cli<Pairs> {
+    let mut pairs = pairs(words)?;
+    pairs.sort();
+    Ok(pairs)
+}
+
 /// Rejects options that are not in `known`.
 pub(crate) fn reject_unknown(options: &Pairs, known: &[&str]) -> Cli {
     let names = options.iter().map(|(name, _)| name);

@@ -321,7 +321,7 @@ fn send_to_peers(request: Request, values: &[(String, String)]) -> String {
         }
     }));
     if let Err(failure) = asked {
-        missing.push(failure);
+        missing.push(failure.to_string());
     }
     missing.sort();
     let mut warnings: String =
@@ -346,7 +346,7 @@ fn peer_hosts() -> Result<(Vec<RemoteHost>, Vec<String>), String> {
     let conf = corosync_conf::load(&bytes, &path.display().to_string())
         .map_err(|error| error.to_string())?;
     let own = rustix::system::uname().nodename().to_string_lossy().into_owned();
-    let known = hosts::known_hosts()?;
+    let known = hosts::known_hosts().map_err(|error| error.to_string())?;
     let (mut peers, mut missing) = (Vec::new(), Vec::new());
     for name in hosts::node_names(&conf) {
         match known.known_hosts.get(&name) {

@@ -8,6 +8,7 @@ use crmd::simulation;
 use pcs::plan::{self, Baseline, Stage};
 use status::clock;
 
+use super::HostStep;
 use crate::{ConfigVersion, Error, Result};
 
 /// The stack size of the second scheduler thread, which is that of a main thread.
@@ -26,7 +27,7 @@ pub struct DryRun {
     /// The CIB before the first change of the current step.
     step_start: Option<Element>,
     steps: Vec<Stage>,
-    host_steps: Vec<String>,
+    host_steps: Vec<HostStep>,
     /// Warnings for the current step, in addition to those of the scheduler.
     warnings: Vec<String>,
     has_request: bool,
@@ -62,7 +63,7 @@ impl DryRun {
     }
 
     /// Records steps on hosts, such as writing corosync.conf. An empty list means "nothing to do".
-    pub fn record_host_steps(&mut self, steps: Vec<String>) {
+    pub fn record_host_steps(&mut self, steps: Vec<HostStep>) {
         self.has_request = true;
         self.host_steps.extend(steps);
     }
@@ -85,7 +86,7 @@ impl DryRun {
     }
 
     /// Returns the steps on the CIB and the steps on hosts.
-    pub(super) fn finish(mut self, teardown: Teardown) -> Result<(Vec<Stage>, Vec<String>)> {
+    pub(super) fn finish(mut self, teardown: Teardown) -> Result<(Vec<Stage>, Vec<HostStep>)> {
         if !self.has_request {
             return Err(Error::NothingToPlan);
         }

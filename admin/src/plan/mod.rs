@@ -1,6 +1,7 @@
 //! Plans: the effects that an operation would have, found by a dry run.
 
 mod dry_run;
+mod host_step;
 pub mod text;
 
 use std::fmt;
@@ -10,6 +11,7 @@ use pcs::plan::Stage;
 use serde::Serialize;
 
 pub use dry_run::{DryRun, Teardown, compare, upgrade};
+pub use host_step::{FileChanges, HostStep};
 
 use crate::{ConfigVersion, Error, Result, Session};
 
@@ -24,8 +26,8 @@ pub struct Plan {
     /// One step for each change after which the operation waits, and one for the remaining changes.
     pub steps: Vec<Stage>,
     /// The steps on hosts, such as writing corosync.conf.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub hosts: Vec<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty", serialize_with = "host_step::serialize")]
+    pub hosts: Vec<HostStep>,
 }
 
 impl fmt::Display for Plan {
@@ -34,7 +36,7 @@ impl fmt::Display for Plan {
             return f.write_str(&text::lines(&self.steps).join("\n"));
         }
         f.write_str("Plan (nothing has been changed):")?;
-        self.hosts.iter().try_for_each(|line| write!(f, "\n  {line}"))
+        host_step::lines(&self.hosts).iter().try_for_each(|line| write!(f, "\n  {line}"))
     }
 }
 

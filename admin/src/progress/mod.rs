@@ -5,8 +5,14 @@ use std::fmt;
 use pcs::Report;
 use pcs::text::quoted;
 
+use crate::import::ImportProgress;
+
+pub use config_warning::ConfigWarning;
 pub use pending::{PendingActions, RunningOperation};
 
+use crate::hosts::HostProgress;
+
+mod config_warning;
 mod pending;
 
 /// The receiver of a session's progress. Any `Fn(Progress)` is an observer.
@@ -81,6 +87,10 @@ impl fmt::Display for TemporaryChange {
 pub enum Progress {
     /// A warning or a remark about a valid request.
     Report(Report),
+    Configuration(ConfigWarning),
+    Import(ImportProgress),
+    /// A step or a warning of an operation on hosts.
+    Hosts(HostProgress),
     /// The actions that the cluster has not finished yet. Sent when they change.
     Waiting(PendingActions),
     /// The session waits for the cluster to apply the last change.
@@ -106,6 +116,10 @@ pub enum Progress {
     AppliedWithoutQuorum {
         notice: String,
     },
+    /// The saved scheduler inputs of a node cannot be read, so a later decision may be missed.
+    MissingDecisions {
+        reason: String,
+    },
     /// Unmanaged resources keep running on a node on which the cluster stops or has stopped.
     LeftRunning {
         warning: String,
@@ -116,6 +130,9 @@ impl fmt::Display for Progress {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Report(report) => f.write_str(&report.text()),
+            Self::Hosts(progress) => progress.fmt(f),
+            Self::Configuration(warning) => write!(f, "Warning: {warning}"),
+            Self::Import(progress) => progress.fmt(f),
             Self::Waiting(pending) => write!(f, "Waiting for: {pending}"),
             Self::Applying => {
                 f.write_str("Waiting for the cluster to apply configuration changes...")
@@ -131,6 +148,7 @@ impl fmt::Display for Progress {
                 "Location constraint created to move resource '{resource}' has been removed"
             ),
             Self::Relocating { resource, node } => write!(f, "Relocating {resource} to {node}"),
+            Self::MissingDecisions { reason } => write!(f, "Warning: {reason}"),
             Self::RestartingParent { parent } => write!(
                 f,
                 "Warning: using {parent}... (if a resource is a clone or bundle you must use the clone or bundle name)"

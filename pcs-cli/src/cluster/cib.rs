@@ -244,7 +244,7 @@ fn edit(context: &mut Context, words: &[String]) -> Cli {
     let document = context.cib()?;
     let part = section(&document, scope.as_deref())?;
     let mut salt = [0; 8];
-    super::steps::random(&mut salt)?;
+    admin::hosts::fill_random(&mut salt)?;
     let path = std::env::temp_dir().join(format!("cib-{:016x}.xml", u64::from_ne_bytes(salt)));
     let text = part.to_xml();
     let failed = |error: std::io::Error| Failure::Text(format!("unable to edit: {error}"));

@@ -1,21 +1,17 @@
 //! The `pcs cluster` commands for corosync.conf: `config`, `corosync`, `sync`, `reload`, `rename`
 //! and `authkey`.
 
-use std::path::Path;
-
+use admin::hosts::{Fields, new_key, new_uuid};
 use corosync_conf::Document;
 use pcs::cluster::config::{self, ConfigUpdate, ConfigView};
-use pcs::cluster::protocol::{FileKind, JoinState, Request};
+use pcs::cluster::protocol::Request;
+use pcs::{Outcome, Report};
 use serde_json::{Map, Value as Json};
 
-use super::steps::{Steps, new_uuid, pairs, random, reachable};
-use crate::cluster::request_on_all;
-use crate::context::{Cli, Context, Failure, fail, print_error, reason};
+use crate::context::{Cli, Context, Failure, fail};
 use crate::hosts::{self, progress};
 use crate::json;
-use crate::words::Sections;
-use client::peers::{Fields, RemoteHost, send_to_all};
-use client::replace::rewrite;
+use crate::words::{Sections, sorted_pairs as pairs};
 
 fn usage<T>(command: &'static str) -> Cli<T> {
     Err(Failure::Usage { area: "cluster", command })
@@ -48,12 +44,8 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
             if words.len() > 2 {
                 return usage("config uuid generate");
             }
-            let uuid = new_uuid()?;
-            change(context, |document, context| {
-                context.with_reports(|reports| {
-                    config::set_uuid(document, &uuid, context.force(), reports)
-                })
-            })
+            let (uuid, force) = (new_uuid()?, context.force());
+            change(context, |document, reports| config::set_uuid(document, &uuid, force, reports))
         }
         ["uuid", ..] => usage("config uuid"),
         _ => usage("config "),
@@ -66,106 +58,13 @@ pub(crate) fn document(context: &Context) -> Cli<Document> {
     Ok(conf.document)
 }
 
-/// Writes a corosync.conf.
-pub(crate) fn write(path: &Path, document: &Document) -> Cli {
-    rewrite(path, document.to_string().as_bytes()).or_else(|error| {
-        let file = path.display();
-        fail(format!(
-            "Unable to write Corosync configuration '{file}': {}: '{file}'",
-            reason(&error)
-        ))
-    })
-}
-
 /// Edits corosync.conf on all nodes and reloads it. With `--corosync_conf`, edits only that file.
 pub(crate) fn change(
     context: &mut Context,
-    edit: impl FnOnce(&mut Document, &mut Context) -> Cli,
+    edit: impl FnOnce(&mut Document, &mut Vec<Report>) -> Outcome<()>,
 ) -> Cli {
-    let before = document(context)?;
-    let mut after = before.clone();
-    edit(&mut after, context)?;
-    if after.to_string() == before.to_string() {
-        if let Some(dry_run) = context.session.dry_run() {
-            dry_run.record_host_steps(Vec::new());
-        }
-        return Ok(());
-    }
-    if context.has("--corosync_conf") {
-        let path = hosts::corosync_conf_path(context);
-        if let Some(dry_run) = context.session.dry_run() {
-            let mut lines = vec![format!("Write '{}':", path.display())];
-            lines.extend(changed_lines(&before.to_string(), &after.to_string()));
-            dry_run.record_host_steps(lines);
-            return Ok(());
-        }
-        return write(&path, &after);
-    }
-    let names: Vec<String> = config::view(&after).nodes.into_iter().map(|node| node.name).collect();
-    let peers = hosts::peers(&hosts::known_hosts()?, &names)?;
-    // Check reachability first, because nodes with different files are worse than no update.
-    let peers = reachable(context, peers)?;
-    if let Some(dry_run) = context.session.dry_run() {
-        dry_run.record_host_steps(planned_send(&peers, &before, &after));
-        return Ok(());
-    }
-    send(context, &peers, &mut after)
-}
-
-/// Describes the actions of [`send`] for `--plan`.
-pub(crate) fn planned_send(
-    peers: &[RemoteHost],
-    before: &Document,
-    after: &Document,
-) -> Vec<String> {
-    let names: Vec<&str> = peers.iter().map(|peer| peer.name.as_str()).collect();
-    let names = names.join(", ");
-    let mut lines = vec![format!("Write corosync.conf on {names}:")];
-    lines.extend(changed_lines(&before.to_string(), &after.to_string()));
-    lines.push(format!("Let the cluster take it up where it runs: {names}"));
-    lines
-}
-
-/// Returns the lines that differ, marked and indented.
-pub(crate) fn changed_lines(before: &str, after: &str) -> Vec<String> {
-    let lines = |text: &str| text.lines().map(str::to_owned).collect::<Vec<_>>();
-    let marked = pcs::text_diff::lines(&lines(before), &lines(after));
-    let changed = marked.into_iter().filter(|line| line.starts_with(['+', '-']));
-    changed.map(|line| format!("  {line}")).collect()
-}
-
-/// Increments the version of corosync.conf, sends the file to `peers` and makes them reload it.
-pub(crate) fn send(context: &Context, peers: &[RemoteHost], document: &mut Document) -> Cli {
-    raise_version(document);
-    let text = document.to_string();
-    // Validate the file here, instead of letting each node reject it.
-    corosync_conf::load(&text, "the new corosync.conf").or_else(|e| fail(e.to_string()))?;
-    let limit = hosts::request_timeout(context);
-    progress("Sending updated corosync.conf to nodes...");
-    let fields = vec![("corosync_conf", text)];
-    let failure = "Unable to set corosync config on all nodes; only nodes that say 'Succeeded' \
-                   have the new one, and the same command can be run again";
-    request_on_all(peers, Request::SetCorosyncConf, &fields, limit, "Succeeded", failure)?;
-    let mut errors: Vec<String> = Vec::new();
-    let nothing = |_: &RemoteHost| Fields::new();
-    hosts::run(send_to_all(peers, Request::ReloadCorosyncConf, nothing, limit, |name, answer| {
-        match answer {
-            Ok(answer) if answer.body.is_empty() => {}
-            Ok(answer) => progress(&format!("{name}: {}", answer.body)),
-            Err(trouble) => errors.push(crate::cluster::host_error(name, &trouble)),
-        }
-    }))?;
-    for error in &errors {
-        print_error(&format!("Warning: {error}"));
-    }
-    Ok(())
-}
-
-/// Increments `config_version`, by which nodes recognize the newer file.
-fn raise_version(document: &mut Document) {
-    let totem = document.section_mut("totem");
-    let version = totem.get("config_version").and_then(|text| text.parse().ok()).unwrap_or(0_u64);
-    totem.set("config_version", (version + 1).to_string());
+    let offline = hosts::offline(context);
+    context.call(|session| session.change_corosync_conf(offline, edit)).map(drop)
 }
 
 fn show(context: &mut Context) -> Cli {
@@ -271,7 +170,7 @@ fn command(view: &ConfigView) -> String {
             lines.push(format!("{indent}{title}"));
         }
         for (name, value) in options {
-            lines.push(format!("{indent}  {}", crate::resource::text::word(name, &plain(value))));
+            lines.push(format!("{indent}  {}", crate::text::word(name, &plain(value))));
         }
     };
     options("    ", None, &view.transport_options);
@@ -303,9 +202,7 @@ fn update(context: &mut Context, words: &[String]) -> Cli {
         crypto: typed("crypto")?,
         totem: typed("totem")?,
     };
-    change(context, |document, context| {
-        context.with_reports(|reports| config::update(document, &update, reports))
-    })
+    change(context, |document, reports| config::update(document, &update, reports))
 }
 
 /// Runs `pcs cluster corosync [NODE]`, which prints a node's corosync.conf.
@@ -319,21 +216,11 @@ pub(crate) fn show_file(context: &mut Context, words: &[String]) -> Cli {
         }
         [name] => {
             let peers = hosts::peers(&hosts::known_hosts()?, std::slice::from_ref(name))?;
-            let limit = hosts::request_timeout(context);
-            let mut found: Cli<String> = fail(format!("Unable to communicate with {name}"));
-            let nothing = |_: &RemoteHost| Fields::new();
-            hosts::run(send_to_all(
-                &peers,
-                Request::GetCorosyncConf,
-                nothing,
-                limit,
-                |name, answer| {
-                    found = answer
-                        .map(|answer| answer.body)
-                        .or_else(|trouble| fail(trouble.text(name)));
-                },
-            ))?;
-            found?
+            let (host, request) = (context.session.host(), Request::GetCorosyncConf);
+            match host.request_all(&peers, request, &Fields::new(), host.timeout())?.remove(name) {
+                Some(response) => response.or_else(|error| fail(error.text(name)))?,
+                None => return fail(format!("Unable to communicate with {name}")),
+            }
         }
         _ => return usage("corosync"),
     };
@@ -350,13 +237,8 @@ pub(crate) fn sync(context: &mut Context, words: &[String]) -> Cli {
     if words.len() > 1 {
         return usage("sync");
     }
-    let conf = hosts::local_conf(context)?;
-    let peers = hosts::peers(&hosts::known_hosts()?, &hosts::node_names(&conf))?;
-    let peers = reachable(context, peers)?;
-    let fields = vec![("corosync_conf", conf.document.to_string())];
-    let limit = hosts::request_timeout(context);
-    let failure = "Unable to set corosync config";
-    request_on_all(&peers, Request::SetCorosyncConf, &fields, limit, "Succeeded", failure)
+    let offline = hosts::offline(context);
+    context.call(|session| session.distribute_corosync_conf(offline)).map(drop)
 }
 
 /// Runs `pcs cluster reload corosync`.
@@ -365,13 +247,7 @@ pub(crate) fn reload(context: &mut Context, words: &[String]) -> Cli {
     if words != ["corosync"] {
         return usage("reload");
     }
-    let limit = hosts::request_timeout(context);
-    let everywhere = vec![("all", "1".to_owned())];
-    let answer = hosts::local(Request::ReloadCorosyncConf, everywhere, limit)?;
-    if answer.is_empty() {
-        return fail("The cluster does not run on this host, so there is nothing to reload");
-    }
-    progress(&answer);
+    progress(&context.call(|session| session.reload_corosync_conf())?);
     Ok(())
 }
 
@@ -379,39 +255,8 @@ pub(crate) fn reload(context: &mut Context, words: &[String]) -> Cli {
 pub(crate) fn rename(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--force", "--plan", "--request-timeout", "--skip-offline"])?;
     let [name] = words else { return usage("rename") };
-    require_cluster_stopped(context, "rename the cluster")?;
-    change(context, |document, context| {
-        context.with_reports(|reports| config::rename(document, name, context.force(), reports))
-    })
-}
-
-/// Fails if the cluster is running on any reachable node. The caller must check separately for
-/// unreachable nodes.
-pub(crate) fn require_cluster_stopped(context: &Context, what: &str) -> Cli {
-    let conf = hosts::local_conf(context)?;
-    let peers = hosts::peers(&hosts::known_hosts()?, &hosts::node_names(&conf))?;
-    let mut running = Vec::new();
-    let nothing = |_: &RemoteHost| Fields::new();
-    let limit = hosts::request_timeout(context);
-    hosts::run(send_to_all(
-        &peers,
-        Request::PacemakerNodeStatus,
-        nothing,
-        limit,
-        |name, answer| {
-            let state = answer.ok().and_then(|answer| serde_json::from_str(&answer.body).ok());
-            if state.is_some_and(|state: JoinState| state.online || state.pending) {
-                running.push(name.to_owned());
-            }
-        },
-    ))?;
-    if running.is_empty() {
-        return Ok(());
-    }
-    fail(format!(
-        "Unable to {what} while it runs on {}, stop it with 'pcs cluster stop --all' first",
-        pcs::text::quoted(running)
-    ))
+    let (force, offline) = (context.force(), hosts::offline(context));
+    context.call(|session| session.rename_cluster(name, force, offline)).map(drop)
 }
 
 /// Runs `pcs cluster authkey corosync [FILE]`, which distributes a new cluster key to all nodes.
@@ -421,27 +266,11 @@ pub(crate) fn authkey(context: &mut Context, words: &[String]) -> Cli {
     }
     context.supports(&["--force", "--request-timeout", "--skip-offline"])?;
     let content = match words {
-        [kind] if kind == "corosync" => {
-            let mut key = [0; 256];
-            random(&mut key)?;
-            key.to_vec()
-        }
+        [kind] if kind == "corosync" => new_key()?,
         [kind, file] if kind == "corosync" => std::fs::read(file)
             .or_else(|error| fail(format!("Unable to read '{file}': {error}")))?,
         _ => return usage("authkey"),
     };
-    // These are corosync's limits for the key length.
-    if !(128..=4096).contains(&content.len()) {
-        return fail(format!(
-            "The key has {} bytes, it must have 128 to 4096; make one with 'pcs cluster authkey \
-             corosync'",
-            content.len()
-        ));
-    }
-    require_cluster_stopped(context, "change the key of the cluster")?;
-    let conf = hosts::local_conf(context)?;
-    let peers = hosts::peers(&hosts::known_hosts()?, &hosts::node_names(&conf))?;
-    let peers = reachable(context, peers)?;
-    let limit = hosts::request_timeout(context);
-    Steps { peers: &peers, limit }.put(&[(FileKind::CorosyncAuthkey, content)])
+    let offline = hosts::offline(context);
+    context.call(|session| session.replace_key(content, offline))
 }

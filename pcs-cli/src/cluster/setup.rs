@@ -1,25 +1,13 @@
 //! The `pcs cluster setup` command, which creates a cluster from authenticated hosts or only writes
 //! its corosync.conf.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
-
-use corosync_conf::Document;
-use pcs::cluster::known_hosts::DEFAULT_PORT;
-use pcs::cluster::protocol::{HostState, Request};
-use pcs::cluster::setup::{NewNode, Setup, corosync_conf};
+use admin::hosts::SetupRequest;
+use pcs::cluster::setup::{NewNode, Setup};
 use pcs::text::quoted;
 
-use super::config::{changed_lines, write};
-use super::steps::{Steps, new_uuid, pairs};
-use crate::cluster::{host_error, request_on_all, start_on, wait_limit};
-use crate::context::{Cli, Context, Failure, fail, print_error};
-use crate::hosts::{self, progress};
-use crate::words::Sections;
-use client::peers::{Fields, PcsdError, PcsdResponse, RemoteHost, send_to_all};
-
-/// The timeout of the read-only host check.
-const CHECK_TIMEOUT: Duration = Duration::from_secs(15);
+use crate::context::{Cli, Context, Failure, fail};
+use crate::hosts;
+use crate::words::{Sections, sorted_pairs as pairs};
 
 const LIVE_OPTIONS: [&str; 4] = ["--enable", "--no-keys-sync", "--start", "--wait"];
 
@@ -66,8 +54,16 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
             quoted(LIVE_OPTIONS)
         ));
     }
-    let setup = parse(&words)?;
-    if to_file { write_file(context, setup) } else { set_up(context, setup) }
+    let request = SetupRequest {
+        setup: parse(&words)?,
+        without_uuid: context.has("--no-cluster-uuid"),
+        force: context.force(),
+        overwrite: context.has("--overwrite"),
+        enable: context.has("--enable"),
+        start: context.has("--start"),
+        wait: hosts::wait_after_start(context)?,
+    };
+    context.call(|session| session.set_up_cluster(&request)).map(drop)
 }
 
 /// Returns a hint that names the replacement for a removed option.
@@ -143,216 +139,6 @@ fn transport(setup: &mut Setup, words: &[String]) -> Cli {
     setup.compression = pairs(&groups.flat("compression"))?;
     setup.crypto = pairs(&groups.flat("crypto"))?;
     setup.links = groups.each("link").iter().map(|link| pairs(link)).collect::<Cli<_>>()?;
-    Ok(())
-}
-
-fn document(context: &Context, setup: &mut Setup) -> Cli<Document> {
-    if !context.has("--no-cluster-uuid") {
-        setup.uuid = Some(new_uuid()?);
-    }
-    setup.unresolvable = unresolvable(&setup.nodes);
-    context.with_reports(|reports| corosync_conf(setup, context.force(), reports))
-}
-
-/// Writes corosync.conf to the `--corosync_conf` path without contacting any host.
-fn write_file(context: &mut Context, mut setup: Setup) -> Cli {
-    let path = hosts::corosync_conf_path(context);
-    let known = hosts::known_hosts()?;
-    for node in &mut setup.nodes {
-        if node.addresses.is_empty() {
-            let address = known.address(&node.name).unwrap_or(&node.name);
-            progress(&no_addresses(&node.name, address));
-            node.addresses.push(address.to_owned());
-        }
-    }
-    let document = document(context, &mut setup)?;
-    if path.exists() && !context.has("--overwrite") {
-        return fail(format!(
-            "Corosync configuration file '{}' already exists, use --overwrite to overwrite existing \
-             file(s)",
-            path.display()
-        ));
-    }
-    if let Some(dry_run) = context.session.dry_run() {
-        let mut lines = vec![format!("Write '{}':", path.display())];
-        lines.extend(changed_lines("", &document.to_string()));
-        dry_run.record_host_steps(lines);
-        return Ok(());
-    }
-    write(&path, &document)
-}
-
-fn no_addresses(host: &str, used: &str) -> String {
-    format!("No addresses specified for host '{host}', using '{used}'")
-}
-
-/// Creates a new cluster on the hosts. All checks run first. corosync.conf is written last, because
-/// its presence makes a host a member.
-fn set_up(context: &mut Context, mut setup: Setup) -> Cli {
-    let wait = wait_limit(context)?;
-    let start = context.has("--start");
-    if wait.is_some() && !start {
-        return fail("Cannot specify '--wait' without specifying '--start'");
-    }
-    let known = hosts::known_hosts()?;
-    let names: Vec<String> = setup.nodes.iter().map(|node| node.name.clone()).collect();
-    let peers = hosts::peers(&known, &names)?;
-    for (node, peer) in setup.nodes.iter_mut().zip(&peers) {
-        if node.addresses.is_empty() {
-            let address = peer.host.dest_list.first().map_or(&node.name, |first| &first.addr);
-            progress(&no_addresses(&node.name, address));
-            node.addresses.push(address.clone());
-        }
-    }
-    let document = document(context, &mut setup)?;
-    check_hosts(context, &peers)?;
-    if context.is_plan() {
-        let mut lines = planned_members(context, &names, true);
-        let then = lines.split_off(2);
-        lines.push(format!("Write corosync.conf on {}:", names.join(", ")));
-        lines.extend(changed_lines("", &document.to_string()));
-        lines.extend(then);
-        if let Some(dry_run) = context.session.dry_run() {
-            dry_run.record_host_steps(lines);
-        }
-        return Ok(());
-    }
-    let limit = hosts::request_timeout(context);
-    let steps = Steps { peers: &peers, limit };
-    match steps.distribute(&known, &document) {
-        Ok(()) => {}
-        Err(failure) => {
-            let again = if context.force() { "" } else { ", with --force" };
-            print_error(&format!(
-                "Error: The cluster has not been set up: hosts without corosync.conf are no members. \
-                 Mend what is wrong and run the same command again{again}; it begins anew on all \
-                 hosts"
-            ));
-            return Err(failure);
-        }
-    }
-    progress("Cluster has been successfully set up.");
-    if context.has("--enable") {
-        progress(&format!("Enabling cluster on hosts: {}...", quoted(&names)));
-        let failure = "unable to enable all nodes";
-        request_on_all(
-            &peers,
-            Request::ClusterEnable,
-            &Fields::new(),
-            limit,
-            "Cluster enabled",
-            failure,
-        )?;
-    }
-    if start {
-        progress(&format!("Starting cluster on hosts: {}...", quoted(&names)));
-        start_on(&peers, true, limit, wait)?;
-    }
-    Ok(())
-}
-
-/// Describes the steps of adding hosts for `--plan`. The caller inserts the corosync.conf step
-/// after the first two lines.
-pub(crate) fn planned_members(context: &Context, names: &[String], new: bool) -> Vec<String> {
-    let names = names.join(", ");
-    let keys = if new { "new keys" } else { "the cluster's keys" };
-    let mut lines = vec![
-        format!("Destroy what is left of a cluster on {names}"),
-        format!("Write {keys} on {names}"),
-    ];
-    for (option, what) in
-        [("--enable", "Let the cluster start with its host"), ("--start", "Start the cluster")]
-    {
-        if context.has(option) {
-            lines.push(format!("{what} on {names}"));
-        }
-    }
-    lines
-}
-
-/// Returns the addresses that this host cannot resolve.
-fn unresolvable(nodes: &[NewNode]) -> BTreeSet<String> {
-    use std::net::ToSocketAddrs as _;
-    nodes
-        .iter()
-        .flat_map(|node| &node.addresses)
-        .filter(|address| !address.is_empty())
-        .filter(|address| (address.as_str(), DEFAULT_PORT).to_socket_addrs().is_err())
-        .cloned()
-        .collect()
-}
-
-/// Checks that all hosts are reachable, have the same version and are not in a cluster yet.
-pub(crate) fn check_hosts(context: &Context, peers: &[RemoteHost]) -> Cli {
-    let mut answers: BTreeMap<String, Result<PcsdResponse, PcsdError>> = BTreeMap::new();
-    let nothing = |_: &RemoteHost| Fields::new();
-    hosts::run(send_to_all(peers, Request::CheckHost, nothing, CHECK_TIMEOUT, |name, answer| {
-        answers.insert(name.to_owned(), answer);
-    }))?;
-    let mut errors: Vec<String> = Vec::new();
-    let mut members = Vec::new();
-    let mut versions: BTreeMap<String, Vec<String>> = BTreeMap::new();
-    for (name, answer) in answers {
-        let state = answer.and_then(|answer| {
-            serde_json::from_str::<HostState>(&answer.body).map_err(|_| {
-                PcsdError::Refused(format!("{name}: the answer of its pcsd cannot be understood"))
-            })
-        });
-        match state {
-            Err(trouble) => errors.push(format!("Error: {}", host_error(&name, &trouble))),
-            Ok(state) => {
-                let running: Vec<&String> = state
-                    .services
-                    .iter()
-                    .filter(|(service, state)| state.running && *service != "pcsd")
-                    .map(|(service, _)| service)
-                    .collect();
-                let severity = if context.force() { "Warning" } else { "Error" };
-                if !running.is_empty() {
-                    errors.push(format!(
-                        "{severity}: {name}: Running cluster services: {}, the host seems to be in \
-                         a cluster already",
-                        quoted(running)
-                    ));
-                }
-                if state.cluster_configuration_exists {
-                    errors.push(format!(
-                        "{severity}: {name}: Cluster configuration files found, the host seems to \
-                         be in a cluster already"
-                    ));
-                }
-                if errors.last().is_some_and(|last| last.contains(&format!(": {name}: "))) {
-                    members.push(name.clone());
-                }
-                if let Some(version) =
-                    state.services.get("pacemaker").and_then(|s| s.version.clone())
-                {
-                    versions.entry(version).or_default().push(name);
-                }
-            }
-        }
-    }
-    if versions.len() > 1 {
-        let lists: Vec<String> = versions
-            .iter()
-            .map(|(version, names)| format!("{version} on {}", quoted(names)))
-            .collect();
-        errors.push(format!("Error: Hosts do not have the same version: {}", lists.join("; ")));
-    }
-    for error in &errors {
-        print_error(error);
-    }
-    if !members.is_empty() && !context.force() {
-        print_error(
-            "Error: Some nodes are already in a cluster. Enforcing this will destroy existing \
-             cluster on those nodes. You should remove the nodes from their clusters instead to \
-             keep the clusters working properly, use --force to override",
-        );
-    }
-    if errors.iter().any(|error| error.starts_with("Error")) {
-        print_error("Error: Errors have occurred, therefore pcs is unable to continue");
-        return Err(Failure::Reported);
-    }
     Ok(())
 }
 

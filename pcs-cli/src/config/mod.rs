@@ -19,9 +19,9 @@ use crate::context::{Cli, Context, Failure, fail};
 use crate::hosts;
 use crate::json;
 use crate::resource;
-use crate::resource::text::indent;
 use crate::status;
 use crate::stonith;
+use crate::text::indent;
 
 /// Runs `pcs config …`.
 pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {

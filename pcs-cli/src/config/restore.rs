@@ -3,14 +3,13 @@
 
 use std::io::Read as _;
 
-use pcs::cluster::protocol::{FileKind, JoinState, Request};
+use admin::hosts::RestoreRequest;
+use pcs::cluster::protocol::FileKind;
 use pcs::text::quoted;
 
 use super::backup::{FORMAT_VERSION, UIDGID_DIR};
-use crate::cluster::steps::Steps;
-use crate::context::{Cli, Context, Failure, fail, print_error};
+use crate::context::{Cli, Context, Failure, fail};
 use crate::hosts::{self, progress};
-use client::peers::{Fields, RemoteHost, send_to_all};
 use client::tarball::{self, Files};
 
 /// Runs `pcs config restore [--local] [FILE]`.
@@ -43,19 +42,14 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     if context.has("--local") {
         names = vec![this_host(&names)?];
     }
-    let peers = hosts::peers(&hosts::known_hosts()?, &names)?;
-    require_stopped(context, &peers)?;
-    let limit = hosts::request_timeout(context);
-    let steps = Steps { peers: &peers, limit };
-    steps.destroy_to_restore()?;
-    steps.put(&backup.keys)?;
-    let conf = [(FileKind::CorosyncConf, backup.conf.into_bytes())];
-    if context.has("--local") {
-        // The other members have a newer replicated log, so this host gets the CIB from them.
-        return steps.put(&conf);
+    // With `--local`, the other members have a newer replicated log, and this host gets their CIB.
+    let cib = (!context.has("--local")).then_some(backup.document);
+    let request =
+        RestoreRequest { nodes: names, files: backup.keys, corosync_conf: backup.conf, cib };
+    context.call(|session| session.restore_cluster(&request))?;
+    if request.cib.is_some() {
+        progress("The cluster has been restored, start it with 'pcs cluster start --all'.");
     }
-    steps.put_all(&conf, Some(&backup.document))?;
-    progress("The cluster has been restored, start it with 'pcs cluster start --all'.");
     Ok(())
 }
 
@@ -142,41 +136,4 @@ fn this_host(names: &[String]) -> Cli<String> {
             quoted(names)
         )),
     }
-}
-
-/// Fails unless all `peers` are reachable and the cluster is stopped on them.
-fn require_stopped(context: &Context, peers: &[RemoteHost]) -> Cli {
-    let (mut running, mut absent) = (Vec::new(), Vec::new());
-    let nothing = |_: &RemoteHost| Fields::new();
-    let limit = hosts::request_timeout(context);
-    hosts::run(send_to_all(
-        peers,
-        Request::PacemakerNodeStatus,
-        nothing,
-        limit,
-        |name, answer| match answer {
-            Ok(answer) => {
-                let state: Option<JoinState> = serde_json::from_str(&answer.body).ok();
-                if state.is_some_and(|state| state.online || state.pending) {
-                    running.push(name.to_owned());
-                }
-            }
-            Err(error) => absent.push(crate::cluster::host_error(name, &error)),
-        },
-    ))?;
-    absent.sort();
-    for text in &absent {
-        print_error(&format!("Error: {text}"));
-    }
-    if !absent.is_empty() {
-        return fail("unable to restore the cluster: all of its nodes have to be reached");
-    }
-    if running.is_empty() {
-        return Ok(());
-    }
-    fail(format!(
-        "Cluster is currently running on {}. You need to stop the cluster in order to restore the \
-         configuration.",
-        quoted(running)
-    ))
 }

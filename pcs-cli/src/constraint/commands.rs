@@ -2,7 +2,7 @@
 
 use pcs::constraint::view::{Constraints, Location, OrderAttributes, SetView};
 
-use crate::resource::text::{quote, word};
+use crate::text::{quote, word};
 
 /// The generated commands, and warnings about constraints that no command can recreate.
 #[derive(Debug, Default)]

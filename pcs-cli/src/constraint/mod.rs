@@ -252,7 +252,7 @@ fn location_config(context: &mut Context, words: &[String]) -> Cli {
     };
     if !lines.is_empty() {
         context.print("Location Constraints:");
-        context.print_lines(&crate::resource::text::indent(lines));
+        context.print_lines(&crate::text::indent(lines));
     }
     Ok(())
 }
@@ -428,7 +428,7 @@ fn parse_sets(words: &[String]) -> Cli<(Vec<SetArguments>, Pairs)> {
 /// Warns that a running cluster cannot grant tickets, so resources that require one are stopped.
 fn warn_of_tickets(context: &mut Context) {
     if context.is_live() {
-        context.warn("a running cluster of this version keeps no tickets: what needs one stays stopped until the constraint is deleted");
+        context.warn(&admin::progress::ConfigWarning::NoTickets.to_string());
     }
 }
 

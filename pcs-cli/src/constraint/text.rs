@@ -3,7 +3,7 @@
 use pcs::constraint::location::Subject;
 use pcs::constraint::view::{Constraints, Location, SetView, lines_of_sets};
 
-use crate::resource::text::indent;
+use crate::text::indent;
 
 /// The kind of constraints to show.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,11 +1,13 @@
 //! Calls of the library from a command, and the printing of its errors.
 
+use admin::hosts::{AuthError, AuthFailure};
 use admin::plan::Teardown;
 use admin::status::{ClusterState, StatusRequest};
 use admin::{Error, Session};
 use cib::Element;
 use client::cib_source::SourceError;
 use client::live::{Excerpt, Live};
+use pcs::cluster::protocol::SUPERUSER;
 use pcs::{Environment, Failed, Message, Report, Severity};
 
 use super::{Cli, Context, Failure, print_error};
@@ -27,10 +29,25 @@ impl Context {
             Error::Read(SourceError::NotWhole { .. }) => self
                 .remark("'pcs cluster cib FILE', without --config and scope, writes a whole one"),
             Error::Hosts(error) => return Failure::of_hosts(error),
+            Error::Explain(error) => self.hint_text(error.similar_ids()),
+            Error::Auth(error) => return self.auth_failure(error),
             Error::Resource(error) => self.hint_text(error.similar_ids()),
             _ => {}
         }
         Failure::Text(error.to_string())
+    }
+
+    fn auth_failure(&self, error: &AuthError) -> Failure {
+        for (host, failure) in &error.failures {
+            print_error(&format!("Error: {}", failure.text(host)));
+            if *failure == AuthFailure::WrongPassword && error.user == SUPERUSER {
+                self.remark(&format!(
+                    "the password is that of the system's user '{SUPERUSER}' on {host}, or the one \
+                     set there with 'pcs pcsd passwd'"
+                ));
+            }
+        }
+        Failure::Reported
     }
 
     fn rejection(&self, reports: &[Report], cause: &Failed) -> Failure {

@@ -1,28 +1,23 @@
 //! `pcs director`: load balancers.
 
-mod conflicts;
 mod servers;
 mod status;
 
-use std::collections::BTreeMap;
-
-use director::core::{NAMES, Settings, VirtualAddress, escape, split};
-use director::service::{self, DirectorError};
-use pcs::director::{self as library, Director, Request};
+use admin::director::DirectorRequest;
+use director::core::{NAMES, Settings, split};
+use director::service::DirectorError;
+use pcs::director::{self as library, Director};
 
 use crate::context::{Cli, Context, Failure, fail};
 use crate::json;
-use crate::resource::text::{quote, word};
+use crate::text::{quote, word};
+use crate::words::Pairs;
 
-pub(crate) use conflicts::check_update;
 pub(crate) use status::blocking_firewalls;
 
 /// The subcommands of `pcs director`.
 const COMMANDS: [&str; 8] =
     ["status", "create", "server", "drain", "enable", "config", "delete", "remove"];
-
-/// The options that are passed to the IP address resource instead of the director.
-const ADDRESS_OPTIONS: [&str; 2] = ["nic", "cidr_netmask"];
 
 /// Runs `pcs director …`.
 pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
@@ -77,40 +72,16 @@ fn create(context: &mut Context, words: &[String]) -> Cli {
     let Some((id, words)) = words.split_first().filter(|(_, words)| !words.is_empty()) else {
         return Err(usage("create"));
     };
-    let mut request = Request { id: id.clone(), force: context.force(), ..Request::default() };
-    let mut parameters: BTreeMap<String, String> = BTreeMap::new();
+    let mut request =
+        DirectorRequest { id: id.clone(), force: context.force(), ..Default::default() };
     for word in words {
-        let (name, value) = word.split_once('=').unwrap_or(("virtual", word.as_str()));
-        if ADDRESS_OPTIONS.contains(&name) {
-            request.address_parameters.push((name.to_owned(), value.to_owned()));
-        } else if !NAMES.contains(&name) || (name == "virtual" && word.contains('=')) {
-            let known = NAMES[1..].join(", ");
-            return fail(format!(
-                "Unknown option '{name}'; there are {known} and nic, cidr_netmask"
-            ));
-        } else if matches!(name, "virtual" | "server") {
-            let list = parameters.entry(name.to_owned()).or_default();
-            list.push_str(&format!("{}{}", if list.is_empty() { "" } else { " " }, escape(value)));
-        } else if parameters.insert(name.to_owned(), value.to_owned()).is_some() {
-            return fail(format!("option '{name}' is there twice"));
+        match word.split_once('=') {
+            None => request.addresses.push(word.clone()),
+            Some(("server", server)) => request.servers.push(server.to_owned()),
+            Some((name, value)) => request.options.push((name.to_owned(), value.to_owned())),
         }
     }
-    // Assume that the director will run on hosts like this one, and check this host's capabilities
-    // too.
-    let is_here = context.is_live() && !context.force();
-    let check = if is_here { service::validate_here } else { service::validate };
-    let settings = read(check(&parameters))?;
-    conflicts::check(context, id, &settings)?;
-    for address in &settings.virtuals {
-        if let VirtualAddress::Socket(address) = address
-            && !request.addresses.contains(&address.ip())
-        {
-            request.addresses.push(address.ip());
-        }
-    }
-    let order = |name: &&str| Some(((*name).to_owned(), parameters.get(*name)?.clone()));
-    request.parameters = NAMES.iter().filter_map(order).collect();
-    context.change(|env| library::create(env, &request))?;
+    context.call(|session| session.create_director(&request))?;
     context.wait_until_done(wait)
 }
 
@@ -155,4 +126,27 @@ fn select_directors(context: &mut Context, words: &[String]) -> Cli<Vec<Director
         [] => Ok(library::directors(&cib)),
         words => words.iter().map(|id| find(&cib, id)).collect(),
     }
+}
+
+/// Checks for address conflicts if the resource is a director and the update changes its addresses.
+pub(crate) fn check_update(context: &mut Context, id: &str, parameters: &Pairs) -> Cli {
+    let is_address =
+        |(name, _): &(String, String)| ["virtual", "server", "protocol"].contains(&name.as_str());
+    if !parameters.iter().any(is_address) {
+        return Ok(());
+    }
+    let cib = context.configuration()?;
+    let mut all = library::directors(&cib).into_iter();
+    let Some(mut director) = all.find(|director| director.id == id) else { return Ok(()) };
+    director.parameters.extend(parameters.iter().cloned());
+    // The agent's own validation reports invalid parameters.
+    match Settings::parse(&director.parameters) {
+        Ok(settings) => check_conflicts(context, id, &settings),
+        Err(_) => Ok(()),
+    }
+}
+
+fn check_conflicts(context: &mut Context, id: &str, settings: &Settings) -> Cli {
+    let force = context.force();
+    context.call(|session| session.check_director(id, settings, force))
 }

@@ -10,7 +10,6 @@ use pcs::cluster::protocol::{KnownHostsChange, Request};
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 
-use crate::cluster::host_error;
 use crate::context::{Cli, Context, Failure, fail, print_error};
 use crate::hosts::{self, progress};
 use client::peers::{self, Fields, RemoteHost, send_to_all};
@@ -83,7 +82,7 @@ pub(crate) fn sync(context: &mut Context, words: &[String]) -> Cli {
     let is_off = |error: &peers::PcsdError| {
         matches!(error, peers::PcsdError::Unreachable(_) | peers::PcsdError::TimedOut(_))
     };
-    let all = crate::cluster::steps::filter_reachable(context, all, is_off)?;
+    let all = context.session.reachable_by(all, hosts::offline(context), is_off)?;
     let names: Vec<&str> = all.iter().map(|peer| peer.name.as_str()).collect();
     progress(&format!("Synchronizing pcsd certificates on nodes {}...", names.join(", ")));
     let limit = hosts::request_timeout(context);
@@ -105,7 +104,7 @@ pub(crate) fn sync(context: &mut Context, words: &[String]) -> Cli {
                 done.insert(name.to_owned(), pinned(peer).host);
             }
             Err(peers::PcsdError::OtherCertificate) => again.push(pinned(peer)),
-            Err(error) => errors.push(host_error(name, &error)),
+            Err(error) => errors.push(error.line(name)),
         }
     }))?;
     hosts::run(send_to_all(
@@ -119,7 +118,7 @@ pub(crate) fn sync(context: &mut Context, words: &[String]) -> Cli {
                 let peer = again.iter().find(|peer| peer.name == name);
                 done.extend(peer.map(|peer| (name.to_owned(), peer.host.clone())));
             }
-            Err(error) => errors.push(host_error(name, &error)),
+            Err(error) => errors.push(error.line(name)),
         },
     ))?;
     let updated: Vec<RemoteHost> = done
@@ -131,7 +130,7 @@ pub(crate) fn sync(context: &mut Context, words: &[String]) -> Cli {
     let fields = |_: &RemoteHost| vec![("data_json", data.clone())];
     hosts::run(send_to_all(&updated, Request::KnownHostsChange, fields, limit, |name, answer| {
         if let Err(error) = answer {
-            errors.push(host_error(name, &error));
+            errors.push(error.line(name));
         }
     }))?;
     if !done.is_empty() {

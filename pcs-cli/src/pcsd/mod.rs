@@ -107,9 +107,13 @@ pub(crate) fn status_lines(names: &[String]) -> Cli<Vec<(String, &'static str)>>
                     | PcsdError::Forbidden(_)
                     | PcsdError::OtherCertificate,
                 ) => "Unable to authenticate",
-                Err(PcsdError::Unreachable(_) | PcsdError::TimedOut(_) | PcsdError::Refused(_)) => {
-                    "Offline"
-                }
+                Err(
+                    PcsdError::Unreachable(_)
+                    | PcsdError::TimedOut(_)
+                    | PcsdError::NotRunning { .. }
+                    | PcsdError::Refused(_)
+                    | PcsdError::Failed(_),
+                ) => "Offline",
             };
             states.insert(name.to_owned(), state);
         },

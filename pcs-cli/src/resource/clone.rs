@@ -12,7 +12,7 @@ pub(crate) fn clone(context: &mut Context, words: &[String], promotable: bool) -
     let [id, rest @ ..] = words else {
         return Err(Failure::Usage { area: "resource", command });
     };
-    super::require_kind(context, std::slice::from_ref(id), false, "")?;
+    super::kind::require_kind(context, std::slice::from_ref(id), false, "")?;
     let sections = Sections::split(rest, &["meta"]);
     let (clone_id, options) = match sections.first.split_first() {
         Some((first, options)) if !first.contains('=') => (Some(first.clone()), options),

@@ -5,13 +5,12 @@ pub(crate) mod bundle;
 pub(crate) mod clone;
 pub(crate) mod create;
 pub(crate) mod explain;
-mod explain_input;
 pub(crate) mod failures;
+pub(crate) mod kind;
 pub(crate) mod live;
 pub(crate) mod moves;
 pub(crate) mod relations;
 pub(crate) mod relocate;
-mod resource_record;
 pub(crate) mod safe_disable;
 pub(crate) mod secrets;
 pub(crate) mod text;
@@ -29,6 +28,7 @@ use crate::context::{Cli, Context, Failure, fail};
 use crate::json;
 use crate::node_address;
 use crate::words;
+use kind::require_kind;
 
 const AREA: &str = "resource";
 
@@ -330,56 +330,11 @@ pub(crate) fn config(context: &mut Context, words: &[String], stonith: bool) -> 
             let lines = crate::stonith::level::text(&levels);
             if stonith && !lines.is_empty() {
                 context.print("\nFencing Levels:");
-                context.print_lines(&text::indent(lines));
+                context.print_lines(&crate::text::indent(lines));
             }
         }
     }
     Ok(())
-}
-
-/// Returns the ids that name fence devices if `stonith` is set, otherwise the ids that name other
-/// resources.
-fn ids_of_kind(cib: &Element, ids: &[String], stonith: bool) -> Vec<String> {
-    ids.iter()
-        .filter(|id| resource::find(cib, id).is_some_and(|e| resource::is_stonith(e) == stonith))
-        .cloned()
-        .collect()
-}
-
-/// Replaces each tag in `ids` with the ids that it refers to.
-fn expand_tags(cib: &Element, ids: &[String]) -> Vec<String> {
-    let tags = cib.at(&["configuration", "tags"]);
-    let tagged = |id: &String| tags?.children().find(|tag| tag.id() == Some(id));
-    let mut all = Vec::new();
-    for id in ids {
-        match tagged(id) {
-            Some(tag) => all.extend(tag.children().filter_map(Element::id).map(str::to_owned)),
-            None => all.push(id.clone()),
-        }
-    }
-    all
-}
-
-/// Rejects resources in a command for fence devices, and vice versa. Tags are expanded first.
-pub(crate) fn require_kind(
-    context: &mut Context,
-    ids: &[String],
-    stonith: bool,
-    instead: &str,
-) -> Cli {
-    let cib = context.configuration()?;
-    let wrong = ids_of_kind(&cib, &expand_tags(&cib, ids), !stonith);
-    if wrong.is_empty() {
-        return Ok(());
-    }
-    let (what, area) =
-        if stonith { ("resources", "resource") } else { ("stonith resources", "stonith") };
-    let hint = if instead.is_empty() {
-        String::new()
-    } else {
-        format!(" Please use 'pcs {area} {instead}' instead.")
-    };
-    fail(format!("This command does not accept {what}.{hint}"))
 }
 
 /// Deletes resources or fence devices.
@@ -656,7 +611,7 @@ fn utilization(context: &mut Context, words: &[String]) -> Cli {
         let values: Vec<String> = sets
             .iter()
             .flat_map(|set| &set.nvpairs)
-            .map(|pair| text::shown(&pair.name, &pair.value))
+            .map(|pair| crate::text::shown(&pair.name, &pair.value))
             .collect();
         context.print(&format!(" {}: {}", element.id().unwrap_or_default(), values.join(" ")));
     }

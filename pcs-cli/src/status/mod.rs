@@ -10,7 +10,7 @@ use model::ExitCode;
 use status::{result_xml, status_xml};
 
 use crate::context::{Cli, Context, Failure, fail};
-use crate::resource::text::indent;
+use crate::text::indent;
 
 const AREA: &str = "status";
 

@@ -6,16 +6,13 @@
 //! updates their digest attributes.
 
 use cib::Element;
-use client::peers::RemoteHost;
-use pcs::cluster::protocol::{DisksToOpen, Request};
+use pcs::cluster::protocol::DisksToOpen;
 use pcs::resource::update;
 use pcs::stonith::disks::{AGENTS, DiskChange, PARAMETER};
 use status::clock;
 use wire::tools::AttributeRequest;
 use wire::tools::attribute_request::Verb;
 
-use super::AREA;
-use crate::cluster::steps::{reachable, send_to_each};
 use crate::context::{Cli, Context, Failure, fail};
 use crate::hosts;
 
@@ -25,7 +22,7 @@ const DIGEST_ATTRIBUTES: [&str; 2] = ["#digests-all", "#digests-secure"];
 
 pub(super) fn update(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--request-timeout", "--skip-offline"])?;
-    let usage = || Failure::Usage { area: AREA, command: "update-scsi-devices" };
+    let usage = || Failure::Usage { area: "stonith", command: "update-scsi-devices" };
     let (id, rest) = words.split_first().ok_or_else(usage)?;
     let wanted = DiskChange::read(rest).ok_or_else(usage)?;
     let cib = context.configuration()?;
@@ -97,23 +94,20 @@ fn unfenced(context: &mut Context, attribute: &str) -> Cli<Vec<(String, String)>
 /// The cluster later unfences a node skipped by `--skip-offline` and restarts its resources. A node
 /// that is down is unfenced when it starts.
 fn open(
-    context: &Context,
+    context: &mut Context,
     device: &pengine::FenceDevice,
     disks: &str,
     nodes: &[String],
 ) -> Cli<Vec<String>> {
-    let peers = hosts::peers(&hosts::known_hosts()?, nodes)?;
-    let peers = reachable(context, peers)?;
-    let fields = |peer: &RemoteHost| {
-        let mut parameters = device.on(&peer.name).parameters.clone();
+    let request = |node: &String| {
+        let mut parameters = device.on(node).parameters.clone();
         parameters.insert(PARAMETER.to_owned(), disks.to_owned());
         let (device, agent) = (device.id.clone(), device.agent.clone());
-        let wanted = DisksToOpen { device, agent, parameters, node: peer.name.clone() };
-        let wanted = serde_json::to_string(&wanted).unwrap_or_default();
-        vec![("data_json", wanted)]
+        DisksToOpen { device, agent, parameters, node: node.clone() }
     };
-    send_to_each(context, &peers, Request::OpenDisks, fields, &format!("has access to {disks}"))?;
-    Ok(peers.into_iter().map(|peer| peer.name).collect())
+    let (requests, offline) =
+        (nodes.iter().map(request).collect::<Vec<_>>(), hosts::offline(context));
+    context.call(|session| session.open_disks(disks, &requests, offline))
 }
 
 /// Adds the digests of the changed device to the attributes of `nodes`. The old digests are kept,

@@ -9,12 +9,10 @@ use wire::tools::action::{ConfirmOff, Fence, ForgetFencings, Kind};
 use crate::context::{Cli, Context, Failure, fail};
 use crate::hosts;
 
-use super::AREA;
-
 /// Runs `pcs stonith fence`.
 pub(super) fn fence(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--off"])?;
-    let [node] = words else { return Err(Failure::Usage { area: AREA, command: "fence" }) };
+    let [node] = words else { return Err(Failure::Usage { area: "stonith", command: "fence" }) };
     let action = if context.has("--off") { "off" } else { "reboot" };
     let request = Fence {
         target: node.clone(),
@@ -31,7 +29,7 @@ pub(super) fn fence(context: &mut Context, words: &[String]) -> Cli {
 /// Runs `pcs stonith confirm`, with which the user declares that a node is off.
 pub(super) fn confirm(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--force", "--yes"])?;
-    let [node] = words else { return Err(Failure::Usage { area: AREA, command: "confirm" }) };
+    let [node] = words else { return Err(Failure::Usage { area: "stonith", command: "confirm" }) };
     if !context.force() && !context.has("--yes") {
         let risk = format!(
             "If node {node} is not powered off or it does have access to shared resources, data \
@@ -62,7 +60,7 @@ pub(super) fn history(context: &mut Context, words: &[String]) -> Cli {
         ["show", node] => (false, Some(*node)),
         ["cleanup"] => (true, None),
         ["cleanup", node] => (true, Some(*node)),
-        _ => return Err(Failure::Usage { area: AREA, command: "history " }),
+        _ => return Err(Failure::Usage { area: "stonith", command: "history " }),
     };
     if is_cleanup {
         let target = node.unwrap_or_default().to_owned();

@@ -4,8 +4,8 @@ use pcs::stonith::level::{self, Levels, Selection, Target};
 
 use crate::context::{Cli, Context, Failure, fail};
 use crate::json;
-use crate::resource;
-use crate::resource::text::{quote, word};
+use crate::resource::kind::require_kind;
+use crate::text::{quote, word};
 use crate::words::{self, Sections};
 
 const AREA: &str = "stonith";
@@ -62,7 +62,7 @@ fn add(context: &mut Context, words: &[String]) -> Cli {
     words::reject_unknown(&options, &["id"])?;
     let id = options.first().map(|(_, id)| id.as_str());
     let target = target(on)?;
-    resource::require_kind(context, &devices, true, "")?;
+    require_kind(context, &devices, true, "")?;
     let force = context.force();
     context.change(|env| level::add(env, index, &target, &devices, id, force))
 }

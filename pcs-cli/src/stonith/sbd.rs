@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use pcs::options::ValidValues;
 use sbd::layout::{Message, TimeoutOptions, Timeouts};
 
-use super::{AREA, sbd_service};
+use super::sbd_service;
 use crate::context::{Cli, Context, Failure, fail};
 use crate::{hosts, words};
 
@@ -25,7 +25,7 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
             send(context, device, node, message)
         }
         ["device", "message", ..] => {
-            Err(Failure::Usage { area: AREA, command: "sbd device message" })
+            Err(Failure::Usage { area: "stonith", command: "sbd device message" })
         }
         ["watchdog", "list"] => {
             context.supports(&[])?;
@@ -38,11 +38,11 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
         ["disable", ..] => sbd_service::disable(context, rest),
         ["status", ..] => sbd_service::status(context, rest),
         ["config", ..] => sbd_service::show_config(context, rest),
-        ["device"] => Err(Failure::Usage { area: AREA, command: "sbd device" }),
-        ["device", ..] => Err(Failure::Usage { area: AREA, command: "sbd device " }),
-        ["watchdog"] => Err(Failure::Usage { area: AREA, command: "sbd watchdog" }),
-        ["watchdog", ..] => Err(Failure::Usage { area: AREA, command: "sbd watchdog " }),
-        _ => Err(Failure::Usage { area: AREA, command: "sbd " }),
+        ["device"] => Err(Failure::Usage { area: "stonith", command: "sbd device" }),
+        ["device", ..] => Err(Failure::Usage { area: "stonith", command: "sbd device " }),
+        ["watchdog"] => Err(Failure::Usage { area: "stonith", command: "sbd watchdog" }),
+        ["watchdog", ..] => Err(Failure::Usage { area: "stonith", command: "sbd watchdog " }),
+        _ => Err(Failure::Usage { area: "stonith", command: "sbd " }),
     }
 }
 

@@ -54,7 +54,7 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
         ..lrmd::Paths::default()
     };
     let call = Call::new(&paths, None, inherited, operation).map_err(Failure::Text)?;
-    let (finished, outcome) = client::peers::block_on(call.run()).map_err(Failure::Text)?;
+    let (finished, outcome) = admin::hosts::run(call.run())?;
     let text = model::OcfCode::from_code(outcome.rc).text();
     let reason = Some(&outcome.exit_reason).filter(|reason| !reason.is_empty());
     let reason = reason.map(|reason| format!(": {reason}")).unwrap_or_default();
@@ -70,7 +70,10 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
             (name.clone(), if hidden { model::secret::MASK.to_owned() } else { value.clone() })
         });
         let shown: Vec<(String, String)> = shown.collect();
-        super::print_environment(context, shown.iter().map(|(name, value)| (name, value)));
+        super::environment::print_environment(
+            context,
+            shown.iter().map(|(name, value)| (name, value)),
+        );
     }
     context.print_text(&format!("{}{}", finished.stdout.text(), finished.stderr.text()));
     if outcome.rc == 0 { Ok(()) } else { Err(Failure::Exit(outcome.rc)) }

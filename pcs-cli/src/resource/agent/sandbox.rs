@@ -3,8 +3,10 @@
 use std::io::{self, BufRead as _, BufReader, Write as _};
 use std::process::{Command, Stdio};
 
-use super::INSIDE;
 use super::trial::{Job, Step};
+
+/// The hidden subcommand that runs an agent test inside the sandbox.
+pub(super) const INSIDE: &str = "inside";
 
 /// The script that sets up the sandbox from inside.
 const SCRIPT: &str = include_str!("own_host.sh");

@@ -109,7 +109,7 @@ fn print(context: &mut Context, step: &Step, full: bool) {
         step.output.lines().for_each(|line| context.print(&format!("    {line}")));
     }
     if full && !step.environment.is_empty() {
-        super::print_environment(context, &step.environment);
+        super::environment::print_environment(context, &step.environment);
     }
 }
 
@@ -126,5 +126,5 @@ pub(super) fn run_inside() -> Cli {
         // If the parent process has stopped reading, the sandbox is about to be killed anyway.
         let _gone = writeln!(std::io::stdout().lock(), "{line}");
     };
-    client::peers::block_on(trial::run(job, send_step)).and_then(|done| done).map_err(Failure::Text)
+    admin::hosts::run(trial::run(job, send_step))?.map_err(Failure::Text)
 }

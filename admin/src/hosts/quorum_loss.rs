@@ -1,50 +1,45 @@
 //! Checks that stopping or removing nodes does not cost the remaining nodes their quorum.
 
-use client::peers::{Fields, PcsdResponse, RemoteHost, send_request};
+use client::peers::send_request;
 use pcs::cluster::protocol::{QuorumState, Request};
 
-use crate::context::{Cli, Context, fail};
-use crate::hosts;
+use super::{Fields, HostsError, LOCAL_TIMEOUT, node_names, peers, run};
+use crate::Session;
 
-/// Fails if stopping this node would cost the other nodes their quorum.
-pub(super) fn refuse_for_this_node(context: &Context) -> Cli {
-    // If the local node cannot report its quorum state, assume that stopping it costs no vote.
-    let Ok(body) = hosts::local(Request::GetQuorumInfo, Fields::new(), hosts::LOCAL_TIMEOUT) else {
-        return Ok(());
-    };
-    let Ok(state) = serde_json::from_str::<QuorumState>(&body) else { return Ok(()) };
-    let Some(local) = state.local.clone() else { return Ok(()) };
-    if state.takes_tie_breaker && state.members.len() == 2 {
-        // Query the remaining node, because only it knows whether its version takes over the tie
-        // breaker.
-        return refuse_for_names(context, &[local]);
+impl Session {
+    /// Fails if stopping this node would cost the other nodes their quorum.
+    pub(super) fn require_quorum_without_local(&self) -> Result<(), HostsError> {
+        let body = self.host().request_local(Request::GetQuorumInfo, &Fields::new(), LOCAL_TIMEOUT);
+        // If the local node cannot report its quorum state, assume that stopping it costs no vote.
+        let Ok(body) = body else { return Ok(()) };
+        let Ok(state) = serde_json::from_str::<QuorumState>(&body) else { return Ok(()) };
+        let Some(local) = state.local.clone() else { return Ok(()) };
+        if state.takes_tie_breaker && state.members.len() == 2 {
+            // Query the remaining node, because only it knows whether its version takes over the
+            // tie breaker.
+            return self.require_quorum_without(&[local]);
+        }
+        refuse(&state, &[local])
     }
-    refuse(&state, &[local])
-}
 
-/// Fails if stopping the `leaving` nodes would cost the other nodes their quorum.
-pub(super) fn refuse_for(context: &Context, leaving: &[RemoteHost]) -> Cli {
-    let names: Vec<String> = leaving.iter().map(|peer| peer.name.clone()).collect();
-    refuse_for_names(context, &names)
-}
-
-fn refuse_for_names(context: &Context, leaving: &[String]) -> Cli {
-    let Ok(conf) = hosts::local_conf(context) else { return Ok(()) };
-    let known = hosts::known_hosts()?;
-    let mut peers = hosts::peers(&known, &hosts::node_names(&conf)).unwrap_or_default();
-    // Any node can report the quorum state, but prefer those that stay.
-    peers.sort_by_key(|peer| leaving.contains(&peer.name));
-    let nothing = Fields::new();
-    for peer in &peers {
-        let asked = send_request(peer, Request::GetQuorumInfo, &nothing, hosts::LOCAL_TIMEOUT);
-        let Ok(PcsdResponse { body, .. }) = hosts::run(asked)? else { continue };
-        let Ok(state) = serde_json::from_str::<QuorumState>(&body) else { continue };
-        return refuse(&state, leaving);
+    /// Fails if stopping the `leaving` nodes would cost the other nodes their quorum.
+    pub(super) fn require_quorum_without(&self, leaving: &[String]) -> Result<(), HostsError> {
+        let Ok(conf) = self.host().corosync_conf() else { return Ok(()) };
+        let mut peers = peers(&self.host().known_hosts()?, &node_names(&conf)).unwrap_or_default();
+        // Any node can report the quorum state, but prefer those that stay.
+        peers.sort_by_key(|peer| leaving.contains(&peer.name));
+        let fields = Fields::new();
+        for peer in &peers {
+            let request = send_request(peer, Request::GetQuorumInfo, &fields, LOCAL_TIMEOUT);
+            let Ok(response) = run(request)? else { continue };
+            let Ok(state) = serde_json::from_str::<QuorumState>(&response.body) else { continue };
+            return refuse(&state, leaving);
+        }
+        Ok(())
     }
-    Ok(())
 }
 
-fn refuse(state: &QuorumState, leaving: &[String]) -> Cli {
+fn refuse(state: &QuorumState, leaving: &[String]) -> Result<(), HostsError> {
     let left: u32 = state
         .members
         .iter()
@@ -59,8 +54,7 @@ fn refuse(state: &QuorumState, leaving: &[String]) -> Cli {
     if !state.quorate || everybody_leaves || nobody_leaves || keeps_quorum {
         return Ok(());
     }
-    let node = if leaving.len() == 1 { "node" } else { "node(s)" };
-    fail(format!("Stopping the {node} will cause a loss of the quorum, use --force to override"))
+    Err(HostsError::QuorumLoss { nodes: leaving.to_vec() })
 }
 
 #[cfg(test)]
@@ -103,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn who_is_away_already_takes_no_quorum_along() {
+    fn removing_offline_nodes_costs_no_quorum() {
         // After `pcs quorum recover b c`, the node is quorate with fewer votes than normally
         // required.
         let survivor = state(&[("a", 1)], 2);

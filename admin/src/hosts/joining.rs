@@ -1,0 +1,101 @@
+//! The wait for started nodes to join the cluster.
+
+use std::time::{Duration, Instant};
+
+use pcs::cluster::protocol::{JoinState, Request};
+use tokio::task::JoinSet;
+
+use super::requests::{join_state, names};
+use super::{Fields, HostProgress, HostsError, LOCAL_TIMEOUT, LateNode, RemoteHost, run};
+use crate::{Host, Session};
+
+/// The polling interval while waiting for a node to join, which takes about a second.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+
+/// The time allowed for nodes that start together to reach quorum before a missing quorum is
+/// reported.
+const QUORUM_GRACE: Duration = Duration::from_secs(3);
+
+/// A node that is online after its start.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct JoinedNode {
+    /// The node's name, or `None` for this node.
+    pub name: Option<String>,
+    /// A condition such as quorum that the node still waits for, in the words of its node daemon.
+    pub waiting_for: Option<String>,
+}
+
+impl Host {
+    /// Requests the state of this node. Returns `None` if the request fails.
+    pub(super) async fn join_state(&self, timeout: Duration) -> Option<JoinState> {
+        let body = self.send_local(Request::PacemakerNodeStatus, &Fields::new(), timeout).await;
+        serde_json::from_str(&body.ok()?).ok()
+    }
+}
+
+impl Session {
+    /// Waits until this node is online.
+    pub(super) fn await_local_node(&self, timeout: Duration) -> Result<JoinedNode, HostsError> {
+        self.notify(HostProgress::AwaitingJoin { hosts: Vec::new() });
+        let node = run(poll(None, timeout, || self.host().join_state(LOCAL_TIMEOUT)))?
+            .map_err(|late| HostsError::NotJoined(vec![late]))?;
+        self.report_join(&node);
+        Ok(node)
+    }
+
+    /// Waits until the nodes are online. Without a timeout, returns an empty list at once.
+    pub(super) fn await_nodes(
+        &self,
+        peers: &[RemoteHost],
+        timeout: Option<Duration>,
+    ) -> Result<Vec<JoinedNode>, HostsError> {
+        let Some(timeout) = timeout else { return Ok(Vec::new()) };
+        self.notify(HostProgress::AwaitingJoin { hosts: names(peers) });
+        let (mut joined, mut late) = (Vec::new(), Vec::new());
+        run(async {
+            let mut polls = JoinSet::new();
+            for peer in peers.iter().cloned() {
+                polls.spawn(async move {
+                    let name = Some(peer.name.clone());
+                    poll(name, timeout, || join_state(&peer, LOCAL_TIMEOUT)).await
+                });
+            }
+            while let Some(Ok(outcome)) = polls.join_next().await {
+                match outcome {
+                    Ok(node) => {
+                        self.report_join(&node);
+                        joined.push(node);
+                    }
+                    Err(node) => late.push(node),
+                }
+            }
+        })?;
+        if late.is_empty() { Ok(joined) } else { Err(HostsError::NotJoined(late)) }
+    }
+
+    fn report_join(&self, node: &JoinedNode) {
+        let JoinedNode { name: host, waiting_for } = node.clone();
+        self.notify(HostProgress::Joined { host, waiting_for });
+    }
+}
+
+/// Polls the state of a node until the node is online.
+async fn poll<F: Future<Output = Option<JoinState>>>(
+    name: Option<String>,
+    timeout: Duration,
+    request_state: impl Fn() -> F,
+) -> Result<JoinedNode, LateNode> {
+    let begin = Instant::now();
+    loop {
+        let state = request_state().await;
+        let is_online = state.as_ref().is_some_and(|state| state.online);
+        let waiting_for = state.and_then(|state| state.waiting_for);
+        if is_online && (waiting_for.is_none() || begin.elapsed() > QUORUM_GRACE) {
+            return Ok(JoinedNode { name, waiting_for });
+        }
+        if begin.elapsed() > timeout {
+            return Err(LateNode { name, waiting_for });
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+}

@@ -1,0 +1,45 @@
+//! The hosts of a cluster, which a session reaches through their pcsd.
+//!
+//! The methods of [`Host`](crate::Host) in this module read the local files and send single
+//! requests. The methods of [`Session`](crate::Session) set up, start, stop and destroy a cluster,
+//! add and remove nodes, and distribute files.
+
+mod access;
+mod auth;
+mod auth_error;
+mod checks;
+mod conf;
+mod error;
+mod failure;
+mod files;
+mod joining;
+mod nodes;
+mod progress;
+mod quorum_loss;
+mod random;
+mod requests;
+mod restore;
+mod sbd;
+mod services;
+mod setup;
+
+pub use access::{LOCAL_TIMEOUT, REQUEST_TIMEOUT, Responses, peers, run, to_json};
+pub use auth::AuthRequest;
+pub use auth_error::{AuthError, AuthFailure};
+pub use client::hosts::node_names;
+pub use client::peers::{Fields, PcsdError, RemoteHost};
+pub use conf::ConfChange;
+pub use error::HostsError;
+pub use failure::{
+    ActionFailure, CheckFailure, FailureCause, HostAction, HostFailure, LateNode, LocalAction,
+    OfflineChange,
+};
+pub use joining::JoinedNode;
+pub use nodes::{AddNodeRequest, NodeRemoval, RemoveNodesRequest};
+pub use progress::HostProgress;
+pub use random::{fill_random, new_key, new_uuid};
+pub use requests::Offline;
+pub use restore::RestoreRequest;
+pub use sbd::EnableSbdRequest;
+pub use services::{StartRequest, StopRequest, Target};
+pub use setup::SetupRequest;

@@ -1,0 +1,175 @@
+//! The addition of a node to a cluster, and the removal of nodes.
+
+use std::slice;
+use std::time::Duration;
+
+use client::peers::send_request;
+use pcs::cluster::members;
+use pcs::cluster::protocol::{FileKind, Request};
+use pcs::cluster::setup::NewNode;
+
+use super::conf::update_steps;
+use super::requests::names;
+use super::{
+    Fields, HostAction, HostFailure, HostProgress, HostsError, Offline, RemoteHost, node_names,
+    peers, run, to_json,
+};
+use crate::plan::HostStep;
+use crate::{Result, Session};
+
+/// A request to add a known host to the cluster of this host.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct AddNodeRequest {
+    /// The node. Without addresses, it gets the address of its known host.
+    pub node: NewNode,
+    /// The watchdog for SBD, or `None` for the default one.
+    pub watchdog: Option<String>,
+    /// The node's paths of the SBD disks.
+    pub disks: Vec<String>,
+    pub skips_watchdog_check: bool,
+    /// `true` to destroy a cluster that the host is in.
+    pub force: bool,
+    pub offline: Offline,
+    /// `true` to make the cluster start at boot.
+    pub enable: bool,
+    pub start: bool,
+    /// The time to wait for the started node to join, or `None` not to wait.
+    pub wait: Option<Duration>,
+}
+
+/// A request to remove nodes, and to destroy the cluster on their hosts.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct RemoveNodesRequest {
+    pub nodes: Vec<String>,
+    /// `true` to proceed although the other nodes lose quorum.
+    pub force: bool,
+    pub offline: Offline,
+}
+
+/// The work that remains after nodes were removed from corosync.conf.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct NodeRemoval {
+    /// The removed nodes that were offline, and so still have the cluster's files.
+    pub not_destroyed: Vec<String>,
+    /// `true` if no remaining node could remove the nodes from the CIB.
+    pub is_left_in_cib: bool,
+}
+
+impl Session {
+    /// Adds a node. All checks run before the first change.
+    pub fn add_node(&mut self, request: &AddNodeRequest) -> Result {
+        let known = self.host().known_hosts()?;
+        let hosts = vec![request.node.name.clone()];
+        let newcomer = peers(&known, &hosts)?;
+        let mut node = request.node.clone();
+        self.complete_address(&mut node, &known);
+        let before = self.host().corosync_conf()?;
+        let mut conf = before.document.clone();
+        self.validate(|reports| members::add_node(&mut conf, &node, reports))?;
+        let members = self.reachable(peers(&known, &node_names(&before))?, request.offline)?;
+        self.check_new_hosts(&newcomer, request.force)?;
+        let sbd = self.sbd_settings_for(&newcomer, request)?;
+        if self.plan_on_hosts(|| steps(request, update_steps(&members, &before.document, &conf))) {
+            return Ok(());
+        }
+        self.cluster_keys().and_then(|keys| self.prepare_hosts(&newcomer, &known, &keys)).map_err(
+            |cause| HostsError::NodeNotAdded { node: node.name, cause: Box::new(cause) },
+        )?;
+        // Update the existing members first, so that they know the new node before it sends traffic.
+        self.update_conf(&members, &mut conf)?;
+        self.write_files(&newcomer, &[(FileKind::CorosyncConf, conf.to_string().into_bytes())])?;
+        if !sbd.is_empty() {
+            self.save_sbd_settings(&newcomer, &sbd)?;
+            self.run_plain(&newcomer, HostAction::EnableSbd)?;
+        }
+        if request.enable {
+            self.notify(HostProgress::Enabling { hosts: hosts.clone() });
+            self.run_plain(&newcomer, HostAction::EnableNewNode)?;
+        }
+        if request.start {
+            self.notify(HostProgress::Starting { hosts });
+            self.run_plain(&newcomer, HostAction::Start { all: false })?;
+            self.await_nodes(&newcomer, request.wait)?;
+        }
+        Ok(())
+    }
+
+    /// Removes nodes. A dry run predicts the cluster's reaction to their stop.
+    pub fn remove_nodes(&mut self, request: &RemoveNodesRequest) -> Result<NodeRemoval> {
+        let before = self.host().corosync_conf()?;
+        let mut conf = before.document.clone();
+        self.validate(|reports| members::remove_nodes(&mut conf.clone(), &request.nodes, reports))?;
+        if self.is_dry_run() {
+            return Ok(NodeRemoval::default());
+        }
+        let known = self.host().known_hosts()?;
+        let (leaving, staying): (Vec<String>, Vec<String>) =
+            node_names(&before).into_iter().partition(|name| request.nodes.contains(name));
+        let leaving = peers(&known, &leaving)?;
+        let staying = self.reachable(peers(&known, &staying)?, request.offline)?;
+        let leaving = self.reachable(leaving, request.offline)?;
+        let reached = names(&leaving);
+        if !request.force {
+            self.require_quorum_without(&reached)?;
+        }
+        let not_destroyed: Vec<String> =
+            request.nodes.iter().filter(|name| !reached.contains(name)).cloned().collect();
+        let mut remaining = [staying.as_slice(), &leaving].concat();
+        if !not_destroyed.is_empty() {
+            self.validate(|reports| members::remove_nodes(&mut conf, &not_destroyed, reports))?;
+            self.update_conf(&remaining, &mut conf)?;
+        }
+        // Remove the nodes one at a time, so that the remaining nodes recalculate quorum after each.
+        for peer in &leaving {
+            self.destroy_remains(slice::from_ref(peer), &Fields::new())?;
+            remaining.retain(|other| other.name != peer.name);
+            let name = slice::from_ref(&peer.name);
+            self.validate(|reports| members::remove_nodes(&mut conf, name, reports))?;
+            self.update_conf(&remaining, &mut conf)?;
+        }
+        let is_left_in_cib = !self.remove_from_cib(&staying, &request.nodes)?;
+        self.invalidate_cache();
+        Ok(NodeRemoval { not_destroyed, is_left_in_cib })
+    }
+
+    /// Asks `members` in turn to remove `nodes` from the CIB. Returns `false` if all of them fail.
+    fn remove_from_cib(&self, members: &[RemoteHost], nodes: &[String]) -> Result<bool> {
+        let (fields, timeout) = (vec![("data_json", to_json(&nodes)?)], self.host().timeout());
+        let mut failures = Vec::new();
+        for peer in members {
+            match run(send_request(peer, Request::RemoveNodesFromCib, &fields, timeout))? {
+                Ok(_) => return Ok(true),
+                Err(error) => failures.push(HostFailure::of_request(&peer.name, error)),
+            }
+        }
+        failures.into_iter().for_each(|failure| self.notify(HostProgress::Ignored(failure)));
+        self.notify(HostProgress::NodesLeftInCib { nodes: nodes.to_vec() });
+        Ok(false)
+    }
+
+    /// Reads the cluster's keys from this host.
+    fn cluster_keys(&self) -> Result<Vec<(FileKind, Vec<u8>)>, HostsError> {
+        let paths = &self.host().paths;
+        let files = [
+            (FileKind::CorosyncAuthkey, paths.corosync_authkey()),
+            (FileKind::PacemakerAuthkey, paths.pacemaker_authkey()),
+        ];
+        let read = |(kind, path)| match std::fs::read(&path) {
+            Ok(content) => Ok((kind, content)),
+            Err(source) => Err(HostsError::Read { path, source }),
+        };
+        files.into_iter().map(read).collect()
+    }
+}
+
+/// Returns the steps that add a node. `on_members` are the steps on the existing nodes.
+fn steps(request: &AddNodeRequest, on_members: Vec<HostStep>) -> Vec<HostStep> {
+    let hosts = || vec![request.node.name.clone()];
+    let mut steps =
+        vec![HostStep::DestroyRemains { hosts: hosts() }, HostStep::CopyKeys { hosts: hosts() }];
+    steps.extend(on_members);
+    steps.push(HostStep::CopyConf { hosts: hosts() });
+    steps.extend(request.enable.then(|| HostStep::Enable { hosts: hosts() }));
+    steps.extend(request.start.then(|| HostStep::Start { hosts: hosts() }));
+    steps
+}

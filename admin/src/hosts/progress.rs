@@ -1,0 +1,234 @@
+//! Progress and warnings of operations on hosts.
+
+use std::fmt;
+
+use client::peers::PcsdError;
+use pcs::cluster::protocol::FileKind;
+use pcs::cluster::sbd_settings::{PAIR_LIMIT, PAIR_REMEDY, WATCHDOG, nowayout_warning};
+use pcs::text::quoted;
+
+use super::{ActionFailure, CheckFailure, HostAction, HostFailure};
+
+/// A step or a warning of an operation on hosts. Its text is what `pcs` prints.
+///
+/// A field `waiting_for` has the condition that a node waits for, in the words of its node daemon.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum HostProgress {
+    Authorized {
+        host: String,
+    },
+    /// A cluster member did not receive a change of the known hosts.
+    TokensNotShared {
+        host: String,
+        error: PcsdError,
+    },
+    /// The request has no address for the node, so the operation uses this one.
+    DefaultAddress {
+        host: String,
+        address: String,
+    },
+    Succeeded {
+        host: String,
+        action: HostAction,
+    },
+    /// The host has not responded yet. Sent every few seconds.
+    Pending {
+        host: String,
+        waiting_for: Option<String>,
+    },
+    /// The operation continues without this host.
+    Skipped {
+        host: String,
+        error: PcsdError,
+    },
+    /// A request failed on which the operation does not depend.
+    Ignored(HostFailure),
+    /// A forced request overrides this failed check.
+    Overridden(CheckFailure),
+    Destroying {
+        hosts: Vec<String>,
+    },
+    RemovingFile {
+        kind: FileKind,
+        hosts: Vec<String>,
+    },
+    FileRemoved {
+        host: String,
+        kind: FileKind,
+    },
+    SendingFiles {
+        kinds: Vec<FileKind>,
+        hosts: Vec<String>,
+    },
+    FileWritten {
+        host: String,
+        kind: FileKind,
+    },
+    SendingConf,
+    SendingBoothConf,
+    /// The host has reloaded corosync.conf, and has responded with `message`.
+    Reloaded {
+        host: String,
+        message: String,
+    },
+    SetUp,
+    Enabling {
+        hosts: Vec<String>,
+    },
+    Starting {
+        hosts: Vec<String>,
+    },
+    StartingHere,
+    /// The session waits for these nodes to join. An empty list means this node.
+    AwaitingJoin {
+        hosts: Vec<String>,
+    },
+    /// A node is online. `host` is `None` for this node.
+    Joined {
+        host: Option<String>,
+        waiting_for: Option<String>,
+    },
+    StoppingHere,
+    StillStoppingHere {
+        waiting_for: Option<String>,
+    },
+    StoppedHere,
+    DestroyingHere,
+    DestroyedHere,
+    /// The cluster did not stop on all nodes, and is destroyed nevertheless.
+    DestroyingWithoutStop(ActionFailure),
+    /// No node could remove these nodes from the CIB.
+    NodesLeftInCib {
+        nodes: Vec<String>,
+    },
+    DefaultWatchdog {
+        host: String,
+    },
+    WatchdogNotValidated,
+    CheckingSbd,
+    SbdChecked {
+        host: String,
+    },
+    /// The host's watchdog cannot be stopped once it runs.
+    WatchdogCannotStop {
+        host: String,
+        watchdog: String,
+    },
+    EnablingTieBreaker,
+    /// Two nodes use SBD without disks, so the cluster survives the loss of only one of them.
+    SbdPairWithoutDisks,
+    SendingSbdConf,
+    EnablingSbd,
+    DisablingSbd,
+    RestartRequired,
+}
+
+impl fmt::Display for HostProgress {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Authorized { host } => write!(f, "{host}: Authorized"),
+            Self::TokensNotShared { host, error } => {
+                write!(f, "Warning: {host} was not told about the hosts: {}", error.text(host))
+            }
+            Self::DefaultAddress { host, address } => {
+                write!(f, "No addresses specified for host '{host}', using '{address}'")
+            }
+            Self::Succeeded { host, action } => write!(f, "{host}: {}", action.success_text()),
+            Self::Pending { host, waiting_for: None } => write!(f, "{host}: not done yet..."),
+            Self::Pending { host, waiting_for: Some(reason) } => {
+                write!(f, "{host}: not done yet ({reason})...")
+            }
+            Self::Skipped { host, error } => write!(f, "Warning: {}", error.text(host)),
+            Self::Ignored(failure) => write!(f, "Warning: {failure}"),
+            Self::Overridden(failure) => write!(f, "Warning: {failure}"),
+            Self::Destroying { hosts } => {
+                write!(f, "Destroying cluster on hosts: {}...", quoted(hosts))
+            }
+            Self::RemovingFile { kind, hosts } => {
+                write!(f, "Requesting remove '{}' from {}", kind.label(), quoted(hosts))
+            }
+            Self::FileRemoved { host, kind } => {
+                write!(f, "{host}: successful removal of the file '{}'", kind.label())
+            }
+            Self::SendingFiles { kinds, hosts } => {
+                let labels = quoted(kinds.iter().map(|kind| kind.label()));
+                write!(f, "Sending {labels} to {}", quoted(hosts))
+            }
+            Self::FileWritten { host, kind } => {
+                write!(f, "{host}: successful distribution of the file '{}'", kind.label())
+            }
+            Self::SendingConf => f.write_str("Sending updated corosync.conf to nodes..."),
+            Self::SendingBoothConf => {
+                f.write_str("Sending booth configuration to cluster nodes...")
+            }
+            Self::Reloaded { host, message } => write!(f, "{host}: {message}"),
+            Self::SetUp => f.write_str("Cluster has been successfully set up."),
+            Self::Enabling { hosts } => {
+                write!(f, "Enabling cluster on hosts: {}...", quoted(hosts))
+            }
+            Self::Starting { hosts } => {
+                write!(f, "Starting cluster on hosts: {}...", quoted(hosts))
+            }
+            Self::StartingHere => f.write_str("Starting Cluster..."),
+            Self::AwaitingJoin { hosts } if hosts.is_empty() => {
+                f.write_str("Waiting for node(s) to start...")
+            }
+            Self::AwaitingJoin { hosts } => {
+                write!(f, "Waiting for node(s) to start: {}...", quoted(hosts))
+            }
+            Self::Joined { host, waiting_for } => {
+                match host {
+                    Some(host) => write!(f, "{host}: Cluster started")?,
+                    None => f.write_str("Started")?,
+                }
+                waiting_for.iter().try_for_each(|reason| write!(f, ", but it waits: {reason}"))
+            }
+            Self::StoppingHere => f.write_str("Stopping Cluster (pacemaker)..."),
+            Self::StillStoppingHere { waiting_for } => {
+                let reason = waiting_for.as_deref().unwrap_or("resources are being stopped");
+                write!(f, "Still stopping: {reason}...")
+            }
+            Self::StoppedHere => f.write_str("Stopping Cluster (corosync)..."),
+            Self::DestroyingHere => f.write_str("Shutting down pacemaker/corosync services..."),
+            Self::DestroyedHere => f.write_str(
+                "Killing any remaining services...\nRemoving all cluster configuration files...",
+            ),
+            Self::DestroyingWithoutStop(failure) => {
+                failure.messages().iter().try_for_each(|text| writeln!(f, "Error: {text}"))?;
+                f.write_str(
+                    "Warning: unable to stop all nodes in order, destroying the cluster anyway",
+                )
+            }
+            Self::NodesLeftInCib { nodes } => write!(
+                f,
+                "Warning: the removed nodes are still in the cluster's configuration; when the \
+                 cluster runs, take them out with 'crm_node --remove {}'",
+                nodes.join(" ")
+            ),
+            Self::DefaultWatchdog { host } => write!(
+                f,
+                "No watchdog has been specified for node '{host}'. Using default watchdog '{WATCHDOG}'"
+            ),
+            Self::WatchdogNotValidated => f.write_str("Warning: Not validating the watchdog"),
+            Self::CheckingSbd => f.write_str("Running SBD pre-enabling checks..."),
+            Self::SbdChecked { host } => write!(f, "{host}: SBD pre-enabling checks done"),
+            Self::WatchdogCannotStop { host, watchdog } => {
+                write!(f, "Warning: {}", nowayout_warning(host, watchdog))
+            }
+            Self::EnablingTieBreaker => f.write_str(
+                "Warning: SBD fencing is enabled in the cluster. To keep it effective, \
+                 auto_tie_breaker quorum option will be enabled.",
+            ),
+            Self::SbdPairWithoutDisks => write!(
+                f,
+                "Warning: {PAIR_LIMIT}. To survive the failure of either node, {PAIR_REMEDY}"
+            ),
+            Self::SendingSbdConf => f.write_str("Distributing SBD config..."),
+            Self::EnablingSbd => f.write_str("Enabling sbd..."),
+            Self::DisablingSbd => f.write_str("Disabling sbd..."),
+            Self::RestartRequired => {
+                f.write_str("Warning: Cluster restart is required in order to apply these changes.")
+            }
+        }
+    }
+}

@@ -1,0 +1,51 @@
+//! The restoration of a cluster from the files of a backup.
+
+use pcs::cluster::protocol::FileKind;
+
+use super::requests::flag;
+use super::{HostsError, peers};
+use crate::{Result, Session};
+
+/// A request to replace the files of stopped nodes.
+#[derive(Clone)]
+pub struct RestoreRequest {
+    pub nodes: Vec<String>,
+    /// The keys, and the settings of pcsd.
+    pub files: Vec<(FileKind, Vec<u8>)>,
+    pub corosync_conf: String,
+    /// The CIB with which the cluster starts anew. With `None`, the nodes get the CIB from the
+    /// other members of an existing cluster.
+    pub cib: Option<String>,
+}
+
+impl std::fmt::Debug for RestoreRequest {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        // The files and the CIB contain secrets.
+        f.debug_struct("RestoreRequest").field("nodes", &self.nodes).finish_non_exhaustive()
+    }
+}
+
+impl Session {
+    /// Replaces the cluster on the nodes. A node that starts the cluster at boot keeps doing so.
+    ///
+    /// # Errors
+    /// Fails without a change unless all nodes are reachable and stopped.
+    pub fn restore_cluster(&self, request: &RestoreRequest) -> Result {
+        let peers = peers(&self.host().known_hosts()?, &request.nodes)?;
+        let (nodes, unreachable) = self.running_nodes(&peers)?;
+        if !unreachable.is_empty() {
+            return Err(HostsError::RestoreUnreachable(unreachable).into());
+        }
+        if !nodes.is_empty() {
+            return Err(HostsError::RestoreWhileRunning { nodes }.into());
+        }
+        self.destroy_remains(&peers, &flag("restores"))?;
+        self.write_files(&peers, &request.files)?;
+        let conf = &request.corosync_conf;
+        match &request.cib {
+            Some(cib) => self.write_first_conf(&peers, conf, Some(cib))?,
+            None => self.write_files(&peers, &[(FileKind::CorosyncConf, conf.clone().into())])?,
+        }
+        Ok(())
+    }
+}

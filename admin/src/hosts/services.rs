@@ -1,0 +1,206 @@
+//! Starting, stopping, enabling and destroying the cluster on its hosts.
+
+use std::convert::Infallible;
+use std::time::Duration;
+
+use pcs::cluster::protocol::Request;
+
+use super::ActionFailure;
+use super::requests::{PROGRESS_INTERVAL, flag, names};
+use super::{
+    Fields, HostAction, HostFailure, HostProgress, HostsError, JoinedNode, LocalAction, RemoteHost,
+    peers, run,
+};
+use crate::{Result, Session};
+
+/// The timeout for stopping the cluster, which depends on how long the agents take. It matches the
+/// usual limit of the systemd unit.
+const STOP_TIMEOUT: Duration = Duration::from_secs(30 * 60);
+
+/// The timeout of the reachability check before all nodes stop.
+const CHECK_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The hosts that an operation applies to.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum Target {
+    /// This host, which needs no token for itself.
+    #[default]
+    Local,
+    /// All nodes in corosync.conf.
+    All,
+    Nodes(Vec<String>),
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct StartRequest {
+    pub target: Target,
+    /// The time to wait for the nodes to join, or `None` not to wait.
+    pub wait: Option<Duration>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct StopRequest {
+    pub target: Target,
+    /// `true` to proceed although the other nodes lose quorum.
+    pub force: bool,
+}
+
+impl Session {
+    /// Starts the cluster. Returns the nodes that have joined, if the request waits for them.
+    pub fn start_cluster(&mut self, request: &StartRequest) -> Result<Vec<JoinedNode>> {
+        self.require_real_run()?;
+        let Some(peers) = self.remote_hosts(&request.target)? else {
+            self.notify(HostProgress::StartingHere);
+            self.host()
+                .request_local(Request::ClusterStart, &Fields::new(), self.host().timeout())
+                .map_err(during(LocalAction::Start))?;
+            let joined = request.wait.map(|timeout| self.await_local_node(timeout)).transpose()?;
+            return Ok(joined.into_iter().collect());
+        };
+        self.run_plain(&peers, HostAction::Start { all: request.target == Target::All })?;
+        Ok(self.await_nodes(&peers, request.wait)?)
+    }
+
+    /// Stops the resources and the cluster, and waits for that.
+    pub fn stop_cluster(&mut self, request: &StopRequest) -> Result {
+        self.require_real_run()?;
+        let Some(peers) = self.remote_hosts(&request.target)? else {
+            if !request.force {
+                self.require_quorum_without_local()?;
+            }
+            self.warn_before_stop(&[]);
+            self.notify(HostProgress::StoppingHere);
+            self.stop_here(Request::ClusterStop).map_err(during(LocalAction::Stop))?;
+            self.notify(HostProgress::StoppedHere);
+            return Ok(());
+        };
+        let (nodes, all) = (names(&peers), request.target == Target::All);
+        if !all && !request.force {
+            self.require_quorum_without(&nodes)?;
+        }
+        self.warn_before_stop(&nodes.iter().map(String::as_str).collect::<Vec<_>>());
+        Ok(if all { self.stop_all(peers) } else { self.stop_on(&peers, all, &Fields::new()) }?)
+    }
+
+    /// Kills the cluster daemons on this host without stopping resources. The other nodes treat
+    /// this node as lost.
+    pub fn kill_cluster(&self) -> Result {
+        self.require_real_run()?;
+        self.host()
+            .request_local(Request::ClusterStop, &flag("kill"), STOP_TIMEOUT)
+            .map_err(during(LocalAction::Kill))?;
+        Ok(())
+    }
+
+    /// Makes the cluster start at boot.
+    pub fn enable_cluster(&self, target: &Target) -> Result {
+        self.run_on(target, HostAction::Enable { all: *target == Target::All })
+    }
+
+    /// Keeps the cluster from starting at boot.
+    pub fn disable_cluster(&self, target: &Target) -> Result {
+        self.run_on(target, HostAction::Disable { all: *target == Target::All })
+    }
+
+    /// Stops the cluster and deletes its files for good.
+    pub fn destroy_cluster(&mut self, target: &Target) -> Result {
+        self.require_real_run()?;
+        self.disconnect();
+        self.invalidate_cache();
+        let Some(peers) = self.remote_hosts(target)? else {
+            self.notify(HostProgress::DestroyingHere);
+            self.stop_here(Request::ClusterDestroy)?;
+            self.notify(HostProgress::DestroyedHere);
+            return Ok(());
+        };
+        // All nodes stop together first, so that no resource moves to a node that is destroyed next.
+        if *target == Target::All {
+            match self.stop_all(peers.clone()) {
+                Err(HostsError::Action(failure)) => {
+                    self.notify(HostProgress::DestroyingWithoutStop(failure));
+                }
+                other => other?,
+            }
+        }
+        Ok(self.run_action(&peers, HostAction::Destroy, |_| Fields::new(), self.stop_timeout())?)
+    }
+
+    /// Returns the hosts of a target, or `None` for [`Target::Local`].
+    fn remote_hosts(&self, target: &Target) -> Result<Option<Vec<RemoteHost>>, HostsError> {
+        match target {
+            Target::Local => Ok(None),
+            Target::All => self.host().cluster_peers().map(Some),
+            Target::Nodes(nodes) => peers(&self.host().known_hosts()?, nodes).map(Some),
+        }
+    }
+
+    fn run_on(&self, target: &Target, action: HostAction) -> Result {
+        self.require_real_run()?;
+        let host = self.host();
+        match self.remote_hosts(target)? {
+            Some(peers) => self.run_plain(&peers, action)?,
+            None => drop(host.request_local(action.request(), &Fields::new(), host.timeout())?),
+        }
+        Ok(())
+    }
+
+    fn stop_timeout(&self) -> Duration {
+        self.host().request_timeout.unwrap_or(STOP_TIMEOUT)
+    }
+
+    /// Sends a request that stops the cluster on this host, and reports what the stop waits for.
+    fn stop_here(&self, request: Request) -> Result<(), HostsError> {
+        let fields = Fields::new();
+        let response = run(async {
+            tokio::select! {
+                response = self.host().send_local(request, &fields, self.stop_timeout()) => response,
+                never = self.report_stopping() => match never {},
+            }
+        })?;
+        response.map(drop).map_err(HostsError::Local)
+    }
+
+    async fn report_stopping(&self) -> Infallible {
+        loop {
+            tokio::time::sleep(PROGRESS_INTERVAL).await;
+            let state = self.host().join_state(PROGRESS_INTERVAL).await;
+            let waiting_for = state.and_then(|state| state.waiting_for);
+            self.notify(HostProgress::StillStoppingHere { waiting_for });
+        }
+    }
+
+    /// Stops all nodes, which treat this as a single shutdown if all of them are reachable.
+    fn stop_all(&self, mut peers: Vec<RemoteHost>) -> Result<(), HostsError> {
+        // An unreachable node cannot receive the request, so a single shutdown would wait for it.
+        let skipped: Vec<HostFailure> = self
+            .host()
+            .request_all(&peers, Request::CheckAuth, &Fields::new(), CHECK_TIMEOUT)?
+            .into_iter()
+            .filter_map(|(host, response)| Some(HostFailure::of_request(&host, response.err()?)))
+            .collect();
+        if skipped.is_empty() {
+            return self.stop_on(&peers, true, &flag("all"));
+        }
+        peers.retain(|peer| skipped.iter().all(|failure| failure.host != peer.name));
+        let (action, failures) = match self.stop_on(&peers, true, &Fields::new()) {
+            Ok(()) => (HostAction::StopResources { all: true }, Vec::new()),
+            Err(HostsError::Action(failure)) => (failure.action, failure.failures),
+            Err(error) => return Err(error),
+        };
+        Err(HostsError::Action(ActionFailure { action, failures, skipped }))
+    }
+
+    fn stop_on(&self, peers: &[RemoteHost], all: bool, fields: &Fields) -> Result<(), HostsError> {
+        let timeout = self.stop_timeout();
+        self.run_action(peers, HostAction::StopResources { all }, |_| fields.clone(), timeout)?;
+        self.run_action(peers, HostAction::StopMembership { all }, |_| Fields::new(), timeout)
+    }
+}
+
+/// Returns a function that adds the action to the error of a request to the local pcsd.
+fn during(action: LocalAction) -> impl Fn(HostsError) -> HostsError {
+    move |error| match error {
+        HostsError::Local(error) => HostsError::LocalAction { action, error },
+        other => other,
+    }
+}
