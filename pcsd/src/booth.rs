@@ -5,40 +5,40 @@ use base64::engine::general_purpose::STANDARD;
 use model::Paths;
 use pcs::cluster::protocol::BoothFiles;
 
+use crate::error::RequestError;
 use crate::store::{self, PUBLIC, SECRET};
 
-fn check_name(name: &str) -> Result<(), String> {
+fn check_name(name: &str) -> Result<(), RequestError> {
     if pcs::booth::is_instance_name(name) {
         return Ok(());
     }
-    Err(format!("booth name '{name}' is not valid"))
+    Err(RequestError::Invalid(format!("booth name '{name}' is not valid")))
 }
 
 /// Reads a booth configuration and its key. A missing file yields an empty string.
-pub(crate) fn read(paths: &Paths, name: &str) -> Result<BoothFiles, String> {
+pub(crate) fn read(paths: &Paths, name: &str) -> Result<BoothFiles, RequestError> {
     check_name(name)?;
     let file = |extension: &str| {
         store::read(&paths.booth_dir().join(format!("{name}.{extension}")))
             .map(Option::unwrap_or_default)
-            .map_err(|error| model::with_causes(&error))
     };
-    let config = String::from_utf8(file("conf")?)
-        .map_err(|_| format!("the configuration '{name}' of booth is no text"))?;
+    let config = String::from_utf8(file("conf")?).map_err(|_| {
+        RequestError::Host(format!("the configuration '{name}' of booth is no text"))
+    })?;
     Ok(BoothFiles { name: name.to_owned(), config, key: STANDARD.encode(file("key")?) })
 }
 
 /// Writes a booth configuration, and its key unless the key is empty.
-pub(crate) fn write(paths: &Paths, files: &BoothFiles) -> Result<(), String> {
+pub(crate) fn write(paths: &Paths, files: &BoothFiles) -> Result<(), RequestError> {
     check_name(&files.name)?;
-    let key = STANDARD.decode(&files.key).map_err(|_| "the key is not valid base64".to_owned())?;
+    let key = STANDARD
+        .decode(&files.key)
+        .map_err(|_| RequestError::invalid("the key is not valid base64"))?;
     let path = |extension: &str| paths.booth_dir().join(format!("{}.{extension}", files.name));
-    let written = (|| {
-        if !key.is_empty() {
-            store::write(&path("key"), &key, SECRET)?;
-        }
-        store::write(&path("conf"), files.config.as_bytes(), PUBLIC)
-    })();
-    written.map_err(|error| model::with_causes(&error))
+    if !key.is_empty() {
+        store::write(&path("key"), &key, SECRET)?;
+    }
+    Ok(store::write(&path("conf"), files.config.as_bytes(), PUBLIC)?)
 }
 
 #[cfg(test)]

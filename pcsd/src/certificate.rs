@@ -183,6 +183,6 @@ mod tests {
         assert!(check(one.as_bytes(), key.as_bytes()).is_ok());
         assert!(check(other.as_bytes(), key.as_bytes()).is_err());
         let error = check(b"rubbish", key.as_bytes()).unwrap_err();
-        assert_eq!(error, "this is no usable certificate in PEM");
+        assert_eq!(error, RequestError::invalid("this is no usable certificate in PEM"));
     }
 }

@@ -8,6 +8,8 @@ use wire::client::connect;
 use wire::hands::hands_client::HandsClient;
 use wire::hands::{RepetitionsRequest, repetitions_reply};
 
+use crate::error::RequestError;
+
 /// The request timeout. The executor responds from memory, so a longer delay means that it hangs.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -15,18 +17,17 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 pub(crate) async fn repetitions(
     paths: &Paths,
     resource: &str,
-) -> Result<Vec<RecurringOperation>, String> {
+) -> Result<Vec<RecurringOperation>, RequestError> {
     let ask = async {
-        let channel = connect(&paths.lrmd_socket())
-            .await
-            .map_err(|_| "the executor does not run on this host".to_owned())?;
+        let channel = connect(&paths.lrmd_socket()).await.map_err(|_| {
+            RequestError::Refused("the executor does not run on this host".to_owned())
+        })?;
         let request = RepetitionsRequest { resource: resource.to_owned() };
-        let answer = HandsClient::new(channel).repetitions(request).await;
-        let answer = answer.map_err(|status| status.message().to_owned())?;
+        let answer = HandsClient::new(channel).repetitions(request).await?;
         Ok(answer.into_inner().repetitions.into_iter().map(read).collect())
     };
     let response = tokio::time::timeout(REQUEST_TIMEOUT, ask).await;
-    response.unwrap_or_else(|_| Err("the executor does not answer".to_owned()))
+    response.unwrap_or_else(|_| Err(RequestError::Host("the executor does not answer".to_owned())))
 }
 
 fn read(one: repetitions_reply::Repetition) -> RecurringOperation {

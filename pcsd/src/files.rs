@@ -8,6 +8,7 @@ use exec::secrets::Secrets;
 use model::Paths;
 use pcs::cluster::protocol::{FileCode, FileKind, FileOutcome, FileRequest};
 
+use crate::error::RequestError;
 use crate::store::{self, PUBLIC, SECRET, StoreError};
 
 /// The file mode of cluster keys: readable only by root and not writable.
@@ -79,13 +80,13 @@ pub(crate) fn put(paths: &Paths, request: &FileRequest) -> FileOutcome {
         }
     };
     if request.kind == FileKind::CorosyncConf
-        && let Err(message) = check_corosync_conf(&content)
+        && let Err(error) = check_corosync_conf(&content)
     {
-        return FileOutcome { code: FileCode::Unexpected, message };
+        return FileOutcome { code: FileCode::Unexpected, message: error.to_string() };
     }
     if request.birth && request.kind == FileKind::CorosyncConf {
-        if let Err(message) = check_document(&request.document) {
-            return FileOutcome { code: FileCode::Unexpected, message };
+        if let Err(error) = check_document(&request.document) {
+            return FileOutcome { code: FileCode::Unexpected, message: error.to_string() };
         }
         if let Err(error) = store::write(&paths.birth_mark(), request.document.as_bytes(), SECRET) {
             return failed(&error);
@@ -123,19 +124,22 @@ pub(crate) fn remove(paths: &Paths, request: &FileRequest) -> FileOutcome {
 }
 
 /// Validates a corosync.conf with the same rules as the node daemon.
-pub(crate) fn check_corosync_conf(content: &[u8]) -> Result<(), String> {
-    corosync_conf::load(content, "corosync.conf").map(drop).map_err(|error| error.to_string())
+pub(crate) fn check_corosync_conf(content: &[u8]) -> Result<(), RequestError> {
+    corosync_conf::load(content, "corosync.conf").map(drop).map_err(RequestError::invalid)
 }
 
 /// Validates a restored CIB with the same rules as the node daemon. An empty string stands for a
 /// new cluster and is accepted.
-fn check_document(text: &str) -> Result<(), String> {
+fn check_document(text: &str) -> Result<(), RequestError> {
     if text.is_empty() {
         return Ok(());
     }
-    let document = cib::parse(text).map_err(|error| format!("the configuration: {error}"))?;
+    let document = cib::parse(text)
+        .map_err(|error| RequestError::Invalid(format!("the configuration: {error}")))?;
     match cib::validate::errors(&document).first() {
-        Some(finding) => Err(format!("the configuration: {}", finding.what())),
+        Some(finding) => {
+            Err(RequestError::Invalid(format!("the configuration: {}", finding.what())))
+        }
         None => Ok(()),
     }
 }

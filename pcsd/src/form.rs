@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 
 use serde::de::DeserializeOwned;
 
+pub use crate::error::RequestError;
+
 /// The fields of a request, by name. If a name is repeated, the last value wins.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Form(BTreeMap<String, String>);
@@ -26,9 +28,10 @@ impl Form {
     }
 
     /// Deserializes the JSON in the `data_json` field.
-    pub fn json<T: DeserializeOwned>(&self) -> Result<T, String> {
-        serde_json::from_str(self.get("data_json"))
-            .map_err(|error| format!("the field 'data_json' cannot be read: {error}"))
+    pub fn json<T: DeserializeOwned>(&self) -> Result<T, RequestError> {
+        serde_json::from_str(self.get("data_json")).map_err(|error| {
+            RequestError::Invalid(format!("the field 'data_json' cannot be read: {error}"))
+        })
     }
 }
 

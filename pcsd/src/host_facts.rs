@@ -25,5 +25,20 @@ pub(crate) fn collect(paths: &Paths, agents: &str) -> HostFacts {
         free_percent,
         missing_agents: missing.map(str::to_owned).collect(),
         sbd: crate::sbd_state::facts(paths),
+        key_digest: key_digest(paths),
+        slow_operations: Vec::new(),
     }
+}
+
+/// Returns a digest of the cluster key that is too short to identify the key.
+fn key_digest(paths: &Paths) -> Option<String> {
+    let conf = corosync_conf::load(&std::fs::read(paths.corosync_conf()).ok()?, "").ok()?;
+    let file = match (&conf.totem.keyfile, &conf.totem.key) {
+        (Some(file), _) => paths.at(file),
+        (None, Some(_)) => return None,
+        (None, None) => paths.corosync_authkey(),
+    };
+    let Ok(key) = std::fs::read(file) else { return Some(String::new()) };
+    let digest = ring::digest::digest(&ring::digest::SHA256, &[b"host facts", &key[..]].concat());
+    Some(digest.as_ref().iter().take(4).map(|byte| format!("{byte:02x}")).collect())
 }

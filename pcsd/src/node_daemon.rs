@@ -11,7 +11,9 @@ use status::live::LiveInfo;
 use tonic::transport::Channel;
 use wire::tools::action::{Kind, Leave, Reload};
 use wire::tools::cluster_client::ClusterClient;
-use wire::tools::{Action, Caller, Change, InfoRequest, QueryRequest};
+use wire::tools::{Action, Caller, Change, InfoRequest, Outcome, QueryRequest};
+
+use crate::error::RequestError;
 
 /// The request timeout. The node daemon responds from memory, so a longer delay means that it
 /// hangs.
@@ -35,52 +37,53 @@ const ROOT: &str = "root";
 /// daemon has left or has agreed to leave.
 ///
 /// There is no timeout, because resource agents can take arbitrarily long to stop.
-pub(crate) async fn leave(socket: &Path, all: bool) -> Result<(), String> {
-    let mut client = wire::client::cluster(socket).await.map_err(|error| error.to_string())?;
+pub(crate) async fn leave(socket: &Path, all: bool) -> Result<(), RequestError> {
     let action = Action { caller: caller(ROOT), kind: Some(Kind::Leave(Leave { all })) };
-    match client.act(action).await {
-        Ok(answer) if answer.get_ref().code == 0 => Ok(()),
-        Ok(answer) => Err(answer.into_inner().message),
-        Err(status) => Err(status.message().to_owned()),
+    require_success(connect(socket).await?.act(action).await?.into_inner())
+}
+
+async fn connect(socket: &Path) -> Result<ClusterClient<Channel>, RequestError> {
+    wire::client::cluster(socket).await.map_err(|_| RequestError::NotRunning)
+}
+
+fn require_success(outcome: Outcome) -> Result<(), RequestError> {
+    match ExitCode::from_code(outcome.code) {
+        ExitCode::Ok => Ok(()),
+        code => Err(RequestError::of_daemon(code, outcome.message)),
     }
 }
 
 /// Returns the node daemon's runtime state that is not part of the CIB.
-pub(crate) async fn info(socket: &Path) -> Result<LiveInfo, String> {
+pub(crate) async fn info(socket: &Path) -> Result<LiveInfo, RequestError> {
     info_for(socket, ROOT).await
 }
 
-async fn info_for(socket: &Path, user: &str) -> Result<LiveInfo, String> {
+async fn info_for(socket: &Path, user: &str) -> Result<LiveInfo, RequestError> {
     let ask = async {
-        let mut client = wire::client::cluster(socket)
-            .await
-            .map_err(|_| "the cluster does not run on this host".to_owned())?;
-        let answer = client
-            .info(InfoRequest { caller: caller(user) })
-            .await
-            .map_err(|status| status.message().to_owned())?;
-        serde_json::from_str(&answer.into_inner().text).map_err(|error| error.to_string())
+        let mut client = connect(socket).await?;
+        let answer = client.info(InfoRequest { caller: caller(user) }).await?;
+        serde_json::from_str(&answer.into_inner().text)
+            .map_err(|error| RequestError::Host(error.to_string()))
     };
     tokio::time::timeout(INFO_TIMEOUT, ask)
         .await
-        .unwrap_or_else(|_| Err("the cluster's node daemon does not answer".to_owned()))
+        .unwrap_or_else(|_| Err(RequestError::daemon_timeout()))
 }
 
 /// Returns a section of this node's CIB, or the whole CIB if `name` is empty.
-pub(crate) async fn section(socket: &Path, name: &str) -> Result<Element, String> {
+pub(crate) async fn section(socket: &Path, name: &str) -> Result<Element, RequestError> {
     let ask = async {
-        let mut client = wire::client::cluster(socket)
-            .await
-            .map_err(|_| "the cluster does not run on this host".to_owned())?;
+        let mut client = connect(socket).await?;
         let request = QueryRequest { section: name.to_owned(), ..QueryRequest::default() };
-        let answer = client.query(request).await.map_err(|status| status.message().to_owned())?;
+        let answer = client.query(request).await?;
         let answer = answer.into_inner();
-        let text = std::str::from_utf8(&answer.xml).map_err(|error| error.to_string())?;
-        cib::parse(text).map_err(|error| error.to_string())
+        let text = std::str::from_utf8(&answer.xml)
+            .map_err(|error| RequestError::Host(error.to_string()))?;
+        cib::parse(text).map_err(|error| RequestError::Host(error.to_string()))
     };
     tokio::time::timeout(INFO_TIMEOUT, ask)
         .await
-        .unwrap_or_else(|_| Err("the cluster's node daemon does not answer".to_owned()))
+        .unwrap_or_else(|_| Err(RequestError::daemon_timeout()))
 }
 
 /// Returns this node's progress in joining the cluster. The reason for waiting names only resources
@@ -94,11 +97,13 @@ pub(crate) async fn join_state(paths: &Paths, user: &str) -> JoinState {
             }
             info => info?,
         };
-        Ok((info, section(&socket, "status").await?))
+        Ok::<_, RequestError>((info, section(&socket, "status").await?))
     };
     match known.await {
         Ok((info, status)) => compute_join_state(&info, &status),
-        Err(reason) => JoinState { online: false, pending: false, waiting_for: Some(reason) },
+        Err(error) => {
+            JoinState { online: false, pending: false, waiting_for: Some(error.to_string()) }
+        }
     }
 }
 
@@ -122,13 +127,14 @@ fn compute_join_state(info: &LiveInfo, status: &Element) -> JoinState {
 }
 
 /// Returns the quorum state, based on the current membership and the votes in corosync.conf.
-pub(crate) async fn quorum_state(paths: &Paths) -> Result<QuorumState, String> {
+pub(crate) async fn quorum_state(paths: &Paths) -> Result<QuorumState, RequestError> {
     let info = info(&paths.node_socket()).await?;
     let path = paths.corosync_conf();
-    let bytes = std::fs::read(&path)
-        .map_err(|error| format!("cannot read '{}': {error}", path.display()))?;
+    let bytes = std::fs::read(&path).map_err(|error| {
+        RequestError::Host(format!("cannot read '{}': {error}", path.display()))
+    })?;
     let conf = corosync_conf::load(&bytes, &path.display().to_string())
-        .map_err(|error| error.to_string())?;
+        .map_err(|error| RequestError::Host(error.to_string()))?;
     Ok(votes(&info, &conf))
 }
 
@@ -153,20 +159,14 @@ fn votes(info: &LiveInfo, conf: &Conf) -> QuorumState {
 
 /// Reloads corosync.conf on this host, or on every host if `all` is set. Returns an empty string if
 /// the node daemon is not running.
-pub(crate) async fn reload(paths: &Paths, all: bool) -> Result<String, String> {
+pub(crate) async fn reload(paths: &Paths, all: bool) -> Result<String, RequestError> {
     let Ok(mut client) = wire::client::cluster(&paths.node_socket()).await else {
         return Ok(String::new());
     };
     let action = Action { caller: caller(ROOT), kind: Some(Kind::Reload(Reload { all })) };
     let asked = tokio::time::timeout(INFO_TIMEOUT, client.act(action));
-    match asked.await {
-        Ok(Ok(answer)) if answer.get_ref().code == 0 => {
-            Ok("Corosync configuration reloaded".to_owned())
-        }
-        Ok(Ok(answer)) => Err(answer.into_inner().message),
-        Ok(Err(status)) => Err(status.message().to_owned()),
-        Err(_) => Err("the cluster's node daemon does not answer".to_owned()),
-    }
+    require_success(asked.await.map_err(|_| RequestError::daemon_timeout())??.into_inner())?;
+    Ok("Corosync configuration reloaded".to_owned())
 }
 
 /// Removes former members from the CIB.
@@ -174,14 +174,12 @@ pub(crate) async fn remove_nodes(
     paths: &Paths,
     user: &str,
     names: &[String],
-) -> Result<(), String> {
+) -> Result<(), RequestError> {
     let socket = paths.node_socket();
-    let mut client = wire::client::cluster(&socket)
-        .await
-        .map_err(|_| "the cluster does not run on this host".to_owned())?;
+    let mut client = connect(&socket).await?;
     for name in names {
         if name.contains(['\'', '"']) {
-            return Err(format!("'{name}' is no name of a node"));
+            return Err(RequestError::Invalid(format!("'{name}' is no name of a node")));
         }
         for xpath in [
             format!("/cib/configuration/nodes/node[@uname='{name}']"),
@@ -204,11 +202,11 @@ pub(crate) async fn remove_nodes(
 async fn delete_with_retry(
     client: &mut ClusterClient<Channel>,
     change: Change,
-) -> Result<(), String> {
+) -> Result<(), RequestError> {
     let mut attempts = 0;
     loop {
         let asked = client.apply(change.clone()).await;
-        let outcome = asked.map_err(|status| status.message().to_owned())?.into_inner();
+        let outcome = asked?.into_inner();
         match ExitCode::from_code(outcome.code) {
             // An element that does not exist counts as removed.
             ExitCode::Ok | ExitCode::NoSuch => return Ok(()),
@@ -216,7 +214,7 @@ async fn delete_with_retry(
                 attempts += 1;
                 tokio::time::sleep(ATTEMPT_PAUSE).await;
             }
-            _ => return Err(outcome.message),
+            _ => return require_success(outcome),
         }
     }
 }

@@ -8,6 +8,7 @@ use pcs::cluster::protocol::{Outcome, OutcomeCode};
 use status::corosync_text::{self, MemberStyle};
 use status::live::LiveInfo;
 
+use crate::error::RequestError;
 use crate::node_daemon;
 
 /// The kind of program that sent a request.
@@ -25,6 +26,17 @@ impl Client {
     pub(crate) fn of(headers: &HeaderMap) -> Self {
         if headers.contains_key(ACCEPT) { Self::Other } else { Self::Ours }
     }
+
+    /// Returns the HTTP status code for a failed request.
+    ///
+    /// The original pcsd reports all failures with status 400, so other clients get that code. All
+    /// versions of Systole's `pcs` show the body of a response with status 500.
+    pub(crate) fn status_code(self, error: &RequestError) -> u16 {
+        match (self, error) {
+            (Self::Ours, RequestError::Host(_)) => 500,
+            _ => 400,
+        }
+    }
 }
 
 /// Returns what `corosync-quorumtool -p` prints on this host.
@@ -40,20 +52,20 @@ fn quorum_text(info: Option<&LiveInfo>) -> String {
 }
 
 /// Converts the result of a reload to the format that third-party clients expect.
-pub(crate) fn reload_outcome(result: Result<String, String>) -> Outcome {
+pub(crate) fn reload_outcome(result: Result<String, RequestError>) -> Outcome {
     let (code, message) = match result {
         Ok(text) if text.is_empty() => (OutcomeCode::NotRunning, text),
         Ok(_) => (OutcomeCode::Reloaded, String::new()),
-        Err(reason) => (OutcomeCode::Failed, reason),
+        Err(error) => (OutcomeCode::Failed, error.to_string()),
     };
     Outcome { code, message }
 }
 
 /// Converts the result of a node removal to the format that third-party clients expect.
-pub(crate) fn removal_outcome(result: Result<String, String>) -> Outcome {
+pub(crate) fn removal_outcome(result: Result<String, RequestError>) -> Outcome {
     match result {
         Ok(message) => Outcome { code: OutcomeCode::Success, message },
-        Err(message) => Outcome { code: OutcomeCode::Failed, message },
+        Err(error) => Outcome { code: OutcomeCode::Failed, message: error.to_string() },
     }
 }
 
@@ -75,6 +87,6 @@ mod tests {
         let told = |result| serde_json::to_string(&reload_outcome(result)).unwrap();
         assert_eq!(told(Ok(String::new())), r#"{"code":"not_running","message":""}"#);
         assert_eq!(told(Ok("done".to_owned())), r#"{"code":"reloaded","message":""}"#);
-        assert_eq!(told(Err("no".to_owned())), r#"{"code":"failed","message":"no"}"#);
+        assert_eq!(told(Err(RequestError::invalid("no"))), r#"{"code":"failed","message":"no"}"#);
     }
 }

@@ -5,11 +5,12 @@ use std::path::Path;
 use model::Paths;
 use pcs::cluster::sbd_settings::{DiskState, SbdFacts, SbdService, SbdState, WatchdogState};
 
+use crate::error::RequestError;
 use crate::form::Form;
 use crate::store::{self, PUBLIC};
 
 /// Checks the watchdog device and the disks that a request names for use by sbd.
-pub(crate) fn state(paths: &Paths, sbd: SbdService, form: &Form) -> Result<SbdState, String> {
+pub(crate) fn state(paths: &Paths, sbd: SbdService, form: &Form) -> Result<SbdState, RequestError> {
     let watchdog = Some(form.get("watchdog")).filter(|path| !path.is_empty()).map(|path| {
         let (exist, is_supported) =
             (Path::new(path).exists(), sbd::watchdog::is_watchdog(path.as_ref()));
@@ -17,8 +18,9 @@ pub(crate) fn state(paths: &Paths, sbd: SbdService, form: &Form) -> Result<SbdSt
         WatchdogState { path: path.to_owned(), exist, is_supported, nowayout }
     });
     let disks = Some(form.get("device_list")).filter(|text| !text.is_empty()).unwrap_or("[]");
-    let disks: Vec<String> = serde_json::from_str(disks)
-        .map_err(|error| format!("the field 'device_list' cannot be read: {error}"))?;
+    let disks: Vec<String> = serde_json::from_str(disks).map_err(|error| {
+        RequestError::Invalid(format!("the field 'device_list' cannot be read: {error}"))
+    })?;
     let disk = |path: String| DiskState {
         exist: Path::new(&path).exists(),
         block_device: sbd::disk::is_disk(path.as_ref()),
@@ -40,22 +42,22 @@ pub(crate) fn facts(paths: &Paths) -> Option<SbdFacts> {
 }
 
 /// Returns the content of the sbd settings file.
-pub(crate) fn settings(paths: &Paths) -> Result<String, String> {
+pub(crate) fn settings(paths: &Paths) -> Result<String, RequestError> {
     for path in paths.settings("sbd") {
-        if let Some(text) = store::read_text(&path).map_err(|error| model::with_causes(&error))? {
+        if let Some(text) = store::read_text(&path)? {
             return Ok(text);
         }
     }
-    Err("this host has no settings of sbd".to_owned())
+    Err(RequestError::Refused("this host has no settings of sbd".to_owned()))
 }
 
 /// Validates and writes the sbd settings file. The settings take effect when sbd next starts.
-pub(crate) fn set(paths: &Paths, text: &str) -> Result<(), String> {
+pub(crate) fn set(paths: &Paths, text: &str) -> Result<(), RequestError> {
     sbd::settings::Settings::read(text, "", &sbd::Options::default())
-        .map_err(|error| error.to_string())?;
+        .map_err(RequestError::invalid)?;
     let all = paths.settings("sbd");
     let path = all.iter().find(|path| path.exists()).unwrap_or(&all[0]);
-    store::write(path, text.as_bytes(), PUBLIC).map_err(|error| model::with_causes(&error))
+    Ok(store::write(path, text.as_bytes(), PUBLIC)?)
 }
 
 #[cfg(test)]

@@ -161,7 +161,7 @@ async fn files_make_a_member_and_destroy_unmakes_it() {
     assert_eq!(host.ask(None, &token, "get_corosync_conf", "").await, (200, conf.to_owned()));
     // The test daemons are `/bin/false`, so the start fails and leaves the host unchanged.
     let (status, text) = host.ask(None, &token, "cluster_start", "").await;
-    assert_eq!(status, 400);
+    assert_eq!(status, 500);
     assert!(text.contains("ended with exit status 1"), "{text}");
 
     assert_eq!(host.ask(None, &token, "cluster_enable", "").await.0, 200);
@@ -191,6 +191,21 @@ async fn known_hosts_are_kept_and_forgotten() {
         assert!(!text.contains("\"n1\""), "{text}");
     }
     assert_eq!(host.ask(Some(0), "", "known_hosts_change", "data_json=x").await.0, 400);
+}
+
+#[tokio::test]
+async fn a_bad_request_is_told_apart_from_a_failure_of_the_host() {
+    let host = Host::new();
+    assert_eq!(host.ask(Some(0), "", "set_corosync_conf", "corosync_conf=totem").await.0, 400);
+    let (status, text) = host.ask(Some(0), "", "cluster_status_plaintext", "").await;
+    assert_eq!(status, 400);
+    assert!(text.starts_with("cluster is not currently running on this node"), "{text}");
+    // A directory in place of the file makes every read fail.
+    std::fs::create_dir_all(host.paths.corosync_conf()).unwrap();
+    let (status, text) = host.ask(Some(0), "", "get_corosync_conf", "").await;
+    assert_eq!(status, 500);
+    assert!(text.contains("corosync.conf"), "{text}");
+    assert_eq!(host.ask_as_other("get_corosync_conf", "").await, (400, text));
 }
 
 #[tokio::test]

@@ -6,14 +6,17 @@ use model::Paths;
 use pcs::cluster::protocol::Request;
 
 use super::accounts;
+use crate::error::RequestError;
 use crate::{node_daemon, store};
 
 /// Reads the CIB from this host's disk. Returns `None` if there is none.
-pub(crate) fn stored_configuration(paths: &Paths) -> Result<Option<Element>, String> {
+pub(crate) fn stored_configuration(paths: &Paths) -> Result<Option<Element>, RequestError> {
     let path = paths.cib_dir().join("cib.xml");
-    let text = store::read_text(&path).map_err(|error| model::with_causes(&error))?;
+    let text = store::read_text(&path)?;
     let parsed = text.map(|text| cib::parse(&text)).transpose();
-    parsed.map_err(|error| format!("cannot read the access lists in '{}': {error}", path.display()))
+    parsed.map_err(|error| {
+        RequestError::Host(format!("cannot read the access lists in '{}': {error}", path.display()))
+    })
 }
 
 /// The CIB access required for a request that the node daemon does not check itself.
@@ -30,7 +33,7 @@ enum RequiredAccess {
 
 fn required_access(request: Request) -> Option<RequiredAccess> {
     match request {
-        Request::Repetitions => Some(RequiredAccess::ReadSome),
+        Request::Repetitions | Request::HostFacts => Some(RequiredAccess::ReadSome),
         Request::Report | Request::SchedulerInput => Some(RequiredAccess::ReadAll),
         Request::OpenDisks | Request::SetSbdConfig | Request::SbdEnable | Request::SbdDisable => {
             Some(RequiredAccess::WriteAll)
@@ -53,7 +56,7 @@ impl Restriction {
         paths: &Paths,
         user: &str,
         request: Request,
-    ) -> Result<Option<Self>, String> {
+    ) -> Result<Option<Self>, RequestError> {
         if acl::is_exempt(user) || required_access(request).is_none() {
             return Ok(None);
         }
