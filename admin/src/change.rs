@@ -71,9 +71,9 @@ impl Session {
         // The DC validates a change of the running cluster against the schema.
         let checks_schema = !self.is_live() || self.is_dry_run();
         if before != after {
-            let found = violations(after, checks_schema);
-            if !found.is_empty() && violations(before, checks_schema).is_empty() {
-                return Err(Error::Invalid { violations: found });
+            let violations = new_violations(before, after, checks_schema);
+            if !violations.is_empty() {
+                return Err(Error::Invalid { violations });
             }
         }
         if let Some(dry_run) = self.dry_run() {
@@ -163,6 +163,20 @@ impl Session {
             }
             code => Err(Error::Commit(SourceError::Cluster { code, message: outcome.message })),
         }
+    }
+}
+
+/// Returns the violations of a changed CIB, unless the CIB was invalid before the change.
+pub(crate) fn new_violations(
+    before: &Element,
+    after: &Element,
+    checks_schema: bool,
+) -> Vec<String> {
+    let found = violations(after, checks_schema);
+    if found.is_empty() || violations(before, checks_schema).is_empty() {
+        found
+    } else {
+        Vec::new()
     }
 }
 

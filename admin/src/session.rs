@@ -4,7 +4,6 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 
 use cib::Element;
-use client::agents::Agents;
 use client::cib_source::{self, Cluster, SourceError};
 use client::live::{self, Excerpt, Live, LiveError};
 use status::start_failure::StartFailure;
@@ -12,6 +11,10 @@ use status::start_failure::StartFailure;
 use crate::plan::DryRun;
 use crate::progress::{InterruptGuard, Observer, Progress, TemporaryChange};
 use crate::{ConfigVersion, Error, Host, Result};
+
+/// The caveat for results that are computed from a CIB that access lists have filtered.
+pub(crate) const FILTERED_NOTE: &str =
+    "access lists hide part of the configuration from you, so the cluster may decide otherwise";
 
 /// The location of the CIB that a session works on.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -74,11 +77,6 @@ impl Session {
     pub fn set_source(&mut self, source: Source) {
         self.source = source;
         self.configuration = None;
-    }
-
-    /// Replaces the source of agent metadata, and returns the previous one.
-    pub fn replace_agents(&mut self, agents: Agents) -> Agents {
-        std::mem::replace(&mut self.host.agents, agents)
     }
 
     /// Makes the next change fail unless the configuration has exactly this version.
@@ -167,10 +165,32 @@ impl Session {
                 cib
             }
         };
+        if !self.is_dry_run() {
+            return Ok(cib);
+        }
+        let (is_filtered, cib) = (self.is_filtered(), self.without_false_changes(cib));
         if let Some(dry_run) = &mut self.dry_run {
             dry_run.start_from(cib.clone());
+            if is_filtered {
+                dry_run.warn(FILTERED_NOTE.to_owned());
+            }
         }
         Ok(cib)
+    }
+
+    /// Returns `true` if access lists hid part of the CIB that was last read from the cluster.
+    pub(crate) fn is_filtered(&self) -> bool {
+        self.is_live() && self.connection.as_ref().is_some_and(Live::is_filtered)
+    }
+
+    /// Prepares the CIB that was last read for the scheduler, so that parameters that access lists
+    /// hide do not look like changes.
+    pub(crate) fn without_false_changes(&self, cib: Element) -> Element {
+        if !self.is_filtered() {
+            return cib;
+        }
+        let (now, options) = status::clock::scheduler();
+        pengine::parameter_digests::assume_unchanged(&cib, now, &options)
     }
 
     /// Reads the configuration. The status section may be empty.

@@ -1,10 +1,12 @@
-//! Converts imported virtual servers and their real servers to `pcs director create` commands.
+//! Converts imported virtual servers and their real servers to directors.
 
 use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, Ipv6Addr};
 
-use crate::plan::{Command, Plan, RemarkKind, SourceLocation, quote};
+use crate::plan::Plan;
+use crate::remark::{RemarkKind, SourceLocation};
 use crate::service::is_ip;
+use crate::step::{CONNECTIONS_AGENT, NewResource, Step, pairs, quote};
 
 /// The health check of a real server.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -95,16 +97,14 @@ pub(crate) struct VirtualServer {
 /// Adds a resource that synchronises connections between the directors. Does nothing if it was
 /// already added, because the files of both nodes can request it.
 pub(crate) fn copy_connections(interface: Option<&str>, id: Option<&str>, plan: &mut Plan) {
-    const AGENT: &str = "ocf:systole:connections";
-    if plan.commands.iter().any(|command| command.argv().iter().any(|word| word == AGENT)) {
+    if plan.steps.iter().any(|planned| planned.step.agent() == Some(CONNECTIONS_AGENT)) {
         return;
     }
     let name = plan.id("connections");
     let interface = interface.filter(|name| !name.is_empty()).unwrap_or("eth0");
-    let command = Command::new("resource create").words([&name, AGENT]);
-    let command = command.option("interface", interface);
+    let resource = NewResource::new(name, CONNECTIONS_AGENT).parameter("interface", interface);
     let id = id.filter(|id| !matches!(*id, "" | "0" | "1"));
-    plan.push(command.options(id.map(|id| ("id", id))).word("clone"));
+    plan.push(resource.parameters(id.map(|id| ("id", id))).in_clone());
 }
 
 impl VirtualServer {
@@ -123,7 +123,7 @@ impl VirtualServer {
         Some(ip.trim_matches(['[', ']']))
     }
 
-    /// Adds the commands that create the director. Returns `false` if the virtual server was
+    /// Adds the steps that create the director. Returns `false` if the virtual server was
     /// skipped as incomplete or invalid.
     ///
     /// The director joins the group of its address, or `group` if it uses a firewall mark.
@@ -147,16 +147,12 @@ impl VirtualServer {
         whole.adapt_options(plan);
         whole.options.sort_by_key(|(name, _)| ORDER.iter().position(|known| known == name));
         let id = plan.id(&self.name);
-        let mut command = Command::new("director create").words([&id, &self.address]);
-        for server in &whole.servers {
-            command = command.option("server", server.text(common.is_none()));
-        }
-        if let Some(check) = common {
-            command = command.option("check", check);
-        }
-        plan.push(command.options(whole.options));
+        let servers = whole.servers.iter().map(|server| server.text(common.is_none())).collect();
+        let options = pairs(common.map(|check| ("check", check)).into_iter().chain(whole.options));
+        let address = self.address.clone();
+        plan.push(Step::CreateDirector { id: id.clone(), address, servers, options });
         if let Some(group) = group.filter(|_| self.ip().is_none()) {
-            plan.push(Command::new("resource group add").words([group, &id]));
+            plan.push(Step::AddToGroup { group: group.to_owned(), members: vec![id] });
         }
         true
     }

@@ -1,30 +1,9 @@
 //! Detects the format of a file from its name and content.
 
-use crate::base_name;
 use crate::crmsh::objects::without_prompt;
+use crate::file::{Format, base_name};
 use crate::heartbeat::ha_cf;
 use crate::text::{Line, without_comment};
-
-/// The format of a file.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Format {
-    /// Heartbeat's ha.cf.
-    HaCf,
-    /// Heartbeat's haresources.
-    HaResources,
-    /// Heartbeat's authkeys.
-    AuthKeys,
-    /// ldirectord.cf.
-    Ldirectord,
-    /// keepalived.conf.
-    Keepalived,
-    /// Piranha's lvs.cf.
-    Piranha,
-    /// The output of `crm configure show`.
-    Crmsh,
-    /// A script that one of the configuration files refers to.
-    Script,
-}
 
 const NAMES: [(&str, Format); 7] = [
     ("ha.cf", Format::HaCf),

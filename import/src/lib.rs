@@ -1,11 +1,13 @@
 //! Converts the configuration files of Heartbeat, ldirectord, keepalived, Piranha and crmsh to
-//! equivalent `pcs` commands.
+//! typed requests.
 //!
-//! The input is text, and the output is a list of commands and remarks. Each line that is not
-//! converted gets a remark with its line number.
+//! The input is text, and the output is a [`Plan`] of steps and remarks. Each [`Step`] can be applied
+//! by the crate `admin`, or printed as a `pcs` command. Each line that is not converted gets a remark
+//! with its line number.
 
 mod balancer;
 mod crmsh;
+mod file;
 mod format;
 mod heartbeat;
 mod keepalived;
@@ -13,54 +15,25 @@ mod ldirectord;
 mod limits;
 mod piranha;
 mod plan;
+mod remark;
 mod service;
 mod shared;
+mod step;
 mod text;
 
-pub use format::Format;
+pub use file::{Format, Source, matches_pattern};
 pub use limits::{BYTES_MAX, FILES_MAX};
-pub use plan::{Command, Facts, Plan, Remark, RemarkKind, Scope, SourceLocation};
+pub use plan::{Facts, Plan, PlannedStep};
+pub use remark::{Remark, RemarkKind, SourceLocation, remarks_text};
+pub use step::{
+    CONNECTIONS_AGENT, CommandLine, Constraint, HostStep, NodeSetting, OptionSection, Scope,
+    SetKind, Step,
+};
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
+use file::{File, resolve_relative};
 use text::Line;
-
-/// An input file.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Source {
-    /// The file name, used in remarks and to detect the format.
-    pub name: String,
-    /// The node that the file comes from, if each node has its own file.
-    pub node: Option<String>,
-    pub bytes: Vec<u8>,
-}
-
-/// An input file, split into lines, with its detected format.
-#[derive(Clone, Debug)]
-pub(crate) struct File {
-    pub(crate) name: String,
-    pub(crate) node: Option<String>,
-    pub(crate) format: Format,
-    pub(crate) lines: Vec<Line>,
-}
-
-impl File {
-    fn place(&self, line: usize) -> SourceLocation {
-        SourceLocation { file: self.name.clone(), line }
-    }
-
-    /// Returns the file name without its directory.
-    fn base_name(&self) -> &str {
-        base_name(&self.name)
-    }
-}
-
-fn base_name(path: &str) -> &str {
-    path.rsplit('/').next().unwrap_or(path)
-}
-
-/// A map from addresses to node names.
-type Names = BTreeMap<String, String>;
 
 /// The well-known configuration file names to look for in a directory.
 pub const FILE_NAMES: [&str; 6] =
@@ -97,24 +70,6 @@ pub fn included_by(source: &Source) -> Vec<String> {
             .map(|written| resolve_relative(&source.name, written))
             .collect(),
         _ => Vec::new(),
-    }
-}
-
-/// Resolves the path `written` relative to the directory of `file`.
-pub(crate) fn resolve_relative(file: &str, written: &str) -> String {
-    match file.rsplit_once('/').filter(|_| !written.starts_with('/')) {
-        Some((folder, _)) => format!("{folder}/{written}"),
-        None => written.to_owned(),
-    }
-}
-
-/// Returns `true` if `name` matches `pattern`, which may contain one `*`.
-pub fn matches_pattern(pattern: &str, name: &str) -> bool {
-    match pattern.split_once('*') {
-        Some((start, end)) => {
-            name.len() >= start.len() + end.len() && name.starts_with(start) && name.ends_with(end)
-        }
-        None => pattern == name,
     }
 }
 
@@ -197,7 +152,7 @@ fn read_files(sources: &[Source], plan: &mut Plan) -> Result<Vec<File>, (SourceL
     Ok(files)
 }
 
-/// Converts the given files to a plan of `pcs` commands and remarks.
+/// Converts the given files to a plan of steps and remarks.
 pub fn import(sources: &[Source], facts: &Facts) -> Plan {
     let mut plan = Plan::new(facts);
     let names = &facts.names;

@@ -1,324 +1,36 @@
-//! The result of an import: an ordered list of commands, and remarks about lines of the input
-//! files.
+//! The result of an import: an ordered list of steps, and remarks about lines of the input files.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 
 use crate::limits::{COMMANDS_MAX, RESULT_BYTES_MAX};
+use crate::remark::{Remark, RemarkKind, SourceLocation, remarks_text};
+use crate::step::{CommandLine, Scope, Step};
 
-/// A location in an input file.
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub struct SourceLocation {
-    /// The file name as given by the caller.
-    pub file: String,
-    /// The line number, starting at 1, or 0 for the whole file.
-    pub line: usize,
-}
+/// All scopes in the order of their steps, each with its heading.
+const TITLES: [(Scope, &str); 3] = [
+    (Scope::Hosts, "# Form the cluster:"),
+    (
+        Scope::Cluster,
+        "# Settings of the whole cluster: leave them out if it has resources already:",
+    ),
+    (Scope::Service, "# Configure the service:"),
+];
 
-impl fmt::Display for SourceLocation {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.line {
-            0 => f.write_str(&self.file),
-            line => write!(f, "{}:{line}", self.file),
-        }
-    }
-}
-
-/// The category of a remark, in descending order of importance.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum RemarkKind {
-    /// A setting that may matter was not understood.
-    NotUnderstood,
-    /// The user must do or decide something.
-    Todo,
-    /// A setting was skipped because it has no equivalent or the cluster handles it automatically.
-    Skipped,
-    /// A mistake in the input was corrected.
-    Corrected,
-    /// A setting was imported but behaves differently.
-    Differs,
-    /// The file's format was guessed from its content.
-    Guessed,
-}
-
-impl RemarkKind {
-    /// All kinds, in display order.
-    pub const ALL: [Self; 6] = [
-        Self::NotUnderstood,
-        Self::Todo,
-        Self::Skipped,
-        Self::Corrected,
-        Self::Differs,
-        Self::Guessed,
-    ];
-
-    /// Returns the machine-readable name.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::NotUnderstood => "unread",
-            Self::Todo => "todo",
-            Self::Skipped => "not-taken-over",
-            Self::Corrected => "corrected",
-            Self::Differs => "differs",
-            Self::Guessed => "guessed-format",
-        }
-    }
-
-    fn title(self) -> &'static str {
-        match self {
-            Self::NotUnderstood => "Not understood:",
-            Self::Todo => "To do by hand:",
-            Self::Skipped => "Not taken over:",
-            Self::Corrected => "Mistakes in the files, and how they were read:",
-            Self::Differs => "Different from before:",
-            Self::Guessed => "Formats guessed from the content:",
-        }
-    }
-}
-
-/// A message for the user about a line of an input file.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Remark {
-    pub kind: RemarkKind,
+/// A step of a plan, with its origin.
+#[derive(Clone, Debug)]
+pub struct PlannedStep {
+    pub step: Step,
+    /// The input line from which the step was generated.
     pub place: SourceLocation,
-    /// The message, which contains no secrets.
-    pub text: String,
+    /// `true` if the step is accepted only with `--force`.
+    pub is_forced: bool,
 }
 
-/// One argument of a command.
-#[derive(Clone, Debug, PartialEq, Eq)]
-struct Word {
-    text: String,
-    /// The shell variable that replaces a secret value when the command is printed.
-    variable: Option<String>,
-}
-
-/// The part of the setup that a command changes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Scope {
-    /// The command forms the cluster.
-    Hosts,
-    /// The command changes a cluster-wide setting, which also affects unrelated resources.
-    Cluster,
-    /// The command configures the imported service.
-    Service,
-}
-
-impl Scope {
-    /// All scopes in the order of their commands, each with its heading.
-    const TITLES: [(Self, &str); 3] = [
-        (Self::Hosts, "# Form the cluster:"),
-        (
-            Self::Cluster,
-            "# Settings of the whole cluster: leave them out if it has resources already:",
-        ),
-        (Self::Service, "# Configure the service:"),
-    ];
-}
-
-/// A `pcs` command, or a `cibadmin` command that adds an XML element.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Command {
-    words: Vec<Word>,
-    pub scope: Scope,
-    program: &'static str,
-    /// The input line from which the command was generated.
-    place: SourceLocation,
-}
-
-impl Command {
-    /// Creates a `pcs` command from the whitespace-separated words of `text`.
-    pub(crate) fn new(text: &str) -> Self {
-        let (words, place) = (Vec::new(), SourceLocation::default());
-        Self { words, scope: Scope::Service, program: "pcs", place }.words(text.split_whitespace())
-    }
-
-    /// Creates a `cibadmin` command that adds an element to a section of the CIB. `xml` is the
-    /// element's source text.
-    pub(crate) fn for_xml(section: &str, element: &cib::Element, xml: &str) -> Self {
-        let has_secret = element.descendants().any(|pair| {
-            is_secret(pair.get("name").unwrap_or_default(), pair.get("value").unwrap_or_default())
-        });
-        let mut command =
-            Self { program: "cibadmin", ..Self::new("--create --scope") }.word(section);
-        let name = variable_name(&format!("xml_{}", element.id().unwrap_or_default()));
-        let variable = has_secret.then_some(name);
-        command.words.push(Word { text: format!("{XML_TEXT}{xml}"), variable });
-        command
-    }
-
-    /// Returns the section and the XML text, if this is a `cibadmin` command.
-    pub fn xml(&self) -> Option<(&str, &str)> {
-        let [.., section, xml] = self.words.as_slice() else { return None };
-        let xml = xml.text.strip_prefix(XML_TEXT).filter(|_| self.program == "cibadmin")?;
-        Some((&section.text, xml))
-    }
-
-    /// Returns the first `N` words, padded with empty strings.
-    fn head<const N: usize>(&self) -> [&str; N] {
-        std::array::from_fn(|at| self.words.get(at).map_or("", |word| word.text.as_str()))
-    }
-
-    /// Returns the group that the command adds a resource to.
-    fn group(&self) -> Option<&str> {
-        match (self.head(), self.words.as_slice()) {
-            (["resource", "group", "add", group], _) => Some(group),
-            (["resource", "create", ..], [.., word, group, _]) if word.text == "group" => {
-                Some(&group.text)
-            }
-            _ => None,
-        }
-    }
-
-    /// Returns the id of the resource or tag that the command creates.
-    pub fn created_id(&self) -> Option<&str> {
-        match self.head() {
-            ["resource" | "stonith" | "director" | "tag", "create", id, _]
-            | ["resource", "clone" | "promotable", _, id]
-            | ["resource", "bundle", "create", id] => Some(id),
-            _ => None,
-        }
-    }
-
-    /// Masks this command's secret values in `text`.
-    fn without_secrets(&self, text: &str) -> String {
-        let secrets = self.words.iter().filter(|word| word.variable.is_some());
-        let values = secrets.filter_map(|word| word.text.split_once('=')).map(|(_, value)| value);
-        values.fold(text.to_owned(), |text, value| text.replace(value, "***"))
-    }
-
-    /// Creates a command that forms the cluster.
-    pub(crate) fn for_hosts(text: &str) -> Self {
-        Self { scope: Scope::Hosts, ..Self::new(text) }
-    }
-
-    /// Creates a command that changes a cluster-wide setting.
-    pub(crate) fn for_cluster(text: &str) -> Self {
-        Self { scope: Scope::Cluster, ..Self::new(text) }
-    }
-
-    pub(crate) fn word(mut self, text: impl Into<String>) -> Self {
-        self.words.push(Word { text: text.into(), variable: None });
-        self
-    }
-
-    pub(crate) fn words<T: Into<String>>(self, words: impl IntoIterator<Item = T>) -> Self {
-        words.into_iter().fold(self, Self::word)
-    }
-
-    /// Appends `name=value`. A value that contains a secret is printed as a shell variable.
-    pub(crate) fn option(mut self, name: &str, value: impl Into<String>) -> Self {
-        let value = value.into();
-        let variable = is_secret(name, &value).then(|| {
-            let subject = self.words.get(2).map_or("", |word| word.text.as_str());
-            variable_name(&format!("{subject}_{name}"))
-        });
-        let variable = variable.map(|name| self.free_variable(name));
-        self.words.push(Word { text: format!("{name}={value}"), variable });
-        self
-    }
-
-    /// Makes `name` a valid shell variable name that is unique within this command.
-    fn free_variable(&self, name: String) -> String {
-        let start = if name.starts_with(|c: char| c.is_ascii_digit()) { "_" } else { "" };
-        let taken = |name: &String| self.variables().any(|known| known == name);
-        let mut free = format!("{start}{name}");
-        let mut number = 2;
-        while taken(&free) {
-            free = format!("{start}{name}_{number}");
-            number += 1;
-        }
-        free
-    }
-
-    /// Appends the arguments that add a new resource to the end of a group.
-    pub(crate) fn in_group(self, group: &str) -> Self {
-        self.words(["group", group, "--future"])
-    }
-
-    /// Appends a `name=value` word for each option.
-    pub(crate) fn options<N: AsRef<str>, V: Into<String>>(
-        self,
-        options: impl IntoIterator<Item = (N, V)>,
-    ) -> Self {
-        options
-            .into_iter()
-            .fold(self, |command, (name, value)| command.option(name.as_ref(), value))
-    }
-
-    /// Returns a copy of this command with `--force`.
-    pub fn forced(&self) -> Self {
-        self.clone().word("--force")
-    }
-
-    /// Returns the arguments after the program name, including secrets.
-    pub fn argv(&self) -> Vec<String> {
-        self.words.iter().map(|word| word.text.clone()).collect()
-    }
-
-    /// Splits the command in two, dividing its `name=value` options by `is_first`. A half without
-    /// options is `None`.
-    pub fn split(&self, is_first: impl Fn(&str) -> bool) -> [Option<Self>; 2] {
-        [true, false].map(|wanted| {
-            let fits = |word: &&Word| {
-                word.text.split_once('=').is_none_or(|(name, _)| is_first(name) == wanted)
-            };
-            let words: Vec<Word> = self.words.iter().filter(fits).cloned().collect();
-            let has_options = words.iter().any(|word| word.text.contains('='));
-            has_options.then_some(Self { words, ..self.clone() })
-        })
-    }
-
-    /// Formats the command as a shell line, with a variable in place of each secret.
-    pub fn to_shell(&self) -> String {
-        let mut line = self.program.to_owned();
-        for word in &self.words {
-            line.push(' ');
-            match (&word.variable, word.text.split_once('=')) {
-                (Some(variable), Some((name, _))) => {
-                    line.push_str(&format!("{name}=\"${{{variable}:?}}\""));
-                }
-                _ => line.push_str(&quote(&word.text)),
-            }
-        }
-        line
-    }
-
-    fn variables(&self) -> impl Iterator<Item = &str> {
-        self.words.iter().filter_map(|word| word.variable.as_deref())
-    }
-}
-
-/// The `cibadmin` option that passes an XML element.
-const XML_TEXT: &str = "--xml-text=";
-
-/// Replaces characters that are invalid in a shell variable name with underscores.
-fn variable_name(text: &str) -> String {
-    text.chars().map(|c| if c.is_ascii_alphanumeric() { c } else { '_' }).collect()
-}
-
-/// Returns `true` if a value is or contains a password or key.
-fn is_secret(name: &str, value: &str) -> bool {
-    model::secret::mask(name, value, false) != value
-}
-
-/// Returns `true` if a command line or URL contains a password.
-pub(crate) fn has_secret(line: &str) -> bool {
-    is_secret("", line)
-}
-
-/// Quotes a word for the shell if necessary.
-pub(crate) fn quote(text: &str) -> String {
-    let plain = |c: char| c.is_ascii_alphanumeric() || "@%+=:,./-_".contains(c);
-    if !text.is_empty() && text.chars().all(plain) {
-        return text.to_owned();
-    }
-    let quoted = |text: &str| format!("'{}'", text.replace('\'', "'\"'\"'"));
-    match text.split_once('=') {
-        Some((name, value)) if !name.is_empty() && name.chars().all(plain) => {
-            format!("{name}={}", quoted(value))
-        }
-        _ => quoted(text),
+impl PlannedStep {
+    /// Returns the command that has the same effect as the step.
+    pub fn command_line(&self) -> CommandLine {
+        let command = self.step.command_line();
+        if self.is_forced { command.forced() } else { command }
     }
 }
 
@@ -344,10 +56,10 @@ pub struct Facts {
 }
 
 /// The result of an import.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default)]
 pub struct Plan {
-    /// The commands, in execution order.
-    pub commands: Vec<Command>,
+    /// The steps, in execution order.
+    pub steps: Vec<PlannedStep>,
     /// The remarks, most important first.
     pub remarks: Vec<Remark>,
     pub(crate) facts: Facts,
@@ -357,9 +69,9 @@ pub struct Plan {
     id_numbers: BTreeMap<String, usize>,
     /// The groups that have at least one member.
     groups: BTreeSet<String>,
-    /// The input line to which new commands are attributed.
+    /// The input line to which new steps are attributed.
     place: SourceLocation,
-    /// The memory size of the commands and remarks, in bytes.
+    /// The memory size of the steps and remarks, in bytes.
     bytes: usize,
     /// The input line at which the result exceeded its limits.
     overflow: Option<SourceLocation>,
@@ -391,8 +103,8 @@ impl Plan {
         self.remarks.first().filter(|_| self.is_refused)
     }
 
-    /// Sets the input line to which the following commands are attributed. If `pcs` rejects a
-    /// command, it is reported with this line.
+    /// Sets the input line to which the following steps are attributed. If a step is
+    /// rejected, it is reported with this line.
     pub(crate) fn at(&mut self, place: &SourceLocation) {
         self.place.clone_from(place);
     }
@@ -411,56 +123,62 @@ impl Plan {
     /// Adds `bytes` to the size of the result. Returns `true` if it is still within the limits.
     fn reserve(&mut self, bytes: usize) -> bool {
         self.bytes += bytes;
-        if self.bytes > RESULT_BYTES_MAX || self.commands.len() >= COMMANDS_MAX {
+        if self.bytes > RESULT_BYTES_MAX || self.steps.len() >= COMMANDS_MAX {
             self.overflow.get_or_insert_with(|| self.place.clone());
         }
         !self.is_full()
     }
 
-    /// Appends a command, unless the result has exceeded its limits.
-    pub(crate) fn push(&mut self, mut command: Command) {
-        let words = command.words.iter().map(|word| size_of::<Word>() + word.text.len());
-        if !self.reserve(words.sum::<usize>() + self.place.file.len()) {
+    /// Appends a step, unless the result has exceeded its limits.
+    pub(crate) fn push(&mut self, step: impl Into<Step>) {
+        let mut step = step.into();
+        if !self
+            .reserve(size_of::<PlannedStep>() + step.command_line().size() + self.place.file.len())
+        {
             return;
         }
-        self.groups.extend(command.group().map(str::to_owned));
-        command.place.clone_from(&self.place);
-        self.commands.push(command);
+        self.remove_repeated_options(&mut step);
+        self.groups.extend(step.group().map(str::to_owned));
+        self.steps.push(PlannedStep { step, place: self.place.clone(), is_forced: false });
     }
 
-    /// Replaces a command, keeping its input location.
-    pub(crate) fn replace(&mut self, at: usize, command: Command) {
-        let place = std::mem::take(&mut self.commands[at].place);
-        self.commands[at] = Command { place, ..command };
-    }
-
-    /// Keeps only the commands for which `keep`, given the index and the command, returns `true`.
-    pub(crate) fn retain(&mut self, mut keep: impl FnMut(usize, &Command) -> bool) {
-        let mut positions = 0..;
-        self.commands.retain(|command| positions.next().is_some_and(|at| keep(at, command)));
-        self.groups = self.commands.iter().filter_map(Command::group).map(str::to_owned).collect();
-    }
-
-    /// Appends `--force` to the commands at these positions.
-    pub fn force(&mut self, positions: &BTreeSet<usize>) {
-        for at in positions {
-            if let Some(command) = self.commands.get_mut(*at) {
-                *command = command.forced();
-            }
+    /// Keeps the first value of each option, as Pacemaker does, and reports other values.
+    fn remove_repeated_options(&mut self, step: &mut Step) {
+        for options in step.option_lists() {
+            let mut first = BTreeMap::new();
+            options.retain(|(name, value)| {
+                let Some(known) = first.get(name) else {
+                    first.insert(name.clone(), value.clone());
+                    return true;
+                };
+                if known != value {
+                    let text = format!("{name} is given twice: the first value counts");
+                    self.remark_here(RemarkKind::Skipped, text);
+                }
+                false
+            });
         }
     }
 
-    /// Replaces the commands that `pcs` rejected with remarks. `reasons` maps each such command's
-    /// index to its error message.
-    pub fn remove_rejected(&mut self, reasons: &BTreeMap<usize, String>) {
+    /// Keeps only the steps for which `keep`, given the index and the step, returns `true`.
+    pub(crate) fn retain(&mut self, mut keep: impl FnMut(usize, &Step) -> bool) {
+        let mut positions = 0..;
+        self.steps.retain(|planned| positions.next().is_some_and(|at| keep(at, &planned.step)));
+        let groups = self.steps.iter().filter_map(|planned| planned.step.group());
+        self.groups = groups.map(str::to_owned).collect();
+    }
+
+    /// Replaces rejected steps with remarks. `reasons` maps the index of each such step to its
+    /// error.
+    pub fn remove_rejected(&mut self, reasons: &BTreeMap<usize, impl ToString>) {
         for (at, reason) in reasons {
-            let Some(command) = self.commands.get(*at) else { continue };
-            let reason = command.without_secrets(reason);
-            let text = format!("this command is refused ({reason}): {}", command.to_shell());
+            let Some(planned) = self.steps.get(*at) else { continue };
+            let command = planned.command_line();
+            let reason = command.mask(&reason.to_string());
             self.remarks.push(Remark {
                 kind: RemarkKind::NotUnderstood,
-                place: command.place.clone(),
-                text,
+                place: planned.place.clone(),
+                text: format!("this command is refused ({reason}): {command}"),
             });
         }
         self.retain(|at, _| !reasons.contains_key(&at));
@@ -519,7 +237,7 @@ impl Plan {
         self.nodes.get_or_insert_with(|| (count, place.clone()));
     }
 
-    /// Records a resource that the user must create manually. Commands that depend on it are
+    /// Records a resource that the user must create manually. Steps that depend on it are
     /// postponed.
     pub(crate) fn note_missing(&mut self, id: &str, place: &SourceLocation) {
         self.missing.insert(id.to_owned(), place.clone());
@@ -530,8 +248,8 @@ impl Plan {
         self.missing.contains_key(id)
     }
 
-    /// Replaces the commands that depend on a missing resource with remarks. Resources that those
-    /// commands would create count as missing too.
+    /// Replaces the steps that depend on a missing resource with remarks. Resources that those
+    /// steps would create count as missing too.
     fn postpone(&mut self) {
         // This maps each missing id to the root cause, which is the resource that the user must
         // create.
@@ -539,22 +257,20 @@ impl Plan {
         let mut causes: BTreeMap<String, (String, SourceLocation)> =
             missing.map(|(id, place)| (id.clone(), (id, place))).collect();
         let mut groups = BTreeSet::new();
-        for command in std::mem::take(&mut self.commands) {
-            let group = command.group().map(str::to_owned);
-            let Some(cause) = command.words.iter().find_map(|word| causes.get(&word.text)).cloned()
+        for planned in std::mem::take(&mut self.steps) {
+            let step = &planned.step;
+            let group = step.group().map(str::to_owned);
+            let Some(cause) = step.references().into_iter().find_map(|id| causes.get(id)).cloned()
             else {
                 groups.extend(group);
-                self.commands.push(command);
+                self.steps.push(planned);
                 continue;
             };
             let (id, place) = &cause;
-            self.remark(
-                RemarkKind::Todo,
-                place,
-                format!("when '{id}' exists, run: {}", command.to_shell()),
-            );
+            let text = format!("when '{id}' exists, run: {}", step.command_line());
+            self.remark(RemarkKind::Todo, place, text);
             let group = group.filter(|group| !groups.contains(group));
-            for id in command.created_id().map(str::to_owned).into_iter().chain(group) {
+            for id in step.created_id().map(str::to_owned).into_iter().chain(group) {
                 causes.entry(id).or_insert_with(|| cause.clone());
             }
         }
@@ -583,16 +299,16 @@ impl Plan {
     /// Finalizes the result, then sorts and deduplicates the remarks.
     pub(crate) fn finish(&mut self) {
         self.postpone();
-        if !self.commands.is_empty() {
+        if !self.steps.is_empty() {
             self.report_lone_node();
         }
         if self.facts.has_cluster {
-            self.commands.retain(|command| command.scope != Scope::Hosts);
+            self.steps.retain(|planned| planned.step.scope() != Scope::Hosts);
         }
-        let has_service = self.commands.iter().any(|command| command.scope == Scope::Service);
+        let has_service = self.steps.iter().any(|planned| planned.step.scope() == Scope::Service);
         if let Some(place) = self.without_fencing.take().filter(|_| has_service) {
-            let command = Command::for_cluster("property set stonith-enabled=false");
-            self.commands.insert(0, Command { place: place.clone(), ..command });
+            let step = Step::property("stonith-enabled", "false");
+            self.steps.insert(0, PlannedStep { step, place: place.clone(), is_forced: false });
             let text = "no fence device was configured: add one, then set stonith-enabled=true";
             self.remark(RemarkKind::Todo, &place, text);
         }
@@ -607,23 +323,28 @@ impl Plan {
         }
     }
 
+    /// Returns the shell variables that the printed commands use in place of secrets.
+    pub fn variables(&self) -> BTreeSet<String> {
+        let mut variables = BTreeSet::new();
+        for command in self.steps.iter().map(PlannedStep::command_line) {
+            variables.extend(command.secrets().map(|(name, _)| name.to_owned()));
+        }
+        variables
+    }
+
     /// Formats the plan as a shell script, with the remarks as comments.
     pub fn to_text(&self) -> String {
         let mut text = String::new();
-        let variables: BTreeSet<&str> = self.commands.iter().flat_map(Command::variables).collect();
+        let variables = self.variables();
         if !variables.is_empty() {
             text.push_str("# Set these first, from the old files (--apply reads them there):\n");
             for variable in variables {
                 text.push_str(&format!("#   {variable}=\n"));
             }
         }
-        for (scope, title) in Scope::TITLES {
-            let lines: Vec<String> = self
-                .commands
-                .iter()
-                .filter(|command| command.scope == scope)
-                .map(Command::to_shell)
-                .collect();
+        for (scope, title) in TITLES {
+            let steps = self.steps.iter().filter(|planned| planned.step.scope() == scope);
+            let lines: Vec<String> = steps.map(|step| step.command_line().to_string()).collect();
             if !lines.is_empty() {
                 text.push_str(&format!("{title}\n{}\n", lines.join("\n")));
             }
@@ -639,17 +360,6 @@ impl Plan {
 
     /// Formats the remarks, with a heading for each kind.
     pub fn remarks_text(&self) -> String {
-        let mut text = String::new();
-        for kind in RemarkKind::ALL {
-            let of_kind: Vec<&Remark> = self.remarks.iter().filter(|r| r.kind == kind).collect();
-            if !of_kind.is_empty() {
-                let gap = if text.is_empty() { "" } else { "\n" };
-                text.push_str(&format!("{gap}{}\n", kind.title()));
-            }
-            for remark in of_kind {
-                text.push_str(&format!("  {}: {}\n", remark.place, remark.text));
-            }
-        }
-        text
+        remarks_text(&self.remarks)
     }
 }

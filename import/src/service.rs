@@ -4,11 +4,12 @@
 use std::net::IpAddr;
 
 use corosync_conf::{ShortToken, TOKEN_MS_SAFE};
+use pcs::alert::AlertSettings;
+use pcs::cluster::setup::NewNode;
 
-use crate::plan::{Command, Plan, RemarkKind, SourceLocation};
-
-/// The monitor interval for resources that the old software did not monitor.
-pub(crate) const MONITOR: &str = "interval=10s";
+use crate::plan::Plan;
+use crate::remark::{RemarkKind, SourceLocation};
+use crate::step::{HostStep, NewResource, Step, pairs};
 
 /// The longest `INTERFACE:LABEL` that Linux accepts.
 const LABEL_BYTES_MAX: usize = 15;
@@ -63,13 +64,11 @@ impl Address {
         ];
         let given = options.iter().filter_map(|(name, value)| Some((*name, (*value).clone()?)));
         plan.push(
-            Command::new("resource create")
-                .word(&id)
-                .word("ocf:heartbeat:IPaddr2")
-                .option("ip", &self.ip)
-                .options(given)
-                .options(parameter)
-                .words(["op", "monitor", MONITOR])
+            NewResource::new(&id, "ocf:heartbeat:IPaddr2")
+                .parameter("ip", &self.ip)
+                .parameters(given)
+                .parameters(parameter)
+                .monitored()
                 .in_group(group),
         );
         id
@@ -80,12 +79,7 @@ impl Address {
 pub(crate) fn create(name: &str, group: &str, place: &SourceLocation, plan: &mut Plan) -> bool {
     let agent = agent(name, place, plan);
     let id = plan.id(name);
-    plan.push(
-        Command::new("resource create")
-            .words([&id, &agent])
-            .words(["op", "monitor", MONITOR])
-            .in_group(group),
-    );
+    plan.push(NewResource::new(id, &agent).monitored().in_group(group));
     agent.starts_with("systemd:") && has_unit(name, plan)
 }
 
@@ -203,18 +197,18 @@ impl Mail {
             return;
         }
         let id = plan.id("mail");
-        let mut command =
-            Command::new("alert create").option("id", &id).option("path", "systole:mail");
-        let options = [("smtp_server", &self.server), ("mail_from", &self.from)];
-        if options.iter().any(|(_, value)| value.is_some()) {
-            command = command.word("options");
-        }
-        for (name, value) in options {
-            command = command.options(value.iter().map(|value| (name, value.clone())));
-        }
-        plan.push(command);
-        for address in &self.to {
-            plan.push(Command::new("alert recipient add").word(&id).option("value", address));
+        let given = [("smtp_server", &self.server), ("mail_from", &self.from)];
+        plan.push(Step::CreateAlert(AlertSettings {
+            options: pairs([("id", id.as_str()), ("path", "systole:mail")]),
+            parameters: pairs(
+                given.iter().filter_map(|(name, value)| Some((*name, value.as_ref()?))),
+            ),
+            meta: Vec::new(),
+        }));
+        for (number, address) in (1..).zip(&self.to) {
+            let settings =
+                AlertSettings { options: pairs([("value", address)]), ..AlertSettings::default() };
+            plan.push(Step::AddRecipient { alert: id.clone(), number, settings });
         }
     }
 }
@@ -222,8 +216,8 @@ impl Mail {
 /// Sets the stickiness of one resource. The cluster default is left alone, so that other resources
 /// are unaffected.
 pub(crate) fn set_stickiness(id: &str, stickiness: u32, plan: &mut Plan) {
-    let command = Command::new("resource meta").word(id);
-    plan.push(command.option("resource-stickiness", stickiness.to_string()));
+    let meta = pairs([("resource-stickiness", stickiness.to_string())]);
+    plan.push(Step::SetMeta { resource: id.to_owned(), meta });
 }
 
 /// Returns the token for a timeout from the old configuration. A short one is reported, and
@@ -296,7 +290,7 @@ impl Links {
     }
 }
 
-/// Adds the commands that form and start a cluster of these nodes, using their addresses if known.
+/// Adds the steps that form and start a cluster of these nodes, using their addresses if known.
 pub(crate) fn form_cluster(
     name: &str,
     nodes: &[(String, Vec<String>)],
@@ -306,26 +300,17 @@ pub(crate) fn form_cluster(
 ) {
     plan.at(place);
     plan.note_node_count(nodes.len(), place);
-    let mut auth = Command::for_hosts("host auth");
-    for (node, addresses) in nodes {
-        // The address is passed because the name may not resolve.
-        let address = addresses.first().filter(|address| *address != node);
-        auth = auth.word(node).options(address.map(|address| ("addr", address)));
-    }
-    plan.push(auth.words(["-u", "hacluster"]));
-    let mut setup = Command::for_hosts("cluster setup").word(name);
-    for (node, addresses) in nodes {
-        setup = setup.word(node);
-        for address in addresses {
-            setup = setup.option("addr", address);
-        }
-    }
-    if let Some(token) = token_ms.map(|ms| usable_token(ms, place, plan)) {
-        setup = setup.word("totem").option("token", token.to_string());
-    }
-    plan.push(setup);
-    plan.push(Command::for_hosts("cluster start --all --wait"));
-    plan.push(Command::for_hosts("cluster enable --all"));
+    // The address is passed because the name may not resolve.
+    let hosts = nodes.iter().map(|(node, addresses)| {
+        (node.clone(), addresses.first().filter(|address| *address != node).cloned())
+    });
+    plan.push(HostStep::Authenticate { hosts: hosts.collect() });
+    let nodes =
+        nodes.iter().cloned().map(|(name, addresses)| NewNode { name, addresses }).collect();
+    let token_ms = token_ms.map(|ms| usable_token(ms, place, plan));
+    plan.push(HostStep::SetUp { name: name.to_owned(), nodes, token_ms });
+    plan.push(HostStep::Start);
+    plan.push(HostStep::Enable);
 }
 
 /// Parses a duration with an optional fraction and unit into milliseconds. A number without a unit
@@ -358,7 +343,8 @@ pub(crate) fn duration(ms: u64) -> String {
 #[cfg(test)]
 mod tests {
     use super::{agent, milliseconds, prefix, usable_token};
-    use crate::plan::{Facts, Plan, SourceLocation};
+    use crate::plan::{Facts, Plan};
+    use crate::remark::SourceLocation;
 
     #[test]
     fn a_short_token_is_reported_and_one_that_cannot_work_is_replaced() {

@@ -5,47 +5,40 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::plan::{Command, Plan, RemarkKind, SourceLocation};
+use pcs::resource::create::Target;
+
+use crate::plan::Plan;
+use crate::remark::{RemarkKind, SourceLocation};
+use crate::step::{Constraint, Step};
 
 /// The agents for which resources with equal parameters control the same service.
 const SERVICES: [&str; 4] = ["systemd:", "lsb:", "ocf:heartbeat:apache", "ocf:heartbeat:Xinetd"];
 
 /// A service resource in a group.
 struct Member {
-    /// The index of the command that creates the resource.
+    /// The index of the step that creates the resource.
     at: usize,
     id: String,
     group: String,
-    /// The command's words without the group arguments.
-    words: Vec<String>,
 }
 
 impl Member {
-    fn read(at: usize, command: &Command) -> Option<(String, Self)> {
-        let words = command.argv();
-        let [create, action, id, agent, .., word, group, _] = words.as_slice() else { return None };
-        let is_service = SERVICES.iter().any(|service| agent.starts_with(service));
-        if [create, action, word] != ["resource", "create", "group"] || !is_service {
+    /// If the step creates a service in a group, returns its agent with parameters, and the member.
+    fn read(at: usize, step: &Step) -> Option<(String, Self)> {
+        let Step::CreateResource(request) = step else { return None };
+        let (id, group) = new_member(step)?;
+        if !SERVICES.iter().any(|service| request.agent.starts_with(service)) {
             return None;
         }
-        let service: Vec<&str> =
-            words[3..].iter().map(String::as_str).take_while(|word| *word != "op").collect();
-        let (id, group) = (id.clone(), group.clone());
-        let member = Self { at, id, group, words: words[..words.len() - 3].to_vec() };
-        Some((service.join(" "), member))
+        let parameters = request.parameters.iter().map(|(name, value)| format!(" {name}={value}"));
+        let service = request.agent.clone() + &parameters.collect::<String>();
+        Some((service, Self { at, id, group }))
     }
 }
 
-/// If the command creates a resource in a group, returns the ids of both.
-fn new_member(command: &Command) -> Option<(String, String)> {
-    match command.argv().as_slice() {
-        [create, action, id, .., word, group, _]
-            if [create, action, word] == ["resource", "create", "group"] =>
-        {
-            Some((id.clone(), group.clone()))
-        }
-        _ => None,
-    }
+/// If the step creates a resource in a group, returns the ids of both.
+fn new_member(step: &Step) -> Option<(String, String)> {
+    Some((step.created_id()?.to_owned(), step.group()?.to_owned()))
 }
 
 /// Formats names as `a, b and c`.
@@ -59,8 +52,8 @@ fn join_names(names: &[String]) -> String {
 /// Merges the resources that control the same service. Remarks are attributed to `place`.
 pub(crate) fn merge_shared_services(place: &SourceLocation, plan: &mut Plan) {
     let mut services: BTreeMap<String, Vec<Member>> = BTreeMap::new();
-    for (at, command) in plan.commands.iter().enumerate() {
-        if let Some((service, member)) = Member::read(at, command) {
+    for (at, planned) in plan.steps.iter().enumerate() {
+        if let Some((service, member)) = Member::read(at, &planned.step) {
             services.entry(service).or_default().push(member);
         }
     }
@@ -69,10 +62,12 @@ pub(crate) fn merge_shared_services(place: &SourceLocation, plan: &mut Plan) {
     };
     let all = services.values().filter(|members| groups_of(members).len() > 1).flatten();
     let shared_ids: BTreeSet<&String> = all.map(|member| &member.id).collect();
-    // These are the members that remain in each group, with the indices of their commands.
+    // These are the members that remain in each group, with the indices of their steps.
     let mut staying: BTreeMap<String, Vec<(usize, String)>> = BTreeMap::new();
-    for (at, command) in plan.commands.iter().enumerate() {
-        if let Some((id, group)) = new_member(command).filter(|(id, _)| !shared_ids.contains(id)) {
+    for (at, planned) in plan.steps.iter().enumerate() {
+        if let Some((id, group)) =
+            new_member(&planned.step).filter(|(id, _)| !shared_ids.contains(id))
+        {
             staying.entry(group).or_default().push((at, id));
         }
     }
@@ -86,7 +81,9 @@ pub(crate) fn merge_shared_services(place: &SourceLocation, plan: &mut Plan) {
         doubles.extend(others.iter().map(|other| other.at));
         let groups = groups_of(members);
         if groups.len() > 1 {
-            plan.replace(first.at, Command::new("").words(first.words.clone()).word("clone"));
+            if let Step::CreateResource(request) = &mut plan.steps[first.at].step {
+                request.target = Target::Clone { id: None, meta: Vec::new() };
+            }
             let id = &first.id;
             let text = format!(
                 "{} {} had {service}: it now runs on all nodes, and each group runs only where {id} runs",
@@ -117,16 +114,18 @@ pub(crate) fn merge_shared_services(place: &SourceLocation, plan: &mut Plan) {
     let mut emptied = BTreeSet::new();
     for (clone, group) in shared.iter().flat_map(|(c, groups)| groups.iter().map(move |g| (c, g))) {
         if plan.has_members(group) {
-            let with = Command::new("constraint colocation add");
-            plan.push(with.words([group, "with", clone, "score=INFINITY"]));
-            let after = Command::new("constraint order start");
+            plan.push(Constraint::together((None, group), (None, clone)));
             // The order is optional, because a restart of the clone on another node must not stop
             // this group.
-            plan.push(after.words([clone, "then", "start", group, "kind=Optional"]));
+            plan.push(Constraint::order(
+                ["start", clone],
+                ["start", group],
+                &[("kind", "Optional")],
+            ));
         } else if !plan.is_missing(group) {
             // The shared service was the group's only member.
-            emptied.insert(group);
+            emptied.insert(group.as_str());
         }
     }
-    plan.retain(|_, command| !command.argv().iter().any(|word| emptied.contains(word)));
+    plan.retain(|_, step| !step.references().iter().any(|id| emptied.contains(id)));
 }

@@ -2,7 +2,8 @@
 
 use encoding_rs::{Encoding, UTF_16BE, UTF_16LE, WINDOWS_1252};
 
-use crate::plan::{Plan, RemarkKind, SourceLocation};
+use crate::plan::Plan;
+use crate::remark::{RemarkKind, SourceLocation};
 
 /// A line with its number in the file.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,18 +1,13 @@
 //! `pcs host`: authenticates to hosts and removes their tokens.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
-use pcs::cluster::known_hosts::{DEFAULT_PORT, Destination, KnownHost};
-use pcs::cluster::protocol::{KnownHostsChange, Request, SUPERUSER};
+use admin::hosts::AuthRequest;
+use pcs::cluster::known_hosts::{DEFAULT_PORT, Destination};
+use pcs::cluster::protocol::KnownHostsChange;
 
-use crate::context::{Cli, Context, Failure, fail, print_error};
+use crate::context::{Cli, Context, Failure, fail};
 use crate::hosts;
-use client::peers::{PcsdError, RemoteHost, send_to_all};
-
-/// The timeout for authentication. It is long because the password check may query a directory
-/// service, and a rejection is deliberately delayed.
-const AUTH_TIMEOUT: Duration = Duration::from_secs(35);
 
 /// Runs `pcs host …`.
 pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
@@ -103,103 +98,8 @@ fn authorize(context: &Context, hosts: BTreeMap<String, Vec<Destination>>) -> Cl
         Some(password) => password.to_owned(),
         None => hosts::prompt_line("Password", true)?,
     };
-    let former = hosts::known_hosts()?;
-    let peers: Vec<RemoteHost> = hosts
-        .into_iter()
-        .map(|(name, dest_list)| {
-            let host = KnownHost { dest_list, token: String::new(), fingerprint: None };
-            RemoteHost { name, host }
-        })
-        .collect();
-    let limit = match context.arguments.value("--request-timeout") {
-        Some(_) => hosts::request_timeout(context),
-        None => AUTH_TIMEOUT,
-    };
-    let fields = |_: &RemoteHost| vec![("username", user.clone()), ("password", password.clone())];
-    let mut authorized: BTreeMap<String, KnownHost> = BTreeMap::new();
-    let mut failed = false;
-    hosts::run(send_to_all(&peers, Request::Auth, fields, limit, |name, answer| {
-        let peer = peers.iter().find(|peer| peer.name == name);
-        match (answer, peer) {
-            (Ok(answer), Some(peer)) if !answer.body.trim().is_empty() => {
-                let mut host = peer.host.clone();
-                host.token = answer.body.trim().to_owned();
-                host.fingerprint = Some(answer.fingerprint);
-                authorized.insert(name.to_owned(), host);
-                hosts::progress(&format!("{name}: Authorized"));
-            }
-            (Ok(_), _) => {
-                failed = true;
-                print_error(&format!("Error: {name}: Username and/or password is incorrect"));
-                if user == SUPERUSER {
-                    context.remark(&format!(
-                        "the password is that of the system's user '{SUPERUSER}' on {name}, or \
-                         the one set there with 'pcs pcsd passwd'"
-                    ));
-                }
-            }
-            (Err(error), _) => {
-                failed = true;
-                let reason = reason(name, &error);
-                print_error(&format!("Error: Unable to communicate with {name}{reason}"));
-            }
-        }
-    }))?;
-    if !authorized.is_empty() {
-        hosts::update_known_hosts(authorized.clone(), Vec::new())?;
-        share_with_cluster(&former, &authorized)?;
-    }
-    if failed { Err(Failure::Reported) } else { Ok(()) }
-}
-
-/// Formats the reason why a request to a host failed, with advice on what to check.
-fn reason(name: &str, error: &PcsdError) -> String {
-    match error {
-        PcsdError::Unreachable(reason) => format!(
-            " ({reason}), check that the host is up, that pcsd runs there and that its TCP port \
-             {DEFAULT_PORT} can be reached"
-        ),
-        other => format!(": {}", other.text(name)),
-    }
-}
-
-/// Sends the tokens of newly authenticated hosts to all cluster members, if this host is in a
-/// cluster.
-pub(crate) fn share_with_cluster(
-    former: &pcs::cluster::known_hosts::KnownHosts,
-    authorized: &BTreeMap<String, KnownHost>,
-) -> Cli {
-    let mut known = former.clone();
-    known.change(authorized.clone(), &[]);
-    let change =
-        KnownHostsChange { known_hosts_add: authorized.clone(), known_hosts_remove: Vec::new() };
-    send_to_members(&known, &change)
-}
-
-/// Sends a change of the known hosts to all cluster members, if this host is in a cluster.
-fn send_to_members(
-    known: &pcs::cluster::known_hosts::KnownHosts,
-    change: &KnownHostsChange,
-) -> Cli {
-    let Ok(bytes) = std::fs::read(hosts::paths().corosync_conf()) else { return Ok(()) };
-    let Ok(conf) = corosync_conf::load(&bytes, "corosync.conf") else { return Ok(()) };
-    let members: Vec<RemoteHost> = hosts::node_names(&conf)
-        .into_iter()
-        .filter_map(|name| {
-            known.known_hosts.get(&name).map(|host| RemoteHost { name, host: host.clone() })
-        })
-        .collect();
-    let data = hosts::json(change)?;
-    let fields = |_: &RemoteHost| vec![("data_json", data.clone())];
-    let limit = hosts::LOCAL_TIMEOUT;
-    hosts::run(send_to_all(&members, Request::KnownHostsChange, fields, limit, |name, answer| {
-        if let Err(error) = answer {
-            print_error(&format!(
-                "Warning: {name} was not told about the hosts: {}",
-                error.text(name)
-            ));
-        }
-    }))
+    let request = AuthRequest { hosts, user, password };
+    context.session.authenticate(&request).map_err(|error| context.failure(&error))
 }
 
 /// Removes hosts from the known hosts of this host and of all cluster members.
@@ -221,7 +121,7 @@ fn deauth(context: &mut Context, words: &[String]) -> Cli {
     let change =
         KnownHostsChange { known_hosts_add: BTreeMap::new(), known_hosts_remove: names.clone() };
     // Update the members first, because the requests need the tokens that are being removed.
-    send_to_members(&known, &change)?;
+    context.call(|session| session.send_known_hosts_change(&known, &change))?;
     hosts::update_known_hosts(BTreeMap::new(), names)
 }
 

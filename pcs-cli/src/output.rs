@@ -1,6 +1,5 @@
 //! Messages on stderr, including the progress of the library.
 
-use std::cell::RefCell;
 use std::io::Write as _;
 
 use admin::progress::{InterruptGuard, TemporaryChange};
@@ -9,23 +8,8 @@ use client::interrupts::SignalGuard;
 
 use crate::colour;
 
-thread_local! {
-    /// The messages that [`capture_errors`] collects.
-    static CAPTURED: RefCell<Option<Vec<String>>> = const { RefCell::new(None) };
-}
-
-/// Runs a function, and returns its messages for stderr instead of printing them.
-pub(crate) fn capture_errors<T>(run: impl FnOnce() -> T) -> (T, Vec<String>) {
-    let outer = CAPTURED.replace(Some(Vec::new()));
-    let value = run();
-    (value, CAPTURED.replace(outer).unwrap_or_default())
-}
-
 /// Prints a line to stderr.
 pub(crate) fn print_error(text: &str) {
-    if CAPTURED.with_borrow_mut(|all| all.as_mut().map(|all| all.push(text.to_owned()))).is_some() {
-        return;
-    }
     if cfg!(test) {
         // The tests run thousands of random commands, whose messages would hide the test's own.
         return;

@@ -132,15 +132,21 @@ pub fn change(env: &mut Environment<'_>, id: &str, parameters: Pairs, force: boo
     update::update(env, &request)
 }
 
+/// Returns the IP address of the virtual address `IP:PORT` or `[IP]:PORT`, or `None` for a firewall
+/// mark.
+pub fn virtual_ip(address: &str) -> Option<IpAddr> {
+    address.rsplit_once(':')?.0.trim_matches(['[', ']']).parse().ok()
+}
+
 /// Returns the ids to delete with a director: its own, and those of its generated address resources
 /// that no other director uses.
 pub fn parts(cib: &Element, director: &Director) -> Vec<String> {
     let others = directors(cib);
-    let is_needed = |ip: &str| {
-        let virtuals = others.iter().filter(|other| other.id != director.id);
-        let mut virtuals = virtuals.filter_map(|other| other.parameters.get("virtual"));
-        virtuals.any(|text| text.split(' ').any(|word| word.contains(ip)))
-    };
+    let others = others.iter().filter(|other| other.id != director.id);
+    let virtuals = others.filter_map(|other| other.parameters.get("virtual"));
+    let needed: Vec<IpAddr> =
+        virtuals.flat_map(|list| list.split_whitespace()).filter_map(virtual_ip).collect();
+    let is_needed = |ip: &str| ip.parse().is_ok_and(|ip| needed.contains(&ip));
     let made = format!("{}-ip", director.id);
     let addresses = primitives(cib).filter_map(|primitive| {
         let id = primitive.id()?;

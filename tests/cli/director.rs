@@ -168,3 +168,23 @@ fn a_mark_can_be_that_of_ipv4_and_that_of_ipv6() {
     let output = home.pcs("director create other fwmark:7 server=10.0.0.12");
     assert!(output.contains("director 'four' has fwmark:7 already"), "{output}");
 }
+
+#[test]
+fn deleting_a_director_keeps_only_the_addresses_that_others_use() {
+    for (own, other, is_kept) in [
+        ("10.0.0.1:80", "10.0.0.10:80", false),
+        ("10.0.0.1:80", "110.0.0.1:80", false),
+        ("10.0.0.1:80", "10.0.0.1:443", true),
+        ("[fd00::1]:80", "[fd00::10]:80", false),
+        ("[fd00::1]:80", "[FD00:0::1]:443", true),
+    ] {
+        let home = TestDir::new();
+        let server = if own.starts_with('[') { "fd00::99" } else { "10.0.0.99" };
+        home.assert_silent(&[
+            &format!("director create web {own} server={server}"),
+            &format!("director create other {other} server={server}"),
+        ]);
+        let output = home.pcs("director delete web");
+        assert_eq!(home.document().contains(r#"id="web-ip""#), is_kept, "{other}: {output}");
+    }
+}

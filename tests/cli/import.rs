@@ -368,3 +368,55 @@ fn a_named_address_replaces_a_name_that_gives_no_link() {
     assert!(printed.contains("pcs host auth localhost addr=10.0.9.1 "), "{printed}");
     assert!(printed.contains("the cluster's only link"), "{printed}");
 }
+
+#[test]
+fn a_name_that_is_a_keyword_of_pcs_is_applied_but_not_printed() {
+    let home = TestDir::new();
+    home.write(
+        "crm.txt",
+        "primitive then ocf:pacemaker:Dummy\nprimitive list ocf:pacemaker:Dummy\n\
+         order o inf: then list\nlocation l list rule 5: defined x\n",
+    );
+    let printed = home.pcs("import crm.txt");
+    assert!(
+        printed.contains("crm.txt:3: this command is refused (pcs would read 'then'"),
+        "{printed}"
+    );
+    assert!(printed.contains("\npcs constraint location resource%list rule "), "{printed}");
+    let output = home.pcs("import crm.txt --apply");
+    assert!(output.starts_with("Configured by 4 commands"), "{output}");
+    assert!(home.document().contains(r#"first="then""#), "{}", home.document());
+}
+
+#[test]
+fn each_secret_has_its_own_variable_and_a_repeated_option_counts_once() {
+    let home = TestDir::new();
+    home.write(
+        "crm.txt",
+        "alert a /bin/true to one attributes password=geheim to two attributes password=s3cret\n\
+         rsc_defaults priority=1 priority=2\n",
+    );
+    let printed = home.pcs("import crm.txt");
+    for wanted in ["#   a_1_password=\n#   a_2_password=\n", "update priority=1\n", "given twice"] {
+        assert!(printed.contains(wanted), "{wanted}: {printed}");
+    }
+    assert!(!printed.contains("geheim") && !printed.contains("exit "), "{printed}");
+}
+
+#[test]
+fn json_has_the_refused_and_the_skipped_steps_without_secrets() {
+    let home = TestDir::new();
+    home.write(
+        "crm.txt",
+        "property stonith-enabled=true\nnode n7 attributes site=paris\n\
+         primitive a ocf:pacemaker:Dummy\nprimitive 1b ocf:pacemaker:Dummy params passwd=geheim\n",
+    );
+    let output = home.pcs("import crm.txt --apply --force --output-format=json");
+    assert!(!output.contains("geheim"), "{output}");
+    let mut values = serde_json::Deserializer::from_str(&output).into_iter::<serde_json::Value>();
+    let json = values.next().expect("a value").expect("JSON");
+    assert_eq!(json["applied"], 1, "{output}");
+    assert_eq!(json["refused"][0]["line"], 4, "{output}");
+    assert_eq!(json["skipped"][0]["kind"], "own-settings", "{output}");
+    assert_eq!(json["skipped"][1]["kind"], "unknown-node", "{output}");
+}

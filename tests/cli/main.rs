@@ -29,6 +29,7 @@ mod files;
 mod given_files;
 mod help;
 mod import;
+mod import_samples;
 mod lost_nodes;
 mod masking;
 mod membership_files;

@@ -1,7 +1,11 @@
 //! Imports crmsh ACL roles, users and groups.
 
+use pcs::acl::Permission;
+
 use super::objects::Object;
-use crate::plan::{Command, Plan, RemarkKind};
+use crate::plan::Plan;
+use crate::remark::RemarkKind;
+use crate::step::Step;
 
 const RIGHTS: [&str; 3] = ["read", "write", "deny"];
 
@@ -9,21 +13,21 @@ const RIGHTS: [&str; 3] = ["read", "write", "deny"];
 /// a separate role.
 pub(super) fn user(object: &Object, plan: &mut Plan) {
     let id = object.word(0);
-    let kind = if object.kind == "acl_group" { "acl group create" } else { "acl user create" };
-    let command = Command::new(kind).word(id);
-    if RIGHTS.contains(&object.word(1)) {
-        let made = format!("{id}-rights");
-        role(&made, object, plan);
-        plan.push(command.word(made));
-        return;
-    }
-    let roles = object.words.iter().skip(1).map(|word| word.trim_start_matches("role:"));
-    plan.push(command.words(roles));
+    let roles = if RIGHTS.contains(&object.word(1)) {
+        let own = format!("{id}-rights");
+        role(&own, object, plan);
+        vec![own]
+    } else {
+        let roles = object.words.iter().skip(1);
+        roles.map(|word| word.trim_start_matches("role:").to_owned()).collect()
+    };
+    let is_group = object.kind == "acl_group";
+    plan.push(Step::CreateAclSubject { id: id.to_owned(), is_group, roles });
 }
 
 /// Imports `role R read xpath:"…" write ref:ID …`.
 pub(super) fn role(id: &str, object: &Object, plan: &mut Plan) {
-    let mut command = Command::new("acl role create").word(id);
+    let mut permissions = Vec::new();
     let mut words = object.words.iter().skip(1);
     while let Some(right) = words.next() {
         let what = words.next().map(String::as_str).unwrap_or_default();
@@ -36,6 +40,11 @@ pub(super) fn role(id: &str, object: &Object, plan: &mut Plan) {
             return;
         }
         let (kind, subject) = what.split_once(':').unwrap_or((what, ""));
+        let permission = |scope: &str, target: String| Permission {
+            kind: right.clone(),
+            scope: scope.to_owned(),
+            target,
+        };
         let set = |set: &str| {
             let (id, name) = subject.split_once(':').unwrap_or((subject, ""));
             let name =
@@ -45,7 +54,7 @@ pub(super) fn role(id: &str, object: &Object, plan: &mut Plan) {
         let path = match kind {
             "xpath" => subject.to_owned(),
             "ref" | "id" => {
-                command = command.words([right.as_str(), "id", subject]);
+                permissions.push(permission("id", subject.to_owned()));
                 continue;
             }
             "cib" => "/cib".to_owned(),
@@ -70,7 +79,7 @@ pub(super) fn role(id: &str, object: &Object, plan: &mut Plan) {
                 continue;
             }
         };
-        command = command.words([right.as_str(), "xpath", &path]);
+        permissions.push(permission("xpath", path));
     }
-    plan.push(command);
+    plan.push(Step::CreateAclRole { id: id.to_owned(), permissions });
 }

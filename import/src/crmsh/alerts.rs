@@ -1,8 +1,12 @@
 //! Imports crmsh alerts and their recipients.
 
+use pcs::alert::AlertSettings;
+
 use super::objects::Object;
-use super::pair;
-use crate::plan::{Command, Plan, RemarkKind};
+use super::words::pair;
+use crate::plan::Plan;
+use crate::remark::RemarkKind;
+use crate::step::{Step, pairs};
 
 /// An alert, or one of its recipients.
 #[derive(Debug, Default)]
@@ -13,13 +17,9 @@ struct Target<'a> {
 }
 
 impl Target<'_> {
-    fn add_to(&self, mut command: Command) -> Command {
-        for (keyword, pairs) in [("options", &self.options), ("meta", &self.meta)] {
-            if !pairs.is_empty() {
-                command = command.word(keyword).options(pairs.iter().copied());
-            }
-        }
-        command
+    fn settings(self, options: &[(&str, &str)]) -> AlertSettings {
+        let options = pairs(options.iter().copied());
+        AlertSettings { options, parameters: pairs(self.options), meta: pairs(self.meta) }
     }
 }
 
@@ -51,12 +51,19 @@ pub(super) fn create(object: &Object, plan: &mut Plan) {
             }
         }
     }
-    for target in targets {
-        let command = match target.recipient {
-            None => Command::new("alert create").option("path", path).option("id", id),
-            Some(name) => Command::new("alert recipient add").word(id).option("value", name),
-        };
-        plan.push(target.add_to(command));
+    for (number, target) in targets.into_iter().enumerate() {
+        match target.recipient {
+            Some(name) => {
+                let settings = target.settings(&[("value", name)]);
+                plan.push(Step::AddRecipient { alert: id.to_owned(), number, settings });
+            }
+            None if number == 0 => {
+                plan.push(Step::CreateAlert(target.settings(&[("path", path), ("id", id)])));
+            }
+            None => {
+                plan.remark(RemarkKind::NotUnderstood, &object.place, "'to' names no recipient")
+            }
+        }
     }
 }
 

@@ -4,8 +4,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::objects::Object;
-use super::pair;
-use crate::plan::{Plan, RemarkKind};
+use super::words::pair;
+use crate::plan::Plan;
+use crate::remark::RemarkKind;
 
 /// The clone or bundle that contains each resource, directly or through a group.
 #[derive(Debug)]
@@ -94,7 +95,8 @@ pub(super) const BRACKETS: [char; 6] = ['(', ')', '[', ']', '{', '}'];
 mod tests {
     use super::Clones;
     use crate::crmsh::objects::Object;
-    use crate::plan::{Plan, SourceLocation};
+    use crate::plan::Plan;
+    use crate::remark::SourceLocation;
 
     fn object(text: &str) -> Object {
         let mut words = text.split(' ').map(str::to_owned);

@@ -1,10 +1,15 @@
 //! Imports crmsh location, colocation, order and ticket constraints.
 
+use pcs::constraint::location::{RuleOptions, Subject};
+use pcs::constraint::set::SetArguments;
+
 use super::groups::Groups;
 use super::objects::Object;
-use super::resources::role;
-use super::{pair, rules};
-use crate::plan::{Command, Plan, RemarkKind, quote};
+use super::rules;
+use super::words::{pair, role, score};
+use crate::plan::Plan;
+use crate::remark::RemarkKind;
+use crate::step::{Constraint, SetKind, pairs, quote};
 
 /// A resource set whose members share a role or an action.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -16,7 +21,7 @@ struct Set {
     bracket: Option<char>,
 }
 
-/// Adds the commands that create a constraint.
+/// Adds the steps that create a constraint.
 pub(super) fn create(object: &Object, groups: &Groups<'_>, plan: &mut Plan) {
     if object.words.len() < 3 {
         let text = format!("{} '{}' names too little", object.kind, object.word(0));
@@ -28,19 +33,6 @@ pub(super) fn create(object: &Object, groups: &Groups<'_>, plan: &mut Plan) {
         "order" => order(object, groups, plan),
         "rsc_ticket" => ticket(object, plan),
         _ => colocation(object, plan),
-    }
-}
-
-/// Converts a crmsh score to pcs syntax. Returns `None` if the word is not a score.
-pub(super) fn score(word: &str) -> Option<String> {
-    let lower = word.to_lowercase();
-    let (sign, number) = match lower.strip_prefix('-') {
-        Some(rest) => ("-", rest),
-        None => ("", lower.trim_start_matches('+')),
-    };
-    match number {
-        "inf" | "infinity" | "mandatory" => Some(format!("{sign}INFINITY")),
-        _ => number.parse::<u32>().ok().map(|number| format!("{sign}{number}")),
     }
 }
 
@@ -97,22 +89,29 @@ fn as_pair(sets: &[Set]) -> Option<[(&str, &str); 2]> {
     all.try_into().ok()
 }
 
-/// Appends resource sets to a command. `mark` is the option name for each set's suffix, `role` or
-/// `action`.
-fn add_sets(mut command: Command, sets: &[Set], mark: &str) -> Command {
-    for set in sets {
-        command = command.word("set").words(&set.resources);
-        if !set.mark.is_empty() {
-            let value = if mark == "role" { role(&set.mark) } else { &set.mark };
-            command = command.option(mark, value);
-        }
-        command = match set.bracket {
-            Some('(') => command.word("sequential=false"),
-            Some(_) => command.words(["require-all=false", "sequential=false"]),
-            None => command,
+/// Returns a constraint with resource sets.
+fn with_sets(kind: SetKind, sets: &[Set], options: Vec<(&str, &str)>) -> Constraint {
+    let convert = |set: &Set| {
+        let mark = match kind {
+            SetKind::Order => ("action", set.mark.as_str()),
+            SetKind::Colocation | SetKind::Ticket => ("role", role(&set.mark)),
         };
-    }
-    command.word("setoptions")
+        let options = [
+            (!set.mark.is_empty()).then_some(mark),
+            (set.bracket == Some('[')).then_some(("require-all", "false")),
+            set.bracket.map(|_| ("sequential", "false")),
+        ];
+        SetArguments {
+            resources: set.resources.clone(),
+            options: pairs(options.into_iter().flatten()),
+        }
+    };
+    Constraint::Sets { kind, sets: sets.iter().map(convert).collect(), options: pairs(options) }
+}
+
+/// Returns the role after the colon of a resource, if there is one.
+fn marked_role(mark: &str) -> Option<&str> {
+    (!mark.is_empty()).then(|| role(mark))
 }
 
 fn colocation(object: &Object, plan: &mut Plan) {
@@ -121,24 +120,16 @@ fn colocation(object: &Object, plan: &mut Plan) {
         plan.remark(RemarkKind::NotUnderstood, &object.place, text);
         return;
     };
-    let (sets, options) = sets(object.words.iter().skip(2));
-    let command = match as_pair(&sets) {
-        Some([(first, first_role), (second, second_role)]) => {
-            let mut command = Command::new("constraint colocation add");
-            for (name, of_role, with) in [(first, first_role, "with"), (second, second_role, "")] {
-                if !of_role.is_empty() {
-                    command = command.word(role(of_role));
-                }
-                command = command.word(name);
-                if !with.is_empty() {
-                    command = command.word(with);
-                }
-            }
-            command
-        }
-        None => add_sets(Command::new("constraint colocation"), &sets, "role"),
-    };
-    plan.push(command.option("score", score).option("id", object.word(0)).options(options));
+    let (sets, mut options) = sets(object.words.iter().skip(2));
+    options.splice(..0, [("score", score.as_str()), ("id", object.word(0))]);
+    plan.push(match as_pair(&sets) {
+        Some([(first, first_mark), (second, second_mark)]) => Constraint::colocation(
+            (marked_role(first_mark), first),
+            (marked_role(second_mark), second),
+            &options,
+        ),
+        None => with_sets(SetKind::Colocation, &sets, options),
+    });
 }
 
 fn order(object: &Object, groups: &Groups<'_>, plan: &mut Plan) {
@@ -149,7 +140,7 @@ fn order(object: &Object, groups: &Groups<'_>, plan: &mut Plan) {
         None => kind.to_owned(),
     });
     let start = if first.is_some() { 2 } else { 1 };
-    let (sets, options) = sets(object.words.iter().skip(start));
+    let (sets, mut options) = sets(object.words.iter().skip(start));
     let group = match as_pair(&sets) {
         Some([(first, "" | "start"), (then, "" | "start")]) => groups.ordering(first, then),
         Some([(first, "stop"), (then, "" | "stop")]) => groups.ordering(then, first),
@@ -160,41 +151,35 @@ fn order(object: &Object, groups: &Groups<'_>, plan: &mut Plan) {
         plan.remark(RemarkKind::Skipped, &object.place, text);
         return;
     }
-    let mut command = match as_pair(&sets) {
+    let kind = kind.as_deref().map(|kind| ("kind", kind));
+    options.splice(..0, kind.into_iter().chain([("id", object.word(0))]));
+    plan.push(match as_pair(&sets) {
         Some([(first, first_action), (second, second_action)]) => {
             let first_action = if first_action.is_empty() { "start" } else { first_action };
             // As in the schema, the second action defaults to the first.
             let second_action = if second_action.is_empty() { first_action } else { second_action };
-            Command::new("constraint order").words([
-                first_action,
-                first,
-                "then",
-                second_action,
-                second,
-            ])
+            Constraint::order([first_action, first], [second_action, second], &options)
         }
-        None => add_sets(Command::new("constraint order"), &sets, "action"),
-    };
-    if let Some(kind) = kind {
-        command = command.option("kind", kind);
-    }
-    plan.push(command.option("id", object.word(0)).options(options));
+        None => with_sets(SetKind::Order, &sets, options),
+    });
 }
 
 fn ticket(object: &Object, plan: &mut Plan) {
     let ticket = object.word(1).trim_end_matches(':');
-    let (sets, options) = sets(object.words.iter().skip(2));
-    let command = match sets.as_slice() {
-        [set] if set.resources.len() == 1 => {
-            let mut command = Command::new("constraint ticket add").word(ticket);
-            if !set.mark.is_empty() {
-                command = command.word(role(&set.mark));
-            }
-            command.words(&set.resources)
+    let (sets, mut options) = sets(object.words.iter().skip(2));
+    options.insert(0, ("id", object.word(0)));
+    plan.push(match sets.as_slice() {
+        [set] if set.resources.len() == 1 => Constraint::Ticket {
+            ticket: ticket.to_owned(),
+            role: marked_role(&set.mark).map(str::to_owned),
+            resource: set.resources[0].clone(),
+            options: pairs(options),
+        },
+        sets => {
+            options.insert(0, ("ticket", ticket));
+            with_sets(SetKind::Ticket, sets, options)
         }
-        sets => add_sets(Command::new("constraint ticket"), sets, "role").option("ticket", ticket),
-    };
-    plan.push(command.option("id", object.word(0)).options(options));
+    });
 }
 
 fn location(object: &Object, plan: &mut Plan) {
@@ -209,12 +194,13 @@ fn location(object: &Object, plan: &mut Plan) {
     }
     let mut words = object.words.iter().skip(1).peekable();
     let mut subjects = Vec::new();
+    let resource = |id: &str| (!id.is_empty()).then(|| Subject::Resource(id.to_owned()));
     let first = words.next().map_or("", String::as_str);
     if let Some(rest) = first.strip_prefix('{') {
-        subjects.extend(Some(rest.to_owned()).filter(|rest| !rest.is_empty()));
+        subjects.extend(resource(rest));
         for word in words.by_ref() {
             let name = word.trim_end_matches('}');
-            subjects.extend(Some(name.to_owned()).filter(|name| !name.is_empty()));
+            subjects.extend(resource(name));
             if word.ends_with('}') {
                 break;
             }
@@ -222,12 +208,17 @@ fn location(object: &Object, plan: &mut Plan) {
         let text = "a set of resources: each gets a constraint of its own";
         plan.remark(RemarkKind::Differs, &object.place, text);
     } else if let Some(pattern) = first.strip_prefix('/').and_then(|text| text.strip_suffix('/')) {
-        subjects.push(format!("regexp%{pattern}"));
+        subjects.push(Subject::Pattern(pattern.to_owned()));
     } else {
-        subjects.push(first.to_owned());
+        subjects.push(Subject::Resource(first.to_owned()));
     }
     let mut options = Vec::new();
     while let Some((name, value)) = words.peek().and_then(|word| pair(word)) {
+        if !["role", "resource-discovery"].contains(&name) {
+            let text = format!("'{name}' is no option of a location");
+            plan.remark(RemarkKind::NotUnderstood, &object.place, text);
+            return;
+        }
         // `role=Started` is redundant, because it applies to every running resource.
         if name != "role" || role(value) != "Started" {
             options.push((name, if name == "role" { role(value) } else { value }));
@@ -255,24 +246,16 @@ fn location(object: &Object, plan: &mut Plan) {
             plan.remark(RemarkKind::NotUnderstood, &object.place, text);
             return;
         };
+        let has_role = options.iter().any(|(name, _)| *name == "role");
+        let (subject, mut options) = (subject.clone(), pairs(options.iter().copied()));
         // pcs supports roles only in location rules.
-        if options.iter().any(|(name, _)| *name == "role") {
-            plan.push(
-                Command::new("constraint location")
-                    .words([subject.as_str(), "rule"])
-                    .option("constraint-id", id)
-                    .options(options.iter().copied())
-                    .option("score", score)
-                    .word(format!("#uname eq {node}")),
-            );
-            continue;
-        }
-        plan.push(
-            Command::new("constraint location add")
-                .words([id.as_str(), subject, node])
-                .option("score", score)
-                .options(options.iter().copied()),
-        );
+        plan.push(if has_role {
+            options.push(("score".to_owned(), score));
+            let options = RuleOptions { constraint_id: Some(id), rule_id: None, options };
+            Constraint::Rule { subject, options, expression: format!("#uname eq {node}") }
+        } else {
+            Constraint::Location { id, subject, node: node.to_owned(), score, options }
+        });
     }
 }
 

@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::clones::BRACKETS;
 use super::objects::Object;
-use super::pair;
-use crate::plan::{Plan, RemarkKind};
+use super::words::pair;
+use crate::plan::Plan;
+use crate::remark::RemarkKind;
 
 /// The fence devices that were taken out of groups and clones.
 #[derive(Debug, Default)]

@@ -1,10 +1,14 @@
 //! Imports crmsh fence devices and fencing levels.
 
+use pcs::nvset::Pairs;
+use pcs::stonith::level::Target;
+
 use super::objects::Object;
 use super::resources::Primitive;
-use crate::plan::{Command, Plan, RemarkKind};
-
-type Pairs = Vec<(String, String)>;
+use super::words::pair;
+use crate::plan::Plan;
+use crate::remark::RemarkKind;
+use crate::step::{NewResource, Step};
 
 /// Pairs of old and new parameter names. An empty new name means that there is no equivalent.
 type Renamed = &'static [(&'static str, &'static str)];
@@ -64,11 +68,11 @@ pub(super) fn device(
         }
     }
     if *fence_agent == "fence_sbd" && !params.iter().any(|(name, _)| name == "devices") {
-        let command = Command::new("stonith create").words([&primitive.id, "fence_sbd"]);
+        let device = NewResource::new(&primitive.id, "fence_sbd").parameter("devices", "DISK");
         let text = format!(
             "'{}' had its disks from SBD_DEVICE in /etc/sysconfig/sbd: {}",
             primitive.id,
-            command.word("devices=DISK").options(params).to_shell()
+            Step::CreateFenceDevice(device.parameters(params).into_request()).command_line()
         );
         plan.remark(RemarkKind::Todo, &primitive.place, text);
         plan.note_missing(&primitive.id, &primitive.place);
@@ -83,25 +87,31 @@ pub(super) fn device(
 /// Imports `fencing_topology [NODE:] f1,f2 f3 …`. In this example, level 1 is `f1` and `f2`, and
 /// level 2 is `f3`.
 pub(super) fn levels(object: &Object, plan: &mut Plan) {
-    let mut target = "regexp%.*".to_owned();
+    let mut target = Target::Pattern(".*".to_owned());
     let mut level = 0;
     for word in &object.words {
         if let Some(name) = word.strip_suffix(':') {
+            let attribute =
+                |(name, value): (&str, &str)| Target::Attribute(name.to_owned(), value.to_owned());
             target = match name.split_once(['=', ':']) {
-                Some(("pattern", pattern)) => format!("regexp%{pattern}"),
-                Some(("attr", pair)) => format!("attrib%{pair}"),
-                Some((name, value)) => format!("attrib%{name}={value}"),
-                None => name.to_owned(),
+                Some(("pattern", pattern)) => Target::Pattern(pattern.to_owned()),
+                Some(("attr", text)) => {
+                    let Some(pair) = pair(text) else {
+                        let text = format!("'{word}' is no attribute with a value");
+                        plan.remark(RemarkKind::NotUnderstood, &object.place, text);
+                        return;
+                    };
+                    attribute(pair)
+                }
+                Some(pair) => attribute(pair),
+                None => Target::Node(name.to_owned()),
             };
             level = 0;
             continue;
         }
         level += 1;
-        plan.push(
-            Command::new("stonith level add")
-                .words([level.to_string(), target.clone()])
-                .words(word.split(',')),
-        );
+        let devices = word.split(',').map(str::to_owned).collect();
+        plan.push(Step::AddFencingLevel { index: level, target: target.clone(), devices });
     }
     if level == 0 {
         plan.remark(RemarkKind::NotUnderstood, &object.place, "names no fence device");

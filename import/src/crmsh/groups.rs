@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::objects::Object;
-use super::pair;
+use super::words::pair;
 
 /// The group and position of each member of an ordered group.
 #[derive(Debug)]

@@ -12,13 +12,17 @@ mod resources;
 mod rules;
 mod settings;
 mod tags;
+mod words;
 mod xml;
 
 use std::collections::BTreeSet;
 
-use crate::plan::{Command, Plan, RemarkKind, quote};
-use crate::{File, Format};
+use crate::file::{File, Format};
+use crate::plan::Plan;
+use crate::remark::RemarkKind;
+use crate::step::{NodeSetting, Step, pairs, quote};
 use objects::Object;
+use words::{is_label, pair};
 
 /// The keywords that start a constraint.
 const CONSTRAINTS: [&str; 5] = ["location", "colocation", "collocation", "order", "rsc_ticket"];
@@ -48,7 +52,8 @@ pub(crate) fn import(files: &[File], plan: &mut Plan) {
             let mut seen = BTreeSet::new();
             let members = members.filter(|member| seen.insert(*member));
             let members = members.flat_map(|member| devices.replacements(member));
-            plan.push(Command::new("tag create").word(id).words(members));
+            let members = members.map(str::to_owned).collect();
+            plan.push(Step::CreateTag { id: id.to_owned(), members });
         });
         let (clones, groups) = (clones::Clones::of(&objects), groups::Groups::of(&objects));
         let tags = tags::Tags::of(&objects);
@@ -71,16 +76,6 @@ pub(crate) fn import(files: &[File], plan: &mut Plan) {
     }
 }
 
-/// Splits `name=value`.
-fn pair(word: &str) -> Option<(&str, &str)> {
-    word.split_once('=').filter(|(name, _)| !name.is_empty())
-}
-
-/// Returns `true` if a word is the `ID:` or `SCORE:` label in front of a set of values.
-fn is_label(word: &str) -> bool {
-    word.ends_with(':') && !word.contains('=')
-}
-
 /// Imports the attributes from `node [ID:] NAME[:KIND] [attributes a=b…] [utilization a=b…]`. The
 /// node itself is not added to the cluster.
 fn node(object: &Object, plan: &mut Plan) {
@@ -99,17 +94,18 @@ fn node(object: &Object, plan: &mut Plan) {
             format!("remote node: 'pcs cluster node add-remote {}' prepares it", quote(name));
         plan.remark(RemarkKind::Todo, &object.place, text);
     }
-    let mut command = "node attribute";
+    let step = |setting| Step::ConfigureNode { node: name.to_owned(), setting };
+    let mut setting: fn(_) -> NodeSetting = NodeSetting::Attributes;
     for word in words {
         match pair(word) {
-            None if word == "attributes" => command = "node attribute",
-            None if word == "utilization" => command = "node utilization",
+            None if word == "attributes" => setting = NodeSetting::Attributes,
+            None if word == "utilization" => setting = NodeSetting::Utilization,
             Some(("standby", value)) => {
                 if ["on", "true", "yes", "y", "1"].contains(&value.to_lowercase().as_str()) {
-                    plan.push(Command::new("node standby").word(name));
+                    plan.push(step(NodeSetting::Standby));
                 }
             }
-            Some((key, value)) => plan.push(Command::new(command).word(name).option(key, value)),
+            Some(pair) => plan.push(step(setting(pairs([pair])))),
             None => plan.remark(
                 RemarkKind::NotUnderstood,
                 &object.place,

@@ -1,8 +1,9 @@
 //! Splits the output of `crm configure show` into objects and their words.
 
-use crate::File;
+use crate::file::File;
 use crate::limits::{LINE_BYTES_MAX, long_line_message};
-use crate::plan::{Plan, RemarkKind, SourceLocation};
+use crate::plan::Plan;
+use crate::remark::{RemarkKind, SourceLocation};
 use crate::text::shell_words;
 
 /// The keywords that start an object or a shell command.

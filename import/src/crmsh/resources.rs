@@ -2,12 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use pcs::nvset::Pairs;
+use pcs::resource::bundle;
+use pcs::resource::create::{Request, Target};
+
 use super::fencing;
 use super::objects::Object;
-use super::pair;
-use crate::plan::{Command, Plan, RemarkKind, SourceLocation, quote};
-
-type Pairs = Vec<(String, String)>;
+use super::words::{pair, role};
+use crate::plan::Plan;
+use crate::remark::{RemarkKind, SourceLocation};
+use crate::step::{NewResource, Step, pairs, quote};
 
 /// The operation options that pcs supports.
 const OPERATION: [&str; 10] = [
@@ -77,26 +81,25 @@ pub(super) fn create(objects: &[Object], plan: &mut Plan) {
         if members.is_empty() {
             continue;
         }
-        plan.push(Command::new("resource group add").word(object.word(0)).words(members));
+        plan.push(Step::AddToGroup { group: object.word(0).to_owned(), members });
         if !meta.is_empty() {
-            plan.push(Command::new("resource meta").word(object.word(0)).options(meta));
+            plan.push(Step::SetMeta { resource: object.word(0).to_owned(), meta });
         }
         describe(object, plan);
     }
     for object in of(&["clone", "ms", "master"]) {
-        let (members, mut meta) = members_and_meta(object, plan);
-        if members.is_empty() {
+        let id = object.word(0).to_owned();
+        let (mut members, mut meta) = members_and_meta(object, plan);
+        let Some(resource) = members.pop() else { continue };
+        if !members.is_empty() {
+            let text = format!("'{id}' has more than one member: clone a group of them");
+            plan.remark(RemarkKind::NotUnderstood, &object.place, text);
             continue;
         }
         let is_promotable = object.kind != "clone"
             || meta.iter().any(|(name, value)| name == "promotable" && value == "true");
         meta.retain(|(name, _)| name != "promotable");
-        let kind = if is_promotable { "resource promotable" } else { "resource clone" };
-        let mut command = Command::new(kind).words(members).word(object.word(0));
-        if !meta.is_empty() {
-            command = command.word("meta").options(meta);
-        }
-        plan.push(command);
+        plan.push(Step::CreateClone { id, resource, is_promotable, meta });
         describe(object, plan);
     }
 }
@@ -105,7 +108,7 @@ pub(super) fn create(objects: &[Object], plan: &mut Plan) {
 fn describe(object: &Object, plan: &mut Plan) {
     let text = object.words.iter().find_map(|word| word.strip_prefix("description="));
     if let Some(text) = text {
-        plan.push(Command::new("cib element description").words([object.word(0), text]));
+        plan.push(Step::SetDescription { id: object.word(0).to_owned(), text: text.to_owned() });
     }
 }
 
@@ -131,17 +134,6 @@ fn meta_attribute(name: &str, value: &str) -> (String, String) {
 /// id.
 fn without_id(name: &str) -> &str {
     name.strip_prefix('$').map_or(name, |rest| rest.split_once(':').map_or(rest, |(_, name)| name))
-}
-
-/// Converts a role name to its current spelling, such as `Master` to `Promoted`.
-pub(super) fn role(name: &str) -> &str {
-    match name.to_lowercase().as_str() {
-        "master" | "promoted" => "Promoted",
-        "slave" | "unpromoted" => "Unpromoted",
-        "started" => "Started",
-        "stopped" => "Stopped",
-        _ => name,
-    }
 }
 
 fn members_and_meta(object: &Object, plan: &mut Plan) -> (Vec<String>, Pairs) {
@@ -244,8 +236,12 @@ fn primitive(
                 }
                 "op" => {
                     if let Some((_, options)) = own_operations.last_mut() {
-                        let value = if name == "role" { role(value) } else { value };
-                        options.push((name.to_owned(), value.to_owned()));
+                        let value = match name {
+                            "role" => role(value).to_owned(),
+                            "on-fail" => value.to_lowercase(),
+                            _ => value.to_owned(),
+                        };
+                        options.push((name.to_owned(), value));
                     }
                 }
                 "meta" => {
@@ -300,34 +296,42 @@ impl Primitive {
             plan.note_missing(&self.id, &self.place);
             return;
         }
-        let mut command = match self.agent.strip_prefix("stonith:") {
+        let fence_agent = self.agent.strip_prefix("stonith:");
+        let (agent, parameters) = match fence_agent {
             Some(agent) => {
-                let Some((agent, params)) = fencing::device(agent, self, plan) else { return };
-                Command::new("stonith create").words([&self.id, &agent]).options(params)
+                let Some(device) = fencing::device(agent, self, plan) else { return };
+                device
             }
-            None => Command::new("resource create")
-                .words([&self.id, &self.agent])
-                .options(self.params.iter().cloned()),
+            None => (self.agent.clone(), self.params.clone()),
         };
+        let mut resource = NewResource::new(&self.id, agent).parameters(parameters);
         for (name, options) in &self.operations {
-            let mut options = options.clone();
-            if options.is_empty() {
-                options.push(("interval".to_owned(), "0".to_owned()));
+            let options =
+                if options.is_empty() { pairs([("interval", "0")]) } else { options.clone() };
+            resource = resource.operation(name, options);
+        }
+        let mut request = Request {
+            meta: self.meta.clone(),
+            no_advised_operations: true,
+            ..resource.into_request()
+        };
+        if fence_agent.is_some() {
+            if let Some(bundle) = bundle {
+                let text =
+                    format!("the fence device '{}' cannot be in the bundle '{bundle}'", self.id);
+                plan.remark(RemarkKind::NotUnderstood, &self.place, text);
             }
-            command = command.words(["op", name]).options(options);
+            plan.push(Step::CreateFenceDevice(request));
+        } else {
+            request.target =
+                bundle.cloned().map_or(Target::Alone, |bundle| Target::Bundle { bundle });
+            plan.push(Step::CreateResource(request));
         }
-        if !self.meta.is_empty() {
-            command = command.word("meta").options(self.meta.iter().cloned());
-        }
-        if let Some(bundle) = bundle {
-            command = command.words(["bundle", bundle]);
-        }
-        plan.push(command.word("--no-default-ops"));
         if let Some(description) = &self.description {
-            plan.push(Command::new("cib element description").words([&self.id, description]));
+            plan.push(Step::SetDescription { id: self.id.clone(), text: description.clone() });
         }
         let has_monitor = self.operations.iter().any(|(name, _)| name == "monitor");
-        if !has_monitor && !self.agent.starts_with("stonith:") {
+        if !has_monitor && fence_agent.is_none() {
             let text = format!(
                 "'{}' was not monitored: it is now, and recovered when it fails. To leave it alone: pcs resource op remove {} monitor",
                 self.id,
@@ -336,8 +340,8 @@ impl Primitive {
             plan.remark(RemarkKind::Differs, &self.place, text);
         }
         if !self.utilization.is_empty() {
-            let pairs = self.utilization.iter().cloned();
-            plan.push(Command::new("resource utilization").word(&self.id).options(pairs));
+            let (resource, values) = (self.id.clone(), self.utilization.clone());
+            plan.push(Step::SetUtilization { resource, values });
         }
     }
 }
@@ -363,33 +367,50 @@ fn monitor(object: &Object, plan: &mut Plan) -> (String, Pairs) {
 fn bundle(object: &Object, plan: &mut Plan) -> Option<(String, String)> {
     plan.at(&object.place);
     let id = object.word(0);
-    let mut command = Command::new("resource bundle create").word(id);
-    let mut inside = None;
+    let mut request = bundle::Request::default();
+    let (mut section, mut inside) = ("", None);
     let mut words = object.words.iter().skip(1);
     while let Some(word) = words.next() {
-        command = match word.as_str() {
-            "docker" | "podman" | "rkt" => command.words(["container", word]),
-            "port-mapping" => command.word("port-map"),
-            "storage-mapping" => command.word("storage-map"),
-            "network" | "meta" => command.word(word),
-            "storage" | "{" | "}" => command,
-            "primitive" => {
-                inside = words.next().cloned();
-                command
+        match word.as_str() {
+            "docker" | "podman" | "rkt" => {
+                request.container_type.clone_from(word);
+                section = "container";
             }
-            _ => match pair(word) {
-                Some((name, value)) => command.option(name, value),
-                None => {
-                    plan.remark(
-                        RemarkKind::NotUnderstood,
-                        &object.place,
-                        format!("'{word}' has no value"),
-                    );
-                    command
-                }
-            },
-        };
+            "port-mapping" => {
+                request.ports.push(Pairs::new());
+                section = word;
+            }
+            "storage-mapping" => {
+                request.storage.push(Pairs::new());
+                section = word;
+            }
+            "network" | "meta" => section = word,
+            "storage" | "{" | "}" => {}
+            "primitive" => inside = words.next().cloned(),
+            _ => {
+                let options = match section {
+                    "container" => Some(&mut request.container),
+                    "network" => Some(&mut request.network),
+                    "port-mapping" => request.ports.last_mut(),
+                    "storage-mapping" => request.storage.last_mut(),
+                    "meta" => Some(&mut request.meta),
+                    _ => None,
+                };
+                let problem = match (pair(word), options) {
+                    (Some((name, value)), Some(options)) => {
+                        let name = if name == "masters" { "promoted-max" } else { name };
+                        options.push((name.to_owned(), value.to_owned()));
+                        continue;
+                    }
+                    (Some((name, _)), None) => format!("'{name}' stands before the container type"),
+                    (None, _) => format!("'{word}' has no value"),
+                };
+                plan.remark(RemarkKind::NotUnderstood, &object.place, problem);
+            }
+        }
     }
-    plan.push(command);
+    request.ports.retain(|map| !map.is_empty());
+    request.storage.retain(|map| !map.is_empty());
+    plan.push(Step::CreateBundle { id: id.to_owned(), request });
     inside.map(|primitive| (primitive, id.to_owned()))
 }

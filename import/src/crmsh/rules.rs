@@ -1,29 +1,31 @@
 //! Converts crmsh rules to pcs syntax.
 
-use super::constraints::score;
+use pcs::constraint::location::{RuleOptions, Subject};
+
 use super::objects::Object;
-use super::resources::role;
-use crate::plan::{Command, Plan, RemarkKind};
+use super::words::{role, score};
+use crate::plan::Plan;
+use crate::remark::RemarkKind;
+use crate::step::{Constraint, pairs};
 
 /// Creates one location constraint for each rule of a crmsh location.
 pub(super) fn location(
     object: &Object,
     id: &str,
-    subject: &str,
+    subject: &Subject,
     options: &[(&str, &str)],
     words: &[&str],
     plan: &mut Plan,
 ) {
     for (number, rule) in words.split(|word| *word == "rule").skip(1).enumerate() {
-        let mut command = Command::new("constraint location").words([subject, "rule"]);
         let id = if number == 0 { id.to_owned() } else { format!("{id}-rule-{}", number + 1) };
-        command = command.option("constraint-id", id).options(options.iter().copied());
+        let (mut rule_id, mut options) = (None, options.to_vec());
         let mut rest = rule.iter().copied().peekable();
         while let Some((name, value)) = rest.peek().and_then(|word| word.split_once('=')) {
             match name.trim_start_matches('$') {
-                "id" => command = command.option("id", value),
+                "id" => rule_id = Some(value.to_owned()),
                 "role" if role(value) == "Started" => {}
-                "role" => command = command.option("role", role(value)),
+                "role" => options.push(("role", role(value))),
                 other => plan.remark(
                     RemarkKind::NotUnderstood,
                     &object.place,
@@ -32,16 +34,20 @@ pub(super) fn location(
             }
             rest.next();
         }
+        let mut options = pairs(options);
         if let Some(written) = rest.peek().and_then(|word| word.strip_suffix(':')) {
-            command = match score(written) {
-                Some(score) => command.option("score", score),
-                None => command.option("score-attribute", written),
-            };
+            options.push(match score(written) {
+                Some(score) => ("score".to_owned(), score),
+                None => ("score-attribute".to_owned(), written.to_owned()),
+            });
             rest.next();
         }
         let rest: Vec<&str> = rest.collect();
         match expression(&rest) {
-            Some(text) => plan.push(command.word(text)),
+            Some(expression) => {
+                let options = RuleOptions { constraint_id: Some(id), rule_id, options };
+                plan.push(Constraint::Rule { subject: subject.clone(), options, expression });
+            }
             None => {
                 let text = format!("the rule '{}' is not understood", rest.join(" "));
                 plan.remark(RemarkKind::NotUnderstood, &object.place, text);

@@ -3,8 +3,10 @@
 use cib::upgrade::{OptionUpgrade, option_upgrade};
 
 use super::objects::Object;
-use super::{is_label, pair};
-use crate::plan::{Command, Plan, RemarkKind};
+use super::words::{is_label, pair};
+use crate::plan::Plan;
+use crate::remark::RemarkKind;
+use crate::step::{OptionSection, Step, pairs};
 
 /// The properties that the cluster sets by itself.
 const CLUSTER_MANAGED: [&str; 7] = [
@@ -17,13 +19,9 @@ const CLUSTER_MANAGED: [&str; 7] = [
     "dc-uuid",
 ];
 
-const PROPERTY: &str = "property set";
-const OF_RESOURCES: &str = "resource defaults update";
-const OF_OPERATIONS: &str = "resource op defaults update";
-
 /// Imports a `property`, `rsc_defaults` or `op_defaults` object, converting legacy names.
 pub(super) fn set(object: &Object, plan: &mut Plan) {
-    let mut settings: Vec<(&str, &str, &str)> = Vec::new();
+    let mut settings: Vec<(OptionSection, &str, &str)> = Vec::new();
     for word in &object.words {
         if word.starts_with("$id=") || is_label(word) {
             continue;
@@ -49,37 +47,43 @@ pub(super) fn set(object: &Object, plan: &mut Plan) {
                 );
             }
             "property" => settings.extend(property(name, value, object, plan)),
-            "rsc_defaults" => settings.push((OF_RESOURCES, name, value)),
-            _ => settings.push((OF_OPERATIONS, name, value)),
+            "rsc_defaults" => settings.push((OptionSection::ResourceDefaults, name, value)),
+            _ => settings.push((OptionSection::OperationDefaults, name, value)),
         }
     }
-    for command in [PROPERTY, OF_RESOURCES, OF_OPERATIONS] {
-        let options = settings.iter().filter(|(of, ..)| *of == command);
-        let options: Vec<_> = options.map(|(_, name, value)| (*name, *value)).collect();
+    for section in [
+        OptionSection::Properties,
+        OptionSection::ResourceDefaults,
+        OptionSection::OperationDefaults,
+    ] {
+        let options = settings.iter().filter(|(of, ..)| *of == section);
+        let options = pairs(options.map(|(_, name, value)| (*name, *value)));
         if !options.is_empty() {
-            plan.push(Command::for_cluster(command).options(options));
+            plan.push(Step::SetOptions { section, options });
         }
     }
 }
 
-/// Returns the pcs command, current name and value for a property. Returns `None` if the property
+/// Returns the section, current name and value for a property. Returns `None` if the property
 /// is obsolete or set by the cluster.
 fn property<'a>(
     name: &'a str,
     value: &'a str,
     object: &Object,
     plan: &mut Plan,
-) -> Option<(&'static str, &'a str, &'a str)> {
+) -> Option<(OptionSection, &'a str, &'a str)> {
     if CLUSTER_MANAGED.contains(&name) {
         let text = format!("{name}: the cluster sets it by itself");
         plan.remark(RemarkKind::Skipped, &object.place, text);
         return None;
     }
     match option_upgrade(name) {
-        OptionUpgrade::Keep => Some((PROPERTY, name, value)),
-        OptionUpgrade::Rename(today) => Some((PROPERTY, today, value)),
-        OptionUpgrade::Default("op_defaults", today) => Some((OF_OPERATIONS, today, value)),
-        OptionUpgrade::Default(_, today) => Some((OF_RESOURCES, today, value)),
+        OptionUpgrade::Keep => Some((OptionSection::Properties, name, value)),
+        OptionUpgrade::Rename(today) => Some((OptionSection::Properties, today, value)),
+        OptionUpgrade::Default("op_defaults", today) => {
+            Some((OptionSection::OperationDefaults, today, value))
+        }
+        OptionUpgrade::Default(_, today) => Some((OptionSection::ResourceDefaults, today, value)),
         OptionUpgrade::Drop => {
             plan.remark(
                 RemarkKind::Skipped,

@@ -5,9 +5,10 @@ use std::collections::BTreeMap;
 
 use super::clones::BRACKETS;
 use super::objects::Object;
-use super::pair;
+use super::words::pair;
 use crate::limits::{LINE_BYTES_MAX, long_line_message};
-use crate::plan::{Plan, RemarkKind};
+use crate::plan::Plan;
+use crate::remark::RemarkKind;
 
 /// The members of each tag, and the resources that use each template.
 #[derive(Debug)]

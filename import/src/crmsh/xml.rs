@@ -1,10 +1,12 @@
-//! Imports objects that crmsh prints as raw XML. Resources and constraints are passed to `cibadmin`
-//! unchanged.
+//! Imports objects that crmsh prints as raw XML. Resources and constraints are added to the
+//! configuration unchanged.
 
 use cib::Element;
 
 use super::objects::Object;
-use crate::plan::{Command, Plan, RemarkKind};
+use crate::plan::Plan;
+use crate::remark::RemarkKind;
+use crate::step::Step;
 
 const RESOURCES: [&str; 5] = ["primitive", "template", "group", "clone", "bundle"];
 const CONSTRAINTS: [&str; 4] = ["rsc_location", "rsc_colocation", "rsc_order", "rsc_ticket"];
@@ -18,7 +20,7 @@ fn is_whole_resource(element: &Element) -> bool {
 /// Creates the object if it is a resource.
 pub(super) fn create_resource(object: &Object, plan: &mut Plan) {
     if let Some(element) = cib::parse(object.word(0)).ok().filter(is_whole_resource) {
-        plan.push(Command::for_xml("resources", &element, object.word(0)));
+        plan.push(Step::AddXml { section: "resources", element, text: object.word(0).to_owned() });
     }
 }
 
@@ -33,7 +35,11 @@ pub(super) fn create_other(object: &Object, plan: &mut Plan) {
         return;
     };
     if CONSTRAINTS.contains(&element.name()) {
-        plan.push(Command::for_xml("constraints", &element, object.word(0)));
+        plan.push(Step::AddXml {
+            section: "constraints",
+            element,
+            text: object.word(0).to_owned(),
+        });
     } else if !is_whole_resource(&element) {
         let text = format!("<{}> in XML: add it with 'pcs cluster edit'", element.name());
         plan.remark(RemarkKind::NotUnderstood, &object.place, text);

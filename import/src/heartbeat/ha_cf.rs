@@ -2,10 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::plan::{Plan, RemarkKind, SourceLocation, quote};
+use crate::file::{File, Format};
+use crate::plan::Plan;
+use crate::remark::{RemarkKind, SourceLocation};
 use crate::service::{is_host, milliseconds};
+use crate::step::quote;
 use crate::text::without_comment;
-use crate::{File, Format};
 
 /// The directives that the import interprets.
 const SUPPORTED: [&str; 23] = [
@@ -321,7 +323,7 @@ impl HaCf {
 
     fn respawn(&mut self, values: &[&str], place: &SourceLocation, plan: &mut Plan) {
         let command = values.get(1).copied().unwrap_or_default();
-        match crate::base_name(command) {
+        match crate::file::base_name(command) {
             "ipfail" => self.uses_ping = true,
             "pingd" => {
                 self.uses_ping = true;
@@ -379,7 +381,9 @@ fn without_trailing_comment<'a>(
         "ping_group" => 1 + hosts(&values[1..]),
         "auto_failback" | "nice_failback" | "crm" | "pacemaker" | "cluster" | "watchdog"
         | "autojoin" => 1,
-        "respawn" if values.get(1).is_some_and(|program| crate::base_name(program) == "ipfail") => {
+        "respawn"
+            if values.get(1).is_some_and(|program| crate::file::base_name(program) == "ipfail") =>
+        {
             2
         }
         _ => values.len(),

@@ -1,8 +1,9 @@
 //! Parses Heartbeat's haresources. Each line names a node and the resources that start on it, from
 //! left to right.
 
-use crate::File;
-use crate::plan::{Plan, RemarkKind, SourceLocation};
+use crate::file::File;
+use crate::plan::Plan;
+use crate::remark::{RemarkKind, SourceLocation};
 use crate::service::is_ip;
 
 /// One logical line of haresources: a preferred node and its resources.

@@ -6,15 +6,17 @@ mod scripts;
 
 use std::collections::BTreeSet;
 
-use crate::plan::{Command, Plan, RemarkKind};
+use crate::file::{File, Format, Names};
+use crate::plan::Plan;
+use crate::remark::RemarkKind;
 use crate::service::{self, Mail};
-use crate::{File, Format, Names};
+use crate::step::{Constraint, NewResource, Step};
 use ha_cf::HaCf;
 use scripts::ImportContext;
 
 /// The location score for the node named in haresources. It must be lower than the stickiness used
 /// for `auto_failback off`.
-const PREFERENCE: u32 = 50;
+const PREFERENCE: &str = "50";
 const STICKINESS: u32 = 100;
 /// The score for each reachable ping host. It exceeds stickiness and preference combined.
 const PER_HOST: u32 = 1_000;
@@ -127,8 +129,7 @@ fn set_properties(settings: &HaCf, plan: &mut Plan) {
     }
     plan.at(&settings.place);
     if let Some(ms) = settings.initdead_ms.filter(|ms| *ms > START_WAIT_MS) {
-        let command = Command::for_cluster("property set");
-        plan.push(command.option("dc-deadtime", service::duration(ms)));
+        plan.push(Step::property("dc-deadtime", service::duration(ms)));
     }
 }
 
@@ -156,26 +157,29 @@ fn add_ping_resources(settings: &HaCf, groups: &[String], plan: &mut Plan) {
         plan.at(&ping.place);
         let is_group = attribute != "pingd";
         let id = plan.id(if is_group { &attribute } else { "ping" });
-        let mut command = Command::new("resource create")
-            .word(id)
-            .word("ocf:pacemaker:ping")
-            .option("host_list", ping.hosts.join(" "));
-        if is_group {
-            command = command.option("name", &attribute);
+        let mut resource =
+            NewResource::new(id, "ocf:pacemaker:ping").parameter("host_list", ping.hosts.join(" "));
+        resource = if is_group {
+            resource.parameter("name", &attribute)
         } else {
-            command =
-                command.option("multiplier", settings.multiplier.unwrap_or(PER_HOST).to_string());
-        }
-        if let Some(dampen) = settings.dampen_ms {
-            command = command.option("dampen", service::duration(dampen));
-        }
-        plan.push(command.words(["op", "monitor", service::MONITOR, "timeout=60s", "clone"]));
+            resource.parameter("multiplier", settings.multiplier.unwrap_or(PER_HOST).to_string())
+        };
+        resource =
+            resource.parameters(settings.dampen_ms.map(|ms| ("dampen", service::duration(ms))));
+        plan.push(resource.monitored_with([("timeout", "60s")]).in_clone());
         for group in groups {
-            let rule = Command::new("constraint location").word(group).word("rule");
             plan.push(if is_group {
-                rule.option("score", PER_HOST.to_string()).word(format!("{attribute} gt 0"))
+                Constraint::rule(
+                    group,
+                    &[("score", &PER_HOST.to_string())],
+                    &format!("{attribute} gt 0"),
+                )
             } else {
-                rule.option("score-attribute", &attribute).word(format!("defined {attribute}"))
+                Constraint::rule(
+                    group,
+                    &[("score-attribute", &attribute)],
+                    &format!("defined {attribute}"),
+                )
             });
         }
     }
@@ -183,20 +187,14 @@ fn add_ping_resources(settings: &HaCf, groups: &[String], plan: &mut Plan) {
 
 /// Adds a location constraint for the node named in haresources.
 fn prefer(group: &str, node: &str, plan: &mut Plan) {
-    plan.push(
-        Command::new("constraint location")
-            .word(group)
-            .word("prefers")
-            .option(node, PREFERENCE.to_string()),
-    );
+    plan.push(Constraint::prefer(group, node, PREFERENCE));
 }
 
 /// Adds a location constraint that prefers `node` for the promoted instance of a clone.
 fn prefer_promotion(clone: &str, node: &str, plan: &mut Plan) {
-    plan.push(
-        Command::new("constraint location")
-            .words([clone, "rule", "role=Promoted"])
-            .option("score", PREFERENCE.to_string())
-            .word(format!("#uname eq {node}")),
-    );
+    plan.push(Constraint::rule(
+        clone,
+        &[("role", "Promoted"), ("score", PREFERENCE)],
+        &format!("#uname eq {node}"),
+    ));
 }

@@ -4,9 +4,11 @@ use std::collections::BTreeSet;
 
 use super::haresources::{Group, Resource};
 use super::{prefer, prefer_promotion};
-use crate::File;
-use crate::plan::{Command, Plan, RemarkKind, quote};
-use crate::service::{self, Address, MONITOR, Mail, is_ip, prefix};
+use crate::file::File;
+use crate::plan::Plan;
+use crate::remark::RemarkKind;
+use crate::service::{self, Address, Mail, is_ip, prefix};
+use crate::step::{Constraint, NewResource, quote};
 
 /// The state shared by all lines of haresources during the import.
 #[derive(Debug)]
@@ -96,12 +98,8 @@ pub(super) fn create(
         return promoted.pop();
     }
     for clone in &promoted {
-        plan.push(
-            Command::new("constraint colocation add")
-                .words([&group, "with", "Promoted", clone])
-                .word("score=INFINITY"),
-        );
-        plan.push(Command::new("constraint order promote").words([clone, "then", "start", &group]));
+        plan.push(Constraint::together((None, &group), (Some("Promoted"), clone)));
+        plan.push(Constraint::order(["promote", clone], ["start", &group], &[]));
         if line.resources.first().is_some_and(|first| first.script != "drbddisk") {
             let text = "all of the group starts after DRBD is promoted, also what was before it";
             plan.remark(RemarkKind::Differs, &line.place, text);
@@ -175,12 +173,10 @@ fn create_resource(
             .enumerate()
             .filter_map(|(at, parameter)| Some((*parameter, resource.argument(at)?)));
         plan.push(
-            Command::new("resource create")
-                .word(id)
-                .word(*agent)
-                .options(given)
-                .options(fixed.iter().copied())
-                .words(["op", "monitor", MONITOR])
+            NewResource::new(id, *agent)
+                .parameters(given)
+                .parameters(fixed.iter().copied())
+                .monitored()
                 .in_group(group),
         );
         if script == "LVM" {
@@ -201,7 +197,7 @@ fn create_resource(
         },
         "drbddisk" => return drbd(resource, plan),
         "ldirectord" => {
-            let file = first.map_or("ldirectord.cf", crate::base_name);
+            let file = first.map_or("ldirectord.cf", crate::file::base_name);
             let Some(file) = context.files.iter().find(|known| known.base_name() == file) else {
                 let text = format!("the virtual servers are in {file}: import it, too");
                 plan.remark(RemarkKind::Todo, place, text);
@@ -268,13 +264,14 @@ fn create_script_resource(name: &str, resource: &Resource, group: &str, plan: &m
     let script = plan.facts.heartbeat_scripts.get(name).map_or(name, String::as_str).to_owned();
     let given = resource.arguments.iter().filter(|argument| !argument.is_empty());
     let arguments = given.cloned().collect::<Vec<String>>().join(" ");
-    let id = plan.id(crate::base_name(name));
+    let id = plan.id(crate::file::base_name(name));
     plan.push(
-        Command::new("resource create")
-            .words([&id, "ocf:systole:script"])
-            .option("script", &script)
-            .options(Some(("arguments", arguments)).filter(|(_, arguments)| !arguments.is_empty()))
-            .words(["op", "monitor", MONITOR])
+        NewResource::new(id, "ocf:systole:script")
+            .parameter("script", &script)
+            .parameters(
+                Some(("arguments", arguments)).filter(|(_, arguments)| !arguments.is_empty()),
+            )
+            .monitored()
             .in_group(group),
     );
     let path = match script.starts_with('/') {
@@ -298,12 +295,11 @@ fn drbd(resource: &Resource, plan: &mut Plan) -> Option<String> {
     };
     let id = plan.id(&format!("drbd-{name}"));
     plan.push(
-        Command::new("resource create")
-            .words([&id, "ocf:linbit:drbd"])
-            .option("drbd_resource", name)
-            .words(["op", "monitor", "interval=11s", "role=Unpromoted"])
-            .words(["monitor", "interval=10s", "role=Promoted"])
-            .words(["promotable", "meta", "notify=true", "--future"]),
+        NewResource::new(&id, "ocf:linbit:drbd")
+            .parameter("drbd_resource", name)
+            .operation("monitor", [("interval", "11s"), ("role", "Unpromoted")])
+            .monitored_with([("role", "Promoted")])
+            .in_promotable_clone(&[("notify", "true")]),
     );
     Some(format!("{id}-clone"))
 }

@@ -5,7 +5,8 @@ use std::net::IpAddr;
 
 use super::blocks::Entry;
 use super::instances::Instance;
-use crate::plan::{Plan, RemarkKind, SourceLocation};
+use crate::plan::Plan;
+use crate::remark::{RemarkKind, SourceLocation};
 use crate::service::{Address, prefix};
 
 const KEYS: [&str; 5] = ["brd", "broadcast", "dev", "label", "scope"];

@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 
 use super::keys;
-use crate::plan::{Plan, RemarkKind, SourceLocation};
+use crate::file::{File, base_name, matches_pattern, resolve_relative};
+use crate::plan::Plan;
+use crate::remark::{RemarkKind, SourceLocation};
 use crate::text::{Line, shell_words, without_comment};
-use crate::{File, base_name, matches_pattern, resolve_relative};
 
 /// The node configuration from which a definition comes: one main file with its includes.
 #[derive(Clone, Debug, Default)]

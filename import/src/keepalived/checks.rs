@@ -7,9 +7,11 @@ use super::definitions::{Definition, INTERVAL_MS};
 use super::scripts::{Purpose, purpose};
 use super::tracking::{Subject, Tracked};
 use super::values::{NodeValue, for_all_nodes};
-use crate::File;
-use crate::plan::{Command, Plan, RemarkKind, has_secret};
+use crate::file::File;
+use crate::plan::Plan;
+use crate::remark::RemarkKind;
 use crate::service::duration;
+use crate::step::{NewResource, has_secret};
 
 /// The parameters of `ocf:systole:check`, in the order in which they appear in the command.
 const PARAMETERS: [&str; 9] = [
@@ -187,11 +189,9 @@ impl<'a> Checks<'a> {
                 if self.services.insert((group.to_owned(), key.clone())) {
                     plan.at(place);
                     let agent = crate::service::agent(service, place, plan);
-                    let command = Command::new("resource create").words([plan.id(service), agent]);
-                    let command = command.words(["op", "monitor"]);
-                    plan.push(
-                        command.option("interval", duration(script.interval_ms)).in_group(group),
-                    );
+                    let resource = NewResource::new(plan.id(service), agent);
+                    let interval = [("interval", duration(script.interval_ms))];
+                    plan.push(resource.operation("monitor", interval).in_group(group));
                     let text = format!(
                         "'{name}' kept {service} running: the cluster does that now, and moves the address when it cannot: systemctl disable --now {service}"
                     );
@@ -205,9 +205,9 @@ impl<'a> Checks<'a> {
     fn create(&self, key: &Key, plan: &mut Plan) -> String {
         let is_link = key.0 == Subject::Interface;
         let id = plan.id(&if is_link { format!("link-{}", key.1) } else { key.1.clone() });
-        let mut command = Command::new("resource create").words([id.as_str(), "ocf:systole:check"]);
+        let mut resource = NewResource::new(&id, "ocf:systole:check");
         if is_link {
-            command = command.option("interface", &key.1);
+            resource = resource.parameter("interface", &key.1);
         }
         let sides = self.definitions.get(key).map_or(&[][..], Vec::as_slice);
         if let Some(first) = sides.first() {
@@ -219,21 +219,25 @@ impl<'a> Checks<'a> {
                 place: &side.place,
                 text: side.parameters.get(name).cloned().unwrap_or_default(),
             });
-            command = command.options(for_all_nodes(name, values, plan).map(|value| (name, value)));
+            resource =
+                resource.parameters(for_all_nodes(name, values, plan).map(|value| (name, value)));
         }
         let interval_ms = sides.iter().map(|side| side.interval_ms).min().unwrap_or(INTERVAL_MS);
         for side in sides.iter().filter(|side| side.interval_ms != interval_ms) {
             let text = format!("'{}' runs every {} on all nodes", side.name, duration(interval_ms));
             plan.remark(RemarkKind::Differs, &side.place, text);
         }
-        command = command.words(["op", "monitor"]).option("interval", duration(interval_ms));
         let limits =
             sides.iter().filter_map(|side| side.parameters.get("timeout")?.parse::<u64>().ok());
-        if let Some(seconds) = limits.max().filter(|seconds| *seconds > OPERATION_MARGIN) {
-            let timeout = format!("timeout={}s", seconds + OPERATION_MARGIN);
-            command = command.words([timeout.as_str(), "op", "start", &timeout]);
+        let seconds = limits.max().filter(|seconds| *seconds > OPERATION_MARGIN);
+        let timeout =
+            seconds.map(|seconds| ("timeout", format!("{}s", seconds + OPERATION_MARGIN)));
+        let interval = ("interval", duration(interval_ms));
+        resource = resource.operation("monitor", std::iter::once(interval).chain(timeout.clone()));
+        if timeout.is_some() {
+            resource = resource.operation("start", timeout);
         }
-        plan.push(command.word("clone"));
+        plan.push(resource.in_clone());
         id
     }
 

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use super::blocks::Entry;
 use super::values::{join, report_surplus};
-use crate::plan::{Plan, RemarkKind, SourceLocation};
+use crate::plan::Plan;
+use crate::remark::{RemarkKind, SourceLocation};
 use crate::text::shell_words;
 
 /// The keys that define notify scripts. They are also parameters of `ocf:systole:vrrp`.

@@ -8,7 +8,8 @@ use super::keys::valid_entries;
 use super::scripts::{Purpose, purpose};
 use super::tracking::Subject;
 use super::values::{join, number, report_surplus};
-use crate::plan::{Plan, RemarkKind, SourceLocation};
+use crate::plan::Plan;
+use crate::remark::{RemarkKind, SourceLocation};
 use crate::service::milliseconds;
 
 /// The default check interval of keepalived, which is also the shortest supported one.

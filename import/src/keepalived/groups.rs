@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use super::instances::{Instance, SyncGroup};
-use crate::plan::{Plan, RemarkKind};
+use crate::plan::Plan;
+use crate::remark::RemarkKind;
 
 /// The maximum cluster size, which also limits the number of definitions of one instance.
 const NODES_MAX: usize = 32;

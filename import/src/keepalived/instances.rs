@@ -7,7 +7,8 @@ use super::keys::valid_entries;
 use super::routes::Route;
 use super::tracking::{self, Subject, Tracked};
 use super::values::{number, report_surplus};
-use crate::plan::{Plan, RemarkKind, SourceLocation};
+use crate::plan::Plan;
+use crate::remark::{RemarkKind, SourceLocation};
 use crate::service::milliseconds;
 
 /// The VRRP priority of the address owner.

@@ -1,7 +1,8 @@
 //! The valid keys of each block in keepalived.conf, and the correction of misspelled keys.
 
 use super::blocks::Entry;
-use crate::plan::{Plan, RemarkKind};
+use crate::plan::Plan;
+use crate::remark::RemarkKind;
 
 /// Expands to the keys common to all checks, followed by the given ones.
 macro_rules! check_keys {

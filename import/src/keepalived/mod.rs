@@ -19,9 +19,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use crate::balancer::VirtualServer;
-use crate::plan::{Plan, RemarkKind, SourceLocation};
+use crate::file::{File, Format, Names};
+use crate::plan::Plan;
+use crate::remark::{RemarkKind, SourceLocation};
 use crate::service::{self, Mail};
-use crate::{File, Format, Names};
 pub(crate) use blocks::includes;
 use blocks::{Entry, Origin};
 use definitions::Definition;
@@ -281,7 +282,7 @@ fn set_once(slot: &mut Option<String>, value: String, entry: &Entry, plan: &mut 
     }
 }
 
-/// Adds the commands that form a cluster from the named nodes.
+/// Adds the steps that form a cluster from the named nodes.
 fn form_cluster(
     groups: &[Group],
     files: &[&File],

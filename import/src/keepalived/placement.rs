@@ -12,8 +12,10 @@ use super::groups::Group;
 use super::instances::{Instance, OWNER_PRIORITY};
 use super::tracking::Subject;
 use super::values::{NodeValue, for_all_nodes, join};
-use crate::plan::{Command, Plan, RemarkKind, SourceLocation};
+use crate::plan::Plan;
+use crate::remark::{RemarkKind, SourceLocation};
 use crate::service;
+use crate::step::{Constraint, NewResource, pairs};
 
 /// The stickiness that emulates `nopreempt`. It exceeds any difference between priorities.
 const STICKINESS: u32 = 1_000;
@@ -146,20 +148,15 @@ impl TrackEffect {
 }
 
 fn rule(group: &str, option: &str, score: &str, when: &str, plan: &mut Plan) {
-    plan.push(
-        Command::new("constraint location").words([group, "rule"]).option(option, score).word(when),
-    );
+    plan.push(Constraint::rule(group, &[(option, score)], when));
 }
 
 /// Adds an optional order constraint, so that `then` waits for `first` only if both are scheduled
 /// together.
 fn order(first: [&str; 2], then: [&str; 2], is_symmetrical: bool, plan: &mut Plan) {
-    let command = Command::new("constraint order")
-        .words(first)
-        .word("then")
-        .words(then)
-        .word("kind=Optional");
-    plan.push(command.options((!is_symmetrical).then_some(("symmetrical", "false"))));
+    let mut options = vec![("kind", "Optional")];
+    options.extend((!is_symmetrical).then_some(("symmetrical", "false")));
+    plan.push(Constraint::order(first, then, &options));
 }
 
 /// Creates the checks, rules and notify scripts of the group `id`. `nodes` lists all nodes that
@@ -205,7 +202,7 @@ pub(super) fn create(
         });
         let scores: BTreeMap<&str, String> = scores.collect();
         if !scores.is_empty() {
-            plan.push(Command::new("constraint location").words([id, "prefers"]).options(scores));
+            plan.push(Constraint::Prefer { resource: id.to_owned(), scores: pairs(scores) });
         }
     } else {
         create_agents(id, group, &sides, plan);
@@ -245,7 +242,7 @@ fn report_nodes(
     for node in
         nodes.iter().filter(|node| named.as_ref().is_some_and(|named| !named.contains(node)))
     {
-        plan.push(Command::new("constraint location").words([id, "avoids", node]));
+        plan.push(Constraint::Avoid { resource: id.to_owned(), node: node.clone() });
         let text = format!(
             "the file of {node} lacks '{}', so it never runs there",
             sides[0].instance.name
@@ -328,26 +325,27 @@ fn create_agent(
     plan.at(first.place);
     let id = plan.id(&format!("{}-state", first.name));
     let attribute = format!("score-{group}");
-    let mut command = Command::new("resource create").words([id.as_str(), "ocf:systole:vrrp"]);
-    command = command.options(role.scores.then_some(("attribute", &attribute)));
-    command = command.options(role.is_sync_group.then_some(("sync_group", "true")));
-    command = command.options(parameters(role, sides, notifiers, plan));
-    plan.push(command.word("promotable"));
+    let resource = NewResource::new(&id, "ocf:systole:vrrp")
+        .parameters(role.scores.then_some(("attribute", &attribute)))
+        .parameters(role.is_sync_group.then_some(("sync_group", "true")))
+        .parameters(parameters(role, sides, notifiers, plan));
+    plan.push(resource.in_promotable_clone(&[]));
     let clone = format!("{id}-clone");
     if role.scores {
         rule(group, "score", "-INFINITY", &format!("not_defined {attribute}"), plan);
         rule(group, "score-attribute", &attribute, &format!("defined {attribute}"), plan);
     }
-    let with = Command::new("constraint colocation add");
-    plan.push(with.words(["Promoted", &clone, "with", group, "score=INFINITY"]));
+    plan.push(Constraint::together((Some("Promoted"), &clone), (None, group)));
     for check in check_clones(sides) {
         order(["start", &check], ["start", &clone], true, plan);
     }
     order(["start", &clone], ["start", group], false, plan);
     order(["stop", group], ["demote", &clone], false, plan);
-    let promotion =
-        Command::new("constraint order start").words([group, "then", "promote", &clone]);
-    plan.push(promotion.word("symmetrical=false"));
+    plan.push(Constraint::order(
+        ["start", group],
+        ["promote", &clone],
+        &[("symmetrical", "false")],
+    ));
 }
 
 fn parameters(

@@ -3,8 +3,10 @@
 use super::blocks::Entry;
 use super::instances::Instance;
 use super::values::{NodeValue, for_all_nodes, join};
-use crate::plan::{Command, Plan, RemarkKind, SourceLocation};
-use crate::service::{MONITOR, is_ip};
+use crate::plan::Plan;
+use crate::remark::{RemarkKind, SourceLocation};
+use crate::service::is_ip;
+use crate::step::NewResource;
 
 const TYPES: [&str; 7] =
     ["unicast", "blackhole", "unreachable", "prohibit", "throw", "local", "multicast"];
@@ -202,11 +204,11 @@ pub(super) fn create(group: &str, sides: &[Instance], plan: &mut Plan) {
         let Some(text) = for_all_nodes("this route", values, plan) else { continue };
         plan.at(row.iter().flatten().next().map_or(&sides[0].place, |route| &route.place));
         let common = row[0].filter(|route| route.text() == text);
-        let command = Command::new("resource create").word(plan.id("route"));
-        let command = match common.and_then(Route::simple_parameters) {
-            Some(parameters) => command.word("ocf:heartbeat:Route").options(parameters),
-            None => command.word("ocf:systole:route").option("route", text),
+        let id = plan.id("route");
+        let resource = match common.and_then(Route::simple_parameters) {
+            Some(parameters) => NewResource::new(id, "ocf:heartbeat:Route").parameters(parameters),
+            None => NewResource::new(id, "ocf:systole:route").parameter("route", text),
         };
-        plan.push(command.words(["op", "monitor", MONITOR]).in_group(group));
+        plan.push(resource.monitored().in_group(group));
     }
 }

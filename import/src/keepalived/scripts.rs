@@ -1,8 +1,8 @@
 //! Classifies keepalived's tracking scripts. Some only check a service, while others restart it or
 //! stop keepalived.
 
+use crate::file::{File, Format, base_name};
 use crate::text::Line;
-use crate::{File, Format, base_name};
 
 /// The purpose of a tracking script.
 #[derive(Clone, Debug, PartialEq, Eq)]

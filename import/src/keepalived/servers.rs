@@ -8,8 +8,10 @@ use super::blocks::Entry;
 use super::keys::valid_entries;
 use super::values::report_surplus;
 use crate::balancer::{Check, Server, VirtualServer};
-use crate::plan::{Plan, RemarkKind, SourceLocation, quote};
+use crate::plan::Plan;
+use crate::remark::{RemarkKind, SourceLocation};
 use crate::service::{self, duration, endpoint, is_ip, milliseconds};
+use crate::step::quote;
 use crate::text::shell_words;
 
 /// The maximum number of addresses in a range, which equals a `/24` network.

@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use super::blocks::Entry;
 use super::values::report_surplus;
-use crate::plan::{Plan, RemarkKind, SourceLocation};
+use crate::plan::Plan;
+use crate::remark::{RemarkKind, SourceLocation};
 
 /// The kind of a tracked object. Each kind has its own namespace.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

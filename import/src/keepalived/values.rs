@@ -3,7 +3,8 @@
 use std::ops::RangeInclusive;
 
 use super::blocks::Entry;
-use crate::plan::{Plan, RemarkKind, SourceLocation};
+use crate::plan::Plan;
+use crate::remark::{RemarkKind, SourceLocation};
 
 /// Quotes and joins words so that a shell or an agent splits the result into the same words.
 pub(super) fn join<T: AsRef<str>>(words: impl IntoIterator<Item = T>) -> String {
@@ -89,7 +90,7 @@ pub(super) fn number(entry: &Entry, range: RangeInclusive<i32>, plan: &mut Plan)
 pub(super) fn report_surplus(words: &[String], place: &SourceLocation, plan: &mut Plan) {
     if !words.is_empty() {
         let line = words.join(" ");
-        let shown = if crate::plan::has_secret(&line) { "the rest of the line" } else { &line };
+        let shown = if crate::step::has_secret(&line) { "the rest of the line" } else { &line };
         plan.remark(
             RemarkKind::Corrected,
             place,

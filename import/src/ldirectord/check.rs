@@ -2,7 +2,8 @@
 
 use super::options::{Options, Section};
 use crate::balancer::{Check, page};
-use crate::plan::{Plan, RemarkKind, SourceLocation};
+use crate::plan::Plan;
+use crate::remark::{RemarkKind, SourceLocation};
 
 /// The default service for each virtual port.
 const PORTS: [(&str, &str); 18] = [

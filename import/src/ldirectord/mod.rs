@@ -4,9 +4,10 @@ mod check;
 mod options;
 mod servers;
 
-use crate::File;
 use crate::balancer::VirtualServer;
-use crate::plan::{Plan, RemarkKind, SourceLocation};
+use crate::file::File;
+use crate::plan::Plan;
+use crate::remark::{RemarkKind, SourceLocation};
 use crate::service::{Mail, duration, endpoint, milliseconds};
 use options::{Options, Section};
 
@@ -14,7 +15,7 @@ use options::{Options, Section};
 pub(crate) fn create(file: &File, files: &[File], group: Option<&str>, plan: &mut Plan) {
     let (global, sections) = options::read(file, plan);
     for (_, other, place) in global.0.iter().filter(|(name, ..)| *name == "execute") {
-        if !files.iter().any(|known| known.base_name() == crate::base_name(other)) {
+        if !files.iter().any(|known| known.base_name() == crate::file::base_name(other)) {
             let text = format!("execute: a second ldirectord works with {other}: import it, too");
             plan.remark(RemarkKind::Todo, place, text);
         }

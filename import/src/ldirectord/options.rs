@@ -1,7 +1,8 @@
 //! Parses ldirectord.cf into global options and virtual server sections.
 
-use crate::File;
-use crate::plan::{Plan, RemarkKind, SourceLocation};
+use crate::file::File;
+use crate::plan::Plan;
+use crate::remark::{RemarkKind, SourceLocation};
 use crate::text::without_comment;
 
 /// The options that are valid both globally and in a virtual server.

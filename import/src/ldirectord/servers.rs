@@ -5,7 +5,8 @@ use std::net::Ipv4Addr;
 use super::check::Checks;
 use super::options::Section;
 use crate::balancer::{Server, VirtualServer};
-use crate::plan::{Plan, RemarkKind, SourceLocation};
+use crate::plan::Plan;
+use crate::remark::{RemarkKind, SourceLocation};
 use crate::service::{is_ip, port};
 use crate::text::shell_words;
 

@@ -3,9 +3,11 @@
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 
-use crate::File;
-use crate::plan::{Plan, RemarkKind, SourceLocation, quote};
+use crate::file::File;
+use crate::plan::Plan;
+use crate::remark::{RemarkKind, SourceLocation};
 use crate::service::{is_ip, milliseconds, prefix};
+use crate::step::quote;
 use crate::text::shell_words;
 
 /// The valid top-level keys.

@@ -6,9 +6,11 @@ mod blocks;
 use std::collections::BTreeMap;
 
 use crate::balancer::{Check, Server, VirtualServer, copy_connections};
-use crate::plan::{Command, Plan, RemarkKind, quote};
+use crate::file::{File, Format, Names, base_name};
+use crate::plan::Plan;
+use crate::remark::RemarkKind;
 use crate::service::{self, Address, duration, endpoint, milliseconds, prefix};
-use crate::{File, Format, Names, base_name};
+use crate::step::{Constraint, quote};
 use blocks::Block;
 
 /// The location score of the primary. It is lower than the stickiness, so resources do not fail
@@ -79,16 +81,12 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
         }
         service::set_stickiness(&group, STICKINESS, plan);
         if let Some(node) = primary {
-            plan.push(
-                Command::new("constraint location")
-                    .words([&group, "prefers"])
-                    .option(&node, PREFERENCE),
-            );
+            plan.push(Constraint::prefer(&group, &node, PREFERENCE));
         }
     }
 }
 
-/// Adds the commands that form the cluster if the node names are known. Returns the name of the
+/// Adds the steps that form the cluster if the node names are known. Returns the name of the
 /// primary.
 fn form_cluster(config: &Block, names: &Names, plan: &mut Plan) -> Option<String> {
     let primary = config.get("primary").unwrap_or_default();

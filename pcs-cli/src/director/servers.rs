@@ -6,7 +6,7 @@ use director::core::{Server, Settings, escape, split};
 use director::service;
 use pcs::director::{self as library, Director};
 
-use super::{conflicts, find, read, unknown_command, usage};
+use super::{check_conflicts, find, read, unknown_command, usage};
 use crate::context::{Cli, Context, fail};
 
 /// Runs `pcs director server add|remove DIRECTOR SERVER…`.
@@ -34,7 +34,7 @@ fn add(context: &mut Context, words: &[String]) -> Cli {
         servers.push_str(&format!(" {}", escape(server)));
     }
     let settings = read(service::settings(&director.parameters))?;
-    conflicts::check(context, id, &settings)?;
+    check_conflicts(context, id, &settings)?;
     set(context, &director, &["server"])?;
     context.wait_until_done(wait)
 }

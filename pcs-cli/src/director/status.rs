@@ -78,7 +78,7 @@ fn director_status(context: &mut Context, director: &Director) -> Cli<DirectorSt
         Ok(settings) => settings,
         Err(why) => {
             let virtuals = director.parameters.get("virtual").cloned().into_iter().collect();
-            let (id, servers, trouble) = (id.clone(), Vec::new(), Some(why));
+            let (id, servers, trouble) = (id.clone(), Vec::new(), Some(why.to_string()));
             return Ok(DirectorStatus {
                 id,
                 virtuals,

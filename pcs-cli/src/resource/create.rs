@@ -1,6 +1,6 @@
 //! `pcs resource create` and `pcs stonith create`.
 
-use client::agent_files;
+use admin::progress::ConfigWarning;
 use pcs::resource::create::{self, Request, Target};
 use pcs::resource::group::InsertPosition;
 
@@ -31,13 +31,10 @@ pub(crate) fn resource(context: &mut Context, words: &[String]) -> Cli {
     let wait = wait(context, &request, false)?;
     context.change(|env| create::create(env, &request))?;
     node_address::warn_if_node_address(context, id, &request.parameters)?;
-    let is_unit = agent.starts_with("systemd:");
-    if is_unit && context.is_live() && !agent_files::standards().iter().any(|one| one == "systemd")
+    if context.is_live()
+        && let Some(warning) = ConfigWarning::no_systemd(id, agent)
     {
-        context.warn(&format!(
-            "systemd does not run on this node, so '{id}' can only run on others; use an ocf: or \
-             lsb: agent"
-        ));
+        context.warn(&warning.to_string());
     }
     context.wait_until_done(wait)?;
     let expected = !request.disabled;

@@ -101,7 +101,7 @@ fn import_files(input: &[u8]) -> bool {
     }
     let plan = import::import(&sources, &Facts::default());
     std::hint::black_box(plan.to_text());
-    !plan.commands.is_empty()
+    !plan.steps.is_empty()
 }
 
 fn samples(format: &str) -> Vec<Vec<u8>> {

@@ -2,7 +2,9 @@
 
 use super::{Entry, INTERVAL, Timers, entries, program};
 use crate::balancer::{Check, page};
-use crate::plan::{Plan, RemarkKind, quote};
+use crate::plan::Plan;
+use crate::remark::RemarkKind;
+use crate::step::quote;
 
 /// The status codes that keepalived accepts without `status_code`.
 const DEFAULT_STATUS: &str = "200-299";

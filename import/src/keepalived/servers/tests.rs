@@ -1,6 +1,6 @@
 //! Tests of converting keepalived's virtual servers to directors.
 
-use crate::{Facts, Source, import};
+use crate::{Facts, Source, Step, import};
 
 /// Imports a virtual server with this content. Returns the arguments of `pcs director create`, and
 /// the remarks.
@@ -11,9 +11,9 @@ fn director(content: &str) -> (Vec<String>, String) {
     let source =
         Source { name: "keepalived.conf".to_owned(), node: None, bytes: text.into_bytes() };
     let plan = import(&[source], &Facts::default());
-    let mut commands = plan.commands.iter().map(|command| command.argv());
-    let words = commands.find(|words| words.iter().any(|word| word == "director"));
-    (words.unwrap(), plan.remarks_text())
+    let mut steps = plan.steps.iter().map(|planned| &planned.step);
+    let step = steps.find(|step| matches!(step, Step::CreateDirector { .. })).unwrap();
+    (step.command_line().arguments().map(str::to_owned).collect(), plan.remarks_text())
 }
 
 fn server(last: u8, check: &str) -> String {

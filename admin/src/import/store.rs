@@ -1,7 +1,7 @@
-//! An indexed CIB that gives each command only the elements that it needs.
+//! An indexed CIB that gives each step only the elements that it needs.
 //!
-//! Every command searches and validates its whole CIB, so running many commands on one CIB takes
-//! quadratic time. To avoid that, each command runs on an excerpt, which is then merged back.
+//! Every step searches and validates its whole CIB, so running many steps on one CIB takes
+//! quadratic time. To avoid that, each step runs on an excerpt, which is then merged back.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -134,7 +134,7 @@ impl Store {
         }
     }
 
-    /// Returns the keys that a changed excerpt shares with entries outside it. If there are any, the command must run
+    /// Returns the keys that a changed excerpt shares with entries outside it. If there are any, the step must run
     /// again with those entries.
     pub(super) fn collisions(
         &self,

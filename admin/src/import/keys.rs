@@ -1,11 +1,13 @@
-//! Index keys for finding the CIB elements that a command depends on.
+//! Index keys for finding the CIB elements that a step depends on.
 
 use std::net::{IpAddr, SocketAddr};
 
 use cib::Element;
+use import::{Constraint, Step};
 use pcs::agent::AgentName;
 use pcs::metadata::AgentSource;
 use pcs::nvset;
+use pcs::stonith::level::Target;
 
 /// Attributes whose values are ids of other elements.
 const REFERENCES: [&str; 7] =
@@ -31,33 +33,42 @@ impl Key {
         Self::Id(id.to_owned())
     }
 
-    /// Returns the keys of the elements that a command reads or changes.
-    pub(super) fn of_command(words: &[&str]) -> Vec<Self> {
-        let values =
-            words.iter().map(|word| word.split_once('=').map_or(*word, |(_, value)| value));
-        let mut keys: Vec<Self> = values.map(Self::id).collect();
-        match words {
-            ["resource", "clone" | "promotable", id, ..] => {
+    /// Returns the keys of the elements that a step reads or changes.
+    pub(super) fn of_step(step: &Step) -> Vec<Self> {
+        let ids = step.references().into_iter().chain(step.created_id());
+        let mut keys: Vec<Self> = ids.map(Self::id).collect();
+        match step {
+            // A value such as that of `remote-node` can name another element.
+            Step::CreateResource(request) | Step::CreateFenceDevice(request) => {
+                let options = request.parameters.iter().chain(&request.meta);
+                keys.extend(options.map(|(_, value)| Self::id(value)));
+            }
+            Step::SetMeta { meta, .. } => {
+                keys.extend(meta.iter().map(|(_, value)| Self::id(value)))
+            }
+            // A remote node is defined by a resource.
+            Step::CreateConstraint(
+                Constraint::Location { node, .. } | Constraint::Avoid { node, .. },
+            )
+            | Step::AddFencingLevel { target: Target::Node(node), .. }
+            | Step::ConfigureNode { node, .. } => keys.push(Self::id(node)),
+            Step::CreateConstraint(Constraint::Prefer { scores, .. }) => {
+                keys.extend(scores.iter().map(|(node, _)| Self::id(node)));
+            }
+            Step::CreateAclSubject { id, .. } => keys.push(Self::id(id)),
+            Step::CreateClone { resource, .. } => {
                 keys.extend([
-                    Self::MemberOf((*id).to_owned()),
-                    Self::ReferenceTo((*id).to_owned()),
+                    Self::MemberOf(resource.clone()),
+                    Self::ReferenceTo(resource.clone()),
                 ]);
             }
-            ["resource", "group", "add", _, members @ ..] => {
-                keys.extend(members.iter().map(|id| Self::ReferenceTo((*id).to_owned())));
+            Step::AddToGroup { members, .. } => {
+                keys.extend(members.iter().cloned().map(Self::ReferenceTo));
             }
-            ["director", ..] => {
-                let sockets = words.iter().filter_map(|word| word.parse::<SocketAddr>().ok());
-                keys.extend(sockets.map(|socket| Self::Address(socket.ip())));
-                let hosts =
-                    words.iter().map(|word| word.rsplit_once(':').map_or(*word, |(host, _)| host));
-                let hosts = hosts.chain(words.iter().copied());
-                keys.extend(
-                    hosts
-                        .filter_map(|host| host.trim_matches(['[', ']']).parse().ok())
-                        .map(Self::Address),
-                );
+            Step::CreateDirector { address, .. } => {
+                keys.extend(pcs::director::virtual_ip(address).map(Self::Address));
             }
+            Step::AddXml { element, .. } => keys.extend(Self::needed_by(element)),
             _ => {}
         }
         keys

@@ -1,58 +1,102 @@
 //! Reads the files to import, including the files and scripts that they refer to.
 
 use std::collections::BTreeSet;
-use std::io::Read as _;
-use std::net::{IpAddr, ToSocketAddrs as _};
+use std::fs::File;
+use std::io::{self, Read};
+use std::net::ToSocketAddrs as _;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
 use import::{BYTES_MAX, FILES_MAX, Facts, Source};
 
-use crate::context::{Cli, fail, reason};
+use super::error::ImportError;
 
 /// Heartbeat's configuration directory.
 const HEARTBEAT: &str = "/etc/ha.d";
 
-/// The files that have been read.
-#[derive(Debug, Default)]
-struct Sources {
-    all: Vec<Source>,
+/// The files to import, and the addresses of their nodes.
+///
+/// Each method that adds files fails if their total size or number exceeds the limit.
+#[derive(Clone, Debug, Default)]
+pub struct ImportInput {
+    sources: Vec<Source>,
     bytes: usize,
+    facts: Facts,
 }
 
-impl Sources {
-    /// Reads a file. Fails if the limit on total size or number of files is exceeded.
-    fn add(&mut self, name: String, node: Option<String>) -> Cli {
-        let bytes = bytes_of(&name)
-            .or_else(|error| fail(format!("Unable to read '{name}': {}", reason(&error))))?;
-        let name = if name == "-" { "standard input".to_owned() } else { name };
-        self.push(Source { name, node, bytes })
+impl ImportInput {
+    /// Reads a file of this host, or the well-known configuration files in a directory.
+    ///
+    /// `node` is the node that the file comes from, if each node has its own file.
+    pub fn add_path(&mut self, path: &str, node: Option<&str>) -> Result<(), ImportError> {
+        files_of(path).iter().try_for_each(|name| self.add_file(name, node))
     }
 
-    fn push(&mut self, source: Source) -> Cli {
+    /// Reads a file's content from `reader`. Remarks and the detection of the format use `name`.
+    pub fn add_text(
+        &mut self,
+        name: &str,
+        node: Option<&str>,
+        reader: impl Read,
+    ) -> Result<(), ImportError> {
+        let name = name.to_owned();
+        match read_limited(reader) {
+            Ok(bytes) => self.push(Source { name, node: node.map(str::to_owned), bytes }),
+            Err(source) => Err(ImportError::Read { name, source }),
+        }
+    }
+
+    /// Names the node that has an IP address, and resolves the node's name. The address is spelled as
+    /// in the files.
+    pub fn add_address(&mut self, node: &str, address: &str) {
+        self.facts.names.insert(address.to_owned(), node.to_owned());
+        self.facts.resolved.entry(node.to_owned()).or_insert_with(|| resolve(node));
+    }
+
+    /// Reads the included files and the scripts that the files refer to, if this host has them.
+    ///
+    /// The input decides which paths are read, and remarks quote their content. Call this only for
+    /// input from a user who may read this host's files.
+    pub fn add_referenced_files(&mut self) -> Result<(), ImportError> {
+        find_heartbeat_scripts(&self.sources, &mut self.facts);
+        self.add_included()?;
+        self.add_scripts()
+    }
+
+    pub(super) fn sources(&self) -> &[Source] {
+        &self.sources
+    }
+
+    pub(super) fn facts(&self) -> &Facts {
+        &self.facts
+    }
+
+    fn add_file(&mut self, name: &str, node: Option<&str>) -> Result<(), ImportError> {
+        let file = File::open(name)
+            .map_err(|source| ImportError::Read { name: name.to_owned(), source })?;
+        self.add_text(name, node, file)
+    }
+
+    fn push(&mut self, source: Source) -> Result<(), ImportError> {
+        if self.bytes + source.bytes.len() > BYTES_MAX {
+            return Err(ImportError::TooLarge { name: source.name });
+        }
+        if self.sources.len() == FILES_MAX {
+            return Err(ImportError::TooManyFiles { name: source.name });
+        }
         self.bytes += source.bytes.len();
-        let limit = if self.bytes > BYTES_MAX {
-            format!("{} MiB", BYTES_MAX >> 20)
-        } else if self.all.len() == FILES_MAX {
-            format!("{FILES_MAX} files")
-        } else {
-            self.all.push(source);
-            return Ok(());
-        };
-        fail(format!(
-            "{}: the input exceeds the limit of {limit}; nothing was imported",
-            source.name
-        ))
+        self.sources.push(source);
+        Ok(())
     }
 
     /// Recursively reads the files named in include directives, skipping those that do not exist on
     /// this host.
-    fn add_included(&mut self) -> Cli {
+    fn add_included(&mut self) -> Result<(), ImportError> {
         let mut names: BTreeSet<String> =
-            self.all.iter().map(|source| source.name.clone()).collect();
+            self.sources.iter().map(|source| source.name.clone()).collect();
         let mut patterns = BTreeSet::new();
         let mut at = 0;
-        while let Some(source) = self.all.get(at) {
+        while let Some(source) = self.sources.get(at) {
             let node = source.node.clone();
             let new = import::included_by(source)
                 .into_iter()
@@ -61,7 +105,7 @@ impl Sources {
                 .flat_map(|pattern| expand_glob(&pattern))
                 .filter(|name| names.insert(name.clone()))
             {
-                self.add(name, node.clone())?;
+                self.add_file(&name, node.as_deref())?;
             }
             at += 1;
         }
@@ -70,14 +114,18 @@ impl Sources {
 
     /// Reads the scripts that the files refer to, if they exist on this host, so that the importer
     /// can analyse them.
-    fn add_scripts(&mut self) -> Cli {
+    fn add_scripts(&mut self) -> Result<(), ImportError> {
         let base_name = |path: &str| Path::new(path).file_name().map(ToOwned::to_owned);
         let mut names: BTreeSet<_> =
-            self.all.iter().map(|source| base_name(&source.name)).collect();
-        let paths: BTreeSet<String> = self.all.iter().flat_map(import::scripts_of).collect();
+            self.sources.iter().map(|source| base_name(&source.name)).collect();
+        let paths: BTreeSet<String> = self.sources.iter().flat_map(import::scripts_of).collect();
         for name in paths {
             let is_new = !names.contains(&base_name(&name)) && Path::new(&name).is_file();
-            let Some(bytes) = is_new.then(|| bytes_of(&name).ok()).flatten() else { continue };
+            let Some(bytes) =
+                is_new.then(|| File::open(&name).and_then(read_limited).ok()).flatten()
+            else {
+                continue;
+            };
             let script = Source { name, node: None, bytes };
             if import::is_script(&script) {
                 names.insert(base_name(&script.name));
@@ -86,34 +134,6 @@ impl Sources {
         }
         Ok(())
     }
-}
-
-/// Reads the files and node names given as `FILE`, `NODE=FILE`, `NODE=ADDRESS` or `-` (standard
-/// input).
-pub(super) fn read(words: &[String]) -> Cli<(Vec<Source>, Facts)> {
-    let mut sources = Sources::default();
-    let mut facts = Facts::default();
-    for word in words {
-        let (node, name) = match word.split_once('=') {
-            Some((node, name)) if !Path::new(word).exists() => (Some(node), name),
-            _ => (None, word.as_str()),
-        };
-        if let (Some(node), true) = (node, name.parse::<IpAddr>().is_ok()) {
-            facts.names.insert(name.to_owned(), node.to_owned());
-            facts.resolved.entry(node.to_owned()).or_insert_with(|| resolve(node));
-            continue;
-        }
-        for name in files_of(name) {
-            sources.add(name, node.map(str::to_owned))?;
-        }
-    }
-    if sources.all.is_empty() {
-        return fail(format!("No file is named that is one of {}", import::FILE_NAMES.join(", ")));
-    }
-    find_heartbeat_scripts(&sources.all, &mut facts);
-    sources.add_included()?;
-    sources.add_scripts()?;
-    Ok((sources.all, facts))
 }
 
 /// Resolves a host name to its non-loopback addresses.
@@ -174,13 +194,8 @@ fn expand_glob(pattern: &str) -> Vec<String> {
 }
 
 /// Reads at most `BYTES_MAX + 1` bytes of a file, so that the caller can detect an oversized one.
-fn bytes_of(name: &str) -> std::io::Result<Vec<u8>> {
-    let limit = BYTES_MAX as u64 + 1;
+fn read_limited(reader: impl Read) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
-    if name == "-" {
-        std::io::stdin().lock().take(limit).read_to_end(&mut bytes)?;
-    } else {
-        std::fs::File::open(name)?.take(limit).read_to_end(&mut bytes)?;
-    }
+    reader.take(BYTES_MAX as u64 + 1).read_to_end(&mut bytes)?;
     Ok(bytes)
 }

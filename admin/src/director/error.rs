@@ -1,0 +1,44 @@
+//! The errors of operations on directors.
+
+use std::net::IpAddr;
+
+use director::core::{NAMES, VirtualAddress};
+use director::service;
+
+/// An error in the settings of a director. Its text is the message that `pcs` prints.
+#[derive(Clone, Debug, thiserror::Error)]
+pub enum DirectorError {
+    #[error("Unknown option '{name}'; there are {} and nic, cidr_netmask", NAMES[1..].join(", "))]
+    UnknownOption { name: String },
+    #[error("option '{name}' is there twice")]
+    RepeatedOption { name: String },
+    /// A value is invalid, or this host does not support it.
+    #[error("{reason}")]
+    Settings { reason: String },
+    #[error("{0}; use --force to override")]
+    Conflict(AddressConflict),
+}
+
+impl From<service::DirectorError> for DirectorError {
+    fn from(error: service::DirectorError) -> Self {
+        let (service::DirectorError::Parameters(reason) | service::DirectorError::Failure(reason)) =
+            error;
+        Self::Settings { reason }
+    }
+}
+
+/// Another use of a director's virtual address.
+#[derive(Clone, Debug, thiserror::Error)]
+pub enum AddressConflict {
+    #[error(
+        "{ip} is the address of node '{node}', which is lost when the director moves: choose an \
+         address that no host has"
+    )]
+    Node { ip: IpAddr, node: String },
+    #[error(
+        "{ip} is the address of a real server, too: choose one for the clients that no host has"
+    )]
+    RealServer { ip: IpAddr },
+    #[error("director '{id}' has {address} already: add the servers to it")]
+    Director { id: String, address: VirtualAddress },
+}

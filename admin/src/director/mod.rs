@@ -1,0 +1,35 @@
+//! Operations on load balancers.
+
+pub(crate) mod conflicts;
+mod error;
+mod request;
+
+use director::core::Settings;
+
+pub use error::{AddressConflict, DirectorError};
+pub use request::DirectorRequest;
+
+use crate::progress::ConfigWarning;
+use crate::{Progress, Result, Session};
+
+impl Session {
+    /// Adds a director and its missing IP addresses to the configuration. Does not wait for the
+    /// start.
+    pub fn create_director(&mut self, request: &DirectorRequest) -> Result {
+        let (settings, resources) = request.validate(self.is_live())?;
+        self.check_director(&request.id, &settings, request.force)?;
+        self.change(|env| pcs::director::create(env, &resources))
+    }
+
+    /// Checks that no node, real server or other director uses a virtual address of `settings`.
+    ///
+    /// # Errors
+    /// Returns [`DirectorError::Conflict`], unless `force` turns the conflict into a warning.
+    pub fn check_director(&mut self, id: &str, settings: &Settings, force: bool) -> Result {
+        let cib = self.configuration()?;
+        if let Some(conflict) = conflicts::check(&self.host().paths, &cib, id, settings, force)? {
+            self.warn(Progress::Configuration(ConfigWarning::AddressConflict(conflict)));
+        }
+        Ok(())
+    }
+}

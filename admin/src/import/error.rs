@@ -1,0 +1,113 @@
+//! The errors of an import and of its steps.
+
+use std::{fmt, io};
+
+use client::hosts::reason;
+use import::{BYTES_MAX, FILE_NAMES, FILES_MAX, Remark};
+use pcs::cluster::protocol::SUPERUSER;
+use pcs::text::quoted;
+use pcs::{Report, Severity};
+
+use crate::director::DirectorError;
+
+const FORCE_ADVICE: &str = "Some lines were not understood, use --force to override";
+
+/// An error of an import. Its text is the message that `pcs` prints, and contains no secrets.
+#[derive(Debug, thiserror::Error)]
+pub enum ImportError {
+    #[error("Unable to read '{name}': {}", reason(source))]
+    Read { name: String, source: io::Error },
+    #[error("No file is named that is one of {}", FILE_NAMES.join(", "))]
+    NoFiles,
+    #[error("{name}: the input exceeds the limit of {} MiB; nothing was imported", BYTES_MAX >> 20)]
+    TooLarge { name: String },
+    #[error("{name}: the input exceeds the limit of {FILES_MAX} files; nothing was imported")]
+    TooManyFiles { name: String },
+    /// The input is not text, or it or its result exceeds a limit.
+    #[error("{}: {}; nothing was imported", .0.place, .0.text)]
+    Unusable(Remark),
+    /// A step creates an id that exists, so later steps would change an unrelated resource.
+    #[error("The cluster has this id already; nothing was configured: {command}")]
+    IdTaken { command: String, remarks: Vec<Remark> },
+    /// A step was refused, and the request is not forced. `command` is the first such step.
+    #[error("This command was refused; nothing was configured: {command}\n{FORCE_ADVICE}")]
+    Refused { command: String, remarks: Vec<Remark> },
+    /// A line was not understood, and the request is not forced.
+    #[error("{FORCE_ADVICE}")]
+    Incomplete { remarks: Vec<Remark> },
+    #[error(
+        "This host lacks what these resources need; nothing was configured. Install it on all \
+         nodes, or use --force to override:{}",
+        AgentFinding::list(.0)
+    )]
+    MissingSoftware(Vec<AgentFinding>),
+    /// This host has no token for these hosts, and the request has no password.
+    #[error("The password of '{SUPERUSER}' is needed to authenticate to {}", quoted(hosts))]
+    PasswordRequired { hosts: Vec<String> },
+    /// The cluster was formed, and then refused a step that the trial had accepted.
+    #[error("{reason}\nThis command was refused; nothing was configured: {command}")]
+    RefusedByNewCluster { command: String, reason: String },
+}
+
+impl ImportError {
+    /// Returns the remarks that explain the error.
+    pub fn remarks(&self) -> &[Remark] {
+        match self {
+            Self::IdTaken { remarks, .. }
+            | Self::Refused { remarks, .. }
+            | Self::Incomplete { remarks } => remarks,
+            _ => &[],
+        }
+    }
+}
+
+/// The output of an agent that rejects a new resource on this host.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AgentFinding {
+    pub resource: String,
+    pub agent: String,
+    pub output: Vec<String>,
+}
+
+impl AgentFinding {
+    /// Formats findings as indented lines, each after a line break.
+    pub(super) fn list(findings: &[Self]) -> String {
+        findings.iter().map(|finding| format!("\n  {finding}")).collect()
+    }
+}
+
+impl fmt::Display for AgentFinding {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} ({}): {}", self.resource, self.agent, self.output.join(", "))
+    }
+}
+
+/// The reason why a step is refused. Its text is one line, and may quote the step's secrets.
+#[derive(Clone, Debug, thiserror::Error)]
+pub enum StepError {
+    /// The step is not valid for the configuration. All reports are errors.
+    #[error("{}", one_line(.0.iter().map(without_prefix)))]
+    Rejected(Vec<Report>),
+    #[error("the configuration would not conform to the schema: {}", one_line(violations.iter().cloned()))]
+    Invalid { violations: Vec<String> },
+    #[error(transparent)]
+    Director(#[from] DirectorError),
+    #[error("'{id}' is a fence device")]
+    FenceDevice { id: String },
+    #[error("'{id}' is not a fence device")]
+    NotFenceDevice { id: String },
+    #[error("Unable to find a resource: {id}")]
+    NoPrimitive { id: String },
+    /// The step is valid, but its command line would mean something else.
+    #[error("pcs would read '{word}' as a keyword or an option: rename it, or use --apply")]
+    Ambiguous { word: String },
+}
+
+fn without_prefix(report: &Report) -> String {
+    Report { severity: Severity::Info, ..report.clone() }.text()
+}
+
+fn one_line(texts: impl Iterator<Item = String>) -> String {
+    let lines = texts.map(|text| text.split_whitespace().collect::<Vec<_>>().join(" "));
+    lines.collect::<Vec<_>>().join("; ")
+}

@@ -1,0 +1,230 @@
+//! The import of configuration files of other cluster and load-balancer software.
+//!
+//! The crate `import` converts the files to steps. A trial applies the steps to a copy of the
+//! configuration, and finds those that are refused. The copy is then committed as one change.
+//!
+//! # Examples
+//!
+//! ```
+//! use admin::import::{ImportInput, ImportRequest};
+//! use admin::{Host, Session, Source};
+//!
+//! # fn main() -> Result<(), Box<dyn std::error::Error>> {
+//! # let directory = tempfile::tempdir()?;
+//! let file = directory.path().join("cib.xml");
+//! let mut session = Session::new(Source::File(file), Host::new("example"));
+//! let mut input = ImportInput::default();
+//! input.add_text("crm.txt", None, "property no-quorum-policy=freeze".as_bytes())?;
+//!
+//! let outcome = session.import(&ImportRequest { input, apply: true, ..Default::default() })?;
+//! assert_eq!(outcome.applied.map(|applied| applied.steps), Some(1));
+//! # Ok(())
+//! # }
+//! ```
+
+mod agents;
+mod apply;
+mod error;
+mod formation;
+mod input;
+mod keys;
+mod outcome;
+mod progress;
+mod selection;
+mod store;
+mod trial;
+
+use cib::Element;
+use import::{Facts, Plan};
+
+pub use error::{AgentFinding, ImportError, StepError};
+pub use import::remarks_text;
+pub use input::ImportInput;
+pub use outcome::{Applied, ImportOutcome, Refusal};
+pub use progress::ImportProgress;
+pub use selection::{SkipReason, SkippedStep};
+use trial::{Trial, TrialSettings};
+
+use crate::plan::DryRun;
+use crate::{Progress, Result, Session};
+
+/// The files to import, and the use of the result.
+#[derive(Clone, Default)]
+pub struct ImportRequest {
+    pub input: ImportInput,
+    /// `true` to form the cluster if none runs, and to change its configuration. Otherwise the
+    /// result only lists the steps.
+    pub apply: bool,
+    /// `true` to override the errors that can be overridden, and to apply the rest of an input that
+    /// was not fully understood.
+    pub force: bool,
+    /// The password of `hacluster`, for hosts of a new cluster that are not authenticated yet.
+    pub password: Option<String>,
+}
+
+impl std::fmt::Debug for ImportRequest {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let mut fields = f.debug_struct("ImportRequest");
+        fields.field("apply", &self.apply).field("force", &self.force).finish_non_exhaustive()
+    }
+}
+
+impl Session {
+    /// Converts the configuration files of other software, and applies them if the request says so.
+    ///
+    /// All steps are committed as one change. Inside [`Self::plan`], the cluster must exist.
+    ///
+    /// # Errors
+    /// Returns an [`ImportError`] before it changes a host or the configuration, except for
+    /// [`ImportError::RefusedByNewCluster`]. After [`ImportError::PasswordRequired`], repeat the
+    /// request with a password.
+    pub fn import(&mut self, request: &ImportRequest) -> Result<ImportOutcome> {
+        if request.input.sources().is_empty() {
+            return Err(ImportError::NoFiles.into());
+        }
+        let facts = self.import_facts(request)?;
+        let mut plan = import::import(request.input.sources(), &facts);
+        if let Some(reason) = plan.refusal_reason() {
+            return Err(ImportError::Unusable(reason.clone()).into());
+        }
+        let current = self.import_base(facts.has_cluster, request.apply)?;
+        let is_new = current.is_none();
+        let settings = TrialSettings {
+            is_live: self.is_live() && !is_new,
+            checks_kernel: self.is_live() && request.apply,
+            is_for_printing: !request.apply,
+            force: request.force,
+        };
+        let mut before = current.unwrap_or_else(|| selection::new_cluster(&plan));
+        let (mut trial, mut applied) = self.try_steps(&before, &plan, settings);
+        let refusals = remove_refused(&mut plan, &trial);
+        if !request.apply {
+            return Ok(ImportOutcome { plan, refusals, applied: None });
+        }
+        check_refusals(&before, &plan, &refusals, request.force)?;
+        let warnings = self.check_agents(&before, &trial.document, request.force)?;
+        let password = request.password.as_deref();
+        let host_steps =
+            if is_new { self.host_steps(&plan, password.is_some())? } else { Vec::new() };
+        warnings.into_iter().for_each(|warning| self.warn(Progress::Import(warning)));
+        if is_new {
+            self.form_cluster(host_steps, password.unwrap_or_default())?;
+            before = self.cib()?;
+            (trial, applied) =
+                self.try_steps(&before, &plan, TrialSettings { is_live: true, ..settings });
+            if let Some((index, error)) = trial.refusals.first_key_value() {
+                let command = plan.steps[*index].command_line();
+                let (reason, command) = (command.mask(&error.to_string()), command.to_string());
+                return Err(ImportError::RefusedByNewCluster { command, reason }.into());
+            }
+        }
+        trial.warnings.into_iter().for_each(|warning| self.warn(warning));
+        self.commit(&before, &trial.document)?;
+        Ok(ImportOutcome { plan, refusals, applied: Some(applied) })
+    }
+
+    /// Completes the facts of the input with those about this host and its cluster.
+    fn import_facts(&mut self, request: &ImportRequest) -> Result<Facts> {
+        let mut facts = request.input.facts().clone();
+        if self.is_live() {
+            facts.has_cluster = match self.is_running() {
+                Err(error) if request.apply => return Err(error),
+                // A conversion needs no access to the cluster. A refused connection shows that a
+                // cluster exists.
+                result => result.unwrap_or(true),
+            };
+            agents::add_facts(&self.host().agents, &mut facts);
+        }
+        Ok(facts)
+    }
+
+    /// Reads the configuration that the import adds to. Returns `None` if there is no cluster yet.
+    fn import_base(&mut self, has_cluster: bool, applies: bool) -> Result<Option<Element>> {
+        if self.is_live() && !has_cluster && !self.is_dry_run() {
+            return Ok(None);
+        }
+        if applies {
+            return self.cib().map(Some);
+        }
+        // A conversion must not create the CIB file or require access to the cluster.
+        let outer = self.replace_dry_run(Some(DryRun::default()));
+        let document = self.cib().ok();
+        self.replace_dry_run(outer);
+        Ok(document)
+    }
+
+    /// Applies the steps that fit `before` to a copy of it.
+    fn try_steps(
+        &self,
+        before: &Element,
+        plan: &Plan,
+        settings: TrialSettings,
+    ) -> (Trial, Applied) {
+        let (steps, skipped) = selection::select(before, plan, settings.checks_kernel);
+        let trial = trial::run(self.host(), before, &steps, settings);
+        let steps = steps.len() - trial.refusals.len();
+        (trial, Applied { steps, skipped })
+    }
+
+    /// Fails if the agent of a new resource lacks software on this host, unless `force` is set.
+    /// Returns the warnings.
+    fn check_agents(
+        &self,
+        before: &Element,
+        after: &Element,
+        force: bool,
+    ) -> Result<Vec<ImportProgress>, ImportError> {
+        if !self.is_live() || self.is_dry_run() {
+            return Ok(Vec::new());
+        }
+        let findings = agents::validate(&self.host().agents, before, after);
+        let invalid = findings.invalid_parameters.into_iter();
+        let mut warnings: Vec<_> = invalid.map(ImportProgress::InvalidParameters).collect();
+        if !findings.missing_software.is_empty() {
+            if !force {
+                return Err(ImportError::MissingSoftware(findings.missing_software));
+            }
+            warnings.push(ImportProgress::MissingSoftware(findings.missing_software));
+        }
+        Ok(warnings)
+    }
+}
+
+/// Marks the steps that need `--force`, and moves the refused steps out of the plan.
+fn remove_refused(plan: &mut Plan, trial: &Trial) -> Vec<Refusal> {
+    for index in &trial.forced {
+        plan.steps[*index].is_forced = true;
+    }
+    let refusals = trial.refusals.iter();
+    let refusals = refusals
+        .map(|(index, error)| Refusal { step: plan.steps[*index].clone(), error: error.clone() })
+        .collect();
+    plan.remove_rejected(&trial.refusals);
+    refusals
+}
+
+/// Fails if the rest of the plan must not be applied without the refused steps and unread lines.
+fn check_refusals(
+    before: &Element,
+    plan: &Plan,
+    refusals: &[Refusal],
+    force: bool,
+) -> Result<(), ImportError> {
+    let mut refused = refusals.iter().map(|refusal| &refusal.step);
+    let taken = refused
+        .clone()
+        .find(|planned| planned.step.created_id().is_some_and(|id| pcs::ids::exists(before, id)));
+    if taken.is_none() && (force || !plan.is_incomplete()) {
+        return Ok(());
+    }
+    let remarks = plan.remarks.clone();
+    Err(match (taken, refused.next()) {
+        (Some(step), _) => {
+            ImportError::IdTaken { command: step.command_line().to_string(), remarks }
+        }
+        (None, Some(step)) => {
+            ImportError::Refused { command: step.command_line().to_string(), remarks }
+        }
+        (None, None) => ImportError::Incomplete { remarks },
+    })
+}

@@ -1,0 +1,134 @@
+//! Selects the steps of a plan that apply to a given cluster.
+
+use std::collections::BTreeSet;
+
+use cib::Element;
+use director::Synchronisation;
+use import::{CONNECTIONS_AGENT, HostStep, OptionSection, Plan, PlannedStep, Step};
+use pcs::stonith::level::Target;
+
+/// A step, or a part of one, that the import leaves out on purpose.
+#[derive(Clone, Debug)]
+pub struct SkippedStep {
+    pub step: PlannedStep,
+    pub reason: SkipReason,
+}
+
+/// The reason why a step is left out.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum SkipReason {
+    /// The cluster has resources already, or has its own value for the option.
+    OwnSettings,
+    /// The cluster does not have the node.
+    UnknownNode,
+    /// The kernel of this host cannot synchronise connections.
+    NoConnectionSync { cause: String },
+}
+
+impl SkipReason {
+    /// Returns the machine-readable name.
+    pub fn name(&self) -> &'static str {
+        match self {
+            Self::OwnSettings => "own-settings",
+            Self::UnknownNode => "unknown-node",
+            Self::NoConnectionSync { .. } => "no-connection-sync",
+        }
+    }
+
+    /// Returns the sentence that explains the reason.
+    pub fn text(&self) -> String {
+        match self {
+            Self::OwnSettings => "Not run, because the cluster has its own settings".to_owned(),
+            Self::UnknownNode => "Not run, because the cluster does not have the node".to_owned(),
+            Self::NoConnectionSync { cause } => format!(
+                "Not run, because {cause}; connections do not survive the loss of a director"
+            ),
+        }
+    }
+}
+
+/// Returns the steps that change `cib`, with their indices in `plan`, and the skipped steps.
+///
+/// A cluster-wide option is skipped if the cluster already has resources or already sets it.
+/// `stonith-enabled` is skipped if fencing is configured.
+pub(super) fn select(
+    cib: &Element,
+    plan: &Plan,
+    checks_kernel: bool,
+) -> (Vec<(usize, Step)>, Vec<SkippedStep>) {
+    let has_resources = cib::resources::primitives(cib).next().is_some();
+    let can_fence = pcs::resource::config::can_fence(cib);
+    let nodes = pcs::node::nodes(cib);
+    let (mut selected, mut skipped) = (Vec::new(), Vec::new());
+    for (index, planned) in plan.steps.iter().enumerate() {
+        let mut skip = |step: Step, reason| {
+            let step = PlannedStep { step, place: planned.place.clone(), is_forced: false };
+            skipped.push(SkippedStep { step, reason });
+        };
+        let step = planned.step.clone();
+        if checks_kernel
+            && step.agent() == Some(CONNECTIONS_AGENT)
+            && let Err(error) = Synchronisation::check_available()
+        {
+            skip(step, SkipReason::NoConnectionSync { cause: error.to_string() });
+            continue;
+        }
+        match step {
+            Step::Hosts(_) => {}
+            // A CIB file may have no nodes yet.
+            Step::ConfigureNode { ref node, .. }
+                if !nodes.iter().any(|known| known.uname == *node) =>
+            {
+                skip(step, SkipReason::UnknownNode);
+            }
+            Step::SetOptions { section, options } => {
+                let (kept, changed): (Vec<_>, Vec<_>) =
+                    options.into_iter().partition(|(name, _)| {
+                        has_resources
+                            || is_set(cib, section, name)
+                            || (can_fence && name == "stonith-enabled")
+                    });
+                if !kept.is_empty() {
+                    skip(Step::SetOptions { section, options: kept }, SkipReason::OwnSettings);
+                }
+                if !changed.is_empty() {
+                    selected.push((index, Step::SetOptions { section, options: changed }));
+                }
+            }
+            step => selected.push((index, step)),
+        }
+    }
+    (selected, skipped)
+}
+
+/// Returns `true` if a CIB section sets the option `name`.
+fn is_set(cib: &Element, section: OptionSection, name: &str) -> bool {
+    let section = cib.at(&["configuration", section.element_name()]);
+    let mut all = section.into_iter().flat_map(Element::descendants);
+    all.any(|pair| pair.name() == "nvpair" && pair.get("name") == Some(name))
+}
+
+/// Returns the initial CIB of the cluster that `plan` forms.
+pub(super) fn new_cluster(plan: &Plan) -> Element {
+    let steps = || plan.steps.iter().map(|planned| &planned.step);
+    let members = steps().find_map(|step| match step {
+        Step::Hosts(HostStep::SetUp { nodes, .. }) => {
+            Some(nodes.iter().map(|node| &node.name).collect())
+        }
+        _ => None,
+    });
+    // If the user will form the cluster manually, the fencing levels name its nodes.
+    let names: BTreeSet<&String> = members.unwrap_or_else(|| {
+        let targets = steps().filter_map(|step| match step {
+            Step::AddFencingLevel { target: Target::Node(name), .. } => Some(name),
+            _ => None,
+        });
+        targets.collect()
+    });
+    let mut document = cib::edit::empty();
+    let nodes = document.child_or_insert("configuration").child_or_insert("nodes");
+    for (id, name) in (1_usize..).zip(names) {
+        nodes.push(Element::new("node").with("id", id.to_string()).with("uname", name));
+    }
+    document
+}
