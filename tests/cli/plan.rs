@@ -143,3 +143,22 @@ fn what_would_be_written_to_corosync_conf_is_shown_and_not_written() {
         "{json}"
     );
 }
+
+#[test]
+fn a_change_can_require_the_version_of_its_plan() {
+    let home = running();
+    let plan = home.pcs("node standby ser1 --plan --output-format=json");
+    let plan: serde_json::Value = serde_json::from_str(&plan).unwrap();
+    let version = plan["version"].as_str().unwrap();
+    let hint = home.pcs("node standby ser1 --plan --hints=always");
+    assert!(hint.contains(&format!("--if-version={version} ")), "{hint}");
+    home.assert_silent(&[&format!("node standby ser1 --if-version={version}")]);
+
+    let before = home.document();
+    for command in ["node standby ser2", "node standby ser1", "resource delete IP"] {
+        let output = home.pcs(&format!("{command} --if-version={version}"));
+        assert!(output.contains(&format!("not {version}, so nothing was changed")), "{output}");
+    }
+    assert!(home.pcs("node standby ser2 --if-version=7").contains("not a valid --if-version"));
+    assert_eq!(home.document(), before);
+}

@@ -233,8 +233,34 @@ fn desired(world: &mut World) -> TestResult {
     world.check_never_active_twice()
 }
 
+/// Sends three changes that require the same version at once. Exactly one must be committed,
+/// although they touch different elements.
+fn changes_with_one_version(world: &World, round: usize) -> TestResult {
+    let plan = world.run_ok(0, "pcs node attribute ser1 x=1 --plan --output-format=json")?.stdout;
+    let plan: serde_json::Value = serde_json::from_str(&plan).map_err(|error| error.to_string())?;
+    let version = plan["version"].as_str().unwrap_or_default();
+    (1..3).try_for_each(|host| world.catch_up(host, 0))?;
+    let change = |host: usize| {
+        let node = world.name(host);
+        world.run(host, &format!("pcs node attribute {node} round{round}=1 --if-version={version}"))
+    };
+    let outputs = std::thread::scope(|scope| {
+        let threads = [0, 1, 2].map(|host| scope.spawn(move || change(host)));
+        threads
+            .into_iter()
+            .flat_map(std::thread::ScopedJoinHandle::join)
+            .collect::<TestResult<Vec<_>>>()
+    })?;
+    let refusal = format!("not {version}, so nothing was changed");
+    let refused = outputs.iter().filter(|output| output.stderr.contains(&refusal)).count();
+    let cib = world.run_ok(0, "cibadmin -Q -o nodes")?.stdout;
+    let committed = cib.matches(&format!("name=\"round{round}\"")).count();
+    ensure((committed, refused) == (1, 2), || format!("{committed} committed: {outputs:?}"))
+}
+
 fn concurrent_changes(world: &mut World) -> TestResult {
     create(world, "one")?;
+    (0..3).try_for_each(|round| changes_with_one_version(world, round))?;
     // Change different settings concurrently from different hosts.
     let shells = [("a", 0), ("b", 1), ("c", 2)];
     let outcomes = std::thread::scope(|scope| {
