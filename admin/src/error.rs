@@ -87,6 +87,10 @@ pub enum Error {
     /// The cluster was still busy at the end of a wait.
     #[error("waiting timeout")]
     Timeout,
+    #[error("Node '{0}' does not appear to exist in configuration")]
+    UnknownNode(String),
+    #[error("this command needs a running cluster, not a file")]
+    NeedsCluster,
     #[error("this command changes nothing, so there is no plan to show")]
     NothingToPlan,
     #[error("the plan cannot be simulated: {0}")]

@@ -50,8 +50,10 @@
 
 mod change;
 pub mod director;
+pub mod doctor;
 mod error;
 pub mod explain;
+pub mod fencing;
 pub mod history;
 mod host;
 pub mod hosts;
@@ -65,6 +67,7 @@ mod sbd_mode;
 mod session;
 pub mod status;
 mod version;
+mod votes;
 mod wait;
 
 pub use error::{Error, Result};

@@ -8,7 +8,7 @@ use client::cib_source::{self, Cluster, SourceError};
 use client::live::{self, Excerpt, Live, LiveError};
 use status::start_failure::StartFailure;
 
-use crate::plan::DryRun;
+use crate::plan::{DeviceAccess, DryRun};
 use crate::progress::{InterruptGuard, Observer, Progress, TemporaryChange};
 use crate::{ConfigVersion, Error, Host, Result};
 
@@ -170,7 +170,12 @@ impl Session {
         }
         let (is_filtered, cib) = (self.is_filtered(), self.without_false_changes(cib));
         if let Some(dry_run) = &mut self.dry_run {
-            dry_run.start_from(cib.clone());
+            let devices = match self.source {
+                _ if is_filtered => DeviceAccess::Hidden,
+                Source::Cluster => DeviceAccess::Cluster(Box::new(self.host.clone())),
+                Source::File(_) => DeviceAccess::Configuration,
+            };
+            dry_run.start_from(cib.clone(), devices);
             if is_filtered {
                 dry_run.warn(FILTERED_NOTE.to_owned());
             }

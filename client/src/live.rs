@@ -133,6 +133,11 @@ impl Endpoint {
         self.user.as_deref()
     }
 
+    /// Returns `true` if this process runs as root and does not act on behalf of another user.
+    pub fn is_root(&self) -> bool {
+        nix::unistd::geteuid().is_root() && self.user().is_none_or(|user| user == "root")
+    }
+
     /// Connects to the node daemon.
     ///
     /// # Errors
@@ -377,10 +382,9 @@ async fn info_with_obstacles(
     }
     // Show the status even if the DC does not respond. The membership layer detects that failure.
     let Ok(Ok(response)) = obstacles.await else { return Ok(info) };
-    if let Ok(all) = cib::parse(&response.into_inner().xml) {
-        let texts = all.children().filter_map(|one| one.get("text").map(str::to_owned));
+    if let Some(waits) = status::live::Wait::list_from_xml(&response.into_inner().xml) {
         // The DC's list includes everything in the local list.
-        info.waiting = texts.collect();
+        info.set_waits(waits);
     }
     Ok(info)
 }

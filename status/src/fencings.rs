@@ -1,11 +1,13 @@
 //! Formats the fencing history.
 
 use cib::Element;
+use model::Interval;
 use pengine::status::NodeStatus;
 use serde::{Deserialize, Serialize};
 
 use crate::problem::Remedy;
 use crate::summary_text::time;
+use crate::time::Time;
 
 /// The state of a fencing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -45,6 +47,35 @@ pub struct Fencing {
     /// was wrong.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub refuted: bool,
+    /// The reason why the fencing was requested. Older versions record none.
+    #[serde(default)]
+    pub cause: Option<String>,
+    /// The requesting user. `None` for the cluster itself, and from older versions.
+    #[serde(default)]
+    pub user: Option<String>,
+    #[serde(default)]
+    pub start_time: Option<Time>,
+    #[serde(default)]
+    pub end_time: Option<Time>,
+    /// The time from the request to the result, including all delays and attempts.
+    #[serde(default)]
+    pub duration_ms: Option<u64>,
+}
+
+/// The state of the fencer that decides, together with the configuration, how a node is fenced.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FencerInfo {
+    /// The nodes that have guaranteed that their watchdogs reset them.
+    pub self_fencing: Vec<String>,
+    pub distrusted: Vec<DistrustedDevice>,
+}
+
+/// A device that is skipped for a node, because its last reported success proved false.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DistrustedDevice {
+    pub device: String,
+    pub node: String,
+    pub reason: String,
 }
 
 impl Fencing {
@@ -76,6 +107,18 @@ impl Fencing {
         format!(
             "{action} of {target} {how}{reason}: {delegate}client={client}, origin={origin}, {when}='{at}'"
         )
+    }
+
+    /// Formats the reason, the requesting user, the duration and the evidence, one per line.
+    pub fn details(&self) -> Vec<String> {
+        let cause = self.cause.as_ref().map(|cause| format!("reason: {cause}"));
+        let user = self.user.as_ref().map(|user| format!("user: {user}, with {}", self.client));
+        let duration = self.duration_ms.map(|ms| {
+            let rounded = if ms < 10_000 { ms } else { ms - ms % 1_000 };
+            format!("duration: {}", Interval(rounded))
+        });
+        let evidence = (self.outcome == Outcome::Done).then(|| self.reason.clone());
+        [cause, user, duration, evidence].into_iter().flatten().collect()
     }
 
     /// Returns the note shown for a fencing whose confirmation proved wrong.
@@ -207,7 +250,7 @@ mod tests {
             reason: "no route".to_owned(),
             began,
             ended: (outcome != Outcome::Pending).then_some(began + 1),
-            refuted: false,
+            ..Fencing::default()
         }
     }
 

@@ -9,7 +9,7 @@ use model::group::GroupStatus;
 use serde::{Deserialize, Serialize};
 
 use crate::events::Departure;
-use crate::fencings::Fencing;
+use crate::fencings::{FencerInfo, Fencing};
 use crate::problem::{Problem, ProblemKind, Severity, Subject};
 use crate::time::Time;
 
@@ -59,6 +59,9 @@ pub struct LiveInfo {
     /// The fencing history, oldest first.
     #[serde(default)]
     pub fencings: Vec<Fencing>,
+    /// The state that decides how nodes can be fenced. `None` from older versions.
+    #[serde(default)]
+    pub fencer: Option<FencerInfo>,
     /// `true` if this node's executor is connected.
     #[serde(rename = "hands_connected")]
     pub executor_connected: bool,
@@ -134,6 +137,26 @@ impl Wait {
     pub fn untyped(text: &str) -> Self {
         Self { problem: untyped(text), end_time: None }
     }
+
+    /// Formats the DC's waits for another node. Earlier versions read only the attribute `text`.
+    pub fn list_to_xml(waits: &[Self]) -> String {
+        let mut all = cib::Element::new("waiting");
+        for wait in waits {
+            let json = serde_json::to_string(wait).unwrap_or_default();
+            let element = cib::Element::new("obstacle").with("text", wait.problem.to_string());
+            all.push(element.with("json", json));
+        }
+        all.to_xml()
+    }
+
+    /// Parses the result of [`Self::list_to_xml`] of any version. Returns `None` if it is not XML.
+    pub fn list_from_xml(xml: &str) -> Option<Vec<Self>> {
+        let read = |element: &cib::Element| {
+            let typed = element.get("json").and_then(|json| serde_json::from_str(json).ok());
+            typed.or_else(|| element.get("text").map(Self::untyped))
+        };
+        Some(cib::parse(xml).ok()?.children().filter_map(read).collect())
+    }
 }
 
 /// One node of corosync.conf.
@@ -199,6 +222,15 @@ pub enum ObstacleKind {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn waits_travel_between_all_versions() {
+        let problem = Problem { kind: ProblemKind::TransitionDelay, ..untyped("a \"delay\"") };
+        let waits = vec![Wait { problem, end_time: Some(Time::from_unix_secs(7)) }];
+        assert_eq!(Wait::list_from_xml(&Wait::list_to_xml(&waits)), Some(waits));
+        let earlier = Wait::list_from_xml(r#"<waiting><obstacle text="x"/></waiting>"#);
+        assert_eq!(earlier, Some(vec![Wait::untyped("x")]));
+    }
 
     #[test]
     fn the_warnings_of_an_earlier_version_keep_their_times() {

@@ -1,5 +1,6 @@
 //! Runs fence agents.
 
+use std::fmt::Display;
 use std::time::{Duration, Instant};
 
 use exec::fence_agent::Parameters;
@@ -8,6 +9,7 @@ use exec::{Limits, fence_agent};
 
 use pengine::FenceDevice;
 
+use crate::AgentError;
 use crate::core::AgentCall;
 use crate::core::device::{self, AgentTraits};
 
@@ -21,28 +23,38 @@ const TOOL_TIMEOUT_MS: u64 = 20_000;
 ///
 /// # Errors
 /// Returns an error if the agent is not installed or returns no valid metadata.
-pub async fn describe(agent: &str) -> Result<AgentTraits, String> {
+pub async fn describe(agent: &str) -> Result<AgentTraits, AgentError> {
     let parameters = Parameters::metadata();
-    let program = fence_agent::program(
-        fence_agent::find(agent).map_err(|error| error.to_string())?,
-        &parameters,
-    )
-    .map_err(|error| error.to_string())?;
+    let program = fence_agent::program(find(agent)?, &parameters).map_err(input_error)?;
     let limits = Limits { output_max: 4 << 20, ..Limits::within(METADATA_TIMEOUT) };
     let finished = exec::run(&program, &limits, std::future::pending()).await;
     if finished.ending.code() != Some(0) {
-        let why = fence_agent::failure(&finished, &parameters);
-        return Err(format!("{agent} gives no metadata: {why}"));
+        let reason = fence_agent::failure(&finished, &parameters);
+        return Err(AgentError::NoMetadata { agent: agent.to_owned(), reason });
     }
-    AgentTraits::read(&finished.stdout.text())
-        .map_err(|error| format!("the metadata of {agent} is not XML: {error}"))
+    AgentTraits::read(&finished.stdout.text()).map_err(|error| AgentError::InvalidMetadata {
+        agent: agent.to_owned(),
+        reason: error.to_string(),
+    })
+}
+
+fn find(agent: &str) -> Result<fence_agent::Agent, AgentError> {
+    fence_agent::find(agent).map_err(not_installed)
+}
+
+fn not_installed(error: impl Display) -> AgentError {
+    AgentError::NotInstalled { reason: error.to_string() }
+}
+
+fn input_error(error: impl Display) -> AgentError {
+    AgentError::Input { reason: error.to_string() }
 }
 
 /// Runs a device's `monitor` action.
 ///
 /// # Errors
 /// Returns the agent's error message if the action fails.
-pub async fn monitor(device: &FenceDevice, secrets: &Secrets) -> Result<String, String> {
+pub async fn monitor(device: &FenceDevice, secrets: &Secrets) -> Result<String, AgentError> {
     let traits = describe(&device.agent).await?;
     run_with_retries(device, &traits, "monitor", None, secrets).await
 }
@@ -55,7 +67,7 @@ pub async fn unfence(
     device: &FenceDevice,
     node: &str,
     secrets: &Secrets,
-) -> Result<String, String> {
+) -> Result<String, AgentError> {
     let traits = describe(&device.agent).await?;
     run_with_retries(device, &traits, "on", Some(node), secrets).await
 }
@@ -67,7 +79,7 @@ pub(crate) async fn run_with_retries(
     action: &str,
     target: Option<&str>,
     secrets: &Secrets,
-) -> Result<String, String> {
+) -> Result<String, AgentError> {
     let parameters = device::agent_parameters(device, traits, action, target)?;
     let timeout_ms = device::timeout_ms(device, traits, action, TOOL_TIMEOUT_MS);
     let mut attempts = device::attempts(device, traits, action);
@@ -97,13 +109,12 @@ pub async fn run(
     call: AgentCall,
     secrets: &Secrets,
     stop: impl Future<Output = ()>,
-) -> Result<String, String> {
+) -> Result<String, AgentError> {
     let AgentCall { device, agent, action, parameters, private, timeout_ms, origin: _ } = call;
-    let file = fence_agent::find(&agent).map_err(|error| error.to_string())?;
-    let mut parameters =
-        Parameters::fill(parameters, &device, secrets).map_err(|error| error.to_string())?;
+    let file = find(&agent)?;
+    let mut parameters = Parameters::fill(parameters, &device, secrets).map_err(input_error)?;
     parameters.hide(|name| private.contains(name));
-    let program = fence_agent::program(file, &parameters).map_err(|error| error.to_string())?;
+    let program = fence_agent::program(file, &parameters).map_err(input_error)?;
     let limits = Limits::within(Duration::from_millis(timeout_ms));
     let finished = exec::run(&program, &limits, stop).await;
     match (finished.ending.code(), action.as_str()) {
@@ -115,6 +126,6 @@ pub async fn run(
         }
         // Exit code 2 means that the target is off, which is not an error.
         (Some(2), "status" | "monitor") => Ok("off".to_owned()),
-        _ => Err(fence_agent::failure(&finished, &parameters)),
+        _ => Err(AgentError::Failed { reason: fence_agent::failure(&finished, &parameters) }),
     }
 }

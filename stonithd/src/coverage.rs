@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use exec::secrets::Secrets;
 use pengine::FenceDevice;
 
+use crate::AgentError;
 use crate::agent::{describe, run_with_retries};
 use crate::core::device::{self, Coverage, HostCheck};
 
@@ -24,7 +25,7 @@ pub enum Targets {
 ///
 /// # Errors
 /// Returns an error if the agent is not installed or fails.
-pub async fn targets(device: &FenceDevice, secrets: &Secrets) -> Result<Targets, String> {
+pub async fn targets(device: &FenceDevice, secrets: &Secrets) -> Result<Targets, AgentError> {
     let traits = describe(&device.agent).await?;
     match device::host_check(device, &traits) {
         HostCheck::Any => Ok(Targets::All),
@@ -42,7 +43,7 @@ pub async fn can_fence(
     device: &FenceDevice,
     nodes: &[String],
     secrets: &Secrets,
-) -> Vec<Result<bool, String>> {
+) -> Vec<Result<bool, AgentError>> {
     let traits = match describe(&device.agent).await {
         Ok(traits) => traits,
         Err(why) => return vec![Err(why); nodes.len()],
@@ -58,16 +59,18 @@ pub async fn can_fence(
             match device::coverage(device, &traits, node, listed, status_result) {
                 Coverage::Yes => break Ok(true),
                 Coverage::No => break Ok(false),
-                Coverage::Unknown(why) => break Err(why),
+                Coverage::Unknown(reason) => break Err(AgentError::Failed { reason }),
                 Coverage::NeedsList => {
                     let output = run_with_retries(device, &traits, "list", None, secrets).await;
-                    list = Some(output.map(|output| device::listed(&output)));
+                    list =
+                        Some(output.map(|text| device::listed(&text)).map_err(|e| e.to_string()));
                 }
                 Coverage::NeedsStatus => {
                     status = Some(
                         run_with_retries(device, &traits, "status", Some(node), secrets)
                             .await
-                            .map(drop),
+                            .map(drop)
+                            .map_err(|error| error.to_string()),
                     );
                 }
             }

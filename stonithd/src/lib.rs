@@ -8,4 +8,7 @@
 pub mod agent;
 pub mod core;
 pub mod coverage;
+mod error;
 pub mod runner;
+
+pub use error::AgentError;

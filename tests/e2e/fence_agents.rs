@@ -73,13 +73,13 @@ fn coverage(world: &mut World) -> TestResult {
     world.until_output(0, "stonith_admin --list ser2", &["cloud"])?;
     world.until_absent(0, "stonith_admin --list ser3", "power")?;
     let doctor =
-        world.expect_failure(0, "pcs cluster doctor", &["no fence device can fence ser3"])?;
-    ensure(!doctor.stdout.contains("can fence ser2"), || doctor.stdout.clone())?;
-    world.expect_failure(0, "pcs stonith fence ser3", &["no fence device is for ser3"])?;
+        world.expect_failure(0, "pcs cluster doctor", &["ser3 cannot be fenced"])?;
+    ensure(!doctor.stdout.contains("ser2 cannot be fenced"), || doctor.stdout.clone())?;
+    world.expect_failure(0, "pcs stonith fence ser3", &["no device can fence ser3"])?;
     // Make `list` fail, so that the fencer falls back to querying the status of each target.
     world.run_ok(0, &format!("rm {file}.list && pcs stonith update cloud pcmk_list_retries=1"))?;
     let doctor = world.run(0, "pcs cluster doctor")?;
-    ensure(!doctor.stdout.contains("no fence device can fence"), || doctor.stdout.clone())?;
+    ensure(!doctor.stdout.contains("cannot be fenced"), || doctor.stdout.clone())?;
     world.expect_output(0, "pcs stonith fence ser3", &["fenced"]).map(drop)
 }
 

@@ -24,7 +24,9 @@ mod crashes;
 mod daemons;
 mod database;
 mod document_steps;
+mod explanations;
 mod failures;
+mod doctor;
 mod fence_agents;
 mod fencing;
 mod fields;
@@ -43,6 +45,7 @@ mod partition;
 #[path = "../common/program.rs"]
 mod program;
 mod quorum;
+mod reported_problems;
 mod shared_disk;
 mod status_problems;
 mod steps;
@@ -88,6 +91,7 @@ fn stories() -> Vec<TestCase> {
         database::TESTS,
         crashes::TESTS,
         failures::TESTS,
+        doctor::TESTS,
         fence_agents::TESTS,
         fencing::TESTS,
         half_alive::TESTS,
@@ -95,6 +99,7 @@ fn stories() -> Vec<TestCase> {
         access::TESTS,
         alerts::TESTS,
         answers::TESTS,
+        explanations::TESTS,
         answers_page::TESTS,
         history::TESTS,
         own_agents::TESTS,
@@ -105,6 +110,7 @@ fn stories() -> Vec<TestCase> {
         status_problems::TESTS,
         watchdog::TESTS,
         partition::TESTS,
+        reported_problems::TESTS,
         absence::TESTS,
         fields::TESTS,
         isolation::TESTS,

@@ -7,8 +7,10 @@ use crmd::core::graph::TransitionGraph;
 use crmd::simulation;
 use pcs::plan::{self, Baseline, Stage};
 use status::clock;
+use status::problem::Problem;
 
 use super::HostStep;
+use super::fencing::{self, DeviceAccess};
 use crate::{ConfigVersion, Error, Result};
 
 /// The stack size of the second scheduler thread, which is that of a main thread.
@@ -30,6 +32,10 @@ pub struct DryRun {
     host_steps: Vec<HostStep>,
     /// Warnings for the current step, in addition to those of the scheduler.
     warnings: Vec<String>,
+    problems: Vec<Problem>,
+    /// `true` if the nodes of the current step cannot act at all.
+    is_stalled: bool,
+    devices: DeviceAccess,
     has_request: bool,
 }
 
@@ -44,7 +50,8 @@ impl DryRun {
         self.cib.as_ref()
     }
 
-    pub(crate) fn start_from(&mut self, cib: Element) {
+    pub(crate) fn start_from(&mut self, cib: Element, devices: DeviceAccess) {
+        self.devices = devices;
         self.base_version = Some(ConfigVersion::of(&cib));
         self.cib = Some(cib);
     }
@@ -73,6 +80,18 @@ impl DryRun {
         self.warnings.push(warning);
     }
 
+    /// Adds a problem to the plan, and its text to the warnings of the current step.
+    pub(super) fn report(&mut self, problem: Problem) {
+        self.warn(problem.to_string());
+        self.problems.push(problem);
+    }
+
+    /// Reports a problem that blocks all actions of the current step.
+    pub(super) fn stall(&mut self, problem: Problem) {
+        self.is_stalled = true;
+        self.report(problem);
+    }
+
     /// Ends the current step, and applies the cluster's actions to the status section of the copy.
     pub(crate) fn simulate(&mut self) -> Result {
         let Some(mut cib) = self.end_step(Teardown::Free)? else { return Ok(()) };
@@ -85,13 +104,16 @@ impl DryRun {
         Ok(())
     }
 
-    /// Returns the steps on the CIB and the steps on hosts.
-    pub(super) fn finish(mut self, teardown: Teardown) -> Result<(Vec<Stage>, Vec<HostStep>)> {
+    /// Returns the steps on the CIB, the steps on hosts, and the problems.
+    pub(super) fn finish(
+        mut self,
+        teardown: Teardown,
+    ) -> Result<(Vec<Stage>, Vec<HostStep>, Vec<Problem>)> {
         if !self.has_request {
             return Err(Error::NothingToPlan);
         }
         self.end_step(teardown)?;
-        Ok((self.steps, self.host_steps))
+        Ok((self.steps, self.host_steps, self.problems))
     }
 
     /// Plans the current step, and returns the CIB after its changes, or `None` if it has none.
@@ -101,6 +123,12 @@ impl DryRun {
         };
         let (before, after) = (upgrade(before)?, upgrade(after)?);
         let mut step = compare(&before, &after, teardown);
+        for problem in fencing::review(&mut step, (&before, &after), &self.devices)? {
+            self.report(problem);
+        }
+        if std::mem::take(&mut self.is_stalled) {
+            fencing::block(&mut step, "too few nodes are left", |_| true);
+        }
         step.warnings.splice(0..0, std::mem::take(&mut self.warnings));
         self.steps.push(step);
         Ok(Some(after))

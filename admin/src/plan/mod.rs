@@ -1,7 +1,9 @@
 //! Plans: the effects that an operation would have, found by a dry run.
 
 mod dry_run;
+mod fencing;
 mod host_step;
+mod nodes;
 pub mod text;
 
 use std::fmt;
@@ -9,9 +11,12 @@ use std::fmt;
 use cib::Element;
 use pcs::plan::Stage;
 use serde::Serialize;
+use status::problem::Problem;
 
 pub use dry_run::{DryRun, Teardown, compare, upgrade};
+pub(crate) use fencing::DeviceAccess;
 pub use host_step::{FileChanges, HostStep};
+pub use nodes::{NodeEvent, Nodes, simulate_node_states};
 
 use crate::{ConfigVersion, Error, Result, Session};
 
@@ -28,6 +33,8 @@ pub struct Plan {
     /// The steps on hosts, such as writing corosync.conf.
     #[serde(skip_serializing_if = "Vec::is_empty", serialize_with = "host_step::serialize")]
     pub hosts: Vec<HostStep>,
+    /// The obstacles to fencings and to quorum. Their texts are among the warnings of the steps.
+    pub problems: Vec<Problem>,
 }
 
 impl fmt::Display for Plan {
@@ -47,10 +54,10 @@ impl DryRun {
     /// Returns [`Error::NothingToPlan`] if the operation only read.
     pub fn into_plan(self, teardown: Teardown) -> Result<Plan> {
         let version = self.base_version();
-        let (steps, hosts) = self.finish(teardown)?;
+        let (steps, hosts, problems) = self.finish(teardown)?;
         let is_empty = |step: &Stage| step.configuration.is_empty() && step.is_quiet();
         let nothing_to_do = hosts.is_empty() && steps.iter().all(is_empty);
-        Ok(Plan { nothing_to_do, version, steps, hosts })
+        Ok(Plan { nothing_to_do, version, steps, hosts, problems })
     }
 }
 

@@ -44,7 +44,7 @@ fn of(stage: &Stage) -> Vec<String> {
     titled("The cluster would:", &stage.actions, &mut lines);
     titled("It would no longer:", &stage.prevented, &mut lines);
     titled("It is about to do anyway:", &stage.anyway, &mut lines);
-    if !stage.actions.is_empty() {
+    if !stage.actions.is_empty() && stage.actions.iter().all(|action| !action.blocked) {
         lines.push(time(&stage.time));
     }
     lines.extend(stage.warnings.iter().map(|text| format!("Warning: {text}")));

@@ -7,10 +7,12 @@ use super::{Executor, Repetition};
 impl Executor {
     /// Returns the recurring operations of a resource. For a clone, includes all instances on this
     /// node.
+    ///
+    /// An empty `resource` selects all resources.
     pub fn repetitions(&self, now: Monotonic, wall: WallTime, resource: &str) -> Vec<Repetition> {
         let base = |id: &str| id.split(':').next().unwrap_or_default().to_owned();
         let wanted = base(resource);
-        let lanes = self.lanes.iter().filter(|(id, _)| base(id.as_str()) == wanted);
+        let lanes = self.lanes.iter().filter(|(id, _)| wanted.is_empty() || base(id.as_str()) == wanted);
         lanes
             .flat_map(|(id, lane)| {
                 let active = lane.active.and_then(|token| self.running.get(&token));

@@ -11,13 +11,14 @@ use crmd::core::entry::{NodeRecord, RecordState, Watchdog};
 use crmd::core::{self as controller, Now};
 use membership::raft;
 use model::{BootId, ExitCode, NodeId, NodeName, View};
+use status::problem::ProblemKind;
 use stonithd::core::{
     Action, ClientId, Effect, Event, Message, Record, Request, State, Target, WatchdogGuarantee,
 };
 
 use super::alerts::AlertEvent;
 use super::interface::Output;
-use super::message::{FenceParams, Outcome, PeerMessage, ToolId};
+use super::message::{Caller, FenceParams, Outcome, PeerMessage, ToolId};
 use super::node_core::{NodeCore, QueuedEffect};
 
 /// The maximum age of a finished fencing that still triggers an alert.
@@ -52,7 +53,8 @@ impl NodeCore {
                 };
                 out.push(Output::Reply { id: ToolId(client.0), outcome });
             }
-            Effect::Warn(text) => out.push(Output::Warn(text)),
+            Effect::Warn(text) => self.warn(now, ProblemKind::FencingIncident, text, out),
+            Effect::Alarm(text) => out.push(Output::Warn(text)),
         }
     }
 
@@ -174,11 +176,13 @@ impl NodeCore {
             self.notify_consensus(now, raft::Event::Condemned { node, condemned: true });
         }
         let target = Target { name: self.name_of(node), node: Some(node), boot: Some(boot) };
+        let reason = self.fence_reasons.get(&target.name).cloned().unwrap_or_default();
         let request = Request {
             target,
             action,
             client: "pacemaker-controld".to_owned(),
-            reason: String::new(),
+            user: None,
+            reason,
             by_cluster: true,
             delay_ms: Some(delay_ms),
             timeout_ms: self.fencer.timeout_ms(),
@@ -213,7 +217,7 @@ impl NodeCore {
         &mut self,
         now: Now,
         id: ToolId,
-        client: String,
+        caller: Caller,
         params: FenceParams,
     ) {
         let target = self.target(&params.target);
@@ -231,8 +235,9 @@ impl NodeCore {
         let request = Request {
             target,
             action: params.action,
-            client,
-            reason: "an operator wants it".to_owned(),
+            client: caller.client,
+            user: Some(caller.user),
+            reason: "requested by an operator".to_owned(),
             by_cluster: false,
             delay_ms: params.delay_ms,
             timeout_ms: Some(params.timeout_ms).filter(|ms| *ms > 0).unwrap_or(usual_ms),
@@ -243,7 +248,7 @@ impl NodeCore {
     }
 
     /// Handles an operator's confirmation that a node is off.
-    pub(super) fn confirm_off(&mut self, now: Now, client: String, name: &str) -> Outcome {
+    pub(super) fn confirm_off(&mut self, now: Now, caller: Caller, name: &str) -> Outcome {
         let target = self.target(name);
         let Some(node) = target.node else {
             let text = format!("{name} is no node of this cluster");
@@ -259,9 +264,10 @@ impl NodeCore {
             let is_empty = record.state == RecordState::Clean && record.left_running.is_empty();
             is_empty && Some(record.boot) == target.boot
         });
+        let (client, user) = (caller.client, Some(caller.user));
         let event = match has_stopped {
-            true => Event::ConfirmStopped { target, client },
-            false => Event::Confirm { target, client },
+            true => Event::ConfirmStopped { target, client, user },
+            false => Event::Confirm { target, client, user },
         };
         self.notify_fencer(now, event);
         Outcome::done()

@@ -16,6 +16,7 @@ use stonithd::core::AgentCall;
 use stonithd::core::device::AgentTraits;
 
 use super::alerts::AlertCall;
+use super::host_facts::{HostFacts, Incident};
 use super::message::{Outcome, PeerMessage, ToolId, ToolRequest};
 use super::names::Nodelist;
 use super::work::{Job, JobDone};
@@ -120,8 +121,13 @@ pub enum Input {
     Nodelist(Nodelist),
     /// This node has reloaded corosync.conf, and all other members must reload it too.
     ReloadEverywhere,
-    /// A warning for the operator about this host.
-    HostWarning(String),
+    /// An event on this host that an administrator should know about.
+    Incident(Incident),
+    /// The current conditions of this host. The core derives its problems anew on each report.
+    HostFacts(Box<HostFacts>),
+    /// An alert agent has failed, or has succeeded after a failure. `id` and `path` are those of
+    /// its [`AlertCall`].
+    AlertEnded { id: String, path: String, result: Result<(), String> },
     /// An event that the I/O layer has observed, for the journal.
     Observed(JournalEvent),
     /// A message from a peer.
@@ -133,6 +139,8 @@ pub enum Input {
     PeerDown(NodeId),
     /// The local executor has connected or reconnected.
     ExecutorUp,
+    /// The connection to the local executor broke.
+    ExecutorDown,
     /// A report from the local executor.
     Executor(ExecutorReport),
     /// The executor responded to [`Output::PingExecutor`].
@@ -153,6 +161,8 @@ pub enum Input {
     JobFinished(Box<JobDone>),
     /// The scheduler has produced a transition graph.
     Planned { plan: u64, graph: Arc<Element>, severity: Severity },
+    /// The scheduler's reason for each fencing in the plan that follows, by node name.
+    FenceReasons(BTreeMap<String, String>),
     /// The scheduler failed, or its transition graph must not be executed.
     PlanFailed { plan: u64, reason: String },
     /// The metadata of a fence agent, or the error from reading it.

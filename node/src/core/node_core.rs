@@ -12,12 +12,11 @@ use cib::Element;
 use crmd::core::attributes::{self, Attributes};
 use crmd::core::entry::RecordState;
 use crmd::core::interface::{Duty, Identity};
-use crmd::core::waiting::Waiting;
 use crmd::core::{Controller, Now};
 use membership::raft::record::Base;
 use membership::raft::{self, Consensus, Leadership};
 use model::{NodeId, NodeName, View};
-use stonithd::core::{Fencer, State};
+use stonithd::core::Fencer;
 
 use super::alerts::AlertEvent;
 use super::interface::{DocumentParts, Input, Output, Settings};
@@ -26,8 +25,8 @@ use super::message::PeerMessage;
 use super::names::Nodelist;
 use super::state::{
     Admitted, AlertedFencings, GoingAlone, KeptAttributes, Leaving, Listening, LogRequests,
-    Mandate, OwnExecutor, PendingDecisions, PendingRequests, Pings, Policy, Postponed, StoppedLog,
-    Withdrawal,
+    Mandate, OwnExecutor, PendingDecisions, PendingRequests, Pings, Policy, Postponed, Problems,
+    StoppedLog, Withdrawal,
 };
 use super::store::Store;
 use super::work::Jobs;
@@ -47,9 +46,13 @@ pub struct NodeCore {
     pub(super) attributes: Attributes,
     kept_attributes: KeptAttributes,
     pub(super) fencer: Fencer,
+    /// The scheduler's last reason for fencing each node, by node name.
+    pub(super) fence_reasons: BTreeMap<String, String>,
     pub(super) alerted_fencings: AlertedFencings,
     pub(super) journal: Journal,
     pub(super) executor: OwnExecutor,
+    pub(super) is_executor_connected: bool,
+    pub(super) problems: Problems,
     pub(super) pings: Pings,
     pub(super) withdrawal: Withdrawal,
     pub(super) view: View,
@@ -131,9 +134,12 @@ impl NodeCore {
             kept_attributes: KeptAttributes::default(),
             fencer: Fencer::new(settings.me, settings.incarnation, settings.salt)
                 .with_token(settings.token_ms),
+            fence_reasons: BTreeMap::new(),
             alerted_fencings: AlertedFencings::default(),
             journal: Journal::default(),
             executor: OwnExecutor::default(),
+            is_executor_connected: false,
+            problems: Problems::default(),
             pings: Pings::default(),
             withdrawal: Withdrawal::default(),
             view: View::default(),
@@ -209,7 +215,11 @@ impl NodeCore {
                     self.send(node, PeerMessage::Reload, out);
                 }
             }
-            Input::HostWarning(text) => out.push(Output::Warn(text)),
+            Input::Incident(incident) => self.handle_incident(now, incident, out),
+            Input::HostFacts(facts) => self.update_problems(now, &facts),
+            Input::AlertEnded { id, path, result } => {
+                self.handle_alert_result(now, &id, path, result, out)
+            }
             Input::Observed(what) => {
                 self.record_event(crmd::core::journal::JournalEntry { time: now.wall, what }, out);
             }
@@ -217,6 +227,7 @@ impl NodeCore {
             Input::PeerUp(node) => self.handle_peer_up(now, node, out),
             Input::PeerDown(node) => self.handle_peer_down(now, node),
             Input::ExecutorUp => self.handle_executor_up(now, out),
+            Input::ExecutorDown => self.is_executor_connected = false,
             Input::Executor(report) => self.handle_executor_report(now, report, out),
             Input::ExecutorResponded => self.pings.executor_responded(),
             Input::OwnPortTested { is_open } => self.own_port_tested(now.monotonic, is_open, out),
@@ -235,6 +246,7 @@ impl NodeCore {
             Input::Planned { plan, graph, severity } => {
                 self.notify_controller(now, crmd::core::Event::Planned { plan, graph, severity });
             }
+            Input::FenceReasons(reasons) => self.fence_reasons = reasons,
             Input::PlanFailed { plan, reason } => {
                 self.notify_controller(now, crmd::core::Event::PlanFailed { plan, reason });
             }
@@ -432,27 +444,8 @@ impl NodeCore {
         &self.consensus
     }
 
-    /// Returns one sentence for each condition that the controller is waiting for.
-    pub fn waiting(&self, now: Now) -> Vec<String> {
-        let held = |node: &NodeName| {
-            self.fencer.records().into_iter().find_map(|record| match &record.state {
-                State::Held(why) if record.request.target.name == node.as_str() => {
-                    Some(why.clone())
-                }
-                State::Held(_) | State::Pending | State::Done | State::Failed(_) => None,
-            })
-        };
-        // Only the fencer knows that a requested fencing is on hold for an operator, so use its
-        // reason.
-        let whole = |mut waiting: Waiting| {
-            if let Waiting::Fencing { node, reason } = &mut waiting
-                && let Some(why) = held(node)
-            {
-                *reason = why;
-            }
-            waiting.to_string()
-        };
-        self.controller.waiting(now).into_iter().map(whole).collect()
+    pub fn is_executor_connected(&self) -> bool {
+        self.is_executor_connected
     }
 
     /// Returns `true` if this node is shutting down gracefully.

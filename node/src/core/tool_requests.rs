@@ -10,6 +10,7 @@ use crmd::core::interface::{Cleanup, Duty};
 use crmd::core::{self as controller, Now};
 use membership::raft::Offer;
 use model::{ExitCode, NodeId, OperationName, ResourceId};
+use status::live::Wait;
 
 use super::interface::{LogProgress, Output};
 use super::message::{
@@ -37,21 +38,21 @@ impl NodeCore {
                 out.push(Output::Reply { id, outcome });
             }
             ToolRequest::Act { caller, action: Action::Unblock } => {
-                if let Some(outcome) = self.unblock(now, id, caller.client, out) {
+                if let Some(outcome) = self.unblock(now, id, caller, out) {
                     out.push(Output::Reply { id, outcome });
                 }
             }
             ToolRequest::Act { caller, action: Action::Recover { lost } } => {
-                if let Some(outcome) = self.recover(now, id, caller.client, &lost) {
+                if let Some(outcome) = self.recover(now, id, caller, &lost) {
                     out.push(Output::Reply { id, outcome });
                 }
             }
             ToolRequest::Act { caller, action: Action::Fence(wish) } => {
                 self.record_fencing_request(now, &caller, &wish.target, wish.action.as_str(), out);
-                self.fence_for_tool(now, id, caller.client, wish);
+                self.fence_for_tool(now, id, caller, wish);
             }
             ToolRequest::Act { caller, action: Action::ConfirmOff { target } } => {
-                let outcome = self.confirm_off(now, caller.client.clone(), &target);
+                let outcome = self.confirm_off(now, caller.clone(), &target);
                 if outcome.code == ExitCode::Ok {
                     self.record_fencing_request(now, &caller, &target, "confirm", out);
                 }
@@ -276,6 +277,9 @@ impl NodeCore {
             let text = format!("resource '{resource}' is not in the configuration");
             return self.respond(requester, Outcome::refused(ExitCode::NoSuch, text), out);
         }
+        if target.resource.is_none() && node.is_none() {
+            self.forget_splits(now);
+        }
         let operation = target.operation.clone();
         let operation =
             operation.map(|(action, ms)| OperationName::new(action, ms.unwrap_or_default()));
@@ -348,15 +352,8 @@ impl NodeCore {
     /// Returns the conditions that the DC is waiting for as XML that any node can display, or an
     /// empty string if there are none.
     fn obstacles(&self, now: Now) -> String {
-        let waiting = self.waiting(now);
-        if waiting.is_empty() {
-            return String::new();
-        }
-        let mut all = cib::Element::new("waiting");
-        for text in waiting {
-            all.push(cib::Element::new("obstacle").with("text", text));
-        }
-        all.to_xml()
+        let waits = self.waits(now);
+        if waits.is_empty() { String::new() } else { Wait::list_to_xml(&waits) }
     }
 
     /// Sends a response to another node and caches it for resending after a link failure.

@@ -13,7 +13,7 @@ use membership::raft::{self, Licence, Objection, Rejection};
 use model::{ExitCode, NodeId, Safeguard};
 
 use super::interface::Output;
-use super::message::{Outcome, PeerMessage, ToolId};
+use super::message::{Caller, Outcome, PeerMessage, ToolId};
 use super::node_core::NodeCore;
 use super::state::{ContinueRequest, Pending};
 
@@ -59,7 +59,7 @@ impl NodeCore {
         &mut self,
         now: Now,
         tool: ToolId,
-        client: String,
+        caller: Caller,
         out: &mut Vec<Output>,
     ) -> Option<Outcome> {
         if let Some(pending) = self.requests.going_alone() {
@@ -67,7 +67,7 @@ impl NodeCore {
             // reuse that request.
             *pending = Pending::OperatorContinue(ContinueRequest {
                 tool,
-                client,
+                caller,
                 lost: Vec::new(),
                 is_permanent: false,
             });
@@ -85,7 +85,7 @@ impl NodeCore {
         let lost = self.consensus.voters().into_iter().filter(|voter| *voter != me).collect();
         self.request_continue(
             now,
-            ContinueRequest { tool, client, lost, is_permanent: false },
+            ContinueRequest { tool, caller, lost, is_permanent: false },
             Licence::Confirmed,
         )
     }
@@ -98,7 +98,7 @@ impl NodeCore {
         &mut self,
         now: Now,
         tool: ToolId,
-        client: String,
+        caller: Caller,
         lost: &[String],
     ) -> Option<Outcome> {
         let is_named = |name: &str| lost.iter().any(|other| other == name);
@@ -128,7 +128,7 @@ impl NodeCore {
             );
             return Some(Outcome::refused(ExitCode::Usage, text));
         }
-        let request = ContinueRequest { tool, client, lost: gone, is_permanent: true };
+        let request = ContinueRequest { tool, caller, lost: gone, is_permanent: true };
         self.request_continue(now, request, Licence::Recovered)
     }
 
@@ -154,12 +154,12 @@ impl NodeCore {
         request: ContinueRequest,
         out: &mut Vec<Output>,
     ) {
-        let ContinueRequest { tool, client, lost, is_permanent: for_ever } = request;
+        let ContinueRequest { tool, caller, lost, is_permanent: for_ever } = request;
         for node in lost {
             let name = self.name_of(node);
             if !self.fencer.is_off(&self.target(&name)) {
                 // This fails only for a node that has just returned and needs no confirmation.
-                let _confirmed = self.confirm_off(now, client.clone(), &name);
+                let _confirmed = self.confirm_off(now, caller.clone(), &name);
             }
         }
         if for_ever {

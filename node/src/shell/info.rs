@@ -1,38 +1,29 @@
 //! Builds the live status that the daemon serves in addition to the CIB.
 
-use std::collections::BTreeSet;
-
-use crmd::core::interface::Severity;
-use membership::raft::CommitBlocker;
-use model::group::GroupStatus;
+use crmd::core::Now;
 use model::{ExitCode, NodeId};
-use status::fencings::{Fencing, Outcome};
+use status::fencings::{DistrustedDevice, FencerInfo, Fencing, Outcome};
 use status::live::{LiveInfo, LiveLog, LiveNode};
-use stonithd::core::State;
+use status::time::Time;
+use stonithd::core::{Fencer, State};
 
 use crate::core::NodeCore;
 use crate::core::message;
 
-use super::run::Daemon;
-use super::warnings;
+use super::network::Network;
 
 /// Collects the daemon's live status.
-pub(super) fn live(daemon: &mut Daemon) -> LiveInfo {
-    let mut active_warnings = warnings::of_partition(daemon);
-    active_warnings.extend(warnings::all(daemon));
-    let core = &daemon.core;
+pub(super) fn live(core: &NodeCore, network: &Network, now: Now) -> LiveInfo {
     let settings = core.settings();
-    let name = |id: NodeId| daemon.name(id);
-    let now = daemon.now();
+    let name = |id: NodeId| core.name_of(id);
     let consensus = core.consensus();
     let leadership = core.leadership();
-    let warnings = active_warnings.iter().map(|warning| warning.text.clone()).collect();
-    let times = |is_event: bool| {
-        let active_warnings = active_warnings.iter().filter(|warning| warning.is_event == is_event);
-        active_warnings.map(|warning| (warning.text.clone(), warning.at)).collect()
-    };
-    let membership = daemon.heartbeats.snapshot();
-    LiveInfo {
+    let mut membership = network.heartbeats().snapshot();
+    let warnings = core.membership_problems(&network.heartbeats().warnings());
+    membership.warnings = warnings.iter().map(ToString::to_string).collect();
+    let is_removed = membership.quorum.removed;
+    let (obstacle_kind, obstacle) = core.log_obstacle(is_removed).unzip();
+    let mut info = LiveInfo {
         cluster_name: settings.cluster_name.clone(),
         local_node: name(settings.me),
         local_id: settings.me.0,
@@ -51,9 +42,9 @@ pub(super) fn live(daemon: &mut Daemon) -> LiveInfo {
                 name: name.to_string(),
                 member: core.view().members.contains_key(id),
                 away: core.away(name).filter(|_| !core.view().members.contains_key(id)),
-                pcsd: daemon.pcsd_probes.reachable(*id),
-                addresses: daemon
-                    .heartbeats
+                pcsd: network.is_pcsd_reachable(*id),
+                addresses: network
+                    .heartbeats()
                     .addresses(*id)
                     .iter()
                     .map(ToString::to_string)
@@ -65,30 +56,32 @@ pub(super) fn live(daemon: &mut Daemon) -> LiveInfo {
             term: leadership.term.0,
             generation: leadership.generation.0,
             voters: consensus.voters().into_iter().map(name).collect(),
-            obstacle: consensus.obstacle().map(|obstacle| match core.fencer().targets().next() {
-                // The survivor of a two-node cluster ignores the raft messages of its fencing
-                // target.
-                Some(target)
-                    if obstacle == CommitBlocker::NoLeader && consensus.voters().len() == 2 =>
-                {
-                    format!("there is no DC until the fencing of {} has ended", target.name)
-                }
-                _ => describe_obstacle(&obstacle, &name, &membership),
-            }),
-            obstacle_kind: None,
+            obstacle,
+            obstacle_kind,
         },
         busy: !core.controller().is_idle(),
-        // On a removed node all other nodes appear lost, but it is not really waiting for them.
-        waiting: if membership.quorum.removed { Vec::new() } else { core.waiting(now) },
-        warnings,
-        noted: times(true),
-        since: times(false),
-        problems: Vec::new(),
-        waits: Vec::new(),
         fencings: core.fencer().records_with_archive().into_iter().map(fencing).collect(),
-        executor_connected: daemon.executor_connected,
+        fencer: Some(fencer_info(core.fencer())),
+        executor_connected: core.is_executor_connected(),
         leaving: core.is_leaving(),
         membership,
+        ..LiveInfo::default()
+    };
+    info.set_problems(core.problems(now));
+    // On a removed node all other nodes appear lost, but it is not really waiting for them.
+    if !is_removed {
+        info.set_waits(core.waits(now));
+    }
+    info
+}
+
+fn fencer_info(fencer: &Fencer) -> FencerInfo {
+    let distrusted = fencer.distrusted_devices().into_iter();
+    FencerInfo {
+        self_fencing: fencer.self_fencing_nodes(),
+        distrusted: distrusted
+            .map(|((device, node), reason)| DistrustedDevice { device, node, reason })
+            .collect(),
     }
 }
 
@@ -112,62 +105,11 @@ fn fencing(record: &stonithd::core::Record) -> Fencing {
         began: record.began.secs(),
         ended: record.ended.map(model::WallTime::secs),
         refuted: record.refuted,
-    }
-}
-
-fn describe_obstacle(
-    obstacle: &CommitBlocker,
-    name: &impl Fn(NodeId) -> String,
-    membership: &GroupStatus,
-) -> String {
-    let names =
-        |nodes: &BTreeSet<NodeId>| nodes.iter().map(|id| name(*id)).collect::<Vec<_>>().join(", ");
-    match obstacle {
-        CommitBlocker::NotCreated { waiting_for } => format!(
-            "this cluster has never run: waiting for {}, or start with `pcs cluster setup`",
-            names(waiting_for)
-        ),
-        CommitBlocker::NotAdmitted => "waiting for the DC to take this node in".to_owned(),
-        CommitBlocker::VotersMissing { .. } if membership.quorum.removed => {
-            "this node was removed from the cluster".to_owned()
-        }
-        CommitBlocker::VotersMissing { voters, missing } => {
-            let is_here = |id: &NodeId| membership.node(id.0).is_some_and(|node| node.member);
-            let (emptied, away): (BTreeSet<NodeId>, BTreeSet<NodeId>) =
-                missing.iter().copied().partition(is_here);
-            if !emptied.is_empty() && !away.is_empty() {
-                let (emptied, away) = (names(&emptied), names(&away));
-                return format!(
-                    "{emptied} came back without the log and cannot vote: start {away}, or, if that is lost for \
-                     ever, type 'pcs quorum recover {}' here",
-                    away.replace(',', "")
-                );
-            }
-            let alone = membership.members().count() <= 1;
-            let advice = if alone {
-                "this node hears nobody: either they are off, or this node is cut off (look at its \
-                 network and at firewalls first)"
-            } else {
-                "start them, unless it is this part of the cluster that is cut off"
-            };
-            let (names, count) = (names(missing), missing.len());
-            if count == *voters {
-                // This node is not a voter, because the others continued while it was offline.
-                return format!(
-                    "the newest configuration is missing, only {names} can have it; {advice}"
-                );
-            }
-            let waits_alone = membership.members().count() == 1 && !membership.quorum.quorate;
-            let remedy = match voters {
-                2 if waits_alone => {
-                    format!("; if {names} is certainly off, type 'pcs quorum unblock'")
-                }
-                _ => String::new(),
-            };
-            format!("{count} of {voters} voters missing ({names}); {advice}{remedy}")
-        }
-        CommitBlocker::NoLeader => "a DC is being elected".to_owned(),
-        CommitBlocker::Stopped { reason } => reason.clone(),
+        cause: Some(record.request.reason.clone()).filter(|cause| !cause.is_empty()),
+        user: record.request.user.clone(),
+        start_time: Some(Time::from_unix_ms(record.began.0)),
+        end_time: record.ended.map(|ended| Time::from_unix_ms(ended.0)),
+        duration_ms: record.ended.and_then(|ended| (ended.0 - record.began.0).try_into().ok()),
     }
 }
 
@@ -211,23 +153,4 @@ pub(super) fn attributes(
             Some((node, change.name.clone(), change.value.clone()?))
         })
         .collect())
-}
-
-/// Extracts the highest severity and the error and warning messages from a scheduler report.
-pub(super) fn scheduler_messages(report: &serde_json::Value) -> (Severity, BTreeSet<String>) {
-    let messages =
-        || report.get("messages").and_then(serde_json::Value::as_array).into_iter().flatten();
-    let of_level = |level: &str| -> Vec<String> {
-        messages()
-            .filter(|message| message.get("level").and_then(|l| l.as_str()) == Some(level))
-            .filter_map(|message| message.get("text")?.as_str().map(str::to_owned))
-            .collect()
-    };
-    let (errors, warnings) = (of_level("Error"), of_level("Warning"));
-    let severity = match (errors.is_empty(), warnings.is_empty()) {
-        (false, _) => Severity::Error,
-        (true, false) => Severity::Warning,
-        (true, true) => Severity::Good,
-    };
-    (severity, errors.into_iter().chain(warnings).collect())
 }

@@ -3,13 +3,10 @@
 pub(crate) mod cib;
 pub(crate) mod config;
 mod doctor;
-mod fence_coverage;
-mod findings;
 pub(crate) mod nodes;
 pub(crate) mod plan;
 pub(crate) mod remote;
 pub(crate) mod report;
-mod sbd_findings;
 pub(crate) mod setup;
 pub(crate) mod users;
 

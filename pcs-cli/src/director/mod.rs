@@ -13,7 +13,6 @@ use crate::json;
 use crate::text::{quote, word};
 use crate::words::Pairs;
 
-pub(crate) use status::blocking_firewalls;
 
 /// The subcommands of `pcs director`.
 const COMMANDS: [&str; 8] =

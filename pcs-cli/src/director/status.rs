@@ -197,15 +197,6 @@ fn firewall(cib: &Element, node: &str, id: &str) -> Option<String> {
     Some(format!("the firewall of {node} blocks director {id}: {}", pair.get("value")?))
 }
 
-/// Describes each firewall that drops the connections of a running director.
-pub(crate) fn blocking_firewalls(cib: &Element) -> Vec<String> {
-    let blocked = |director: Director| {
-        let node = status::facts::active_nodes(cib, &director.id).into_iter().next()?;
-        firewall(cib, &node, &director.id)
-    };
-    pcs::director::directors(cib).into_iter().filter_map(blocked).collect()
-}
-
 /// Returns the reason why a director failed to start, for each node where it did.
 fn failed_starts(cib: &Element, id: &str) -> Vec<String> {
     let states = cib.child("status").into_iter().flat_map(|s| s.children_named("node_state"));

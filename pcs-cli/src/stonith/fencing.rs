@@ -3,7 +3,6 @@
 use std::io::IsTerminal as _;
 
 use model::ExitCode;
-use status::fencings::{self, Fencing, Outcome};
 use wire::tools::action::{ConfirmOff, Fence, ForgetFencings, Kind};
 
 use crate::context::{Cli, Context, Failure, fail};
@@ -69,10 +68,8 @@ pub(super) fn history(context: &mut Context, words: &[String]) -> Cli {
         context.print(&format!("cleaning up fencing-history for node {}", node.unwrap_or("*")));
         return Ok(());
     }
-    let info = context.live()?.info().or_else(|error| fail(error.to_string()))?;
-    let mut all = info.fencings;
-    all.retain(|fencing| node.is_none_or(|name| fencing.target == name));
-    if context.as_json(|| all.clone())? {
+    let all = context.call(|session| session.fencing_history(node))?;
+    if context.as_json(|| &all)? {
         return Ok(());
     }
     if all.is_empty() {
@@ -80,15 +77,7 @@ pub(super) fn history(context: &mut Context, words: &[String]) -> Cli {
         context.print(&format!("No fencing{whose} is remembered"));
         return Ok(());
     }
-    let pending = fencings::with_outcome(&all, Outcome::Pending);
-    let mut ended: Vec<&Fencing> = all.iter().filter(|one| one.ended.is_some()).collect();
-    ended.reverse();
-    for fencing in pending.into_iter().chain(ended) {
-        context.print(&fencing.line());
-        if fencing.outcome == Outcome::Done {
-            context.print(&format!("  {}", fencing.reason));
-        }
-    }
+    context.print_lines(&admin::fencing::history_lines(&all));
     Ok(())
 }
 

@@ -195,6 +195,13 @@ pub struct HostFacts {
     /// The state of the sbd daemon, if it is running.
     #[serde(default)]
     pub sbd: Option<super::sbd_settings::SbdFacts>,
+    /// A short digest of the cluster key, or an empty string if the key file cannot be read. `None`
+    /// if corosync.conf needs no key file, and from older versions.
+    #[serde(default)]
+    pub key_digest: Option<String>,
+    /// The recurring operations that have come close to their timeouts.
+    #[serde(default)]
+    pub slow_operations: Vec<status::durations::RecurringOperation>,
 }
 
 /// A saved scheduler input, returned by [`Request::SchedulerInput`].

@@ -132,6 +132,56 @@ pub enum ProblemKind {
     ServerDown,
 
     // Found by `pcs cluster doctor`.
+    /// `stonith-enabled` is false.
+    FencingDisabled,
+    /// No device and no watchdog can fence a node.
+    NodeUnfenceable,
+    /// The fencing of a node depends on a device that could not be checked, or that has failed.
+    FencingUnverified,
+    FenceDeviceDisabled,
+    /// The fencing history contains no success of a device.
+    FenceDeviceUntested,
+    /// Two nodes would fence each other at the same moment.
+    FenceRace,
+    /// `no-quorum-policy` is `ignore`.
+    UnsafeQuorumPolicy,
+    /// The cluster does not survive the loss of one more node.
+    NoRedundancy,
+    /// A planned step leaves too few nodes to recover resources.
+    QuorumLoss,
+    /// The token timeout is so short that healthy nodes may be fenced.
+    ShortToken,
+    /// A setting of sbd or of its watchdog is risky or has no effect.
+    SbdSetting,
+    /// Only one network link connects the nodes.
+    SingleLink,
+    /// The pcsd of a host did not respond, so the host was not checked.
+    HostUnchecked,
+    ClockSkew,
+    DiskFull,
+    AgentMissing,
+    /// The key files of the hosts differ.
+    KeyFileDiffers,
+    /// The corosync.conf files of the hosts differ.
+    CorosyncConfDiffers,
+    /// The cluster does not start when a host boots.
+    NotEnabledAtBoot,
+    NodeInStandby,
+    NodeInMaintenance,
+    /// `stop-all-resources` is set.
+    AllResourcesStopped,
+    ResourceUnmanaged,
+    ResourceUnmonitored,
+    /// At most one node can run a resource.
+    ResourceConfined,
+    /// An operation has used most of its timeout.
+    TimeoutTooShort,
+    /// The remaining nodes lack the capacity for a resource after the loss of a node.
+    InsufficientCapacity,
+    /// Constraints or scores keep a resource stopped or unpromoted after the loss of a node.
+    NoFailover,
+    /// A firewall drops the connections of a load balancer.
+    DirectorBlocked,
     /// A problem that another version has reported, and that has no kind in this version.
     #[serde(other)]
     Other,

@@ -2,15 +2,15 @@
 
 use std::borrow::Cow;
 
-use model::Monotonic;
+use model::{Monotonic, NodeId};
 use pengine::FenceDevice;
 
 use super::catalog::Catalog;
 use super::cluster::Cluster;
 use super::history::{History, Record};
 use super::interface::{Call, Now};
-use super::request::Action;
-use super::self_fencing::SelfFencing;
+use super::request::{Action, Target};
+use super::self_fencing::{SelfFencing, Verdict};
 
 /// The time of the current event and the fencer's shared state.
 #[derive(Clone, Debug)]
@@ -25,6 +25,29 @@ pub(super) struct Context {
 }
 
 impl Context {
+    pub(super) fn new(me: NodeId) -> Self {
+        Self {
+            now: Now::default(),
+            view_stale_until: Monotonic(0),
+            cluster: Cluster::new(me),
+            catalog: Catalog::default(),
+            history: History::default(),
+            self_fencing: SelfFencing::default(),
+        }
+    }
+
+    /// Checks whether the target's watchdog must have reset it by now.
+    pub(super) fn watchdog_verdict(&self, target: &Target) -> Verdict {
+        let name = &target.name;
+        if self.catalog.trusts_watchdog(name) {
+            self.self_fencing.verdict(self.now.monotonic, self.cluster.view(), target)
+        } else {
+            Verdict::Unknown(format!(
+                "{name} is not in the pcmk_host_list of an enabled fence_watchdog"
+            ))
+        }
+    }
+
     /// Returns a device with its parameter rules evaluated for this node.
     pub(super) fn local_device(&self, id: &str) -> Option<Cow<'_, FenceDevice>> {
         Some(self.catalog.device(id)?.on(&self.cluster.name_of(self.cluster.me())))

@@ -158,6 +158,17 @@ pub(crate) fn coverage(
     }
 }
 
+/// Returns whether a device can fence a target if its parameters decide that, and `None` if only
+/// its agent knows.
+pub fn configured_coverage(device: &FenceDevice, target: &str) -> Option<bool> {
+    let traits = AgentTraits { actions: ["list".to_owned()].into(), ..AgentTraits::default() };
+    match coverage(device, &traits, target, None, None) {
+        Coverage::Yes => Some(true),
+        Coverage::No => Some(false),
+        Coverage::Unknown(_) | Coverage::NeedsList | Coverage::NeedsStatus => None,
+    }
+}
+
 /// Returns `true` if `status` should be tried when `list` fails. The device account may be allowed
 /// to control one machine but not to list all of them.
 pub(super) fn falls_back_to_status(device: &FenceDevice, traits: &AgentTraits) -> bool {
@@ -178,7 +189,7 @@ pub(crate) fn names(device: &FenceDevice, target: &str) -> bool {
 }
 
 /// Returns the nodes in `pcmk_host_list` and `pcmk_host_map`.
-pub(crate) fn named(device: &FenceDevice) -> Vec<String> {
+pub fn named(device: &FenceDevice) -> Vec<String> {
     let listed = get(device, "pcmk_host_list").unwrap_or_default();
     let separates = |c: char| c.is_whitespace() || matches!(c, ',' | ';');
     let listed = listed.split(separates).filter(|name| !name.is_empty()).map(str::to_owned);
@@ -324,6 +335,14 @@ pub(super) fn stays_off(device: &FenceDevice, traits: &AgentTraits) -> bool {
     reboot.is_some_and(is_off) || !has_on
 }
 
+/// A parameter of a device that cannot be passed to its agent.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{device}: {reason}")]
+pub struct ParameterError {
+    pub device: String,
+    pub reason: String,
+}
+
 /// Returns the parameters to write to the agent's standard input.
 ///
 /// # Errors
@@ -334,7 +353,7 @@ pub fn agent_parameters(
     traits: &AgentTraits,
     action: &str,
     target: Option<&str>,
-) -> Result<Vec<(String, String)>, String> {
+) -> Result<Vec<(String, String)>, ParameterError> {
     let mut parameters = model::fence_agent::agent_parameters(&device.parameters);
     if let Some(target) = target {
         let argument = match get(device, "pcmk_host_argument") {
@@ -369,7 +388,10 @@ pub fn agent_parameters(
     }
     // Append `action` last, because agents use the last value of a repeated parameter.
     parameters.push(("action".to_owned(), agent_action(device, traits, action)));
-    model::fence_agent::input(&parameters).map_err(|why| format!("{}: {why}", device.id))?;
+    model::fence_agent::input(&parameters).map_err(|error| ParameterError {
+        device: device.id.clone(),
+        reason: format!("{error}"),
+    })?;
     Ok(parameters)
 }
 

@@ -4,24 +4,22 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cib::Element;
-use model::{Incarnation, Monotonic, NodeId, View};
+use model::{Incarnation, NodeId, View};
 use pengine::FenceDevice;
 
 use super::archive::Archive;
-use super::catalog::Catalog;
 use super::clients::Clients;
-use super::cluster::Cluster;
 use super::context::{Context, cuts_storage};
 use super::discovery::Discovery;
-use super::fencing::{Cancellation, Fencing};
+use super::fencing::{Cancellation, Fencing, distrust_reason};
 use super::handover::Handovers;
-use super::history::{History, Record, State};
+use super::history::{Record, State};
 use super::interface::{Effect, Event, Message, Now};
 use super::jobs::Jobs;
 use super::outbox::Outbox;
 use super::recent_returns::RecentReturns;
 use super::request::{FencingId, Request, Target};
-use super::self_fencing::{self, SelfFencing, WatchdogGuarantee};
+use super::self_fencing::{self, WatchdogGuarantee};
 
 mod records;
 mod requests;
@@ -48,14 +46,7 @@ impl Fencer {
     /// Creates a fencer with no configuration or history. `seed` must be random.
     pub fn new(me: NodeId, incarnation: Incarnation, seed: u64) -> Self {
         Self {
-            context: Context {
-                now: Now::default(),
-                view_stale_until: Monotonic(0),
-                cluster: Cluster::new(me),
-                catalog: Catalog::default(),
-                history: History::default(),
-                self_fencing: SelfFencing::default(),
-            },
+            context: Context::new(me),
             fencings: BTreeMap::new(),
             discovery: Discovery::default(),
             jobs: Jobs::new(incarnation, seed),
@@ -96,8 +87,12 @@ impl Fencer {
             }
             Event::Readmissions(counts) => self.context.history.set_readmissions(counts),
             Event::Wanted(nodes) => self.cancel_unwanted(&nodes, out),
-            Event::Confirm { target, client } => self.confirm(target, client, false, out),
-            Event::ConfirmStopped { target, client } => self.confirm(target, client, true, out),
+            Event::Confirm { target, client, user } => {
+                self.confirm(target, (client, user), false, out)
+            }
+            Event::ConfirmStopped { target, client, user } => {
+                self.confirm(target, (client, user), true, out)
+            }
             Event::Forget { target } => {
                 let message = Message::Forget { target };
                 out.send_to_all(self.context.cluster.others().chain([self.me()]), &message);
@@ -221,6 +216,27 @@ impl Fencer {
             .unguarded()
             .map(|node| self.context.cluster.name_of(node))
             .collect()
+    }
+
+    /// Returns the nodes that count as off some time after their loss, because of their watchdogs.
+    pub fn self_fencing_nodes(&self) -> Vec<String> {
+        let Context { cluster, self_fencing, .. } = &self.context;
+        self_fencing.guaranteed(cluster.view()).map(|node| cluster.name_of(node)).collect()
+    }
+
+    /// Returns the reasons why devices are skipped for lost nodes, by device and node.
+    pub fn distrusted_devices(&self) -> BTreeMap<(String, String), String> {
+        let mut reasons = BTreeMap::new();
+        for record in self.context.history.all() {
+            let refuted = record.devices.iter().filter(|_| record.refuted);
+            for device in refuted.chain(&record.disproved) {
+                let request = Request { by_cluster: true, ..record.request.clone() };
+                let reason = distrust_reason(&self.context, &request, device);
+                reasons
+                    .extend(reason.map(|reason| ((device.clone(), request.target.name), reason)));
+            }
+        }
+        reasons
     }
 
     /// Returns `true` if this boot of a node is confirmed off.

@@ -36,6 +36,7 @@ use model::{BootId, Monotonic, NodeId, Safeguard};
 
 use self::call::{CallOutcome, OpenCall};
 use self::offer_table::OfferTable;
+pub(super) use self::selection::distrust_reason;
 use self::selection::{Choice, Selection};
 use self::sequence::{Sequence, Step, StepEffect};
 use super::context::Context;
@@ -48,6 +49,8 @@ use super::request::{Action, FencingId, Request};
 use super::self_fencing::{self, Verdict};
 
 mod call;
+mod failures;
+pub(super) mod forecast;
 mod offer_table;
 mod selection;
 mod sequence;
@@ -404,14 +407,7 @@ impl Fencing {
     fn await_watchdog(&mut self, context: &Context) -> Transition {
         let Context { now, cluster, self_fencing: watchdogs, .. } = context;
         let Request { target, action, timeout_ms, .. } = &self.request;
-        let verdict = if context.catalog.trusts_watchdog(&target.name) {
-            watchdogs.verdict(now.monotonic, cluster.view(), target)
-        } else {
-            let name = &target.name;
-            Verdict::Unknown(format!(
-                "{name} is not in the pcmk_host_list of an enabled fence_watchdog"
-            ))
-        };
+        let verdict = context.watchdog_verdict(target);
         let is_late = now.monotonic.since(self.offers.since()) >= *timeout_ms;
         let remark = match verdict {
             _ if !action.ends_boot() => None,
@@ -658,7 +654,7 @@ impl Fencing {
             }
             Err(_) if end.was_withdrawn && !end.may_have_run => {}
             Err(why) => {
-                self.selection.note_failure(format!("{device} on {member}: {why}"));
+                self.selection.note_agent_failure(&device, member, &why);
                 level.note_failure(end.member);
             }
         }

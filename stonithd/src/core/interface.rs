@@ -34,7 +34,7 @@ pub enum Event {
     /// The complete set of nodes that the cluster's current plan fences.
     Wanted(BTreeSet<NodeId>),
     /// An operator confirms that a node is off.
-    Confirm { target: Target, client: String },
+    Confirm { target: Target, client: String, user: Option<String> },
     /// A request to delete the finished fencings of one target or of all targets. Deleted fencings
     /// no longer count toward the fencing limit.
     Forget { target: Option<String> },
@@ -55,7 +55,7 @@ pub enum Event {
     Listen { until: Monotonic },
     /// Like `Confirm`, but for a target that stopped all its resources and left cleanly. Its host
     /// may still be running.
-    ConfirmStopped { target: Target, client: String },
+    ConfirmStopped { target: Target, client: String, user: Option<String> },
     /// The token timeout has changed. Contains the new value in milliseconds.
     Token(u64),
     /// Time passed.
@@ -120,6 +120,8 @@ pub enum Effect {
     Answer { client: ClientId, result: Result<String, String> },
     /// Log a warning.
     Warn(String),
+    /// Log the [alarm](Record::alarm) of a record, which lasts until the record is deleted.
+    Alarm(String),
 }
 
 /// A message between the fencers of two members. A fencer ignores variants that its version does

@@ -347,7 +347,8 @@ impl Jobs {
         let Some(traits) = context.catalog.traits(&device.agent) else { return Ok(()) };
         let traits = traits.map_err(Clone::clone)?;
         let (action, target) = job.action();
-        let parameters = device::agent_parameters(&device, traits, action, target)?;
+        let parameters = device::agent_parameters(&device, traits, action, target)
+            .map_err(|error| error.to_string())?;
         let (origin, default_ms) = match &job.work {
             Work::Call { origin, .. } => (Some(origin.clone()), origin.call.timeout_ms),
             Work::Check(_) => (None, CHECK_TIMEOUT_MS),

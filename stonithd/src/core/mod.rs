@@ -44,14 +44,14 @@ mod self_fencing;
 mod testing;
 #[cfg(test)]
 mod tests;
-pub mod topology;
+mod topology;
 mod trusted_watchdogs;
 
 pub use archive::Archive;
 pub use faults::faults;
 pub use fencer::Fencer;
+pub use fencing::forecast::{Forecaster, Loss, Method};
 pub use history::{Readmissions, Record, State};
 pub use interface::{AgentCall, CallOrigin, Effect, Event, Message, Now};
 pub use request::{Action, ClientId, FencingId, Request, Target};
 pub use self_fencing::WatchdogGuarantee;
-pub use trusted_watchdogs::TrustedWatchdogs;

@@ -95,6 +95,9 @@ pub struct Request {
     pub action: Action,
     /// The name of the requesting program or daemon.
     pub client: String,
+    /// The requesting user. `None` for the cluster itself, and in requests of older versions.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub user: Option<String>,
     /// A human-readable reason, which may be empty.
     pub reason: String,
     /// `true` if the cluster made the request rather than an operator. Such a request is subject to

@@ -124,6 +124,15 @@ impl SelfFencing {
         self.seen.keys().copied().filter(|node| !self.is_guarded(*node))
     }
 
+    /// Returns the nodes with a guarantee in the replicated log. For a member, the guarantee must
+    /// be for its current boot.
+    pub(super) fn guaranteed<'a>(&'a self, view: &'a View) -> impl Iterator<Item = NodeId> {
+        let holds = |(node, boot): &&(NodeId, BootId)| {
+            view.members.get(node).is_none_or(|member| member.boot == *boot)
+        };
+        self.logged.keys().filter(holds).map(|(node, _)| *node)
+    }
+
     /// Returns all announced guarantees.
     pub(super) fn all(&self) -> Vec<WatchdogGuarantee> {
         self.guards.values().copied().collect()

@@ -92,6 +92,7 @@ pub(super) fn request(node: u32, action: Action, by_cluster: bool) -> Request {
         target: target(node),
         action,
         client: "story".to_owned(),
+        user: None,
         reason: String::new(),
         by_cluster,
         delay_ms: Some(0),
@@ -264,7 +265,7 @@ impl TestCluster {
                     Effect::Ended(record) => self.ended.entry(id).or_default().push(record),
                     Effect::Answer { client, result } => drop(self.answers.insert(client, result)),
                     Effect::TargetsChanged => {}
-                    Effect::Warn(text) => self.warnings.push(text),
+                    Effect::Warn(text) | Effect::Alarm(text) => self.warnings.push(text),
                 }
             }
         }

@@ -23,11 +23,6 @@ enum LevelTarget {
     Attribute(String, String),
 }
 
-/// Returns the devices of each level for a node, the first level first, or `None` if the node has no levels.
-pub fn levels_for(config: &Element, node: &str) -> Option<Vec<Vec<String>>> {
-    levels_of(&read(config), node, &attributes(config, node))
-}
-
 /// Reads all levels.
 pub(super) fn read(config: &Element) -> Vec<Level> {
     let topology = config.at(&["configuration", "fencing-topology"]);

@@ -9,7 +9,7 @@ use super::device;
 /// The nodes listed by `fence_watchdog` devices. If there is no such device, all watchdogs are
 /// trusted.
 #[derive(Clone, Debug, Default)]
-pub struct TrustedWatchdogs {
+pub(super) struct TrustedWatchdogs {
     /// The enabled `fence_watchdog` devices, or `None` if the configuration has no such device.
     devices: Option<Vec<FenceDevice>>,
 }
@@ -17,7 +17,7 @@ pub struct TrustedWatchdogs {
 impl TrustedWatchdogs {
     /// Builds the set from a configuration and its `enabled` devices. A disabled device covers no
     /// node.
-    pub fn new(config: &Element, enabled: &[FenceDevice]) -> Self {
+    pub(super) fn new(config: &Element, enabled: &[FenceDevice]) -> Self {
         let is_configured = cib::resources::primitives(config)
             .any(|one| one.get("class") == Some("stonith") && one.get("type") == Some(WATCHDOG));
         let devices: Vec<_> = enabled.iter().filter(|one| one.agent == WATCHDOG).cloned().collect();
@@ -25,7 +25,7 @@ impl TrustedWatchdogs {
     }
 
     /// Returns `true` if `node` may be fenced by its watchdog.
-    pub fn contains(&self, node: &str) -> bool {
+    pub(super) fn contains(&self, node: &str) -> bool {
         let covers = |one: &FenceDevice| device::named(one).is_empty() || device::names(one, node);
         self.devices.as_ref().is_none_or(|devices| devices.iter().any(covers))
     }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use membership::raft::RequestId;
 use model::NodeId;
 
-use crate::core::message::{Outcome, Requester, ToolId};
+use crate::core::message::{Caller, Outcome, Requester, ToolId};
 
 /// The purpose of a pending request to the replicated log.
 #[derive(Clone, Debug, PartialEq)]
@@ -34,8 +34,8 @@ pub(in crate::core) enum Pending {
 #[derive(Clone, Debug, PartialEq)]
 pub(in crate::core) struct ContinueRequest {
     pub(in crate::core) tool: ToolId,
-    /// The tool's name, for the fencing history.
-    pub(in crate::core) client: String,
+    /// The user and the tool, for the fencing history.
+    pub(in crate::core) caller: Caller,
     /// The nodes that the operator has confirmed off.
     pub(in crate::core) lost: Vec<NodeId>,
     /// `true` if the lost nodes' votes are removed from the expected votes.

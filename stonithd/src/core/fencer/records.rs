@@ -175,7 +175,7 @@ impl Fencer {
                 alarms.extend(record.alarm().map(|alarm| (target, alarm)));
             }
         }
-        alarms.into_values().for_each(|alarm| out.push(Effect::Warn(alarm)));
+        alarms.into_values().for_each(|alarm| out.push(Effect::Alarm(alarm)));
     }
 
     /// Fails a fencing whose coordinator is gone. If it was powering the target back on after a

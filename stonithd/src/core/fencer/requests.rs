@@ -115,7 +115,7 @@ impl Fencer {
     pub(super) fn confirm(
         &mut self,
         target: Target,
-        client: String,
+        (client, user): (String, Option<String>),
         was_stopped: bool,
         out: &mut Outbox<'_>,
     ) {
@@ -124,6 +124,7 @@ impl Fencer {
             target,
             action: Action::Off,
             client,
+            user,
             reason: "confirmed by an operator".to_owned(),
             by_cluster: false,
             delay_ms: None,

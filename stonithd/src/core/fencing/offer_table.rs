@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use model::{Monotonic, NodeId};
 
+use super::failures::Failures;
 use crate::core::context::Context;
 use crate::core::interface::Message;
 use crate::core::offers::{Offer, Offers};
@@ -66,6 +67,11 @@ impl OfferTable {
         }
     }
 
+    /// Records a response to a query that was never sent, for a forecast.
+    pub(super) fn assume(&mut self, from: NodeId, offers: Offers) {
+        self.responses.insert(from, Some(offers));
+    }
+
     /// Returns `true` if every member has sent a complete response or has timed out.
     pub(super) fn is_complete(&self, now: Monotonic, request: &Request) -> bool {
         let waited = now.since(self.since);
@@ -86,15 +92,21 @@ impl OfferTable {
 
     /// Returns the errors of agents that could not check the target. If `only` is set, returns only
     /// the errors of that device.
-    pub(super) fn failures(&self, context: &Context, only: Option<&str>) -> Vec<String> {
-        let all = self.answered().flat_map(|(node, offers)| {
-            offers.failures.iter().map(move |(device, why)| (node, device, why))
-        });
-        all.filter(|(_, device, _)| only.is_none_or(|only| only == *device))
-            .map(|(node, device, why)| {
-                format!("{device} on {}: {why}", context.cluster.name_of(node))
-            })
-            .collect()
+    pub(super) fn failures(&self, context: &Context, only: Option<&str>) -> Option<String> {
+        let mut failures = Failures::default();
+        for (node, offers) in self.answered() {
+            for (device, error) in &offers.failures {
+                if only.is_none_or(|only| only == device) {
+                    failures.push_agent(device, context.cluster.name_of(node), error);
+                }
+            }
+        }
+        failures.line()
+    }
+
+    /// Returns the members that have responded.
+    pub(super) fn members(&self) -> impl Iterator<Item = NodeId> {
+        self.answered().map(|(node, _)| node)
     }
 
     fn answered(&self) -> impl Iterator<Item = (NodeId, &Offers)> {

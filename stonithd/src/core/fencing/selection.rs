@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::failures::Failures;
 use super::offer_table::OfferTable;
 use crate::core::context::Context;
 use crate::core::device;
@@ -29,12 +30,16 @@ pub(super) struct Selection {
     levels_tried: usize,
     /// The devices that have been tried. Only used if the target has no topology levels.
     devices_tried: BTreeSet<String>,
-    failures: Vec<String>,
+    failures: Failures,
 }
 
 impl Selection {
     pub(super) fn note_failure(&mut self, why: String) {
         self.failures.push(why);
+    }
+
+    pub(super) fn note_agent_failure(&mut self, device: &str, member: String, error: &str) {
+        self.failures.push_agent(device, member, error);
     }
 
     /// Selects the next level, or the next device if the target has no levels.
@@ -92,7 +97,10 @@ impl Selection {
                     let why = format!(
                         "level {level} needs {device}, which no member can use on {target}"
                     );
-                    [vec![why], offers.failures(context, Some(device))].concat().join("; ")
+                    match offers.failures(context, Some(device)) {
+                        Some(errors) => format!("{why}; {errors}"),
+                        None => why,
+                    }
                 });
             match distrust_reason.or(missing) {
                 Some(why) => self.failures.push(why),
@@ -136,7 +144,7 @@ impl Selection {
 
     /// Returns all failures so far in one line.
     pub(super) fn failures(&self) -> Option<String> {
-        (!self.failures.is_empty()).then(|| self.failures.join("; "))
+        self.failures.line()
     }
 
     /// Explains why no device is left.
@@ -154,16 +162,31 @@ impl Selection {
             return "there is no fence device that is enabled; make one with 'pcs stonith create', or enable one with 'pcs stonith enable'"
                 .to_owned();
         }
-        let failures = offers.failures(context, None);
-        if !failures.is_empty() {
-            return failures.join("; ");
-        }
-        format!(
-            "no fence device is for {} (there are {}; see pcmk_host_list and pcmk_host_map)",
-            request.target.name,
-            names.join(", ")
-        )
+        let reason =
+            offers.failures(context, None).or_else(|| ban_reason(context, request, offers));
+        reason.unwrap_or_else(|| {
+            format!(
+                "no device can fence {}: it is not among the targets of {} (see pcmk_host_list and \
+                 pcmk_host_map)",
+                request.target.name,
+                names.join(", ")
+            )
+        })
     }
+}
+
+/// Names the devices that may be able to fence the target, but that no other member may use.
+fn ban_reason(context: &Context, request: &Request, offers: &OfferTable) -> Option<String> {
+    let others = offers.members().filter(|node| Some(*node) != request.target.node);
+    let others: Vec<String> = others.map(|node| context.cluster.name_of(node)).collect();
+    let banned = context.catalog.devices().iter().filter(|one| {
+        device::configured_coverage(one, &request.target.name) != Some(false)
+            && others.iter().all(|member| one.forbidden_on.contains(member))
+    });
+    let banned: Vec<&str> = banned.map(|one| one.id.as_str()).collect();
+    (!banned.is_empty() && !others.is_empty()).then(|| {
+        format!("location constraints forbid {} on {}", banned.join(", "), others.join(" and "))
+    })
 }
 
 /// Returns `true` while an agent may still be switching the target on. It would undo the fencing.
@@ -188,7 +211,11 @@ fn awaits_unfencing(context: &Context, request: &Request, offers: &OfferTable) -
 ///
 /// An operator may still use the device on a current member, because the result can then be
 /// verified.
-fn distrust_reason(context: &Context, request: &Request, device: &str) -> Option<String> {
+pub(in crate::core) fn distrust_reason(
+    context: &Context,
+    request: &Request,
+    device: &str,
+) -> Option<String> {
     let Request { target, by_cluster, action, .. } = request;
     let Context { cluster, catalog, history, .. } = context;
     if !action.ends_boot() || (!by_cluster && cluster.is_member(target)) || catalog.unfences(device)

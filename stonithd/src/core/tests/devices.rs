@@ -113,7 +113,7 @@ fn a_list_is_void_when_the_parameters_of_its_device_change() {
     }
     world.fence(1, request(3, Action::Off, true));
     world.run(5_000);
-    assert!(world.outcomes(1)[0].contains("no fence device is for n3"), "{:?}", world.outcomes(1));
+    assert!(world.outcomes(1)[0].contains("no device can fence n3"), "{:?}", world.outcomes(1));
 }
 
 #[test]

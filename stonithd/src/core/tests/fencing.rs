@@ -78,7 +78,7 @@ fn who_coordinated_is_lost_and_the_others_hear_that_it_came_to_nothing() {
 fn without_a_device_for_the_target_the_reason_says_so() {
     for (devices, words) in [
         (&[][..], "there is no fence device"),
-        (&[("f", "pcmk_host_list=n1")], "no fence device is for n2 (there are f;"),
+        (&[("f", "pcmk_host_list=n1")], "no device can fence n2: it is not among the targets of f"),
     ] {
         let mut world = TestCluster::new(2, &config(devices, ""));
         world.fence(1, request(2, Action::Off, true));
@@ -161,7 +161,8 @@ fn an_operator_ends_what_no_device_can() {
     let client = Some(ClientId(7));
     world.send_event(NodeId(1), Event::Fence { client, request: request(2, Action::Off, false) });
     world.run(100);
-    let event = Event::Confirm { target: target(2), client: "stonith_admin".to_owned() };
+    let event =
+        Event::Confirm { target: target(2), client: "stonith_admin".to_owned(), user: None };
     world.send_event(NodeId(1), event);
     assert!(world.outcomes(1)[0].contains("an operator has confirmed"), "{:?}", world.outcomes(1));
     assert!(world.answers[&ClientId(7)].is_ok());
@@ -175,7 +176,8 @@ fn a_node_that_was_confirmed_off_by_mistake_is_fenced_when_it_is_lost_again() {
     let mut world = TestCluster::new(3, &config(ONE, ""));
     let (two, all) = ([1, 2].map(NodeId), [1, 2, 3].map(NodeId));
     world.view(&two);
-    let event = Event::Confirm { target: target(3), client: "stonith_admin".to_owned() };
+    let event =
+        Event::Confirm { target: target(3), client: "stonith_admin".to_owned(), user: None };
     world.send_event(NodeId(1), event);
     assert!([1, 2].iter().all(|member| world.fencers[&NodeId(*member)].is_off(&target(3))));
     // The network cable is plugged in again.

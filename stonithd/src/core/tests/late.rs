@@ -55,7 +55,10 @@ fn a_target_that_is_heard_again_is_spared_before_each_attempt() {
 #[test]
 fn a_confirmation_does_not_end_a_fencing_whose_agent_still_runs() {
     let mut world = acting();
-    world.send_event(NodeId(3), Event::Confirm { target: target(4), client: "pcs".to_owned() });
+    world.send_event(
+        NodeId(3),
+        Event::Confirm { target: target(4), client: "pcs".to_owned(), user: None },
+    );
     assert!(world.fencers[&NodeId(1)].is_off(&target(4)) && world.is_target(1, 4));
     world.run(4_000);
     assert!(!world.is_target(1, 4));
@@ -169,7 +172,7 @@ fn a_target_that_is_to_stay_off_gets_no_power_back() {
         if is_confirmed {
             world.send_event(
                 NodeId(2),
-                Event::Confirm { target: target(3), client: "pcs".to_owned() },
+                Event::Confirm { target: target(3), client: "pcs".to_owned(), user: None },
             );
         }
         world.run(60_000);

@@ -165,7 +165,8 @@ fn what_is_needless_never_cuts_the_power_later() {
         members(&mut world, &[1, 2]);
         world.fence(1, request(3, Action::Reboot, true));
         world.run(10_000);
-        let event = Event::Confirm { target: target(3), client: "stonith_admin".to_owned() };
+        let event =
+            Event::Confirm { target: target(3), client: "stonith_admin".to_owned(), user: None };
         world.send_event(NodeId(2), event);
         world.run(60_000);
         assert_eq!(world.used, [""; 0], "by n{at}");
@@ -239,7 +240,7 @@ fn a_device_that_cannot_list_its_nodes_says_why_and_is_asked_again() {
     world.fence(1, request(2, Action::Off, true));
     world.run(5_000);
     let why = "'list' failed: login denied; 'status' of n2 failed: login denied";
-    let wanted = format!("n2 stays: f on n1: {why}; f on n2: {why}");
+    let wanted = format!("n2 stays: fence device f failed, tried from n1 and n2: {why}");
     assert_eq!(world.outcomes(1), [wanted]);
     world.answer = |device| match device.action.as_str() {
         "list" => Ok("n1\nn2\n".to_owned()),
@@ -260,7 +261,7 @@ fn an_agent_that_did_not_describe_itself_is_asked_again() {
     }
     world.fence(1, request(2, Action::Off, true));
     world.run(1_000);
-    let wanted = "n2 stays: f on n1: no metadata; f on n2: no metadata";
+    let wanted = "n2 stays: fence device f failed, tried from n1 and n2: no metadata";
     assert_eq!(world.outcomes(1), [wanted]);
     world.fence(1, request(2, Action::Off, true));
     world.run(1_000);

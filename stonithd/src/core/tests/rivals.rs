@@ -103,7 +103,8 @@ fn a_member_that_another_side_has_confirmed_off_is_not_off() {
         let mut world = TestCluster::new(3, &config(SLOW, ""));
         world.split(&[2, 3], &[1]);
         world.cut_off.insert(NodeId(1));
-        let event = Event::Confirm { target: target(3), client: "stonith_admin".to_owned() };
+        let event =
+            Event::Confirm { target: target(3), client: "stonith_admin".to_owned(), user: None };
         world.send_event(NodeId(1), event);
         world.cut_off.clear();
         if is_seen_first {

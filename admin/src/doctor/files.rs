@@ -1,0 +1,105 @@
+//! Compares the files that must be equal on all hosts. A running node uses what it read at its
+//! start, so a difference on disk shows only when it restarts.
+
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+
+use super::facts::{Facts, HostReport};
+
+pub(super) fn check(facts: &Facts) -> Vec<Problem> {
+    [keys(facts), corosync_confs(facts)].concat()
+}
+
+/// The hosts whose copy of a file differs from the most common one.
+struct Comparison<'a, T> {
+    /// A host with the most common copy, and that copy. This host wins a tie.
+    reference: (&'a str, T),
+    different: Vec<(&'a str, T)>,
+}
+
+fn compare<'a, T: Clone + PartialEq>(
+    facts: &'a Facts,
+    content: impl Fn(&'a HostReport) -> Option<T>,
+) -> Option<Comparison<'a, T>> {
+    let copies = facts.reports().filter_map(|(name, host)| Some((name, content(host)?)));
+    let mut copies: Vec<(&str, T)> = copies.collect();
+    let rank = |(name, own): &&(&str, T)| {
+        let count = copies.iter().filter(|(_, other)| other == own).count();
+        (count, *name == facts.info.local_node)
+    };
+    let reference = copies.iter().rev().max_by_key(rank)?.clone();
+    copies.retain(|(_, own)| *own != reference.1);
+    Some(Comparison { reference, different: copies })
+}
+
+fn warning(kind: ProblemKind, node: &str, message: String, remedy: Remedy) -> Problem {
+    Problem::new(kind, Severity::Warning, Subject::Node(node.to_owned()), message)
+        .with_remedy(remedy)
+}
+
+fn keys(facts: &Facts) -> Vec<Problem> {
+    let readable =
+        compare(facts, |host| host.facts.key_digest.as_deref().filter(|d| !d.is_empty()));
+    let Some(Comparison { reference: (good, _), different }) = readable else { return Vec::new() };
+    let missing = facts.reports().filter(|(_, host)| host.facts.key_digest.as_deref() == Some(""));
+    let missing = missing.map(|(name, _)| (name, "is missing".to_owned()));
+    let different =
+        different.into_iter().map(|(name, _)| (name, format!("differs from that on {good}")));
+    let problem = |(name, state): (&str, String)| {
+        let message = format!(
+            "the cluster key (authkey) on the disk of {name} {state}, so {name} cannot join after \
+             its next start"
+        );
+        // `pcs cluster authkey` needs a stopped cluster, and a running one needs only the file.
+        let advice = format!("Copy /etc/corosync/authkey from {good} to {name}, with mode 0400");
+        warning(ProblemKind::KeyFileDiffers, name, message, Remedy::manual(advice))
+    };
+    different.chain(missing).map(problem).collect()
+}
+
+fn corosync_confs(facts: &Facts) -> Vec<Problem> {
+    let comparison = compare(facts, |host| host.corosync_conf.as_deref().map(settings));
+    let Some(Comparison { reference: (good, expected), different }) = comparison else {
+        return Vec::new();
+    };
+    let problem = |(name, own): (&str, Vec<String>)| {
+        let only = |one: &[String], other: &[String]| {
+            let line = one.iter().find(|line| !other.contains(line));
+            line.map_or("nothing".to_owned(), |line| format!("'{}'", masked(line)))
+        };
+        let (theirs, ours) = (only(&own, &expected), only(&expected, &own));
+        let message = format!(
+            "corosync.conf on the disk of {name} differs, which takes effect at its next start: \
+             {name} has {theirs} where {good} has {ours}"
+        );
+        let advice = format!("If the file of {good} is right, send it to all nodes");
+        let remedy = Remedy::run(advice, ["pcs", "cluster", "sync"]).on_node(good);
+        warning(ProblemKind::CorosyncConfDiffers, name, message, remedy)
+    };
+    different.into_iter().map(problem).collect()
+}
+
+/// Returns the settings of a corosync.conf as sorted lines such as `totem.token: 3000`, so that
+/// comments, spacing and order do not count. The nodes are numbered in the order of the file.
+fn settings(text: &str) -> Vec<String> {
+    let (mut path, mut lines, mut nodes) = (Vec::new(), Vec::new(), 0);
+    for line in text.lines().map(str::trim).filter(|line| !line.starts_with('#')) {
+        if let Some(section) = line.strip_suffix('{').map(str::trim) {
+            nodes += usize::from(section == "node");
+            path.push(if section == "node" { format!("node.{nodes}") } else { section.to_owned() });
+        } else if line == "}" {
+            path.pop();
+        } else if let Some((key, value)) = line.split_once(':') {
+            lines.push(format!("{}.{}: {}", path.join("."), key.trim(), value.trim()));
+        }
+    }
+    lines.sort_unstable();
+    lines
+}
+
+/// Hides the value of a cluster key that is given inline.
+fn masked(line: &str) -> &str {
+    match line.split_once(':') {
+        Some(("totem.key", _)) => "totem.key: ******",
+        _ => line,
+    }
+}

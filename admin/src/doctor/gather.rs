@@ -1,0 +1,122 @@
+//! Gathers the facts from the node daemon, the hosts, the fence devices and the event files.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use cib::Element;
+use pcs::cluster::protocol::{HostState, Request};
+use pengine::explain::{ExplainScope, explain_into};
+use status::events::{Event, Operation};
+use status::{clock, event_files};
+
+use super::facts::{Facts, HostReport, Unchecked};
+use crate::fencing::FenceFacts;
+use crate::hosts::{Fields, RemoteHost, node_names};
+use crate::status::StatusRequest;
+use crate::{Error, Host, Result, Session};
+
+/// The options of [`Session::doctor`].
+#[derive(Clone, Copy, Debug)]
+pub struct DoctorRequest {
+    /// The time after which a host that does not respond becomes a finding.
+    pub host_timeout: Duration,
+}
+
+impl Default for DoctorRequest {
+    fn default() -> Self {
+        Self { host_timeout: Duration::from_secs(10) }
+    }
+}
+
+impl Session {
+    pub(super) fn doctor_facts(&mut self, request: &DoctorRequest) -> Result<Facts> {
+        let current =
+            self.status(&StatusRequest { operations: true, ..StatusRequest::default() })?;
+        let info = current.state.live.ok_or(Error::NeedsCluster)?;
+        let cib = self.without_false_changes(current.state.cib);
+        let (host, (now, options)) = (self.host(), clock::scheduler());
+        let conf = host.corosync_conf()?;
+        let names = node_names(&conf);
+        let (hosts, asked_ms) = ask_hosts(host, &names, &cib, request.host_timeout)?;
+        let mut fencing = FenceFacts::gather(host, &info, &cib, &names)?;
+        for (node, report) in &hosts {
+            let missing = report.iter().flat_map(|report| &report.facts.missing_agents);
+            let agents = missing.filter_map(|agent| agent.strip_prefix("stonith:"));
+            fencing.missing_agents.extend(agents.map(|agent| (node.clone(), agent.to_owned())));
+        }
+        Ok(Facts {
+            placements: explain_into(&cib, now, &options, ExplainScope::Everything, ()).resources,
+            status: pengine::status::read(&cib, now, &options),
+            operations: operations(host),
+            is_filtered: self.is_filtered(),
+            current: current.problems,
+            token_ms: conf.totem.token_ms,
+            now,
+            options,
+            cib,
+            info,
+            fencing,
+            hosts,
+            asked_ms,
+        })
+    }
+}
+
+type Reports = BTreeMap<String, Result<HostReport, Unchecked>>;
+
+/// Returns the hosts' reports, and the times before and after the request that reads their clocks.
+fn ask_hosts(
+    host: &Host,
+    names: &[String],
+    cib: &Element,
+    timeout: Duration,
+) -> Result<(Reports, (i64, i64))> {
+    let all = |reason: Unchecked| names.iter().map(move |name| (name.clone(), Err(reason.clone())));
+    if !host.endpoint.is_root() {
+        return Ok((all(Unchecked::NotRoot).collect(), (0, 0)));
+    }
+    let known = host.known_hosts()?.known_hosts;
+    let peer =
+        |name: &String| Some(RemoteHost { name: name.clone(), host: known.get(name)?.clone() });
+    let mut peers: Vec<RemoteHost> = names.iter().filter_map(peer).collect();
+    let mut reports: Reports = all(Unchecked::NoToken).collect();
+    let fields = vec![("agents", agents(cib))];
+    let asked = jiff::Timestamp::now().as_millisecond();
+    let responses = host.request_all(&peers, Request::HostFacts, &fields, timeout)?;
+    let answered = jiff::Timestamp::now().as_millisecond();
+    peers.retain(|peer| responses.get(&peer.name).is_some_and(Result::is_ok));
+    let ask = |request| host.request_all(&peers, request, &Fields::new(), timeout);
+    let (mut confs, mut states) = (ask(Request::GetCorosyncConf)?, ask(Request::CheckHost)?);
+    for (name, response) in responses {
+        let state = states.remove(&name).and_then(Result::ok);
+        let state: Option<HostState> = state.and_then(|body| serde_json::from_str(&body).ok());
+        let report = response.map_err(Unchecked::Failed).and_then(|body| {
+            Ok(HostReport {
+                facts: serde_json::from_str(&body).ok().ok_or(Unchecked::OldVersion)?,
+                corosync_conf: confs.remove(&name).and_then(Result::ok),
+                is_enabled: state.and_then(|state| Some(state.services.get("pacemaker")?.enabled)),
+            })
+        });
+        reports.insert(name, report);
+    }
+    Ok((reports, (asked, answered)))
+}
+
+/// Returns the full names of all agents in use, such as `ocf:heartbeat:IPaddr2`, joined by spaces.
+fn agents(cib: &Element) -> String {
+    let name = |primitive: &Element| {
+        let primitive = status::effective::expanded(cib, primitive);
+        let parts = ["class", "provider", "type"].into_iter().filter_map(|key| primitive.get(key));
+        parts.collect::<Vec<_>>().join(":")
+    };
+    let names: BTreeSet<String> = cib::resources::primitives(cib).map(name).collect();
+    Vec::from_iter(names).join(" ")
+}
+
+fn operations(host: &Host) -> Vec<Operation> {
+    if !host.endpoint.is_root() {
+        return Vec::new();
+    }
+    let events = event_files::read_matching(&host.paths.events_dir(), &[r#""kind":"operation""#]);
+    events.unwrap_or_default().iter().filter_map(Event::operation).collect()
+}

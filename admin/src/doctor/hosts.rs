@@ -1,0 +1,135 @@
+//! Checks each host's clock, disks, agents and firewall, and the start at boot.
+
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+
+use super::facts::{Facts, HostReport, Unchecked, configured_id};
+use crate::hosts::PcsdError;
+use crate::votes::Votes;
+
+/// The maximum clock difference between nodes. With more, their logs are hard to compare.
+const CLOCK_SKEW_MAX_MS: i64 = 2_000;
+
+/// The percentage of free disk space below which a finding is reported.
+const FREE_PERCENT_MIN: u8 = 5;
+
+pub(super) fn check(facts: &Facts) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    for (name, report) in &facts.hosts {
+        match report {
+            Ok(report) => problems.extend(of_host(facts, name, report)),
+            Err(reason) => problems.push(unchecked(facts, name, reason)),
+        }
+    }
+    problems.dedup();
+    problems.extend(boot(facts));
+    problems.extend(director_firewalls(facts));
+    problems
+}
+
+fn warning(kind: ProblemKind, node: &str, message: String, remedy: Remedy) -> Problem {
+    Problem::new(kind, Severity::Warning, Subject::Node(node.to_owned()), message)
+        .with_remedy(remedy)
+}
+
+fn unchecked(facts: &Facts, name: &str, reason: &Unchecked) -> Problem {
+    let kind = ProblemKind::HostUnchecked;
+    let authenticate = || Remedy::run("Authenticate to it", ["pcs", "host", "auth", name]);
+    let is_member = facts.info.nodes.iter().any(|node| node.name == name && node.member);
+    let (reason, remedy) = match reason {
+        Unchecked::NotRoot => {
+            let message = "the hosts were not checked, because only root can ask them";
+            let remedy = Remedy::run("Run it as root", ["pcs", "cluster", "doctor"]);
+            return Problem::new(kind, Severity::Notice, Subject::Cluster, message)
+                .with_remedy(remedy);
+        }
+        Unchecked::NoToken => ("this host has no token for it".to_owned(), authenticate()),
+        Unchecked::OldVersion => (
+            "its pcsd is older and cannot tell".to_owned(),
+            Remedy::manual(format!("Upgrade {name}")),
+        ),
+        Unchecked::Failed(error @ (PcsdError::NotAuthorized | PcsdError::OtherCertificate)) => {
+            (error.text(name), authenticate())
+        }
+        Unchecked::Failed(error) => {
+            let advice = match is_member {
+                true => "Start its pcsd or open TCP port 2224, then check",
+                false => "Switch its host on or repair its network, then check",
+            };
+            (error.text(name), Remedy::run(advice, ["pcs", "pcsd", "status", name]))
+        }
+    };
+    warning(kind, name, format!("{name} cannot be asked: {reason}"), remedy)
+}
+
+fn of_host(facts: &Facts, name: &str, report: &HostReport) -> Vec<Problem> {
+    let (host, (asked, answered)) = (&report.facts, facts.asked_ms);
+    let mut problems = Vec::new();
+    let mut add = |kind, message, advice: String| {
+        problems.push(warning(kind, name, message, Remedy::manual(advice)));
+    };
+    let skew_ms = (asked - host.time_ms).max(host.time_ms - answered);
+    if skew_ms > CLOCK_SKEW_MAX_MS {
+        let message = format!("the clock of {name} is {} s off this one", skew_ms / 1_000);
+        add(
+            ProblemKind::ClockSkew,
+            message,
+            "Run a time service, like chrony, on all nodes".into(),
+        );
+    }
+    for (directory, percent) in host.free_percent.iter().filter(|one| *one.1 < FREE_PERCENT_MIN) {
+        let message = format!("{percent} % of {directory} on {name} is free");
+        add(
+            ProblemKind::DiskFull,
+            message,
+            "Make room: a node that cannot write leaves the log".into(),
+        );
+    }
+    for agent in &host.missing_agents {
+        let message = format!("{name} does not have the agent {agent}, and cannot take over");
+        let advice = match agent.strip_prefix("stonith:").filter(|kind| kind.contains('/')) {
+            Some(plugin) => exec::fence_agent::plugin_remedy(plugin),
+            None => format!("Install its package on {name}"),
+        };
+        add(ProblemKind::AgentMissing, message, advice);
+    }
+    problems
+}
+
+/// Checks that the cluster returns after a power failure.
+fn boot(facts: &Facts) -> Option<Problem> {
+    let disabled = facts.reports().filter(|(_, host)| host.is_enabled == Some(false));
+    let disabled: Vec<&str> = disabled.map(|(name, _)| name).collect();
+    if disabled.is_empty() {
+        return None;
+    }
+    let votes = Votes::of_cluster(&facts.info, |name, _| !disabled.contains(&name));
+    let names = disabled.join(", ");
+    let (severity, message) = if disabled.len() == facts.hosts.len() {
+        let text = "no node starts the cluster at boot, so nothing runs after a power failure";
+        (Severity::Warning, text.to_owned())
+    } else if votes.can_recover() && !facts.info.membership.quorum.wait_for_all {
+        let effect = "so a reboot or a fencing keeps it stopped there";
+        (Severity::Notice, format!("the cluster does not start at boot on {names}, {effect}"))
+    } else {
+        let effect = "so the other nodes get no quorum after a power failure";
+        (Severity::Warning, format!("the cluster does not start at boot on {names}, {effect}"))
+    };
+    let remedy = Remedy::run("Enable it", ["pcs", "cluster", "enable"].into_iter().chain(disabled));
+    let kind = ProblemKind::NotEnabledAtBoot;
+    Some(Problem::new(kind, severity, Subject::Cluster, message).with_remedy(remedy))
+}
+
+/// Finds the firewalls that drop the connections of a running director.
+fn director_firewalls(facts: &Facts) -> Vec<Problem> {
+    let problem = |director: pcs::director::Director| {
+        let id = director.id;
+        let mut nodes = facts.status.nodes.iter();
+        let node = nodes.find(|node| node.running.iter().any(|one| configured_id(one) == id))?;
+        let chain = node.attributes.get(&director::service::firewall_attribute(&id))?;
+        let message = format!("the firewall of {} blocks director {id}: {chain}", node.name);
+        let (kind, subject) = (ProblemKind::DirectorBlocked, Subject::Resource(id));
+        let remedy = Remedy::manual(director::service::FIREWALL_REMEDY);
+        Some(Problem::new(kind, Severity::Critical, subject, message).with_remedy(remedy))
+    };
+    pcs::director::directors(&facts.cib).into_iter().filter_map(problem).collect()
+}

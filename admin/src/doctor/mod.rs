@@ -1,0 +1,64 @@
+//! Checks a running cluster for problems that would turn the next failure into an outage.
+//!
+//! [`Session::doctor`] gathers the facts once. Each module below derives one group of findings
+//! from them, without any input or output.
+
+mod facts;
+mod fencing;
+mod files;
+mod gather;
+mod hosts;
+mod loss;
+mod nodes;
+mod report;
+mod resources;
+mod sbd;
+#[cfg(test)]
+mod tests;
+mod timeouts;
+
+use std::cmp::Reverse;
+
+use status::problem::{Problem, ProblemKind, Severity};
+
+pub use gather::DoctorRequest;
+pub use report::{DoctorReport, Finding};
+
+use self::facts::Facts;
+use crate::{Result, Session};
+
+impl Session {
+    /// Checks the running cluster and its hosts. Nothing is changed.
+    pub fn doctor(&mut self, request: &DoctorRequest) -> Result<DoctorReport> {
+        Ok(DoctorReport { problems: examine(&self.doctor_facts(request)?) })
+    }
+}
+
+/// Runs all checks, and returns their findings with the current problems, most severe first.
+fn examine(facts: &Facts) -> Vec<Problem> {
+    let checks: [fn(&Facts) -> Vec<Problem>; 8] = [
+        nodes::check,
+        fencing::check,
+        sbd::check,
+        hosts::check,
+        files::check,
+        resources::check,
+        timeouts::check,
+        loss::check,
+    ];
+    let found: Vec<Problem> = checks.iter().flat_map(|check| check(facts)).collect();
+    // A check's own finding says more than the report of the same kind.
+    let is_new = |one: &&Problem| found.iter().all(|own| own.kind != one.kind);
+    let mut problems: Vec<Problem> = facts.current.iter().filter(is_new).map(rated).collect();
+    problems.extend(found);
+    problems.sort_by_key(|one| (one.kind != ProblemKind::NoQuorum, Reverse(one.severity)));
+    problems
+}
+
+/// Raises the severity of a state that is intended, but in which failures are not recovered.
+fn rated(problem: &Problem) -> Problem {
+    use ProblemKind::{MaintenanceMode, NodeStopped};
+    let weakens = matches!(problem.kind, MaintenanceMode | NodeStopped);
+    let least = if weakens { Severity::Warning } else { Severity::Notice };
+    Problem { severity: problem.severity.max(least), ..problem.clone() }
+}

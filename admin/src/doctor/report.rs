@@ -1,0 +1,86 @@
+//! The result of the checks, and its views.
+
+use serde::{Serialize, Serializer};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::time::Time;
+
+/// The result of [`Session::doctor`](crate::Session::doctor). JSON has it as a list of findings.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DoctorReport {
+    /// The problems, most severe first.
+    pub problems: Vec<Problem>,
+}
+
+/// A problem as doctor shows it.
+#[derive(Clone, Debug, Serialize)]
+pub struct Finding<'a> {
+    pub text: &'a str,
+    /// The remedy in one line. Earlier versions gave only this and `text`.
+    pub remedy: String,
+    pub kind: ProblemKind,
+    pub severity: Severity,
+    pub subject: &'a Subject,
+    pub message: &'a str,
+    pub time: Option<Time>,
+    pub is_event: bool,
+    pub reporters: &'a [String],
+    pub remedy_details: Option<&'a Remedy>,
+}
+
+impl DoctorReport {
+    /// Returns `true` if there is no problem above the severity `Notice`.
+    pub fn is_healthy(&self) -> bool {
+        self.problems.iter().all(|problem| problem.severity == Severity::Notice)
+    }
+
+    pub fn findings(&self) -> impl Iterator<Item = Finding<'_>> {
+        self.problems.iter().map(|problem| Finding {
+            text: &problem.message,
+            remedy: problem
+                .remedy
+                .as_ref()
+                .map_or("see 'pcs status'".to_owned(), Remedy::to_string),
+            kind: problem.kind,
+            severity: problem.severity,
+            subject: &problem.subject,
+            message: &problem.message,
+            time: problem.time,
+            is_event: problem.is_event,
+            reporters: &problem.reporters,
+            remedy_details: problem.remedy.as_ref(),
+        })
+    }
+
+    /// Returns the last line of the text, which counts the findings.
+    pub fn summary(&self) -> String {
+        let notices = self.problems.iter().filter(|one| one.severity == Severity::Notice).count();
+        let findings = match self.problems.len() - notices {
+            0 => "Nothing was found that should be changed".to_owned(),
+            1 => "1 finding".to_owned(),
+            count => format!("{count} findings"),
+        };
+        match notices {
+            0 => findings,
+            1 => format!("{findings}; 1 notice"),
+            count => format!("{findings}; {count} notices"),
+        }
+    }
+}
+
+impl Finding<'_> {
+    /// Returns the description, with a label unless the finding is a plain warning.
+    pub fn headline(&self) -> String {
+        let label = match self.severity {
+            Severity::Critical => "Critical: ",
+            Severity::Warning => "",
+            Severity::Notice => "Notice: ",
+        };
+        format!("{label}{}", self.text)
+    }
+}
+
+impl Serialize for DoctorReport {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_seq(self.findings())
+    }
+}

@@ -1,0 +1,113 @@
+//! Checks that each resource is monitored and managed, and that more than one node can run it.
+
+use std::collections::BTreeMap;
+
+use cib::Element;
+use model::{Interval, Score};
+use pengine::explain::{BuiltIn, Cause, Explanation, InactionReason, NodeScoreBreakdown};
+use status::order_cycle::{OrderCycle, find_cycles};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+
+use super::facts::Facts;
+
+pub(super) fn check(facts: &Facts) -> Vec<Problem> {
+    let placements: BTreeMap<&str, &Explanation> =
+        facts.placements.iter().map(|one| (one.resource.as_str(), one)).collect();
+    let mut problems: Vec<Problem> = find_cycles(&facts.cib).iter().filter_map(cycle).collect();
+    for primitive in cib::resources::primitives(&facts.cib) {
+        let primitive = status::effective::with_template(&facts.cib, primitive);
+        let Some(id) = primitive.id().filter(|_| !pcs::resource::is_stonith(&primitive)) else {
+            continue;
+        };
+        problems.extend(unmonitored(id, &primitive));
+        let placement = placements.get(id).or_else(|| placements.get(format!("{id}:0").as_str()));
+        problems.extend(placement.and_then(|one| unmanaged(id, one)));
+        problems.extend(placements.get(id).and_then(|one| confined(id, one)));
+    }
+    problems
+}
+
+fn warning(kind: ProblemKind, id: &str, message: String, remedy: Remedy) -> Problem {
+    let subject = Subject::Resource(id.to_owned());
+    Problem::new(kind, Severity::Warning, subject, message).with_remedy(remedy)
+}
+
+fn cycle(OrderCycle { resources, constraints }: &OrderCycle) -> Option<Problem> {
+    let effect = match resources.len() {
+        1 => "waits for itself, so it does not start",
+        _ => "wait for each other, so none of them starts",
+    };
+    let (names, ids) = (resources.join(", "), constraints.join(", "));
+    let message = format!("{names} {effect}: the order constraints are {ids}");
+    let remedy = Remedy::run("Remove one", ["pcs", "constraint", "delete", constraints.last()?]);
+    let problem = warning(ProblemKind::OrderCycle, resources.first()?, message, remedy);
+    Some(Problem { severity: Severity::Critical, ..problem })
+}
+
+fn unmonitored(id: &str, primitive: &Element) -> Option<Problem> {
+    let operations = primitive.children_named("operations").flat_map(Element::children);
+    let monitors: Vec<&Element> = operations
+        .filter(|operation| {
+            let interval = operation.get("interval").and_then(|text| text.parse().ok());
+            operation.get("name") == Some("monitor") && interval.is_some_and(|Interval(ms)| ms > 0)
+        })
+        .collect();
+    if monitors.iter().any(|monitor| monitor.get("enabled").is_none_or(model::is_true)) {
+        return None;
+    }
+    let remedy = if monitors.is_empty() {
+        Remedy::run(
+            "Add a monitor",
+            ["pcs", "resource", "op", "add", id, "monitor", "interval=10s"],
+        )
+    } else {
+        Remedy::run("Enable its monitor", ["pcs", "resource", "manage", id, "--monitor"])
+    };
+    let message = format!("{id} is not monitored: nobody notices when it fails");
+    Some(warning(ProblemKind::ResourceUnmonitored, id, message, remedy))
+}
+
+fn unmanaged(id: &str, placement: &Explanation) -> Option<Problem> {
+    (placement.still == Some(InactionReason::Unmanaged)).then(|| {
+        let message =
+            format!("{id} is not managed, so it is not recovered if it or its node fails");
+        let remedy = Remedy::run("Manage it again", ["pcs", "resource", "manage", id]);
+        let problem = warning(ProblemKind::ResourceUnmanaged, id, message, remedy);
+        Problem { severity: Severity::Notice, ..problem }
+    })
+}
+
+fn confined(id: &str, placement: &Explanation) -> Option<Problem> {
+    let message = match (possible_nodes(placement).as_slice(), placement.nodes.len()) {
+        ([], 1..) if !placement.nodes.iter().any(is_unwanted) => format!("no node can run {id}"),
+        ([only], 2..) => format!("only {only} can run {id}"),
+        _ => return None,
+    };
+    let remedy = Remedy::run("See what excludes the others", ["pcs", "resource", "explain", id]);
+    Some(warning(ProblemKind::ResourceConfined, id, message, remedy))
+}
+
+/// Returns the nodes on which a resource could run, whatever their state and whatever else runs.
+pub(super) fn possible_nodes(placement: &Explanation) -> Vec<&str> {
+    let is_placed = placement.target.is_some();
+    let is_lasting = |cause: &Cause| match cause {
+        Cause::Colocation { .. } | Cause::Group { .. } | Cause::Container { .. } => false,
+        // The simulation of each loss judges these.
+        Cause::Capacity { .. } => !is_placed,
+        Cause::BuiltIn { name: BuiltIn::Unmanaged } => false,
+        _ => true,
+    };
+    let could_run = |node: &&NodeScoreBreakdown| {
+        let own = node.contributions.iter().filter(|part| is_lasting(&part.cause));
+        node.score.is_some() && own.fold(Score::ZERO, |sum, part| sum + part.score) >= Score::ZERO
+    };
+    placement.nodes.iter().filter(could_run).map(|node| node.node.as_str()).collect()
+}
+
+/// Returns `true` if a resource is intentionally not running, for example because it is disabled.
+fn is_unwanted(node: &NodeScoreBreakdown) -> bool {
+    let is_intended = |cause: &Cause| {
+        matches!(cause, Cause::BuiltIn { name: BuiltIn::MustStop | BuiltIn::Removed })
+    };
+    node.contributions.iter().any(|part| is_intended(&part.cause))
+}

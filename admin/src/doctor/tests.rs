@@ -1,0 +1,205 @@
+//! Tests of the checks on made-up facts.
+
+use std::collections::BTreeMap;
+
+use model::WallTime;
+use pcs::cluster::protocol::HostFacts;
+use pcs::cluster::sbd_settings::SbdFacts;
+use status::durations::RecurringOperation;
+use status::fencings::{DistrustedDevice, FencerInfo, Fencing, Outcome};
+use status::live::LiveInfo;
+use status::problem::{Problem, ProblemKind, Severity};
+
+use super::examine;
+use super::facts::{Facts, HostReport};
+use crate::fencing::FenceFacts;
+
+const GOOD: &str = r#"<cib have-quorum="1"><configuration><crm_config><cluster_property_set id="o">
+    <nvpair id="o1" name="priority-fencing-delay" value="5s"/></cluster_property_set></crm_config>
+    <nodes><node id="1" uname="ser1"/><node id="2" uname="ser2"/></nodes><resources>
+    <primitive id="power" class="stonith" type="fence_x"><instance_attributes id="p">
+    <nvpair id="p1" name="pcmk_host_list" value="ser1 ser2"/></instance_attributes></primitive>
+    <primitive id="web" class="ocf" provider="heartbeat" type="Dummy"><operations>
+    <op id="m" name="monitor" interval="10s" timeout="5s" on-fail="stop"/></operations>
+    </primitive></resources><constraints/></configuration><status>
+    <node_state id="1" uname="ser1" in_ccm="true" crmd="online" join="member" expected="member"/>
+    <node_state id="2" uname="ser2" in_ccm="true" crmd="online" join="member" expected="member"/>
+    </status></cib>"#;
+
+fn facts(text: &str) -> Facts {
+    let (cib, now, options) = (cib::parse(text).unwrap(), WallTime(0), pengine::Options::default());
+    let report = HostReport {
+        facts: HostFacts { key_digest: Some("aa".to_owned()), ..HostFacts::default() },
+        corosync_conf: Some("totem {\n token: 3000\n key: secret\n}".to_owned()),
+        is_enabled: Some(true),
+    };
+    let tested =
+        Fencing { outcome: Outcome::Done, devices: vec!["power".into()], ..Fencing::default() };
+    Facts {
+        status: pengine::status::read(&cib, now, &options),
+        placements: pengine::explain::explain(&cib, now, &options).resources,
+        info: LiveInfo {
+            local_node: "ser1".to_owned(),
+            fencings: vec![tested],
+            ..LiveInfo::default()
+        },
+        hosts: ["ser1", "ser2"].map(|name| (name.to_owned(), Ok(report.clone()))).into(),
+        is_filtered: false,
+        current: Vec::new(),
+        token_ms: None,
+        operations: Vec::new(),
+        fencing: FenceFacts::default(),
+        asked_ms: (0, 100),
+        cib,
+        now,
+        options,
+    }
+}
+
+fn texts(facts: &Facts) -> Vec<String> {
+    examine(facts).iter().map(Problem::to_string).collect()
+}
+
+fn kinds(facts: &Facts) -> Vec<ProblemKind> {
+    examine(facts).iter().map(|problem| problem.kind).collect()
+}
+
+fn with_host(change: impl FnOnce(&mut HostReport)) -> Facts {
+    let mut facts = facts(GOOD);
+    change(facts.hosts.get_mut("ser2").unwrap().as_mut().unwrap());
+    facts
+}
+
+#[test]
+fn a_good_cluster_has_no_finding() {
+    assert_eq!(texts(&facts(GOOD)), [""; 0]);
+}
+
+#[test]
+fn each_fault_of_the_configuration_has_its_kind() {
+    use ProblemKind::*;
+    let delay = r#"name="priority-fencing-delay" value="5s""#;
+    let property = |name: &str, value: &str| {
+        format!(r#"{delay}/><nvpair id="x" name="{name}" value="{value}""#)
+    };
+    let ban = |id: &str| {
+        format!(
+            r#"<constraints><rsc_location id="l" rsc="{id}" node="ser2" score="-INFINITY"/></constraints>"#
+        )
+    };
+    let meta = |name: &str, value: &str, before: &str| {
+        format!(
+            r#"<meta_attributes id="t"><nvpair id="t1" name="{name}" value="{value}"/></meta_attributes>{before}"#
+        )
+    };
+    let (parameters, operations) = (r#"<instance_attributes id="p">"#, "<operations>");
+    let standby = r#"uname="ser2"><instance_attributes id="s"><nvpair id="s1" name="standby" value="on"/></instance_attributes></node></nodes>"#;
+    for (old, new, expected) in [
+        (delay, property("stonith-enabled", "false"), &[FencingDisabled][..]),
+        (delay, property("maintenance-mode", "true"), &[MaintenanceMode]),
+        (delay, property("no-quorum-policy", "ignore"), &[UnsafeQuorumPolicy]),
+        (r#"value="5s"/></cl"#, r#"value="0"/></cl"#.to_owned(), &[FenceRace]),
+        ("ser1 ser2", "ser1".to_owned(), &[NodeUnfenceable]),
+        ("<constraints/>", ban("power"), &[NodeUnfenceable]),
+        ("<constraints/>", ban("web"), &[ResourceConfined]),
+        (
+            parameters,
+            meta("target-role", "Stopped", parameters),
+            &[NodeUnfenceable, NodeUnfenceable, FenceDeviceDisabled],
+        ),
+        (operations, meta("target-role", "Stopped", operations), &[]),
+        (r#"on-fail="stop""#, r#"enabled="false""#.to_owned(), &[ResourceUnmonitored]),
+        (r#"uname="ser2"/></nodes>"#, standby.to_owned(), &[NodeInStandby]),
+    ] {
+        assert!(GOOD.contains(old), "{old}");
+        assert_eq!(kinds(&facts(&GOOD.replace(old, &new))), expected, "{new}");
+    }
+}
+
+#[test]
+fn the_state_of_the_fencer_counts() {
+    let mut unlisted = facts(&GOOD.replace("ser1 ser2", "ser1"));
+    unlisted.fencing.fencer =
+        Some(FencerInfo { self_fencing: vec!["ser2".into()], ..FencerInfo::default() });
+    assert_eq!(texts(&unlisted), [""; 0], "the watchdog fences ser2");
+    let mut distrusting = facts(GOOD);
+    let device =
+        DistrustedDevice { device: "power".into(), node: "ser2".into(), reason: "wrong".into() };
+    distrusting.fencing.fencer =
+        Some(FencerInfo { distrusted: vec![device], ..FencerInfo::default() });
+    assert_eq!(kinds(&distrusting), [ProblemKind::NodeUnfenceable]);
+    let mut lacking = facts(GOOD);
+    lacking.fencing.missing_agents.insert(("ser2".into(), "fence_x".into()));
+    assert!(texts(&lacking)[0].starts_with("ser1 cannot be fenced"));
+}
+
+#[test]
+fn a_device_that_was_not_asked_is_only_a_notice() {
+    let problems = examine(&facts(&GOOD.replace("pcmk_host_list", "ip")));
+    let found: Vec<_> = problems.iter().map(|one| (one.kind, one.severity)).collect();
+    assert_eq!(found, [(ProblemKind::FencingUnverified, Severity::Notice); 2]);
+}
+
+#[test]
+fn each_fault_of_a_host_is_named() {
+    let found = texts(&with_host(|host| {
+        host.facts = HostFacts {
+            time_ms: -10_000,
+            free_percent: BTreeMap::from([("/var/log".to_owned(), 1)]),
+            missing_agents: vec!["ocf:heartbeat:pgsql".to_owned()],
+            sbd: Some(SbdFacts {
+                nowayout_watchdog: Some("/dev/w".into()),
+                ignored: vec!["-Z".into()],
+                has_disks: false,
+            }),
+            key_digest: Some(String::new()),
+            ..HostFacts::default()
+        };
+    }));
+    for expected in [
+        "clock of ser2 is 10 s off",
+        "1 % of /var/log on ser2",
+        "ocf:heartbeat:pgsql",
+        "either node also resets",
+        "/dev/w on ser2",
+        "have no effect: -Z",
+        "on the disk of ser2 is missing",
+    ] {
+        assert!(found.iter().any(|text| text.contains(expected)), "{expected}: {found:?}");
+    }
+}
+
+#[test]
+fn corosync_conf_is_compared_by_its_settings_and_hides_a_key() {
+    let with = |text: &str| texts(&with_host(|host| host.corosync_conf = Some(text.to_owned())));
+    assert_eq!(with("# note\ntotem {\nkey: secret\n\ttoken:   3000\n}\n"), [""; 0]);
+    let token = with("totem {\nkey: secret\ntoken: 1\n}").concat();
+    assert!(
+        token.contains("ser2 has 'totem.token: 1' where ser1 has 'totem.token: 3000'"),
+        "{token}"
+    );
+    let key = with("totem {\nkey: other\ntoken: 3000\n}").concat();
+    assert!(
+        key.contains("totem.key") && !key.contains("secret") && !key.contains("other"),
+        "{key}"
+    );
+}
+
+#[test]
+fn a_longer_timeout_keeps_the_other_settings_of_the_operation() {
+    let with = |longest_ms| {
+        let (resource, action) = ("web".to_owned(), "monitor".to_owned());
+        let monitor = RecurringOperation {
+            resource,
+            action,
+            interval_ms: 10_000,
+            longest_ms,
+            ..Default::default()
+        };
+        texts(&with_host(|host| host.facts.slow_operations = vec![monitor]))
+    };
+    assert_eq!(with(3_000), [""; 0]);
+    let expected = "a monitor of web took 4000 ms, and has 5000 ms at most. Give it more time: pcs \
+                    resource update web op monitor interval=10s on-fail=stop timeout=13s";
+    assert_eq!(with(4_000), [expected]);
+}

@@ -1,0 +1,86 @@
+//! Gathers the facts about fencing that the configuration does not contain.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use cib::Element;
+use exec::secrets::Secrets;
+use status::clock;
+use status::fencings::{FencerInfo, Fencing};
+use status::live::LiveInfo;
+use stonithd::AgentError;
+use stonithd::core::Forecaster;
+use stonithd::core::device::configured_coverage;
+
+use crate::{Host, Result, hosts};
+
+/// The facts of a running cluster that a forecast needs. The default has none, as for a CIB file.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct FenceFacts {
+    /// The node on which the agents were run.
+    pub(crate) local_node: String,
+    /// The agents' responses on whether a device can fence a node, by device and node.
+    pub(crate) checks: BTreeMap<(String, String), Result<bool, AgentError>>,
+    /// The fence agents that a node is known to lack, as pairs of node and agent.
+    pub(crate) missing_agents: BTreeSet<(String, String)>,
+    pub(crate) fencer: Option<FencerInfo>,
+    pub(crate) history: Vec<Fencing>,
+}
+
+impl FenceFacts {
+    /// Asks all devices concurrently whether they can fence `targets`. The agents only read.
+    ///
+    /// Agents run only for root, because they need the devices' secrets.
+    pub(crate) fn gather(
+        host: &Host,
+        info: &LiveInfo,
+        cib: &Element,
+        targets: &[String],
+    ) -> Result<Self> {
+        let mut facts = Self {
+            local_node: info.local_node.clone(),
+            fencer: info.fencer.clone(),
+            history: info.fencings.clone(),
+            ..Self::default()
+        };
+        let forecaster = Forecaster::new(cib, clock::scheduler().0);
+        if forecaster.devices().is_empty() || !host.endpoint.is_root() {
+            return Ok(facts);
+        }
+        let secrets = Secrets::below(host.paths.secrets_dir());
+        let checks = hosts::run(async {
+            let mut tasks = tokio::task::JoinSet::new();
+            for device in forecaster.devices() {
+                let device = device.on(&info.local_node).into_owned();
+                let (mut targets, secrets) = (targets.to_vec(), secrets.clone());
+                targets.retain(|node| configured_coverage(&device, node) != Some(false));
+                if targets.is_empty() {
+                    continue;
+                }
+                tasks.spawn(async move {
+                    let results = stonithd::coverage::can_fence(&device, &targets, &secrets).await;
+                    let keys = targets.into_iter().map(|node| (device.id.clone(), node));
+                    keys.zip(results).collect::<Vec<_>>()
+                });
+            }
+            tasks.join_all().await
+        })?;
+        facts.checks = checks.into_iter().flatten().collect();
+        Ok(facts)
+    }
+
+    /// Drops the facts about the devices whose agent or parameters differ between two CIBs.
+    pub(crate) fn forget_changed(&mut self, before: &Element, after: &Element) {
+        let now = clock::scheduler().0;
+        let [before, after] = [before, after].map(|cib| pengine::fence_devices(cib, now));
+        let kept = before.iter().filter(|old| {
+            after.iter().any(|new| {
+                (&new.id, &new.agent, &new.parameters) == (&old.id, &old.agent, &old.parameters)
+            })
+        });
+        let kept: BTreeSet<&String> = kept.map(|device| &device.id).collect();
+        self.checks.retain(|(device, _), _| kept.contains(device));
+        if let Some(fencer) = &mut self.fencer {
+            fencer.distrusted.retain(|one| kept.contains(&one.device));
+        }
+    }
+}

@@ -1,0 +1,214 @@
+//! Derives the obstacle to a node's fencing from the configuration and the gathered facts.
+
+use cib::Element;
+use pengine::FenceDevice;
+use pengine::status::{NodeKind, Status};
+use status::clock;
+use status::fencings::Outcome;
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use stonithd::AgentError;
+use stonithd::core::device::configured_coverage;
+use stonithd::core::{Forecaster, Loss, Method};
+
+use super::facts::FenceFacts;
+use super::remedy::{self, Situation};
+
+/// The result code of an operation whose agent is not installed.
+const NOT_INSTALLED: i32 = 5;
+
+/// Returns the cluster nodes that are online and need no fencing.
+pub(crate) fn members(status: &Status) -> Vec<String> {
+    let nodes = status.nodes.iter().filter(|node| node.kind == NodeKind::Member);
+    nodes.filter(|node| node.online && !node.unclean).map(|node| node.name.clone()).collect()
+}
+
+/// The knowledge on whether a member can fence a target with a device.
+enum Check {
+    Known(bool),
+    /// The agent fails, or the fencer skips the device.
+    Fails(String),
+    /// The device is assumed to work. Contains the reason why that could not be checked.
+    Assumed(String),
+}
+
+/// Forecasts the fencings of one cluster.
+#[derive(Debug)]
+pub(crate) struct Forecasts<'a> {
+    cib: &'a Element,
+    status: &'a Status,
+    facts: &'a FenceFacts,
+    forecaster: Forecaster,
+}
+
+impl<'a> Forecasts<'a> {
+    pub(crate) fn new(cib: &'a Element, status: &'a Status, facts: &'a FenceFacts) -> Self {
+        Self { cib, status, facts, forecaster: Forecaster::new(cib, clock::scheduler().0) }
+    }
+
+    /// Returns the enabled devices that run an agent.
+    pub(crate) fn devices(&self) -> &[FenceDevice] {
+        self.forecaster.devices()
+    }
+
+    /// Returns the means by which `members` would fence `target` after its loss.
+    pub(crate) fn method(&self, target: &str, members: &[String], has_quorum: bool) -> Method {
+        let loss = Loss { target, members, has_quorum, has_watchdog: self.has_watchdog(target) };
+        self.forecaster.forecast(loss, |member, device| match self.check(member, device, target) {
+            Check::Known(can) => Ok(can),
+            Check::Fails(error) => Err(error),
+            Check::Assumed(_) => Ok(true),
+        })
+    }
+
+    /// Returns the obstacle to fencing `target`, if there is one.
+    ///
+    /// The problem is critical if the fencing is impossible, a warning if it has failed or a device
+    /// has, and a notice if a device could not be checked.
+    pub(crate) fn problem(
+        &self,
+        target: &str,
+        members: &[String],
+        has_quorum: bool,
+    ) -> Option<Problem> {
+        let others: Vec<String> = members.iter().filter(|name| *name != target).cloned().collect();
+        if others.is_empty() {
+            return None;
+        }
+        let subject = Subject::Node(target.to_owned());
+        match self.method(target, &others, has_quorum) {
+            Method::Watchdog => None,
+            Method::Impossible(reason) => {
+                let (detail, remedy) = remedy::find(&Situation {
+                    cib: self.cib,
+                    status: self.status,
+                    facts: self.facts,
+                    forecaster: &self.forecaster,
+                    target,
+                    others: &others,
+                });
+                let detail = detail.map(|text| format!("; {text}")).unwrap_or_default();
+                let message = format!(
+                    "{target} cannot be fenced, so its resources are not recovered if it is lost: \
+                     {reason}{detail}"
+                );
+                let kind = ProblemKind::NodeUnfenceable;
+                Some(Problem::new(kind, Severity::Critical, subject, message).with_remedy(remedy))
+            }
+            Method::Devices(ids) => {
+                let devices = self.devices().iter().filter(|device| ids.contains(&device.id));
+                let doubts = devices.filter_map(|device| self.doubt(device, target, &others));
+                let doubts = doubts.chain(self.last_failure(target));
+                let (severity, doubt, remedy) = doubts.max_by_key(|(severity, ..)| *severity)?;
+                let message = format!("the fencing of {target} may fail: {doubt}");
+                let kind = ProblemKind::FencingUnverified;
+                Some(Problem::new(kind, severity, subject, message).with_remedy(remedy))
+            }
+        }
+    }
+
+    /// Returns `true` if the target's watchdog is armed. Only the fencer knows that, and only for
+    /// members, so otherwise `have-watchdog` decides.
+    fn has_watchdog(&self, target: &str) -> bool {
+        let is_present = |node: &pengine::status::NodeStatus| node.online || node.unclean;
+        let is_present = self.status.nodes.iter().any(|one| one.name == target && is_present(one));
+        match self.facts.fencer.as_ref().filter(|_| is_present) {
+            Some(fencer) => fencer.self_fencing.iter().any(|node| node == target),
+            None => pcs::property::value(self.cib, "have-watchdog").is_some_and(model::is_true),
+        }
+    }
+
+    fn check(&self, member: &str, device: &FenceDevice, target: &str) -> Check {
+        let FenceFacts { local_node, checks, fencer, .. } = self.facts;
+        let configured = configured_coverage(device, target);
+        let checked = checks.get(&(device.id.clone(), target.to_owned()));
+        if configured == Some(false) || (configured.is_none() && checked == Some(&Ok(false))) {
+            return Check::Known(false);
+        }
+        let mut distrusted = fencer.iter().flat_map(|fencer| &fencer.distrusted);
+        if let Some(one) = distrusted.find(|one| one.device == device.id && one.node == target) {
+            return Check::Fails(one.reason.clone());
+        }
+        if self.lacks_agent(member, device) {
+            return Check::Fails(format!("{} is not installed", device.agent));
+        }
+        match (checked, configured) {
+            (Some(Ok(_)), _) | (None, Some(_)) => Check::Known(true),
+            (None, None) => Check::Assumed(format!(
+                "only the agent of {} knows whether it can fence {target}, and it was not asked",
+                device.id
+            )),
+            (Some(Err(error)), _) => {
+                // A host may be unable to reach its own device, or one that it must not use.
+                let applies_to_all = !matches!(error, AgentError::NotInstalled { .. })
+                    && local_node != target
+                    && !device.forbidden_on.contains(local_node);
+                if member == local_node || applies_to_all {
+                    return Check::Fails(error.to_string());
+                }
+                Check::Assumed(format!(
+                    "{} cannot be checked from {local_node}: {error}",
+                    device.id
+                ))
+            }
+        }
+    }
+
+    fn lacks_agent(&self, member: &str, device: &FenceDevice) -> bool {
+        let is_own =
+            |id: &str, node: &str| node == member && id.split(':').next() == Some(&device.id);
+        let mut failed = self.status.failed_operations.iter();
+        self.facts.missing_agents.contains(&(member.to_owned(), device.agent.clone()))
+            || self.status.not_installed.iter().any(|(id, node)| is_own(id, node))
+            || failed.any(|one| one.rc == NOT_INSTALLED && is_own(&one.resource, &one.node))
+    }
+
+    /// Returns a reason why a selected device may fail.
+    fn doubt(
+        &self,
+        device: &FenceDevice,
+        target: &str,
+        others: &[String],
+    ) -> Option<(Severity, String, Remedy)> {
+        let id = device.id.as_str();
+        let is_own = |name: &str| name.split(':').next() == Some(id);
+        let query = Remedy::run("Test the device", ["stonith_admin", "--query", id]);
+        let runs = self.status.nodes.iter().flat_map(|node| &node.running).any(|one| is_own(one));
+        let failed = self.status.failed_operations.iter().filter(|one| is_own(&one.resource));
+        if let Some(failed) = failed.max_by_key(|one| one.last_change).filter(|_| !runs) {
+            let (task, node, reason) = (&failed.task, &failed.node, &failed.exit_reason);
+            let text = format!("the {task} of the fence device {id} failed on {node}: {reason}");
+            return Some((Severity::Warning, text, query));
+        }
+        let users = others.iter().filter(|member| !device.forbidden_on.contains(*member));
+        let mut assumed = None;
+        for member in users {
+            match self.check(member, &device.on(member), target) {
+                Check::Known(true) => return None,
+                Check::Assumed(reason) => assumed = assumed.or(Some((member, reason))),
+                Check::Known(false) | Check::Fails(_) => {}
+            }
+        }
+        let (member, reason) = assumed?;
+        let list = ["stonith_admin", "--list", target];
+        let remedy = Remedy::run("Check it as root", list).on_node(member);
+        Some((Severity::Notice, reason, remedy))
+    }
+
+    /// Returns the failure of the last attempt with devices. A confirmation by an operator shows
+    /// nothing about them.
+    fn last_failure(&self, target: &str) -> Option<(Severity, String, Remedy)> {
+        let last = self.facts.history.iter().rev().find(|one| {
+            let has_result = match one.outcome {
+                Outcome::Pending => false,
+                Outcome::Done => !one.devices.is_empty(),
+                Outcome::Failed => true,
+            };
+            has_result && one.target == target && one.action != "on"
+        })?;
+        (last.outcome == Outcome::Failed).then(|| {
+            let clear = ["pcs", "stonith", "history", "cleanup", target];
+            let remedy = Remedy::run("Repair the device, then clear the failure", clear);
+            (Severity::Warning, format!("its last attempt failed: {}", last.reason), remedy)
+        })
+    }
+}

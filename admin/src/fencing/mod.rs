@@ -1,0 +1,73 @@
+//! The fencing history, and forecasts of fencings.
+//!
+//! A forecast runs the fencer's own selection of devices. Doctor, plans and explanations all use
+//! it, so none of them promises a recovery that would wait for an impossible fencing.
+
+mod facts;
+mod forecast;
+mod remedy;
+
+use cib::Element;
+use status::facts::seen;
+use status::fencings::{self, Fencing, Outcome};
+use status::problem::Problem;
+
+pub(crate) use facts::FenceFacts;
+pub(crate) use forecast::{Forecasts, members};
+
+use crate::votes::Votes;
+use crate::{Result, Session};
+
+impl Session {
+    /// Returns the remembered fencings of `node` or of all nodes, oldest first.
+    pub fn fencing_history(&mut self, node: Option<&str>) -> Result<Vec<Fencing>> {
+        let mut history = self.cluster()?.info()?.fencings;
+        history.retain(|fencing| node.is_none_or(|name| fencing.target == name));
+        Ok(history)
+    }
+
+    /// Returns the obstacles to fencing the nodes `lost` if they fail together.
+    ///
+    /// A critical problem means that their resources are not recovered until an operator acts. If
+    /// `is_current` is `true`, `cib` is the running cluster's, and devices are asked for their
+    /// targets.
+    pub fn forecast_loss(
+        &mut self,
+        cib: &Element,
+        lost: &[String],
+        is_current: bool,
+    ) -> Result<Vec<Problem>> {
+        if lost.is_empty() || (is_current && self.is_filtered()) {
+            return Ok(Vec::new());
+        }
+        let status = seen(cib).status;
+        let mut remaining = members(&status);
+        let targets: Vec<String> = lost.iter().filter(|n| remaining.contains(n)).cloned().collect();
+        if !status.fencing || targets.is_empty() {
+            return Ok(Vec::new());
+        }
+        remaining.retain(|name| !lost.contains(name));
+        let stays = |name: &str, _| remaining.iter().any(|known| known == name);
+        let (facts, votes) = if is_current {
+            let info = self.cluster()?.info()?;
+            let facts = FenceFacts::gather(self.host(), &info, cib, &targets)?;
+            (facts, Votes::of_cluster(&info, stays))
+        } else {
+            (FenceFacts::default(), Votes::of_status(&status, stays))
+        };
+        let forecasts = Forecasts::new(cib, &status, &facts);
+        let problem = |node: &String| forecasts.problem(node, &remaining, votes.is_quorate());
+        Ok(votes.stall().into_iter().chain(targets.iter().filter_map(problem)).collect())
+    }
+}
+
+/// Formats a fencing history: pending fencings first, then the others, newest first.
+pub fn history_lines(history: &[Fencing]) -> Vec<String> {
+    let pending = fencings::with_outcome(history, Outcome::Pending);
+    let ended = history.iter().rev().filter(|fencing| fencing.ended.is_some());
+    let lines = |fencing: &Fencing| {
+        let details = fencing.details().into_iter().map(|line| format!("  {line}"));
+        std::iter::once(fencing.line()).chain(details)
+    };
+    pending.into_iter().chain(ended).flat_map(lines).collect()
+}

@@ -1,0 +1,213 @@
+//! Simulates that nodes stop, start or are fenced.
+
+use std::collections::BTreeMap;
+
+use cib::Element;
+use crmd::simulation;
+use status::clock;
+use status::facts::seen;
+use status::problem::{Problem, ProblemKind, Severity, Subject};
+use stonithd::core::Method;
+
+use crate::fencing::{FenceFacts, Forecasts, members};
+use crate::votes::Votes;
+use crate::{Error, Result, Session};
+
+/// A change of the membership.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum NodeEvent {
+    /// The nodes stop their resources and leave.
+    Stop,
+    Start,
+    /// The nodes are fenced, or are lost and must be fenced.
+    Fence,
+}
+
+/// A selection of nodes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Nodes {
+    /// The node of this host.
+    Local,
+    All,
+    Named(Vec<String>),
+}
+
+impl Session {
+    /// In a dry run, applies a change of the membership to the copy of the CIB.
+    ///
+    /// # Errors
+    /// Returns [`Error::UnknownNode`] if a node is not in the configuration.
+    pub fn simulate_node_event(&mut self, event: NodeEvent, nodes: &Nodes) -> Result {
+        let cib = self.cib()?;
+        let names = match nodes {
+            Nodes::Local => vec![self.local_node()?],
+            Nodes::All => configured(&cib).into_keys().collect(),
+            Nodes::Named(names) => names.clone(),
+        };
+        let ids = ids_of(&cib, &names)?;
+        let stays = |name: &str, is_member: bool| match event {
+            NodeEvent::Start => is_member || ids.contains_key(name),
+            NodeEvent::Stop | NodeEvent::Fence => is_member && !ids.contains_key(name),
+        };
+        let status = seen(&cib).status;
+        let info = if self.is_live() { Some(self.cluster()?.info()?) } else { None };
+        let mut votes = match &info {
+            Some(info) => Votes::of_cluster(info, stays),
+            None => Votes::of_status(&status, stays),
+        };
+        // In a pair, the node that stops hands the tie breaker over.
+        votes.wins_tie_breaker |= event == NodeEvent::Stop
+            && (votes.total, votes.expected) == (1, 2)
+            && info
+                .as_ref()
+                .is_some_and(|info| info.quorate && info.membership.quorum.auto_tie_breaker);
+        let mut problems = Vec::from_iter(quorum_loss(votes).filter(|_| status.quorate));
+        let all = members(&status);
+        let rest: Vec<String> = all.iter().filter(|name| stays(name, true)).cloned().collect();
+        let gather = |targets: &[String]| match &info {
+            Some(info) => FenceFacts::gather(self.host(), info, &cib, targets),
+            None => Ok(FenceFacts::default()),
+        };
+        match event {
+            _ if self.is_filtered() => {}
+            NodeEvent::Stop if status.fencing && rest.len() > 1 && has_restricted_device(&cib) => {
+                let facts = gather(&rest)?;
+                problems.extend(newly_unfenceable(
+                    &Forecasts::new(&cib, &status, &facts),
+                    &all,
+                    &rest,
+                ));
+            }
+            // The scheduler plans no fencing in these cases, so the step's review would check none.
+            NodeEvent::Fence if !status.fencing || !votes.is_quorate() => {
+                let facts = gather(&names)?;
+                let forecasts = Forecasts::new(&cib, &status, &facts);
+                let refusal = |node: &String| refusal(&forecasts, node, &rest, votes.is_quorate());
+                problems.extend(names.iter().filter(|_| !rest.is_empty()).filter_map(refusal));
+            }
+            NodeEvent::Stop | NodeEvent::Start | NodeEvent::Fence => {}
+        }
+        self.simulate_event(|cib| {
+            for (name, id) in &ids {
+                apply(event, simulation::node_state(cib, name, Some(id)));
+            }
+            set_quorum(cib, votes);
+        })?;
+        if let Some(dry_run) = self.dry_run() {
+            match votes.stall() {
+                Some(stall) if event == NodeEvent::Fence => dry_run.stall(stall),
+                stall => problems.extend(stall),
+            }
+            problems.into_iter().for_each(|problem| dry_run.report(problem));
+        }
+        Ok(())
+    }
+}
+
+/// Marks the nodes in `up` as online and those in `down` as fenced, and updates the quorum flag.
+///
+/// # Errors
+/// Returns [`Error::UnknownNode`] if a node is not in the configuration.
+pub fn simulate_node_states(cib: &mut Element, up: &[String], down: &[String]) -> Result {
+    if up.is_empty() && down.is_empty() {
+        return Ok(());
+    }
+    for (name, id) in ids_of(cib, up)? {
+        simulation::set_up(simulation::node_state(cib, &name, Some(&id)));
+    }
+    for (name, id) in ids_of(cib, down)? {
+        let state = simulation::node_state(cib, &name, Some(&id));
+        simulation::set_down(state);
+        state.retain_children(|_| false);
+    }
+    let votes = Votes::of_status(&seen(cib).status, |_, is_member| is_member);
+    set_quorum(cib, votes);
+    Ok(())
+}
+
+fn apply(event: NodeEvent, state: &mut Element) {
+    match event {
+        NodeEvent::Stop => {
+            let attributes = state.child_or_insert("transient_attributes");
+            let set = attributes.child_or_insert("instance_attributes");
+            set.retain_children(|pair| pair.get("name") != Some("shutdown"));
+            let pair =
+                Element::new("nvpair").with("id", "pcs-plan-shutdown").with("name", "shutdown");
+            set.push(pair.with("value", clock::scheduler().0.secs().to_string()));
+        }
+        NodeEvent::Start => {
+            if state.get("join") != Some("member") {
+                // A freshly started node has no operation history or attributes.
+                state.retain_children(|_| false);
+            }
+            simulation::set_up(state);
+        }
+        NodeEvent::Fence => {
+            simulation::set_down(state);
+            state.set("expected", "member");
+        }
+    }
+}
+
+fn set_quorum(cib: &mut Element, votes: Votes) {
+    cib.set("have-quorum", if votes.is_quorate() { "1" } else { "0" });
+}
+
+fn quorum_loss(votes: Votes) -> Option<Problem> {
+    let Votes { total, expected, needed, .. } = votes;
+    (!votes.is_quorate() && total > 0).then(|| {
+        let message =
+            format!("the rest has no quorum: {total} of {expected} votes, {needed} are needed");
+        Problem::new(ProblemKind::QuorumLoss, Severity::Critical, Subject::Cluster, message)
+    })
+}
+
+/// Returns `true` if some node cannot use a device in the same way as the others.
+fn has_restricted_device(cib: &Element) -> bool {
+    let devices = pengine::fence_devices(cib, clock::scheduler().0);
+    devices.iter().any(|one| !one.forbidden_on.is_empty() || !one.parameters_by_node.is_empty())
+}
+
+/// Returns a problem for each node that `all` can fence but `rest` cannot.
+fn newly_unfenceable(forecasts: &Forecasts<'_>, all: &[String], rest: &[String]) -> Vec<Problem> {
+    let problem = |node: &String| {
+        let reason_among = |members| match forecasts.method(node, members, true) {
+            Method::Impossible(reason) => Some(reason),
+            Method::Devices(_) | Method::Watchdog => None,
+        };
+        let reason = reason_among(rest).filter(|_| reason_among(all).is_none())?;
+        let message = format!("afterwards {node} cannot be fenced: {reason}");
+        let subject = Subject::Node(node.clone());
+        Some(Problem::new(ProblemKind::NodeUnfenceable, Severity::Warning, subject, message))
+    };
+    rest.iter().filter_map(problem).collect()
+}
+
+/// Returns a problem if an operator's request to fence `node` would fail.
+fn refusal(
+    forecasts: &Forecasts<'_>,
+    node: &str,
+    rest: &[String],
+    has_quorum: bool,
+) -> Option<Problem> {
+    let Method::Impossible(reason) = forecasts.method(node, rest, has_quorum) else { return None };
+    let message =
+        format!("fencing {node} would fail, so this plan shows its loss instead: {reason}");
+    let subject = Subject::Node(node.to_owned());
+    Some(Problem::new(ProblemKind::NodeUnfenceable, Severity::Warning, subject, message))
+}
+
+/// Returns the IDs of all configured nodes, by name.
+fn configured(cib: &Element) -> BTreeMap<String, String> {
+    let nodes = cib.at(&["configuration", "nodes"]).into_iter().flat_map(Element::children);
+    nodes.filter_map(|node| Some((node.get("uname")?.to_owned(), node.id()?.to_owned()))).collect()
+}
+
+fn ids_of(cib: &Element, names: &[String]) -> Result<BTreeMap<String, String>> {
+    let known = configured(cib);
+    let entry = |name: &String| match known.get(name) {
+        Some(id) => Ok((name.clone(), id.clone())),
+        None => Err(Error::UnknownNode(name.clone())),
+    };
+    names.iter().map(entry).collect()
+}

@@ -1,0 +1,169 @@
+//! Tests that `pcs cluster doctor` and `--plan` name what a cluster would not survive.
+
+use serde_json::Value;
+
+use crate::world::{TestResult, World, ensure, fail_test};
+
+pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
+    ("doctor_is_quiet_on_a_good_cluster_and_each_remedy_ends_its_finding", || {
+        World::with_cluster(3, 2, remedies)
+    }),
+    ("doctor_and_plans_promise_no_recovery_without_a_fencing", || World::with_fencing(3, fencing)),
+];
+
+const DOCTOR: &str = "pcs cluster doctor";
+
+const HEALTHY: &str = "Nothing was found that should be changed";
+
+/// Returns doctor's findings of one kind.
+fn findings(world: &World, kind: &str) -> TestResult<Vec<Value>> {
+    let output = world.run(0, &format!("{DOCTOR} --output-format=json"))?;
+    let Ok(Value::Array(all)) = serde_json::from_str(&output.stdout) else {
+        return fail_test(output.combined());
+    };
+    Ok(all.into_iter().filter(|finding| finding["kind"] == kind).collect())
+}
+
+/// Waits for a finding with these words, runs the command of its remedy, and waits until the
+/// finding is gone.
+fn cure(world: &World, kind: &str, words: &[&str]) -> TestResult {
+    world.until_output(0, DOCTOR, words)?;
+    let found = findings(world, kind)?;
+    let command = found.first().and_then(|one| one["remedy_details"]["command"].as_array());
+    let Some(command) = command.filter(|command| !command.is_empty()) else {
+        return fail_test(format!("{kind} has no command: {found:?}"));
+    };
+    // A JSON string without special characters is also a quoted word for a shell.
+    let command: Vec<String> = command.iter().map(Value::to_string).collect();
+    world.run_ok(0, &command.join(" "))?;
+    world.wait(&format!("the end of {kind}"), || Ok(findings(world, kind)?.is_empty()))
+}
+
+fn remedies(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs stonith create power fence_lab")?;
+    cure(world, "fencing_disabled", &["fencing is off"])?;
+    world.wait_started(0, "power")?;
+    cure(world, "fence_device_untested", &["power has not fenced", "pcs stonith fence ser2"])?;
+    let history = ["reason: requested by an operator", "user: root, with pcs", "duration: "];
+    world.expect_output(0, "pcs stonith history", &history)?;
+    world.wait_online(0, 3)?;
+    world.run_ok(0, "pcs resource create web ocf:test:journal op monitor interval=1s")?;
+    world.wait_started(0, "web")?;
+    world.until_output(0, &format!("{DOCTOR} && echo passed"), &[HEALTHY, "passed"])?;
+
+    world.run_ok(0, "pcs node standby ser3")?;
+    world.expect_output(0, DOCTOR, &["Notice: ser3 is in standby", HEALTHY])?;
+    world.run_ok(0, "pcs node standby ser2")?;
+    cure(world, "node_in_standby", &["ser2, ser3 are in standby", "take over from ser1"])?;
+    world.run_ok(0, "pcs property set maintenance-mode=true")?;
+    cure(world, "maintenance_mode", &["maintenance mode is on"])?;
+    world.run_ok(0, "pcs cluster disable --all")?;
+    cure(world, "not_enabled_at_boot", &["no node starts the cluster at boot"])?;
+    world.run_ok(2, "sed -i 's/name: ser3/name: nodethree/' /etc/corosync/corosync.conf")?;
+    cure(world, "corosync_conf_differs", &["corosync.conf on the disk of ser3", "nodethree"])?;
+    world.run_ok(2, "cp -p /etc/corosync/authkey /run/key; echo x >> /etc/corosync/authkey")?;
+    world.expect_failure(
+        0,
+        DOCTOR,
+        &["(authkey) on the disk of ser3 differs from that on ser1"],
+    )?;
+    world.run_ok(2, "cp -p /run/key /etc/corosync/authkey")?;
+
+    // The start gets its short timeout afterwards, so that a busy machine cannot make it fail.
+    world.run_ok(0, "pcs resource create slow ocf:test:journal start_time=0.9")?;
+    world.wait_started(0, "slow")?;
+    world.run_ok(0, "pcs resource update slow op start timeout=1s")?;
+    cure(world, "timeout_too_short", &["a start of slow took", "has 1000 ms at most"])?;
+    world.run_ok(0, "pcs resource delete slow")?;
+
+    let home = world.wait_started(0, "web")?;
+    world.wait("a restart loop", || {
+        world.run(home, "rm -f /run/test-web")?;
+        Ok(!findings(world, "restart_loop")?.is_empty())
+    })?;
+    world.run_ok(0, "pcs resource delete web")?;
+    capacity(world)?;
+    quorum(world)
+}
+
+fn capacity(world: &World) -> TestResult {
+    world.run_ok(0, "pcs property set placement-strategy=utilization")?;
+    world.run_ok(0, "pcs resource defaults update resource-stickiness=100")?;
+    for n in 1..=3 {
+        world.run_ok(0, &format!("pcs node utilization ser{n} cpu=4"))?;
+        world.run_ok(0, &format!("pcs resource create vm{n} ocf:test:journal --disabled"))?;
+        world.run_ok(0, &format!("pcs resource utilization vm{n} cpu=3"))?;
+        world.run_ok(0, &format!("pcs resource enable vm{n}"))?;
+        world.wait_started(0, &format!("vm{n}"))?;
+    }
+    let all = ["capacity for vm1", "capacity for vm2", "capacity for vm3", "1 of 4 cpu free"];
+    world.until_output(0, DOCTOR, &all)
+}
+
+fn quorum(world: &World) -> TestResult {
+    world.run_ok(0, "pcs cluster stop ser3")?;
+    let next_loss = "without ser3, the next loss of a node (ser1 or ser2) ends quorum";
+    world.until_output(0, DOCTOR, &[next_loss, "pcs cluster start ser3"])?;
+    world.run_ok(0, "pcs cluster stop ser2 --force")?;
+    world.wait("the loss of quorum", || Ok(!findings(world, "no_quorum")?.is_empty()))?;
+    world.expect_failure(0, DOCTOR, &["o quorum", "pcs cluster start"]).map(drop)
+}
+
+/// Checks that the plan for the loss of ser3 moves x3 only if `obstacle` is `None`.
+fn expect_plan(world: &World, obstacle: Option<&str>) -> TestResult {
+    let plan = world.expect_output(0, "pcs stonith fence ser3 --plan", &["Move x3"])?.stdout;
+    let is_blocked =
+        |line: &str| line.contains("Move x3") && line.contains("ser3 cannot be fenced");
+    let is_right = plan.lines().any(is_blocked) == obstacle.is_some();
+    ensure(is_right && obstacle.is_none_or(|text| plan.contains(text)), || plan.clone())
+}
+
+fn fencing(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs resource create x3 ocf:test:journal --disabled")?;
+    world.run_ok(0, "pcs constraint location x3 prefers ser3=50 && pcs resource enable x3")?;
+    world.wait_started_on(0, "x3", 2)?;
+    world.until_idle(0)?;
+    expect_plan(world, None)?;
+
+    world.run_ok(0, "pcs stonith update power pcmk_host_list=ser1,ser2")?;
+    expect_plan(world, Some("no device can fence ser3"))?;
+    world.expect_output(
+        0,
+        "pcs resource explain x3 --node-down ser3",
+        &["ser3 cannot be fenced"],
+    )?;
+    cure(world, "node_unfenceable", &["ser3 cannot be fenced", "pcmk_host_list=ser1 ser2 ser3"])?;
+
+    world.run_ok(0, "pcs constraint location power avoids ser1")?;
+    world.expect_output(
+        0,
+        "pcs cluster stop ser2 --plan",
+        &["afterwards ser3 cannot be fenced"],
+    )?;
+    world.run_ok(0, "pcs constraint location power avoids ser2")?;
+    expect_plan(world, Some("location constraints forbid power on ser1 and ser2"))?;
+    cure(world, "node_unfenceable", &["forbid power", "pcs constraint delete location-power"])?;
+
+    world.run_ok(0, "pcs stonith create spare fence_lab --disabled")?;
+    world.run_ok(0, "pcs stonith level add 1 ser3 power spare")?;
+    expect_plan(world, Some("level 1 needs spare"))?;
+    cure(world, "node_unfenceable", &["the fence device spare is disabled"])?;
+    world.run_ok(0, "pcs stonith level clear && pcs stonith delete spare")?;
+    expect_plan(world, None)?;
+
+    world.power.set_broken(true)?;
+    world.crash(2)?;
+    world.until_output(0, DOCTOR, &["of ser3 by fencing failed", "fence device power failed"])?;
+    let plan = "pcs resource create other ocf:test:journal --plan";
+    world.expect_output(0, plan, &["the fencing of ser3 may fail"])?;
+    world.power.set_broken(false)?;
+    world.wait_moved(0, "x3", 2)?;
+    world.until_output(0, "pcs stonith history", &["successful", "reason: peer is no longer"])?;
+    let fields = ["\"cause\"", "\"user\"", "\"duration_ms\"", "\"end_time\""];
+    world.expect_output(0, "pcs stonith history --output-format=json", &fields)?;
+    for _ in 0..2 {
+        world.wait_online(0, 3)?;
+        world.run_ok(0, "pcs stonith fence ser3")?;
+    }
+    world.wait("a repeated fencing", || Ok(!findings(world, "repeated_fencing")?.is_empty()))
+}
