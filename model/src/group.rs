@@ -41,7 +41,7 @@ pub struct GroupStatus {
     pub longest_pause_ms: u64,
     /// `true` if the heartbeat thread has real-time scheduling.
     pub real_time: bool,
-    /// The currently active warnings for the administrator.
+    /// The text of the current membership warnings. The node daemon fills it in for tools.
     pub warnings: Vec<String>,
 }
 

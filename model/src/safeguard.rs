@@ -36,6 +36,8 @@ pub enum Safeguard {
     /// In a two-node cluster, the tie breaker passes to the remaining node when the other node
     /// leaves gracefully.
     TieBreakerHandover,
+    /// A node withdraws its last problem from the other members when the problem is over.
+    ProblemWithdrawal,
 }
 
 impl Safeguard {

@@ -77,14 +77,18 @@ fn mismatched_settings(world: &mut World) -> TestResult {
     let key = "/etc/corosync/authkey";
     world.run_ok(odd, &format!("cp {key} /root/key && head -c 256 /dev/urandom > {key}"))?;
     world.run_ok(odd, "pcs cluster start")?;
-    let unreadable = "its packets arrive and cannot be read";
-    same(world, [0, 1], &["has another cluster key", unreadable])?;
-    world.until_output(odd, "pcs status", &["copy /etc/corosync/authkey from it to this node"])?;
+    let different = format!("{name} has a different cluster key than ser1 and ser2");
+    same(world, [0, 1], &[&different])?;
+    let remedy = format!("Copy /etc/corosync/authkey from ser1 to {name}");
+    world.until_output(odd, "pcs status", &[&different, &remedy])?;
+    let shown = warnings(world, 0)?;
+    ensure(shown.matches(" key").count() == 1, || shown.clone())?;
     world.run_ok(odd, &format!("pcs cluster stop --force; cp /root/key {key}"))?;
+    world.until_absent(0, "pcs status", "cluster key")?;
     let conf = "/etc/corosync/corosync.conf";
     world.run_ok(odd, &format!("sed -i 's/cluster_name: .*/cluster_name: other/' {conf}"))?;
     world.run_ok(odd, "pcs cluster start")?;
-    same(world, [0, 1], &["another cluster_name", unreadable])?;
+    same(world, [0, 1], &["has a different cluster_name"])?;
     world.run_ok(odd, "pcs cluster stop --force")?;
     world.run_ok(odd, &format!("sed -i 's/cluster_name: .*/cluster_name: mycluster/' {conf}"))?;
     let wall = "nft add table inet t && nft add chain inet t in '{ type filter hook input priority 0; }' \
@@ -110,7 +114,7 @@ fn moved(world: &mut World) -> TestResult {
     world.until_output(
         asked,
         "pcs resource explain web",
-        &[&failed, "'pcs resource cleanup web' forgets it"],
+        &[&failed, "until you type: pcs resource cleanup web"],
     )?;
     world.run_ok(home, "pcs resource cleanup web")?;
     for number in 0..4 {
@@ -158,13 +162,11 @@ fn waits(world: &mut World) -> TestResult {
     world.until_idle(1)?;
     let output = world.expect_output(1, "pcs resource explain c", &[&root, &remedy])?;
     let first = output.stdout.lines().next().unwrap_or_default();
-    ensure(first.starts_with("c is stopped because partner does not run"), || {
-        output.stdout.clone()
-    })?;
+    ensure(first.starts_with("c is stopped because it needs partner"), || output.stdout.clone())?;
     world.expect_output(
         1,
         "crm_resource --why -r c",
-        &["because partner does not run", &root, &remedy],
+        &["because it needs partner", &root, &remedy],
     )?;
     // A slow start is shown with its timeout.
     world.run_ok(0, "pcs resource create hangs ocf:test:journal start_time=50")?;
@@ -355,7 +357,11 @@ fn plans(world: &mut World) -> TestResult {
     let down = format!("pcs resource explain web --node-down {name}");
     world.expect_output(left, &down, &[&format!("{name}: "), "offline"])?;
     let long_ago = "pcs resource explain web --at '2001-01-01 00:00:00'";
-    world.expect_failure(left, long_ago, &["No node has kept"])?;
+    world.expect_failure(
+        left,
+        long_ago,
+        &["No decision from 2001-01-01", "The oldest is from 20"],
+    )?;
     world.until(
         left,
         "pcs config checkpoint --full",

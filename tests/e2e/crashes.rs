@@ -35,7 +35,7 @@ fn two_node_survivor(world: &mut World) -> TestResult {
         world.until_output(
             other,
             "pcs status",
-            &["UNSAFE", "prevents that) (since ", "OFFLINE"],
+            &["UNSAFE", "the same resources (since ", "OFFLINE"],
         )?;
         world.run_ok(other, "pcs resource update one op monitor interval=15s")?;
         world.cluster.reboot(home)?;

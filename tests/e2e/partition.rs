@@ -100,9 +100,11 @@ fn changed_apart(world: &mut World) -> TestResult {
     world.host(0).cut(0)?;
     for half in [0, 1] {
         world.until_output(half, "pcs status", &["UNSAFE"])?;
+        world.wait_started_on(half, "shared", half)?;
     }
     world.host(0).reconnect(0)?;
     world.wait_online(0, 2)?;
+    world.until_output(0, "pcs status", &["split brain: shared ran on ser1 and ser2"])?;
     world.until_idle(0)?;
     for half in [0, 1] {
         world.wait_online(half, 2)?;

@@ -32,7 +32,7 @@ fn find(world: &World, on: usize, kind: &str) -> TestResult<Option<Value>> {
 }
 
 /// Waits for a problem in the JSON, and for `needles` in the text.
-fn problem(world: &World, on: usize, kind: &str, needles: &[&str]) -> TestResult<Value> {
+pub(crate) fn problem(world: &World, on: usize, kind: &str, needles: &[&str]) -> TestResult<Value> {
     world.until_output(on, "pcs status", needles)?;
     let mut found = None;
     world.wait(kind, || {
@@ -46,7 +46,7 @@ fn problem(world: &World, on: usize, kind: &str, needles: &[&str]) -> TestResult
 }
 
 /// Runs the remedy of a problem, and waits until the problem has ended.
-fn apply_remedy(world: &World, on: usize, problem: &Value) -> TestResult {
+pub(crate) fn apply_remedy(world: &World, on: usize, problem: &Value) -> TestResult {
     let words = problem["remedy"]["command"].as_array().into_iter().flatten();
     let words: Vec<&str> = words.filter_map(Value::as_str).collect();
     ensure(!words.is_empty(), || format!("a problem has no command: {problem}"))?;

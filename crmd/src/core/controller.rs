@@ -50,6 +50,8 @@ pub struct Controller {
     pub(super) listens_until: Monotonic,
     pub(super) quarantines: Quarantines,
     pub(super) reunion: Reunion,
+    /// The new members whose history must be checked for resources that are active twice.
+    pub(super) returning: BTreeSet<NodeId>,
 }
 
 impl Controller {
@@ -75,6 +77,7 @@ impl Controller {
             listens_until: Monotonic(0),
             quarantines: Quarantines::default(),
             reunion: Reunion::None,
+            returning: BTreeSet::new(),
         }
     }
 
@@ -205,6 +208,12 @@ impl Controller {
                 nodes: self.not_joined().map(|node| self.name(node)).collect(),
                 remaining_ms: until.since(now.monotonic),
             });
+        }
+        if options.transition_delay_ms > 0
+            && let Some((first, due)) = self.planning.postponed(now.monotonic)
+        {
+            let (elapsed_ms, remaining_ms) = (now.monotonic.since(first), due.since(now.monotonic));
+            list.push(Waiting::TransitionDelay { elapsed_ms, remaining_ms });
         }
         if options.fencing && !options.can_fence {
             list.push(Waiting::NoFenceDevice);

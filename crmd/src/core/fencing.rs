@@ -235,7 +235,7 @@ impl Controller {
         let name = self.name(node);
         Self::journal(now, JournalEvent::FencingFailed { node: name, reason: reason.clone() }, out);
         let attempts = self.config.options().fencing_attempts;
-        self.fencings.fail(now.monotonic, node, reason, attempts);
+        self.fencings.fail(now.monotonic, node, !ends_boot, reason, attempts);
         self.fail_action(under_way.and_then(|under_way| under_way.action));
     }
 
@@ -272,6 +272,8 @@ impl Controller {
     /// Returns the outstanding fencings, for status output.
     pub(super) fn awaited_fencings(&self, now: Now) -> Vec<Waiting> {
         let awaited = self.fencings.awaited(now.monotonic).into_iter();
-        awaited.map(|(node, reason)| Waiting::Fencing { node: self.name(node), reason }).collect()
+        awaited
+            .map(|(node, progress)| Waiting::Fencing { node: self.name(node), progress })
+            .collect()
     }
 }

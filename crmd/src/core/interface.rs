@@ -57,6 +57,19 @@ pub enum Duty {
     Dc,
 }
 
+/// The state of a fencing that has not succeeded yet.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FencingProgress {
+    /// `true` if the node is to be unfenced.
+    pub is_unfencing: bool,
+    /// The duration of the current attempt in milliseconds, or `None` between attempts.
+    pub running_ms: Option<u64>,
+    /// The reason why the last attempt failed.
+    pub failure: Option<String>,
+    /// The time until the next attempt in milliseconds, if one is scheduled.
+    pub retry_in_ms: Option<u64>,
+}
+
 /// The reason why a member that sends heartbeats has missed its deadline.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -239,6 +252,9 @@ pub enum Effect {
     /// Announce these IP addresses from the nodes that hold them, because they were active on two
     /// nodes.
     Announce(Vec<String>),
+    /// Warn that `node` has returned without having been fenced, and runs resources that also run
+    /// on the members in `duplicates`.
+    RanTwice { node: NodeId, duplicates: BTreeMap<NodeId, Vec<ResourceId>> },
     /// Allow a leaving node to shut down. Its resources have been stopped.
     MayLeave { node: NodeId },
     /// Fence or unfence a node. The caller must respond with `Event::Fenced`, `Event::Unfenced` or

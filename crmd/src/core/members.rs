@@ -70,6 +70,7 @@ impl Controller {
         self.fencings = Fencings::default();
         self.quarantines = Quarantines::default();
         self.reunion = Reunion::None;
+        self.returning.clear();
         // Rebuild the set of leaving nodes from the replicated `shutdown` attribute.
         let attributes = &self.attributes;
         let leaving = attributes.nodes().filter(|node| attributes.get(*node, SHUTDOWN).is_some());

@@ -31,10 +31,30 @@ impl Controller {
     /// Prepares to resolve duplicate resources if `node` is a returning peer in a two-node cluster
     /// without fencing.
     pub(super) fn expect_reunion(&mut self, node: NodeId) {
-        let is_unfenced_pair = self.nodelist.len() == 2 && !self.config.options().fencing;
-        if is_unfenced_pair && self.duty() == Duty::Dc && self.members.get(node).is_none() {
-            self.reunion = Reunion::Joining { node, served: false };
+        let is_unfenced = !self.config.options().fencing;
+        if is_unfenced && self.duty() == Duty::Dc && self.members.get(node).is_none() {
+            self.returning.insert(node);
+            if self.nodelist.len() == 2 {
+                self.reunion = Reunion::Joining { node, served: false };
+            }
         }
+    }
+
+    /// Returns the resources that are active on `node` and on another member although they may run
+    /// only once, by member. For a lost node, its last known state counts.
+    pub fn duplicates_of(&self, node: NodeId) -> BTreeMap<NodeId, Vec<ResourceId>> {
+        let own = activities(self.history_of(node).as_deref());
+        let mut found: BTreeMap<NodeId, Vec<ResourceId>> = BTreeMap::new();
+        for member in self.view.members.keys().filter(|member| **member != node && !own.is_empty())
+        {
+            for (resource, activity) in activities(self.history_of(*member).as_deref()) {
+                let Some(copy) = own.get(&resource) else { continue };
+                if !self.may_run_twice(&resource, copy.is_promoted && activity.is_promoted) {
+                    found.entry(*member).or_default().push(resource.as_str().into());
+                }
+            }
+        }
+        found
     }
 
     /// Records that the returning node ran resources on its own while it was away.
@@ -53,6 +73,12 @@ impl Controller {
 
     /// Continues the resolution of duplicate resources after a member has reported its history.
     pub(super) fn continue_reunion(&mut self, now: Now, from: NodeId, out: &mut Vec<Effect>) {
+        if self.returning.remove(&from) {
+            let duplicates = self.duplicates_of(from);
+            if !duplicates.is_empty() {
+                out.push(Effect::RanTwice { node: from, duplicates });
+            }
+        }
         match &mut self.reunion {
             Reunion::Joining { node, served } if *node == from => {
                 let served = *served;

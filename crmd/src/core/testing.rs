@@ -177,6 +177,7 @@ impl World {
                     | Effect::SetAttribute(_)
                     | Effect::Configure(_)
                     | Effect::Announce(_)
+                    | Effect::RanTwice { .. }
                     | Effect::MayLeave { .. }
                     | Effect::Fence { .. }
                     | Effect::KeepFencings(_)

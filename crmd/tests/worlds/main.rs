@@ -306,6 +306,7 @@ impl World {
             Effect::Journal(entry) => self.log(&format!("ser{id}: {}", entry.what)),
             Effect::SaveInput { .. }
             | Effect::Announce(_)
+            | Effect::RanTwice { .. }
             | Effect::Configure(_)
             | Effect::KeepFencings(_) => {}
             Effect::MayLeave { node } => self.leaves(node.0),

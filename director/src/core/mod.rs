@@ -10,7 +10,6 @@ mod error;
 mod health;
 mod page;
 mod program;
-mod rates;
 mod services;
 mod settings;
 mod shares;
@@ -22,9 +21,9 @@ pub use check::{Check, CheckOutcome, Probe};
 pub use dns::DnsQuery;
 pub use error::{IpvsObstacle, SettingsError};
 pub use health::{Change, Effect, Event, Health, Monitor, Timing};
+pub use model::real_server::Rates;
 pub use page::{Page, Status};
 pub use program::Program;
-pub use rates::Rates;
 pub use services::{Options, Service, ServiceKey, Services, Step, Target, protocol_number, steps};
 pub use settings::{
     Backend, Forward, NAMES, Protocol, Scheduler, Server, Settings, VirtualAddress,

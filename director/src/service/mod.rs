@@ -6,11 +6,10 @@ mod attributes;
 mod control;
 mod handover;
 mod run;
-mod state;
 
 pub use agent::{DirectorError, change, check, settings, start, stop, validate, validate_here};
 pub(crate) use control::file;
 pub use control::{RequestOutcome, status};
 pub use handover::published_states;
+pub use model::real_server::{ATTRIBUTE, FIREWALL_REMEDY, Server, State, firewall_attribute};
 pub use run::main;
-pub use state::{ATTRIBUTE, FIREWALL_REMEDY, Server, State, firewall_attribute};

@@ -134,13 +134,20 @@ fn sinks() -> std::sync::MutexGuard<'static, Vec<(String, Queue)>> {
     SINKS.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Returns a message for each log sink that currently cannot be written.
-pub fn sink_errors() -> Vec<String> {
-    let trouble = |(name, queue): &(String, Queue)| {
-        let why = queue.last_error()?;
-        Some(format!("nothing can be logged in {name} ({why}): what happens now is not recorded"))
+/// A log sink that cannot be written.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SinkError {
+    pub name: String,
+    /// The error of the last write.
+    pub error: String,
+}
+
+/// Returns the log sinks that currently cannot be written.
+pub fn sink_errors() -> Vec<SinkError> {
+    let failed = |(name, queue): &(String, Queue)| {
+        Some(SinkError { name: name.clone(), error: queue.last_error()? })
     };
-    sinks().iter().filter_map(trouble).collect()
+    sinks().iter().filter_map(failed).collect()
 }
 
 /// Starts logging. Problems with a sink or a setting are logged to the remaining sinks.

@@ -64,25 +64,68 @@ impl SendBudget {
     }
 }
 
-/// The recently emitted warnings, used to limit each to one log line per minute.
+/// The recently raised warnings. Each is logged at most once a minute.
 #[derive(Clone, Debug, Default)]
-pub(super) struct RecentWarnings(Vec<(Warning, Monotonic)>);
+pub(super) struct RecentWarnings(Vec<RecentWarning>);
+
+#[derive(Clone, Debug)]
+struct RecentWarning {
+    warning: Warning,
+    logged_at: Monotonic,
+    raised_at: Monotonic,
+}
+
+impl RecentWarning {
+    fn applies(&self, now: Monotonic) -> bool {
+        let lifetime_ms = match self.warning {
+            Warning::SelfNotInNodelist => return true,
+            Warning::Unreadable { .. }
+            | Warning::ConfDiffers { .. }
+            | Warning::NotInNodelist { .. }
+            | Warning::SameNodeId { .. } => PACKET_WARNING_MS,
+            Warning::OwnPause { .. }
+            | Warning::ControllerHung { .. }
+            | Warning::LinkUnusable { .. }
+            | Warning::Removed { .. }
+            | Warning::Unheard { .. }
+            | Warning::NotAllConnected { .. } => WARN_AGAIN_MS,
+        };
+        now.since(self.raised_at) < lifetime_ms
+    }
+}
 
 const WARN_AGAIN_MS: u64 = 60_000;
+
+/// The time for which a warning about a peer's packets applies after the last such packet. Peers
+/// send at least ten packets a second.
+const PACKET_WARNING_MS: u64 = 3_000;
 
 /// The maximum number of remembered warnings. The limit is needed because incoming packets can
 /// claim many node IDs.
 const WARNINGS_MAX: usize = 100;
 
 impl RecentWarnings {
-    pub(super) fn insert_if_new(&mut self, now: Monotonic, warning: &Warning) -> bool {
-        self.0.retain(|(_, at)| now.since(*at) < WARN_AGAIN_MS);
-        let known = self.0.iter().any(|(known, _)| known.is_same_problem(warning));
-        if known || self.0.len() >= WARNINGS_MAX {
-            return false;
+    /// Records that a warning applies now. Returns `true` if it should be logged.
+    pub(super) fn raise(&mut self, now: Monotonic, warning: &Warning) -> bool {
+        self.0.retain(|known| known.applies(now) || now.since(known.logged_at) < WARN_AGAIN_MS);
+        if let Some(known) = self.0.iter_mut().find(|known| known.warning.is_same_problem(warning))
+        {
+            // Keep the first peer that reported a removal, so that the message is stable.
+            if !matches!(warning, Warning::Removed { .. }) {
+                known.warning.clone_from(warning);
+            }
+            known.raised_at = now;
+            let is_due = now.since(known.logged_at) >= WARN_AGAIN_MS;
+            if is_due {
+                known.logged_at = now;
+            }
+            return is_due;
         }
-        self.0.push((warning.clone(), now));
-        true
+        let has_room = self.0.len() < WARNINGS_MAX;
+        if has_room {
+            self.0.push(RecentWarning { warning: warning.clone(), logged_at: now, raised_at: now });
+        }
+        has_room
     }
 
     pub(super) fn forget(&mut self) {
@@ -92,12 +135,12 @@ impl RecentWarnings {
     /// Removes resolved warnings, so that the status no longer shows them and a recurrence is
     /// logged.
     pub(super) fn remove_resolved(&mut self, is_over: impl Fn(&Warning) -> bool) {
-        self.0.retain(|(warning, _)| !is_over(warning));
+        self.0.retain(|known| !is_over(&known.warning));
     }
 
-    /// Returns the warnings emitted in the last minute.
+    /// Returns the warnings that still apply.
     pub(super) fn current(&self, now: Monotonic) -> impl Iterator<Item = &Warning> {
-        self.0.iter().filter(move |(_, at)| now.since(*at) < WARN_AGAIN_MS).map(|(w, _)| w)
+        self.0.iter().filter(move |known| known.applies(now)).map(|known| &known.warning)
     }
 }
 
@@ -128,9 +171,19 @@ mod tests {
     fn the_same_warning_comes_once_a_minute() {
         let mut warned = RecentWarnings::default();
         let warning = Warning::SelfNotInNodelist;
-        assert!(warned.insert_if_new(Monotonic(0), &warning));
-        assert!(!warned.insert_if_new(Monotonic(59_999), &warning));
-        assert!(warned.insert_if_new(Monotonic(60_000), &warning));
+        assert!(warned.raise(Monotonic(0), &warning));
+        assert!(!warned.raise(Monotonic(59_999), &warning));
+        assert!(warned.raise(Monotonic(60_000), &warning));
         assert_eq!(warned.current(Monotonic(60_001)).count(), 1);
+    }
+
+    #[test]
+    fn a_warning_about_packets_ends_soon_after_the_last_packet() {
+        let mut warned = RecentWarnings::default();
+        let warning = Warning::NotInNodelist { node: model::NodeId(7) };
+        assert!(warned.raise(Monotonic(0), &warning));
+        assert!(!warned.raise(Monotonic(10_000), &warning));
+        assert_eq!(warned.current(Monotonic(12_999)).count(), 1);
+        assert_eq!(warned.current(Monotonic(13_000)).count(), 0);
     }
 }

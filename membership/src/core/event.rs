@@ -1,7 +1,6 @@
 //! The input events, output effects and configuration of the membership state machine.
 
 use std::collections::BTreeMap;
-use std::fmt;
 
 use model::group::LinkId;
 use model::{BootId, Incarnation, NodeId, NodeName, View};
@@ -227,6 +226,10 @@ pub enum Warning {
         /// The token timeout in milliseconds.
         token_ms: u64,
     },
+    /// The controller's loop has made no progress for `ms` milliseconds, so heartbeats stop.
+    ControllerHung { ms: u64 },
+    /// A link cannot be opened, or one of its addresses cannot be resolved.
+    LinkUnusable { reason: String },
     /// A peer has a different corosync.conf.
     ConfDiffers {
         /// The peer's name.
@@ -270,6 +273,15 @@ pub enum Warning {
 }
 
 impl Warning {
+    /// Returns `true` if the warning can describe a single event, and `false` if it is always among
+    /// the current warnings for as long as it applies.
+    pub fn is_event(&self) -> bool {
+        matches!(
+            self,
+            Self::OwnPause { .. } | Self::ControllerHung { .. } | Self::LinkUnusable { .. }
+        )
+    }
+
     /// Returns `true` if both warnings describe the same problem, so that only one needs to be
     /// logged.
     pub(super) fn is_same_problem(&self, other: &Self) -> bool {
@@ -279,90 +291,12 @@ impl Warning {
                 Self::Unreadable { node, why, .. },
                 Self::Unreadable { node: other_node, why: other_why, .. },
             ) => node == other_node && why == other_why,
+            (Self::ConfDiffers { node, .. }, Self::ConfDiffers { node: other, .. }) => {
+                node == other
+            }
             // Every peer reports the same removal.
             (Self::Removed { .. }, Self::Removed { .. }) => true,
             _ => self == other,
-        }
-    }
-}
-
-impl fmt::Display for Warning {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::OwnPause { ms, token_ms } => write!(
-                f,
-                "this node stood still for {ms} ms, with a token of {token_ms} ms; give it CPU or \
-                 real-time scheduling, or raise token in corosync.conf"
-            ),
-            Self::ConfDiffers { node, theirs, ours } => write!(
-                f,
-                "{node} has another corosync.conf (config_version {theirs}, here {ours}); run 'pcs \
-                 cluster sync' where it is right, then 'pcs cluster reload corosync'"
-            ),
-            Self::NotInNodelist { node } => write!(
-                f,
-                "a node with nodeid {node} sends heartbeats with this cluster's key but is not in \
-                 corosync.conf; add it with 'pcs cluster node add' or destroy its cluster"
-            ),
-            Self::SelfNotInNodelist => f.write_str(
-                "corosync.conf does not list this node any more; run 'pcs cluster destroy' here or \
-                 add it again with 'pcs cluster node add'",
-            ),
-            Self::Removed { by } => write!(
-                f,
-                "this node was removed from the cluster: the newer corosync.conf of {by} does not \
-                 list it; run 'pcs cluster destroy' here, then 'pcs cluster node add' on {by} if it \
-                 shall be in again"
-            ),
-            Self::SameNodeId { node } => write!(
-                f,
-                "another machine uses this node's nodeid {node}; give each node its own in \
-                 corosync.conf"
-            ),
-            Self::Unreadable { node, address, why: Unreadable::WrongKey, fault } => {
-                write!(
-                    f,
-                    "{node} ({address}) has another cluster key than this node, so neither hears the \
-                     other; copy /etc/corosync/authkey "
-                )?;
-                f.write_str(match fault {
-                    FaultySide::Remote => "from here to it, then restart the cluster there",
-                    FaultySide::Local => "from it to this node, then restart the cluster here",
-                    FaultySide::Unknown => {
-                        "from the node that serves to the other one, then restart the cluster there"
-                    }
-                })
-            }
-            Self::Unreadable { node, address, why: Unreadable::OtherCluster, fault } => {
-                write!(
-                    f,
-                    "{node} ({address}) has another cluster_name in its corosync.conf than this \
-                     node, so neither hears the other; correct it "
-                )?;
-                f.write_str(match fault {
-                    FaultySide::Remote => "there, then restart the cluster there",
-                    FaultySide::Local => "here, then restart the cluster here",
-                    FaultySide::Unknown => "where it is wrong, then restart the cluster there",
-                })
-            }
-            Self::Unheard { by } => write!(
-                f,
-                "heartbeats of {0} arrive here, but {0} cannot hear this node: something on the way \
-                 drops them, such as a firewall on {0} (the cluster's port, as a rule 5405, must be \
-                 open for UDP and TCP)",
-                by.join(", ")
-            ),
-            Self::Unreadable { node, address, why: Unreadable::OtherVersion, fault: _ } => write!(
-                f,
-                "{node} ({address}) runs a version of Systole whose heartbeats this one cannot \
-                 read; bring both to the same version"
-            ),
-            Self::NotAllConnected { left_out } => write!(
-                f,
-                "{} can reach this node but not all of its members, so the view goes on without; \
-                 check the network between them",
-                left_out.join(", ")
-            ),
         }
     }
 }

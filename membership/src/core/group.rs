@@ -247,7 +247,10 @@ impl Group {
         }
         // An ordinary heartbeat shows that the sender's corosync.conf lists this node, so any
         // removal is undone.
-        self.has_changes |= self.removed_by.remove(&from);
+        if self.removed_by.remove(&from) {
+            self.has_changes = true;
+            self.warned.remove_resolved(|known| matches!(known, Warning::Removed { .. }));
+        }
         let Some(peer) = self.peers.get_mut(&from) else {
             self.warn(now, Warning::NotInNodelist { node: from }, out);
             let heartbeat = Heartbeat { to_unlisted: true, ..self.build_heartbeat(now) };
@@ -295,6 +298,7 @@ impl Group {
                 }
             }
         }
+        self.unreadable_peers.remove(&from);
         let name = self.conf.name_of(from);
         let same_conf = digest == self.conf.digest;
         self.warned.remove_resolved(|known| {
@@ -368,6 +372,7 @@ impl Group {
     }
 
     fn reconfigure(&mut self, now: Monotonic, mut conf: GroupConf, out: &mut Vec<Effect>) {
+        self.warned.forget();
         if let Entry::Vacant(place) = conf.nodes.entry(self.me.node) {
             if let Some(own) = self.conf.nodes.get(&self.me.node) {
                 place.insert(own.clone());
@@ -394,7 +399,6 @@ impl Group {
         if after != before {
             self.history.set_expected(after);
         }
-        self.warned.forget();
         self.removed_by.clear();
         self.has_changes = true;
         self.conf = conf;
@@ -615,7 +619,7 @@ impl Group {
     }
 
     fn warn(&mut self, now: Monotonic, warning: Warning, out: &mut Vec<Effect>) {
-        if self.warned.insert_if_new(now, &warning) {
+        if self.warned.raise(now, &warning) {
             out.push(Effect::Warning(warning));
         }
     }

@@ -26,12 +26,13 @@ impl Group {
             token_ms: conf.token_ms,
             longest_pause_ms: self.pauses.longest_ms(),
             real_time: false,
-            warnings: self.warnings(now),
+            warnings: Vec::new(),
         }
     }
 
-    fn warnings(&self, now: Monotonic) -> Vec<String> {
-        self.warned.current(now).map(ToString::to_string).collect()
+    /// Returns the warnings that currently apply.
+    pub fn warnings(&self, now: Monotonic) -> Vec<Warning> {
+        self.warned.current(now).cloned().collect()
     }
 
     fn node_status(&self, now: Monotonic, id: NodeId) -> Option<NodeStatus> {

@@ -77,10 +77,8 @@ pub enum Notice {
         /// The duration in milliseconds.
         ms: u64,
     },
-    /// A warning from the membership state machine.
+    /// A warning for the administrator.
     Warning(Warning),
-    /// A local problem, such as a link that cannot be opened or a name that does not resolve.
-    LocalProblem(String),
     /// This node has finished leaving the cluster, and the thread is exiting.
     Left,
 }
@@ -149,6 +147,7 @@ struct Published {
     /// The time of publication, in milliseconds since `Shared::began`.
     at_ms: u64,
     status: GroupStatus,
+    warnings: Vec<Warning>,
     addresses: Addresses,
 }
 
@@ -288,6 +287,11 @@ impl Handle {
     /// merge without a readmission delay.
     pub fn serves_without_quorum(&self, serves: bool) {
         self.send(Command::ServesWithoutQuorum(serves));
+    }
+
+    /// Returns the warnings that currently apply.
+    pub fn warnings(&self) -> Vec<Warning> {
+        self.shared.published.lock().unwrap_or_else(PoisonError::into_inner).warnings.clone()
     }
 
     /// Returns the most recently published membership status, with host names replaced by their

@@ -164,7 +164,7 @@ fn a_hung_controller_silences_its_node() {
         matches!(notice, Notice::Peer { change: PeerChange::Lost { .. }, .. })
     });
     two.wait_for("word of it", |notice| {
-        matches!(notice, Notice::LocalProblem(text) if text.contains("the controller has hung"))
+        matches!(notice, Notice::Warning(Warning::ControllerHung { .. }))
     });
     two.hangs.store(false, Ordering::Relaxed);
     one.wait_for_view(2);
@@ -193,10 +193,9 @@ fn another_key_is_told_by_name_and_a_new_key_brings_them_together() {
     let two = start(&conf, 2, 1, 2);
     let warned = one.wait_for("warning", |notice| matches!(notice, Notice::Warning(_)));
     let Notice::Warning(warning) = warned else { panic!("{warned:?}") };
-    let text = warning.to_string();
-    assert!(text.starts_with("n2 (127.0."), "{text}");
-    assert!(text.contains("has another cluster key than this node"), "{text}");
-    assert_eq!(one.handle.snapshot().warnings.first(), Some(&text));
+    let is_wrong_key = |warning: &Warning| matches!(warning, Warning::Unreadable { node, why: crate::core::Unreadable::WrongKey, .. } if node == "n2");
+    assert!(is_wrong_key(&warning), "{warning:?}");
+    assert!(one.handle.warnings().iter().any(is_wrong_key));
     let key = AuthKey::new(&[1; 64], "my").unwrap();
     two.handle.reload(conf.clone(), resolve(&conf), Some(key));
     one.wait_for_view(2);
@@ -218,7 +217,7 @@ fn a_second_link_that_has_no_interface_is_told_and_the_first_carries_on() {
     let one = start(&conf, 1, 1, 1);
     let two = start(&conf, 2, 1, 1);
     one.wait_for("trouble", |notice| {
-        matches!(notice, Notice::LocalProblem(text)
+        matches!(notice, Notice::Warning(Warning::LinkUnusable { reason: text })
             if text.starts_with("no interface of this machine has the address 192.0.2.1 "))
     });
     one.wait_for_view(2);
@@ -226,10 +225,10 @@ fn a_second_link_that_has_no_interface_is_told_and_the_first_carries_on() {
     assert_eq!(links.iter().map(|link| link.up).collect::<Vec<_>>(), [true, false]);
     assert_eq!(links[0].address, "127.0.0.1", "of the family that the file wants");
     let shows_it = |wanted: bool| {
-        let is_it = |text: &String| text.starts_with("no interface of this machine");
+        let is_it = |warning: &Warning| matches!(warning, Warning::LinkUnusable { .. });
         let end = Instant::now() + WAIT_TIMEOUT;
-        while one.handle.snapshot().warnings.iter().any(is_it) != wanted {
-            assert!(Instant::now() < end, "{:?}", one.handle.snapshot().warnings);
+        while one.handle.warnings().iter().any(is_it) != wanted {
+            assert!(Instant::now() < end, "{:?}", one.handle.warnings());
             let _passed = one.notices.recv_timeout(PAUSE);
         }
     };

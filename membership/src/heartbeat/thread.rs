@@ -29,7 +29,7 @@ use super::realtime::{default_token_ms, is_virtual_machine};
 use super::sockets::{self, Addresses, LinkError};
 use super::{Command, Inbox, Notice, Shared};
 use crate::core::beat::Heartbeat;
-use crate::core::{Effect, Event, Group, GroupConf, Identity, STUCK_MS, Unreadable};
+use crate::core::{Effect, Event, Group, GroupConf, Identity, STUCK_MS, Unreadable, Warning};
 use crate::seal::{AuthKey, Cipher, Keyring, Opener, Refused, SEAL_BYTES, Sealer};
 use corosync_conf::Conf;
 
@@ -199,7 +199,7 @@ pub(super) fn run(start: Start, inbox: &Inbox, notify: impl FnMut(Notice)) {
     thread.publish(now);
     ready.send(()).ok();
     for error_message in error_messages {
-        (thread.notify)(Notice::LocalProblem(error_message));
+        (thread.notify)(Notice::Warning(Warning::LinkUnusable { reason: error_message }));
     }
     // Start the controller's timeout now, so that name resolution does not count against it.
     thread.shared.alive_ms.fetch_max(now.0, Ordering::Relaxed);
@@ -302,7 +302,10 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
             published.status = self.group.status(now);
             published.status.real_time = self.real_time;
             let error_messages = self.links.values().filter_map(|link| link.error_message.clone());
-            published.status.warnings.extend(error_messages);
+            published.warnings = self.group.warnings(now);
+            published
+                .warnings
+                .extend(error_messages.map(|reason| Warning::LinkUnusable { reason }));
             published.addresses.clone_from(&self.addresses);
         }
     }
@@ -402,9 +405,7 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
         if stuck != self.stuck {
             self.stuck = stuck;
             if stuck {
-                (self.notify)(Notice::LocalProblem(format!(
-                    "the controller has hung for {silent_ms} ms: heartbeats stop until it goes on"
-                )));
+                (self.notify)(Notice::Warning(Warning::ControllerHung { ms: silent_ms }));
             }
             self.handle_event(Event::Stuck(stuck));
         }
@@ -488,7 +489,9 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
                 Err(error) => {
                     let error_message = model::with_causes(&error);
                     if first {
-                        (self.notify)(Notice::LocalProblem(error_message.clone()));
+                        (self.notify)(Notice::Warning(Warning::LinkUnusable {
+                            reason: error_message.clone(),
+                        }));
                     }
                     state.error_message = Some(error_message);
                 }

@@ -18,6 +18,7 @@ use crate::core::STUCK_MS;
 
 use super::consensus::{Consensus, Handover};
 use super::event::{Effect, Leadership, Rejection, RequestId};
+use super::warning::LogWarning;
 
 /// The election delay for each present voter with a lower node ID, in milliseconds.
 const RANK_MS: u64 = 20;
@@ -390,17 +391,8 @@ impl Consensus {
             if self.leadership.is_leader { self.successor_with_a_faster_disk() } else { None };
         if !self.slow_disk_reported {
             self.slow_disk_reported = true;
-            let then = match successor {
-                Some(successor) => format!("node {successor} is asked to lead instead"),
-                None => "writes wait for it".to_owned(),
-            };
-            let limit = match self.config.token_ms {
-                token_ms @ TOKEN_MS_SAFE.. => format!("half of the token ({token_ms} ms)"),
-                _ => format!("{} ms", self.disk_limit_ms()),
-            };
-            out.push(Effect::Warn(format!(
-                "writing the log took {waited} ms, more than {limit}: {then}"
-            )));
+            let limit_ms = self.disk_limit_ms();
+            out.push(Effect::Warn(LogWarning::SlowDisk { took_ms: waited, limit_ms, successor }));
         }
         let Some(successor) = successor else { return };
         let twice = waited > 2 * self.disk_limit_ms();

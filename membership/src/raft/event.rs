@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use model::{Generation, Incarnation, NodeId, Term, View};
 
 use super::record::Record;
+use super::warning::LogWarning;
 
 /// The configuration of the replicated log on one node.
 #[derive(Clone, Debug)]
@@ -185,7 +186,7 @@ pub enum Effect {
     /// keep running.
     Stopped { reason: String },
     /// Log a warning for the operator.
-    Warn(String),
+    Warn(LogWarning),
 }
 
 /// The leadership state as seen by this node.

@@ -28,6 +28,7 @@ mod recovery;
 mod screening;
 mod snapshots;
 mod voters;
+mod warning;
 
 #[cfg(test)]
 mod tests;
@@ -38,3 +39,4 @@ pub use event::{
     Config, Effect, Event, Leadership, Licence, Objection, Offer, Rejection, RequestId,
     ResetReason, VoterChange,
 };
+pub use warning::LogWarning;

@@ -17,6 +17,7 @@ use super::lineage::{self, Relation, Weight};
 use super::record::{Ancestor, Context};
 use super::recovery::Inquiry;
 use super::screening;
+use super::warning::LogWarning;
 
 /// The interval between greetings to a member that has not responded, in milliseconds.
 const GREETING_INTERVAL_MS: u64 = 100;
@@ -301,10 +302,7 @@ impl Consensus {
         let packet = Some(bytes).filter(|bytes| bytes.len() <= PACKET_BYTES_MAX);
         let packet = packet.and_then(|bytes| Packet::decode(bytes).ok());
         let Some(Packet { from: Some(token), to, body: Some(body), lineage }) = packet else {
-            out.push(Effect::Warn(format!(
-                "node {from} sent {} bytes that are no message of the log; is its version newer?",
-                bytes.len()
-            )));
+            out.push(Effect::Warn(LogWarning::UndecodablePacket { from, bytes: bytes.len() }));
             return;
         };
         match body {
@@ -529,9 +527,7 @@ impl Consensus {
         let Some(message) = message
             .filter(|m| node_id(m.from) == Some(from) && node_id(m.to) == Some(self.config.node))
         else {
-            out.push(Effect::Warn(format!(
-                "node {from} sent a message of the log that is damaged"
-            )));
+            out.push(Effect::Warn(LogWarning::DamagedMessage { from }));
             return;
         };
         let kind = message.get_msg_type();

@@ -10,6 +10,7 @@ use super::consensus::{Consensus, InFlight, Replacement, node_id};
 use super::convert;
 use super::event::{Effect, Rejection, RequestId};
 use super::record::{Context, Record, Snapshot};
+use super::warning::LogWarning;
 
 /// The maximum number of pending disk batches. At the limit, raft's output is not drained, which
 /// bounds memory use.
@@ -199,9 +200,7 @@ impl Consensus {
         if let Err(error) = raw.apply_conf_change(change) {
             // The change fails identically on every node, so it is safe to keep the old
             // configuration.
-            out.push(Effect::Warn(format!(
-                "the voters of the log could not be changed, and stay as they are: {error}"
-            )));
+            out.push(Effect::Warn(LogWarning::VotersUnchanged { error: error.to_string() }));
             return;
         }
         let me = u64::from(self.config.node.0);

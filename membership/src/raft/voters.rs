@@ -14,6 +14,7 @@ use super::lineage;
 use super::memory::MemoryLog;
 use super::peers::Replica;
 use super::record::{Ancestor, Base, Context, Hard, InternalState, Record, Snapshot, Voters};
+use super::warning::LogWarning;
 
 /// The maximum number of entries by which a learner may lag when it is promoted to voter.
 const CAUGHT_UP_ENTRIES: u64 = 16;
@@ -41,8 +42,7 @@ impl Consensus {
             return true;
         }
         if self.others_were_wiped() {
-            let text = "all others came back with an empty store: this node goes on alone and takes them in anew";
-            out.push(Effect::Warn(text.to_owned()));
+            out.push(Effect::Warn(LogWarning::OthersWiped));
             self.force_sole_voter(Licence::Wiped, None, out);
             return true;
         }

@@ -126,7 +126,7 @@ impl AlertEvent {
             // Attributes change too often to alert by default. The health of the load balancer's
             // real servers is the exception.
             return match self {
-                Self::Attribute { name, .. } => name.starts_with(director::service::ATTRIBUTE),
+                Self::Attribute { name, .. } => name.starts_with(model::real_server::ATTRIBUTE),
                 Self::Node { .. } | Self::Fencing { .. } | Self::Operation { .. } => true,
             };
         };
@@ -208,6 +208,21 @@ fn call(
         environment,
         time_format: meta.get("timestamp-format").map_or(TIME_FORMAT, String::as_str).to_owned(),
         timeout_ms: timeout.map_or(TIMEOUT_MS, |Interval(ms)| ms).max(1),
+    })
+}
+
+/// Splits the ID of an [`AlertCall`] into the IDs of its alert and its recipient.
+pub(super) fn split_call_id(id: &str) -> (&str, Option<&str>) {
+    id.split_once('/').map_or((id, None), |(alert, recipient)| (alert, Some(recipient)))
+}
+
+/// Returns `true` if `config` still has the alert and recipient of a call, with the agent `path`.
+pub(super) fn is_configured(config: &Element, id: &str, path: &str) -> bool {
+    let (alert, recipient) = split_call_id(id);
+    let mut alerts =
+        config.at(&["configuration", "alerts"]).into_iter().flat_map(Element::children);
+    alerts.find(|one| one.id() == Some(alert)).is_some_and(|alert| {
+        alert.get("path") == Some(path) && recipient.is_none_or(|id| alert.find_id(id).is_some())
     })
 }
 

@@ -8,6 +8,7 @@ use crmd::core::interface::{Duty, RequiredEntry};
 use crmd::core::{self as controller, Now};
 use membership::raft::{self, Rejection, RequestId};
 use model::{ExitCode, NodeId};
+use status::problem::ProblemKind;
 
 use super::alerts::AlertEvent;
 use super::interface::Output;
@@ -46,7 +47,7 @@ impl NodeCore {
                     self.restore_full_view(now, out);
                     // Entries may have been applied before the leader was known.
                     if !self.unwritten.decisions.is_empty() {
-                        self.expire_decisions(out);
+                        self.expire_decisions(now, out);
                         self.update_controller_config(now);
                     }
                 }
@@ -72,7 +73,7 @@ impl NodeCore {
                 self.record_local_warning(now, format!("goes on alone from now on: {how}"), out);
             }
             raft::Effect::Stopped { reason } => self.stop_log(now, &reason, out),
-            raft::Effect::Warn(text) => out.push(Output::Warn(text)),
+            raft::Effect::Warn(warning) => self.handle_log_warning(now, &warning, out),
         }
     }
 
@@ -129,11 +130,12 @@ impl NodeCore {
         let is_lost = || self.going_alone.has_changed(self.store.committed());
         if reason == raft::ResetReason::Diverged && is_lost() {
             let name = self.name_of(winner);
-            out.push(Output::Warn(format!(
+            let message = format!(
                 "the nodes changed the configuration apart from each other, and that of {name} counts; this node's \
                  is kept in /var/lib/pacemaker/cib as cib-{why}-TIME.xml, and what was changed here alone in the \
                  .patch file beside it: 'cibadmin --patch --xml-file FILE' applies it again"
-            )));
+            );
+            self.warn(now, ProblemKind::ConfigurationDiverged, message, out);
         }
         let document = Arc::clone(self.store.committed());
         out.push(Output::Archive { document, why: why.to_owned() });
@@ -154,7 +156,7 @@ impl NodeCore {
     /// Stops this node's participation in the replicated log and logs a warning. Resources and
     /// heartbeats continue.
     pub(super) fn stop_log(&mut self, now: Now, reason: &str, out: &mut Vec<Output>) {
-        out.push(Output::Warn(format!("this node takes no part in the log any more: {reason}")));
+        self.report_event(now, self.log_stopped_problem(reason), out);
         if self.stopped_log.stop(reason) {
             // This node must not acknowledge entries that it cannot apply.
             let error = reason.to_owned();
@@ -230,7 +232,7 @@ impl NodeCore {
             self.admit_members(now);
         }
         self.notify_fencer(now, stonithd::core::Event::Config(config));
-        self.expire_decisions(out);
+        self.expire_decisions(now, out);
         self.update_controller_config(now);
     }
 
@@ -350,6 +352,9 @@ impl NodeCore {
                     self.send(node, PeerMessage::Reunion(message), out);
                 }
                 out.push(Output::Announce(addresses));
+            }
+            controller::Effect::RanTwice { node, duplicates } => {
+                self.record_split(now, node, &duplicates, out)
             }
             controller::Effect::MayLeave { node } => self.handle_node_drained(now, node, out),
             controller::Effect::Fence { node, boot, action, delay_ms } => {
@@ -493,7 +498,7 @@ impl NodeCore {
     }
 
     /// Returns a node's name, or `node <ID>` if the name is unknown.
-    pub(super) fn name_of(&self, node: NodeId) -> String {
+    pub fn name_of(&self, node: NodeId) -> String {
         let removed = || self.controller.seen_nodes().find(|seen| seen.0 == node);
         match self.settings.nodelist.get(&node) {
             Some(name) => name.to_string(),

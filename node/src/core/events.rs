@@ -6,7 +6,7 @@ use crmd::core::attributes::Changed;
 use crmd::core::entry::RecordState;
 use crmd::core::interface::Duty;
 use crmd::core::journal::{JournalEntry, JournalEvent};
-use director::service::{self, Server};
+use model::real_server::{self, Server};
 use model::{NodeId, NodeName};
 use status::events::{Departure, Event, Observer};
 
@@ -32,11 +32,12 @@ impl NodeCore {
     /// Describes this node and its view, or returns `None` before the first view.
     fn observer(&self) -> Option<Observer> {
         let members = &self.view.members;
+        let is_whole = self.settings.nodelist.keys().all(|node| members.contains_key(node));
         (!members.is_empty()).then(|| Observer {
             node: self.name_of(self.settings.me),
-            members: members.keys().map(|node| self.name_of(*node)).collect(),
+            members: members.keys().filter(|_| !is_whole).map(|node| self.name_of(*node)).collect(),
             quorate: self.view.quorate,
-            is_whole: self.settings.nodelist.keys().all(|node| members.contains_key(node)),
+            is_whole,
         })
     }
 
@@ -66,18 +67,19 @@ impl NodeCore {
         changed: &Changed,
         out: &mut Vec<Output>,
     ) {
-        let name = changed.name.strip_prefix(service::ATTRIBUTE);
+        let name = changed.name.strip_prefix(real_server::ATTRIBUTE);
         // The address of a server has no hyphen, but the ID of a director can.
         let Some((director, server)) = name.and_then(|name| name.rsplit_once('-')) else { return };
         let server = changed.value.as_deref().and_then(|value| Server::from_value(server, value));
-        let Some(server) = server.filter(|server| server.state != service::State::Unknown) else {
+        let Some(server) = server.filter(|server| server.state != real_server::State::Unknown)
+        else {
             return;
         };
         let what = JournalEvent::Server {
             resource: director.into(),
             node: self.name_of(changed.node).as_str().into(),
             server: server.name,
-            up: server.state == service::State::Up,
+            up: server.state == real_server::State::Up,
             reason: server.why,
         };
         self.record_event(JournalEntry { time: now.wall, what }, out);

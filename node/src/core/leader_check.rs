@@ -7,6 +7,7 @@
 
 use crmd::core::Now;
 use model::ExitCode;
+use status::problem::ProblemKind;
 
 use super::interface::Output;
 use super::message::{Action, Ask, Outcome, PeerMessage};
@@ -28,9 +29,10 @@ impl NodeCore {
             }
         };
         if self.stopped_log.leaderless_timed_out(now.monotonic) && !self.is_leaving() {
-            out.push(Output::Warn(format!(
+            let message = format!(
                 "this node leaves the cluster: it cannot write its log ({reason}), so the other node has no majority"
-            )));
+            );
+            self.warn(now, ProblemKind::LogStopped, message, out);
             self.leaving.shutdown(now.monotonic);
             return;
         }

@@ -23,6 +23,7 @@ use crmd::core::interface::Duty;
 use crmd::core::{self as controller, Now};
 use membership::raft::{self, Rejection};
 use model::{NodeId, View};
+use status::problem::ProblemKind;
 
 use super::interface::Output;
 use super::message::{Action, Ask, Outcome, PeerMessage, Requester};
@@ -48,11 +49,9 @@ impl NodeCore {
             // A node that has stopped everything may only have been waiting for the other nodes.
             let in_order = self.is_recorded_clean();
             if !in_order {
-                out.push(Output::Warn(
-                    "this node goes although not everything could be stopped here in the time that \
-                     shutdown-escalation allows: the others take it for lost"
-                        .to_owned(),
-                ));
+                let message = "this node goes although not everything could be stopped here in the time that \
+                     shutdown-escalation allows: the others take it for lost";
+                self.warn(now, ProblemKind::UncleanLeave, message, out);
             }
             return self.finish_leaving(in_order, out);
         }
@@ -119,10 +118,11 @@ impl NodeCore {
         if !is_over || !self.leaving.withdraw_from(&self.view) {
             return;
         }
-        out.push(Output::Warn(format!(
+        let message = format!(
             "nobody can write that this node leaves, since {reason}: it stops what it runs and \
              leaves; the other nodes treat it as lost"
-        )));
+        );
+        self.warn(now, ProblemKind::UncleanLeave, message, out);
         let me = self.settings.me;
         let mut alone = View { quorate: false, ..self.view.clone() };
         alone.members.retain(|node, _| *node == me);
@@ -229,11 +229,9 @@ impl NodeCore {
             && !self.is_recorded_clean()
             && self.controller.may_run_resources(now, self.settings.me);
         if is_unrecorded && self.is_leaving() {
-            out.push(Output::Warn(
-                "this node leaves resources running, and cannot record that without quorum: the other nodes treat \
-                 it as lost, and sbd, if it is enabled, keeps guarding this host"
-                    .to_owned(),
-            ));
+            let message = "this node leaves resources running, and cannot record that without quorum: the other nodes treat \
+                 it as lost, and sbd, if it is enabled, keeps guarding this host";
+            self.warn(now, ProblemKind::UncleanLeave, message, out);
         }
         self.finish_leaving(!is_unrecorded, out);
     }

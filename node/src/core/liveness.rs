@@ -160,31 +160,4 @@ impl NodeCore {
             self.report_fault(now, from, Fault::Executor);
         }
     }
-
-    /// Returns the warnings about processes that do not respond, for `pcs status`.
-    pub fn liveness_warnings(&self) -> Vec<String> {
-        let mut warnings = Vec::new();
-        if self.pings.is_executor_late() {
-            warnings.push(
-                "this node's executor (lrmd) does not respond, so the state of its resources is unknown: check \
-                 that pcsd or systemd restarts it"
-                    .to_owned(),
-            );
-        }
-        if self.withdrawal == Withdrawal::Withdrawn {
-            warnings.push(
-                "this node cannot connect to the other node or to itself, and sends no heartbeats so that it is \
-                 fenced: look for a firewall that drops TCP"
-                    .to_owned(),
-            );
-        }
-        warnings.extend(self.pings.late_peers().map(|node| {
-            format!(
-                "{} sends heartbeats but does not respond, so the state of its resources is unknown: look for a \
-                 firewall or a wrong MTU",
-                self.name_of(node)
-            )
-        }));
-        warnings
-    }
 }

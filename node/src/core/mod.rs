@@ -14,6 +14,7 @@
 //! - [`dc_confirmation`] – a DC after a stall.
 //! - [`leader_check`] – a stopped replicated log.
 //! - [`liveness`] – pings.
+//! - [`problems`] – the problems and waits that `pcs status` shows.
 //! - [`fencing`] and [`votes`]: fencing and quorum requests.
 
 #![warn(clippy::wildcard_enum_match_arm)]
@@ -28,6 +29,7 @@ mod events;
 #[cfg(test)]
 mod executor_testing;
 mod fencing;
+pub mod host_facts;
 mod inputs;
 mod interface;
 pub mod journal;
@@ -37,6 +39,7 @@ mod liveness;
 pub mod message;
 mod names;
 pub mod node_core;
+mod problems;
 pub mod sbd_report;
 mod size;
 mod state;

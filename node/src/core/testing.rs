@@ -386,6 +386,17 @@ impl Cluster {
     }
 
     /// Returns the simulated time.
+    /// Returns the text of the conditions that a node is waiting for.
+    pub(super) fn waiting(&self, id: NodeId) -> Vec<String> {
+        self.core(id).waits(self.clocks()).iter().map(|wait| wait.problem.to_string()).collect()
+    }
+
+    /// Returns the kinds of a node's current problems.
+    pub(super) fn problem_kinds(&mut self, id: NodeId) -> Vec<status::problem::ProblemKind> {
+        self.input(id, Input::HostFacts(Box::default()));
+        self.core(id).problems(self.clocks()).iter().map(|problem| problem.kind).collect()
+    }
+
     pub(super) fn clocks(&self) -> Now {
         Now { monotonic: Monotonic(self.now), wall: WallTime(EPOCH_MS) + self.now }
     }

@@ -11,6 +11,7 @@ use cib::Element;
 use crmd::core::Now;
 use crmd::core::interface::Duty;
 use model::{ExitCode, NodeId};
+use status::problem::ProblemKind;
 
 use super::controller_updates;
 use super::decisions::{CLUSTER_PROPERTY, Decision, Decisions, NODE_ATTRIBUTES, Subject, base_of};
@@ -104,7 +105,7 @@ impl NodeCore {
 
     /// Discards the decisions made on other configuration versions, and warns about those that were
     /// not written.
-    pub(super) fn expire_decisions(&mut self, out: &mut Vec<Output>) {
+    pub(super) fn expire_decisions(&mut self, now: Now, out: &mut Vec<Output>) {
         let committed = Arc::clone(self.store.committed());
         if self.unwritten.decisions.is_empty()
             || !self.can_write()
@@ -114,10 +115,11 @@ impl NodeCore {
         }
         let before = self.unwritten.decisions.clone();
         for decision in self.unwritten.decisions.remove_expired(&committed) {
-            out.push(Output::Warn(format!(
+            let message = format!(
                 "{decision} was decided without quorum and does not hold any more: the configuration was \
                  changed elsewhere since; decide it again if it is still wanted"
-            )));
+            );
+            self.warn(now, ProblemKind::ChangeWithoutQuorum, message, out);
         }
         if self.unwritten.decisions != before {
             out.push(Output::KeepDecisions(self.unwritten.decisions.text()));
@@ -141,17 +143,6 @@ impl NodeCore {
     /// Returns the effective configuration, including the decisions made without quorum.
     pub fn configuration(&self) -> Arc<Element> {
         Arc::clone(self.unwritten.document().unwrap_or_else(|| self.store.committed()))
-    }
-
-    /// Returns a warning for each decision that was made without quorum and is not in the CIB yet.
-    pub fn unwritten_decisions(&self) -> Vec<String> {
-        let words = |decision: &Decision| {
-            format!(
-                "{decision} was decided without quorum: it holds on the nodes that were here, and is \
-                 written when there is a quorum, unless the configuration was changed elsewhere"
-            )
-        };
-        self.unwritten.decisions.all().map(words).collect()
     }
 }
 

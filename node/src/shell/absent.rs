@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use model::known_hosts::{DEFAULT_PORT, Destination, KnownHosts};
 use model::{NodeId, Paths};
-use pcs::cluster::known_hosts::{DEFAULT_PORT, Destination, KnownHosts};
 use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 

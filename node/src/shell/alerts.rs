@@ -1,13 +1,13 @@
 //! Runs alert agents as the cluster user. Calls for the same recipient run in order.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex};
+use std::collections::BTreeMap;
 
 use exec::fence_agent::Parameters;
 use exec::{Limits, Program};
 use jiff::{Timestamp, Zoned};
 use tokio::sync::mpsc;
 
+use crate::core::Input;
 use crate::core::alerts::{AlertCall, BUILTIN_ALERT_PREFIX};
 
 /// The maximum number of queued calls per recipient. Further calls are dropped with a warning.
@@ -17,18 +17,21 @@ const WAITING_MAX: usize = 256;
 const USERS: [&str; 2] = ["hacluster", "nobody"];
 
 /// The queues of alert agent calls, one per recipient.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct Alerts {
     /// The sequence number of this node's last event, with which recipients can order alerts.
     sequence: u64,
     recipients: BTreeMap<String, mpsc::Sender<AlertCall>>,
-    failures: Failures,
+    result_sender: mpsc::UnboundedSender<Input>,
+    results: mpsc::UnboundedReceiver<Input>,
 }
 
-/// The error messages of failed agents that have not been collected yet.
-type Failures = Arc<Mutex<BTreeSet<String>>>;
-
 impl Alerts {
+    pub(super) fn new() -> Self {
+        let (result_sender, results) = mpsc::unbounded_channel();
+        Self { sequence: 0, recipients: BTreeMap::new(), result_sender, results }
+    }
+
     /// Queues the agent calls for one event.
     pub(super) fn dispatch(&mut self, calls: Vec<AlertCall>) {
         if calls.is_empty() {
@@ -47,7 +50,7 @@ impl Alerts {
             let timestamp = format_time(&now, &call.time_format);
             call.environment.insert("CRM_alert_timestamp".to_owned(), timestamp);
             let id = call.id.clone();
-            let serve = || serve_recipient(id.clone(), Arc::clone(&self.failures));
+            let serve = || serve_recipient(self.result_sender.clone());
             let recipient = self.recipients.entry(id.clone()).or_insert_with(serve);
             if recipient.try_send(call).is_err() {
                 tracing::warn!("the alert {id} is too slow: an event was not told");
@@ -55,9 +58,9 @@ impl Alerts {
         }
     }
 
-    /// Returns the error messages since the last call.
-    pub(super) fn take_failures(&self) -> BTreeSet<String> {
-        self.failures.lock().map(|mut failures| std::mem::take(&mut *failures)).unwrap_or_default()
+    /// Waits for the next failure of an agent, or for its first success after a failure.
+    pub(super) async fn next(&mut self) -> Option<Input> {
+        self.results.recv().await
     }
 }
 
@@ -90,23 +93,25 @@ fn format_time(now: &Zoned, format: &str) -> String {
     jiff::fmt::strtime::format(&plain, now).unwrap_or(plain)
 }
 
-fn serve_recipient(id: String, failures: Failures) -> mpsc::Sender<AlertCall> {
+fn serve_recipient(results: mpsc::UnboundedSender<Input>) -> mpsc::Sender<AlertCall> {
     let (sender, mut calls) = mpsc::channel::<AlertCall>(WAITING_MAX);
     tokio::spawn(async move {
+        let mut has_failed = false;
         while let Some(call) = calls.recv().await {
-            let Err(failure) = run(&id, call).await else { continue };
-            tracing::warn!("{failure}");
-            if let Ok(mut failures) = failures.lock() {
-                failures.insert(failure);
+            let (id, path) = (call.id.clone(), call.path.clone());
+            let result = run(call).await;
+            if std::mem::replace(&mut has_failed, result.is_err()) || result.is_err() {
+                // Sending fails only after the event loop has ended.
+                let _sent = results.send(Input::AlertEnded { id, path, result });
             }
         }
     });
     sender
 }
 
-async fn run(id: &str, call: AlertCall) -> Result<(), String> {
-    let program = exec::own_program()
-        .map_err(|error| format!("the alert {id} cannot run, this program is gone: {error}"))?;
+/// Runs an alert agent, and returns the reason if it fails.
+async fn run(call: AlertCall) -> Result<(), String> {
+    let program = exec::own_program().map_err(|error| format!("this program is gone: {error}"))?;
     let mut environment = exec::agent_environment();
     let mut scrubber = model::secret::Scrubber::default();
     call.environment.iter().for_each(|(name, value)| scrubber.learn(name, value, false));
@@ -131,8 +136,7 @@ async fn run(id: &str, call: AlertCall) -> Result<(), String> {
     if finished.ending.code() == Some(0) {
         return Ok(());
     }
-    let why = exec::fence_agent::failure(&finished.scrubbed(&scrubber), &Parameters::default());
-    Err(format!("the alert {id} ({}) failed: {why}", call.path))
+    Err(exec::fence_agent::failure(&finished.scrubbed(&scrubber), &Parameters::default()))
 }
 
 #[cfg(test)]

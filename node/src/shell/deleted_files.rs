@@ -12,6 +12,7 @@ use model::Paths;
 use tokio::sync::mpsc;
 
 use super::tools::ToolInput;
+use crate::core::host_facts::Incident;
 
 /// The time between two checks.
 pub(super) const INTERVAL: Duration = Duration::from_secs(1);
@@ -39,24 +40,21 @@ pub(super) fn watch(
         let mut failed_checks = 0;
         while !daemon.is_closed() {
             let report = copies.check();
-            let mut texts = Vec::new();
+            let mut incidents = Vec::new();
             if !report.restored.is_empty() {
-                let names: Vec<_> =
-                    report.restored.iter().map(|path| path.display().to_string()).collect();
-                texts.push(format!(
-                    "files were deleted while the cluster ran, and have been written again: {}",
-                    names.join(", ")
-                ));
+                let paths = report.restored.iter().map(|path| path.display().to_string());
+                incidents.push(Incident::FilesRestored(paths.collect()));
             }
             if failed_checks % CHECKS_PER_REMINDER == 0 {
-                texts.extend(report.failed.iter().map(|(path, error)| {
-                    format!("{} was deleted and cannot be written again ({error}); copy it from another node before this one restarts", path.display())
+                incidents.extend(report.failed.iter().map(|(path, error)| Incident::FileLost {
+                    path: path.display().to_string(),
+                    error: error.to_string(),
                 }));
             }
             failed_checks = if report.failed.is_empty() { 0 } else { failed_checks + 1 };
-            for text in texts {
+            for incident in incidents {
                 // Sending fails only when the process is exiting.
-                let _sent = daemon.blocking_send(ToolInput::Warning(text));
+                let _sent = daemon.blocking_send(ToolInput::Incident(incident));
             }
             std::thread::sleep(INTERVAL);
         }

@@ -19,6 +19,7 @@ use membership::raft::record::Record;
 use model::WallTime;
 
 use super::event_writer::EventWriter;
+use crate::core::host_facts::WriteFailure;
 
 /// An event from the thread that writes the replicated log.
 #[derive(Debug)]
@@ -164,7 +165,7 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 const AUXILIARY: FileOptions = FileOptions { synced: false, ..FileOptions::CONFIGURATION };
 
 /// A receiver for the current error in writing `cib.xml`, if there is one.
-pub(crate) type WriteErrorReceiver = watch::Receiver<Option<String>>;
+pub(crate) type WriteErrorReceiver = watch::Receiver<Option<WriteFailure>>;
 
 /// The handle of the thread that writes the CIB, scheduler inputs and other files.
 #[derive(Debug)]
@@ -219,7 +220,7 @@ struct Writer {
     /// `true` while writing events fails, so that the warning is logged only once.
     events_fail: bool,
     inputs: Inputs,
-    error_sender: watch::Sender<Option<String>>,
+    error_sender: watch::Sender<Option<WriteFailure>>,
     file_writes: std_mpsc::Receiver<FileWrite>,
     /// The CIB versions that are not written yet, oldest first.
     documents: VecDeque<Arc<Element>>,
@@ -353,12 +354,11 @@ impl Writer {
                 drop(self.error_sender.send_replace(None));
             }
             Err(error) => {
-                let dir = self.cib_dir.display();
-                let text = format!(
-                    "cib.xml cannot be written in {dir} ({error}); what is there is old until that is mended"
-                );
-                if self.error_sender.send_replace(Some(text.clone())).as_ref() != Some(&text) {
-                    tracing::warn!("{text}");
+                let (directory, error) = (self.cib_dir.display().to_string(), error.to_string());
+                let failure =
+                    Some(WriteFailure::Cib { directory: directory.clone(), error: error.clone() });
+                if self.error_sender.send_replace(failure.clone()) != failure {
+                    tracing::warn!("cib.xml cannot be written in {directory}: {error}");
                 }
                 self.unwritten = Some(document);
             }

@@ -14,6 +14,9 @@ use wire::hands::hands_client::HandsClient;
 /// The capacity of the command queue, enough to start 1,000 resources several times over.
 const COMMANDS_MAX: usize = 16_384;
 
+/// The capacity of the queue of events.
+const INPUTS_MAX: usize = 4096;
+
 /// The interval between connection attempts. It is short because the executor restarts within
 /// milliseconds.
 const RECONNECT_INTERVAL: Duration = Duration::from_millis(20);
@@ -43,22 +46,41 @@ pub(crate) fn forget_authority(socket: &std::path::Path) {
     }
 }
 
-/// Spawns a task that keeps the executor connected once `may_link` resolves, and returns the
-/// command queue.
-pub(crate) fn link(
-    socket: PathBuf,
-    inbox: mpsc::Sender<ExecutorInput>,
-    may_link: oneshot::Receiver<()>,
-) -> mpsc::Sender<ExecutorCommand> {
-    let (sender, mut commands) = mpsc::channel(COMMANDS_MAX);
-    tokio::spawn(async move {
-        // A dropped sender also means that connecting is allowed.
-        let _signal = may_link.await;
-        while run_connection(&socket, &inbox, &mut commands).await {
-            tokio::time::sleep(RECONNECT_INTERVAL).await;
+/// The event loop's handle to the task that keeps the executor connected.
+pub(super) struct ExecutorLink {
+    commands: mpsc::Sender<ExecutorCommand>,
+    inputs: mpsc::Receiver<ExecutorInput>,
+}
+
+impl ExecutorLink {
+    /// Spawns the task, which connects once `may_link` resolves.
+    pub(super) fn spawn(socket: PathBuf, may_link: oneshot::Receiver<()>) -> Self {
+        let (commands, mut queued) = mpsc::channel(COMMANDS_MAX);
+        let (inbox, inputs) = mpsc::channel(INPUTS_MAX);
+        tokio::spawn(async move {
+            // A dropped sender also means that connecting is allowed.
+            let _signal = may_link.await;
+            while run_connection(&socket, &inbox, &mut queued).await {
+                tokio::time::sleep(RECONNECT_INTERVAL).await;
+            }
+        });
+        Self { commands, inputs }
+    }
+
+    pub(super) fn send(&self, command: ExecutorCommand) {
+        if let Err(error) = self.commands.try_send(command) {
+            tracing::error!("cannot send a command to the executor: {error}");
         }
-    });
-    sender
+    }
+
+    pub(super) async fn next(&mut self) -> Option<ExecutorInput> {
+        self.inputs.recv().await
+    }
+
+    /// Returns an event if one is queued.
+    pub(super) fn try_next(&mut self) -> Option<ExecutorInput> {
+        self.inputs.try_recv().ok()
+    }
 }
 
 /// Connects once and forwards commands and reports until the connection breaks. Returns `false` if

@@ -13,6 +13,7 @@ use exec::files::{self, FileOptions};
 use model::ExitCode;
 use tokio::sync::{mpsc, oneshot};
 
+use crate::core::host_facts::Incident;
 use crate::core::message::{Caller, Change, Outcome, ToolId, ToolRequest};
 use crate::core::take_over::{self, has_same_configuration, is_unconfigured};
 
@@ -202,7 +203,7 @@ pub(super) async fn offer(offer: Offer, tools: &mpsc::Sender<ToolInput>, shown: 
         outcome.message
     );
     // Sending fails only when the process is exiting.
-    let _sent = tools.send(ToolInput::Warning(remark)).await;
+    let _sent = tools.send(ToolInput::Incident(Incident::SettingIgnored(remark))).await;
 }
 
 /// Submits a change and retries until it has a final outcome. Returns `None` if the daemon exits

@@ -30,10 +30,8 @@ pub(super) enum GroupInput {
     Restarted(NodeId),
     /// This node must not act against missing peers for `ms` milliseconds.
     Listen { ms: u64 },
-    /// A one-time warning for the operator.
-    OneTimeWarning { text: String },
-    /// A warning that the membership status also shows for as long as it applies.
-    OngoingWarning { text: String },
+    /// A warning for the administrator.
+    Warning(Warning),
     /// A change in the contact with a peer, for the log and for watchers.
     Info { kind: &'static str, text: String, is_warning: bool },
     /// A link to a peer went down or came up.
@@ -122,6 +120,11 @@ impl Heartbeats {
         self.handle.snapshot()
     }
 
+    /// Returns the warnings that currently apply.
+    pub(super) fn warnings(&self) -> Vec<Warning> {
+        self.handle.warnings()
+    }
+
     /// Returns the time since heartbeats last arrived from the current members.
     pub(super) fn silence(&self) -> Option<Silence> {
         self.handle.silence()
@@ -180,12 +183,8 @@ fn input(notice: Notice, name: &impl Fn(&NodeId) -> String) -> GroupInput {
         Notice::LinkChange { node, link, up } => {
             GroupInput::Link { peer: name(&node), link: link.0, up }
         }
-        Notice::Warning(pause @ Warning::OwnPause { .. }) => {
-            GroupInput::OneTimeWarning { text: pause.to_string() }
-        }
-        Notice::Warning(warning) => GroupInput::OngoingWarning { text: warning.to_string() },
+        Notice::Warning(warning) => GroupInput::Warning(warning),
         Notice::Listen { ms } => GroupInput::Listen { ms },
-        Notice::LocalProblem(text) => GroupInput::OneTimeWarning { text },
         Notice::Left => GroupInput::Left,
     }
 }

@@ -15,6 +15,7 @@ use wire::hands::RepetitionsRequest;
 use wire::hands::hands_client::HandsClient;
 
 use crate::core::Input;
+use crate::core::host_facts::Incident;
 
 /// The time limit of one check, which keeps the number of open checks small.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(10);
@@ -60,8 +61,7 @@ impl LivenessChecks {
         self.running.spawn(async move {
             // If nothing is listening, the executor has already exited.
             timeout(CHECK_TIMEOUT, kill_listener(&socket)).await.ok()?.ok()?;
-            let text = "this node's executor (lrmd) did not respond, and was killed to restart it";
-            Some(Input::HostWarning(text.to_owned()))
+            Some(Input::Incident(Incident::ExecutorKilled))
         });
     }
 

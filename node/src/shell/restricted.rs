@@ -83,12 +83,32 @@ impl Visibility {
         words(text).any(|word| self.visible.contains(word))
     }
 
+    /// Returns `true` if the message and the remedy mention no hidden name. The message names the
+    /// subject.
+    fn allows_problem(&self, problem: &status::problem::Problem) -> bool {
+        self.allows(&problem.to_string())
+    }
+
+    /// Removes the waits that mention a hidden name from the DC's response to `WaitIdle`.
+    pub(super) fn filter_waits(&self, xml: &mut String) {
+        if let Some(mut waits) = status::live::Wait::list_from_xml(xml) {
+            waits.retain(|wait| self.allows_problem(&wait.problem));
+            *xml = status::live::Wait::list_to_xml(&waits);
+        }
+    }
+
     /// Removes the warnings and fencing details that mention a hidden name.
     pub(super) fn filter_info(&self, info: &mut LiveInfo) {
+        info.waits.retain(|wait| self.allows_problem(&wait.problem));
+        info.problems.retain(|problem| self.allows_problem(problem));
         info.waiting.retain(|text| self.allows(text));
         info.warnings.retain(|text| self.allows(text));
+        info.membership.warnings.retain(|text| self.allows(text));
         info.noted.retain(|text, _| self.allows(text));
         info.since.retain(|text, _| self.allows(text));
+        for problem in &mut info.problems {
+            problem.reporters.retain(|node| self.allows(node));
+        }
         info.fencings.retain(|fencing| self.allows(&fencing.target));
         for fencing in &mut info.fencings {
             fencing.devices.retain(|device| self.allows(device));
@@ -349,12 +369,16 @@ mod tests {
     #[test]
     fn warnings_and_attributes_lose_what_is_hidden() {
         let [document, readable] = documents();
-        let mut info = LiveInfo {
-            waiting: vec!["stop of db".into(), "stop of web".into()],
-            ..LiveInfo::default()
-        };
+        let waits = ["stop of db", "stop of web"].map(status::live::Wait::untyped);
+        let mut info = LiveInfo::default();
+        info.set_waits(waits.to_vec());
+        info.set_problems(waits.iter().map(|wait| wait.problem.clone()).collect());
+        let mut xml = status::live::Wait::list_to_xml(&waits);
+        Visibility::of(&document, &readable).filter_waits(&mut xml);
+        assert!(xml.contains("web") && !xml.contains("db"), "{xml}");
         Visibility::of(&document, &readable).filter_info(&mut info);
         assert_eq!(info.waiting, ["stop of web"]);
+        assert_eq!((info.waits.len(), info.problems.len()), (1, 1));
         let attribute = |name: &str| ("ser1".to_owned(), name.to_owned(), String::new());
         let mut found = Vec::from(["load", "site", "private"].map(attribute));
         filter_attributes(&document, &document, &mut found);

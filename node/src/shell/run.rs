@@ -1,51 +1,41 @@
 //! The event loop, which feeds inputs to the core one at a time and dispatches its outputs.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use tokio::signal::unix::{SignalKind, signal};
-use tokio::sync::{mpsc, watch};
+use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
-use cib::Element;
-use crmd::core::Now;
-use crmd::core::interface::Severity;
 use crmd::core::journal::JournalEvent;
-use model::{ExecutorCommand, Monotonic, NodeId, WallTime};
 
+use crate::core::host_facts::{FACTS_INTERVAL_MS, HostFacts, Incident};
 use crate::core::message::{Action, Caller, Outcome, ToolId, ToolRequest};
 use crate::core::work::JobDone;
 use crate::core::{Input, NodeCore, Output};
 use crate::wire::{MessageWriter, message_from_wire};
 
-use super::absent::PcsdProbes;
 use super::alerts::Alerts;
-use super::bootstrap::Bootstrap;
+use super::clock::Clock;
 use super::conf;
-use super::disk::{Batch, FileWrite, LogDone, WriteErrorReceiver};
-use super::executor_link::ExecutorInput;
+use super::disk::{Batch, FileWrite, LogDone};
+use super::executor_link::{ExecutorInput, ExecutorLink};
 use super::fence_agents::FenceAgents;
-use super::fencing_file::FencingFile;
-use super::heartbeats::{GroupInput, Heartbeats};
+use super::heartbeats::GroupInput;
 use super::info;
 use super::liveness_checks::LivenessChecks;
-use super::log_lines::{self, SchedulerRemarks};
-use super::peers::{PeerInput, Peers};
+use super::log_lines;
+use super::network::{Network, NetworkInput};
+use super::peers::PeerInput;
+use super::planner::Planner;
 use super::publisher::Publisher;
-use super::quorum_memory::QuorumMemory;
 use super::reload::{ReloadOrigin, Reread, Rereads};
 use super::sbd_report::SbdClient;
-use super::scheduler::{Scheduler, SchedulerResponse};
+use super::storage::Storage;
 use super::ticks::Ticks;
 use super::tools::ToolInput;
-use super::warnings::{self, WarningTracker};
 
 /// The number of inputs taken from one source before the other sources are polled.
 const INPUT_BATCH_MAX: usize = 64;
-
-/// The interval at which this host's warnings are refreshed and sent to the other members.
-const WARNINGS_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The reserved tool ID for the daemon's own requests.
 const INTERNAL_TOOL_ID: ToolId = ToolId(0);
@@ -60,113 +50,40 @@ pub(super) enum End {
     StartAgain,
 }
 
-/// The node daemon's core and all its I/O handles.
-pub(super) struct Daemon {
-    pub(super) core: NodeCore,
-    pub(super) began: Instant,
-    pub(super) ticks: Ticks,
-    pub(super) heartbeats: Heartbeats,
-    pub(super) peers: Peers,
-    pub(super) peer_inputs: mpsc::Receiver<PeerInput>,
-    pub(super) executor: mpsc::Sender<ExecutorCommand>,
-    pub(super) executor_inputs: mpsc::Receiver<ExecutorInput>,
-    pub(super) executor_connected: bool,
+/// The I/O components of the daemon. Each owns its state, its queues and its tasks.
+pub(super) struct Components {
+    pub(super) network: Network,
+    pub(super) storage: Storage,
+    pub(super) executor: ExecutorLink,
+    pub(super) planner: Planner,
     pub(super) fence_agents: FenceAgents,
     pub(super) checks: LivenessChecks,
-    /// `true` while the loop withholds its liveness signal from the heartbeat thread, which stops
-    /// the heartbeats.
-    pub(super) heartbeats_suspended: bool,
     pub(super) alerts: Alerts,
     pub(super) sbd: SbdClient,
-    pub(super) log: std::sync::mpsc::Sender<Batch>,
-    pub(super) log_done: mpsc::UnboundedReceiver<LogDone>,
-    /// The background jobs on the CIB that would block the event loop.
-    pub(super) jobs: JoinSet<JobDone>,
-    pub(super) file_writes: std::sync::mpsc::Sender<FileWrite>,
-    pub(super) write_error: WriteErrorReceiver,
-    pub(super) fencing_file: FencingFile,
     pub(super) tool_inputs: mpsc::Receiver<ToolInput>,
-    pub(super) plans: watch::Sender<Option<PlanRequest>>,
-    pub(super) planned: mpsc::Receiver<(u64, Result<Plan, String>)>,
     pub(super) publisher: Publisher,
-    pub(super) host_warnings: WarningTracker,
-    /// The warnings about this partition. They are not sent to the other members, which compute
-    /// their own.
-    pub(super) partition_warnings: WarningTracker,
-    /// The pcsd reachability checks of offline nodes.
-    pub(super) pcsd_probes: PcsdProbes,
-    pub(super) remarks: SchedulerRemarks,
-    /// The time of the last refresh of the warnings, relative to the daemon's start.
-    pub(super) warnings_refreshed_at: Duration,
-    /// The members without a connection, with the time since which it is missing, relative to the
-    /// daemon's start.
-    pub(super) unconnected: BTreeMap<NodeId, Duration>,
-    pub(super) bootstrap: Bootstrap,
-    pub(super) quorum_memory: QuorumMemory,
     pub(super) rereads: Rereads,
+}
+
+/// The node daemon's core and the components that execute its outputs.
+pub(super) struct Daemon {
+    core: NodeCore,
+    io: Components,
+    clock: Clock,
+    ticks: Ticks,
+    /// The background jobs on the CIB that would block the event loop.
+    jobs: JoinSet<JobDone>,
+    /// The time of the next check of this host, relative to the daemon's start.
+    next_host_check: Duration,
     /// Set once this node may leave. The value is `true` for a graceful leave.
-    pub(super) leaving: Option<bool>,
-}
-
-/// A request to the scheduler.
-#[derive(Clone, Debug)]
-pub(super) struct PlanRequest {
-    plan: u64,
-    document: Arc<Element>,
-    now: WallTime,
-}
-
-/// The parsed result of a scheduler run.
-pub(super) struct Plan {
-    /// The reason for each fencing, by node name.
-    fence_reasons: BTreeMap<String, String>,
-    graph: Arc<Element>,
-    severity: Severity,
-    remarks: BTreeSet<String>,
-}
-
-/// Parses the scheduler's response. Returns an error if the transition failed the safety check.
-fn read(answer: &SchedulerResponse) -> Result<Plan, String> {
-    if !answer.objections.is_empty() {
-        let objections = answer.objections.join("; ");
-        return Err(format!("the plan does not pass its check: {objections}"));
-    }
-    let graph = cib::parse(&answer.graph).map_err(|e| format!("its graph is no XML: {e}"))?;
-    let (severity, remarks) = info::scheduler_messages(&answer.report);
-    let fence_reasons = info::fence_reasons(&answer.report);
-    Ok(Plan { fence_reasons, graph: Arc::new(graph), severity, remarks })
-}
-
-/// Serves scheduler requests. A new request replaces an older one that has not started.
-pub(super) async fn scheduler_task(
-    mut scheduler: Scheduler,
-    mut requests: watch::Receiver<Option<PlanRequest>>,
-    planned: mpsc::Sender<(u64, Result<Plan, String>)>,
-) {
-    if let Err(error) = scheduler.warm() {
-        tracing::error!("cannot start the scheduler: {}", model::with_causes(&error));
-    }
-    while requests.changed().await.is_ok() {
-        let Some(request) = requests.borrow_and_update().clone() else { continue };
-        let text = request.document.to_xml_compact();
-        let answer = scheduler.plan(&text, request.now.0).await;
-        let plan = answer.map_err(|error| model::with_causes(&error)).and_then(|a| read(&a));
-        if planned.send((request.plan, plan)).await.is_err() {
-            return;
-        }
-        if let Err(error) = scheduler.warm() {
-            tracing::error!("cannot start the scheduler: {}", model::with_causes(&error));
-        }
-    }
+    leaving: Option<bool>,
 }
 
 impl Daemon {
-    pub(super) fn now(&self) -> Now {
-        let wall = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-        Now {
-            monotonic: Monotonic(u64::try_from(self.began.elapsed().as_millis()).unwrap_or(0)),
-            wall: WallTime(i64::try_from(wall.as_millis()).unwrap_or(0)),
-        }
+    pub(super) fn new(core: NodeCore, clock: Clock, io: Components) -> Self {
+        let (ticks, jobs) = (Ticks::default(), JoinSet::new());
+        let next_host_check = Duration::from_millis(FACTS_INTERVAL_MS);
+        Self { core, io, clock, ticks, jobs, next_host_check, leaving: None }
     }
 
     /// Runs the event loop until this node has left or the daemon must exit.
@@ -179,44 +96,44 @@ impl Daemon {
             if let Some(in_order) = self.leaving {
                 break in_order;
             }
-            let due = (self.began + self.ticks.due(self.core.settings().token_ms)).into();
+            let due = self.clock.instant(self.ticks.due(self.core.settings().token_ms)).into();
             if tick.deadline() != due {
                 tick.as_mut().reset(due);
             }
             tokio::select! {
                 () = &mut tick => {
-                    self.ticks.ticked(self.began.elapsed());
+                    self.ticks.ticked(self.clock.elapsed());
                     self.step(Input::Tick);
                     self.follow_token();
-                    self.remarks.log_due(self.began.elapsed());
-                    self.refresh_warnings();
-                    let now = self.began.elapsed();
-                    if self.sbd.is_due(now) {
-                        self.sbd.report(now, &self.core, self.heartbeats.silence());
+                    self.io.planner.log_remarks();
+                    self.check_host();
+                    let now = self.clock.elapsed();
+                    if self.io.sbd.is_due(now) {
+                        self.io.sbd.report(now, &self.core, self.io.network.heartbeats().silence());
                         self.announce_watchdog();
                     }
                 }
-                Some(input) = self.heartbeats.next() => {
-                    self.handle_membership_input(input);
-                    self.announce_watchdog();
-                }
-                Some(input) = self.peer_inputs.recv() => {
-                    self.handle_peer_input(input);
-                    for _ in 0..INPUT_BATCH_MAX {
-                        let Ok(input) = self.peer_inputs.try_recv() else { break };
-                        self.handle_peer_input(input);
+                Some(input) = self.io.network.next() => match input {
+                    NetworkInput::Group(input) => {
+                        self.handle_membership_input(input);
+                        self.announce_watchdog();
                     }
-                }
-                Some(done) = self.log_done.recv() => match done {
+                    NetworkInput::Peer(input) => {
+                        self.handle_peer_input(input);
+                        for _ in 0..INPUT_BATCH_MAX {
+                            let Some(input) = self.io.network.try_next_peer_input() else { break };
+                            self.handle_peer_input(input);
+                        }
+                    }
+                },
+                Some(done) = self.io.storage.next() => match done {
                     LogDone::Written { seq, took_ms } => {
                         self.step(Input::Persisted { seq, took_ms });
                     }
                     LogDone::Failed { seq, error } => {
                         self.step(Input::PersistFailed { seq, error });
                     }
-                    LogDone::Restored => self.step(Input::HostWarning(
-                        "the log of the configuration was deleted while the cluster ran, and has been written again".to_owned(),
-                    )),
+                    LogDone::Restored => self.step(Input::Incident(Incident::LogRestored)),
                     LogDone::RoomAgain if self.core.is_leaving() => {}
                     LogDone::RoomAgain => return Ok(End::StartAgain),
                 },
@@ -225,45 +142,38 @@ impl Daemon {
                     // The job's result for the store is lost, so the daemon must restart.
                     Err(error) => return Err(std::io::Error::other(error)),
                 },
-                Some(input) = self.executor_inputs.recv() => {
+                Some(input) = self.io.executor.next() => {
                     self.handle_executor_input(input);
                     for _ in 0..INPUT_BATCH_MAX {
-                        let Ok(input) = self.executor_inputs.try_recv() else { break };
+                        let Some(input) = self.io.executor.try_next() else { break };
                         self.handle_executor_input(input);
                     }
                 }
-                Some((plan, answer)) = self.planned.recv() => self.handle_plan(plan, answer),
-                Some(input) = self.fence_agents.next() => self.step(input),
-                Some(input) = self.checks.next() => self.step(input),
-                Some(input) = self.tool_inputs.recv() => self.handle_tool_input(input),
-                Some(reread) = self.rereads.next() => self.apply_conf(reread),
+                Some(inputs) = self.io.planner.next() => inputs.into_iter().for_each(|input| self.step(input)),
+                Some(input) = self.io.alerts.next() => self.step(input),
+                Some(input) = self.io.fence_agents.next() => self.step(input),
+                Some(input) = self.io.checks.next() => self.step(input),
+                Some(input) = self.io.tool_inputs.recv() => self.handle_tool_input(input),
+                Some(reread) = self.io.rereads.next() => self.apply_conf(reread),
                 _ = terminate.recv() => self.request_shutdown(),
                 _ = interrupt.recv() => self.request_shutdown(),
             }
-            self.peers.flush();
-            if !self.heartbeats_suspended {
-                self.heartbeats.alive();
-            }
-            if let Some(file_write) = self.fencing_file.update(self.core.fencer()) {
-                self.write(file_write);
-            }
-            self.publisher.note_log(self.core.log_progress());
-            if self.publisher.take_due(self.began.elapsed()) {
-                self.publisher.publish(self.core.document_parts());
+            self.io.network.flush();
+            self.io.storage.save_fencings(&self.core);
+            self.io.publisher.note_log(self.core.log_progress());
+            if self.io.publisher.take_due(self.clock.elapsed()) {
+                self.io.publisher.publish(self.core.document_parts());
             }
         };
-        self.write(FileWrite::Attributes(String::new()));
-        self.quorum_memory.note(false);
-        // Deliver the other nodes' permissions to leave before this node exits.
-        self.peers.finish().await;
-        self.heartbeats.leave().await;
-        self.sbd.end(in_order).await;
+        self.io.storage.discard_restart_state();
+        self.io.network.leave().await;
+        self.io.sbd.end(in_order).await;
         Ok(End::Left { in_order })
     }
 
     /// Notifies the core if the heartbeat thread's token timeout has changed.
     fn follow_token(&mut self) {
-        let token_ms = self.heartbeats.token_ms();
+        let token_ms = self.io.network.heartbeats().token_ms();
         if token_ms != self.core.settings().token_ms {
             self.step(Input::Token(token_ms));
         }
@@ -271,7 +181,9 @@ impl Daemon {
 
     /// Announces this host's watchdog guarantee if it is new or has changed.
     fn announce_watchdog(&mut self) {
-        if let Some(guard) = self.sbd.new_guarantee(&self.core, self.heartbeats.token_ms()) {
+        if let Some(guard) =
+            self.io.sbd.new_guarantee(&self.core, self.io.network.heartbeats().token_ms())
+        {
             self.step(guard);
         }
     }
@@ -285,7 +197,7 @@ impl Daemon {
 
     fn step(&mut self, input: Input) {
         let mut out = Vec::new();
-        let now = self.now();
+        let now = self.clock.now();
         let since_start = Duration::from_millis(now.monotonic.0);
         self.ticks.record_input(since_start, &input);
         self.core.handle(now, input, &mut out);
@@ -293,94 +205,43 @@ impl Daemon {
         self.carry_out(out);
     }
 
-    /// Periodically sends changes in this host's warnings to the other members, so that
-    /// `pcs status` shows them on any node.
-    fn refresh_warnings(&mut self) {
-        let now = self.began.elapsed();
-        if now.saturating_sub(self.warnings_refreshed_at) < WARNINGS_INTERVAL {
+    /// Runs the periodic checks of this host if they are due.
+    fn check_host(&mut self) {
+        let now = self.clock.elapsed();
+        if now < self.next_host_check {
             return;
         }
-        self.warnings_refreshed_at = now;
-        self.remember_quorum();
-        self.probe_offline_nodes();
-        // Update these even without a query, so that their start times are recorded.
-        warnings::of_partition(self);
-        for node in self.unconnected.keys() {
-            // The peer's heartbeats may now come from a different address.
-            self.peers.update_addresses(*node, self.heartbeats.addresses(*node));
-        }
-        if let Some(change) = warnings::change(self) {
-            let request =
-                ToolRequest::Attributes { caller: Caller::default(), changes: vec![change] };
-            self.step(Input::Tool { id: INTERNAL_TOOL_ID, request });
-        }
+        self.next_host_check = now + Duration::from_millis(FACTS_INTERVAL_MS);
+        self.io.storage.save_quorum(&self.core);
+        self.io.network.probe(now, &self.core);
+        self.report_facts();
     }
 
-    fn remember_quorum(&self) {
-        let view = self.core.view();
-        // Before the first view, keep the value that the previous daemon saved.
-        if self.core.settings().nodelist.len() == 2 && !view.members.is_empty() {
-            self.quorum_memory.note(view.quorate);
-        }
-    }
-
-    fn probe_offline_nodes(&mut self) {
-        let members = &self.core.view().members;
-        let nodes = &self.core.settings().nodelist;
-        let away =
-            nodes.iter().filter(|(node, _)| !members.contains_key(node)).map(|(node, name)| {
-                let addresses = self.heartbeats.addresses(*node);
-                let addresses = addresses.iter().map(|address| address.ip().to_string()).collect();
-                (*node, (name.to_string(), addresses))
-            });
-        let away = away.collect();
-        self.pcsd_probes.poll(self.began.elapsed(), &away);
-    }
-
-    pub(super) fn name(&self, node: NodeId) -> String {
-        let name = self.core.settings().nodelist.get(&node);
-        name.map_or_else(|| format!("node {node}"), ToString::to_string)
+    /// Passes the current conditions of this host to the core, which derives the problems.
+    fn report_facts(&mut self) {
+        let write_failures = self.io.storage.write_failures();
+        let facts = HostFacts { write_failures, ..self.io.network.facts() };
+        self.step(Input::HostFacts(Box::new(facts)));
     }
 
     fn handle_membership_input(&mut self, input: GroupInput) {
         match input {
             GroupInput::View(view) => {
                 log_lines::view(&view);
-                let lost: Vec<NodeId> = self
-                    .core
-                    .view()
-                    .members
-                    .keys()
-                    .copied()
-                    .filter(|node| !view.members.contains_key(node))
-                    .collect();
-                for node in lost {
-                    // Data stuck in a connection to a dead host must not delay its next
-                    // incarnation.
-                    self.peers.reconnect(node);
-                }
-                let (me, now) = (self.core.settings().me, self.began.elapsed());
-                self.unconnected.retain(|node, _| view.members.contains_key(node));
-                for node in view.members.keys().filter(|node| **node != me) {
-                    if !self.peers.is_up(*node) {
-                        self.peers.update_addresses(*node, self.heartbeats.addresses(*node));
-                        self.unconnected.entry(*node).or_insert(now);
-                    }
-                }
+                self.io.network.follow_view(self.core.view(), &view);
                 self.emit_view_event(&view);
-                self.write(FileWrite::View(view.number));
+                self.io.storage.write(FileWrite::View(view.number));
                 self.step(Input::View(view));
-                self.remember_quorum();
+                self.io.storage.save_quorum(&self.core);
             }
             GroupInput::Restarted(node) => {
-                tracing::info!(target: exec::log::MEMBERSHIP, "the node daemon of {} has restarted", self.name(node));
-                self.peers.reconnect(node);
+                tracing::info!(target: exec::log::MEMBERSHIP, "the node daemon of {} has restarted", self.core.name_of(node));
+                self.io.network.peers().reconnect(node);
             }
             GroupInput::Listen { ms } => self.step(Input::Listen { ms }),
-            GroupInput::OneTimeWarning { text } => {
-                self.step(Input::HostWarning(text));
+            GroupInput::Warning(warning) => {
+                self.step(Input::Incident(Incident::Membership(warning)))
             }
-            GroupInput::OngoingWarning { text } => tracing::warn!("{text}"),
             GroupInput::Info { kind, text, is_warning } => {
                 if is_warning {
                     tracing::warn!(target: exec::log::MEMBERSHIP, "{text}");
@@ -395,7 +256,7 @@ impl Daemon {
                 } else {
                     tracing::warn!(target: exec::log::MEMBERSHIP, "link {link} to {peer} is down");
                 }
-                let node = self.name(self.core.settings().me).as_str().into();
+                let node = self.core.name_of(self.core.settings().me).as_str().into();
                 let (peer, link) = (peer.as_str().into(), link.into());
                 self.step(Input::Observed(JournalEvent::Link { node, peer, link, up }));
             }
@@ -414,24 +275,18 @@ impl Daemon {
 
     /// Sends a membership event to watchers. Controller events use a different format.
     fn emit_event(&mut self, kind: &str, text: &str) {
-        let now = self.now().wall.0;
+        let now = self.clock.now().wall.0;
         let line = serde_json::json!({ "time": now, "kind": kind, "text": text });
-        self.publisher.queue_event(line.to_string());
+        self.io.publisher.queue_event(line.to_string());
     }
 
     fn handle_peer_input(&mut self, input: PeerInput) {
         match input {
             PeerInput::Up(node, connection) => {
-                self.peers.connected(node, connection);
-                self.unconnected.remove(&node);
+                self.io.network.peers().connected(node, connection);
                 self.step(Input::PeerUp(node));
             }
-            PeerInput::Down(node) => {
-                if self.core.view().members.contains_key(&node) {
-                    self.unconnected.insert(node, self.began.elapsed());
-                }
-                self.step(Input::PeerDown(node));
-            }
+            PeerInput::Down(node) => self.step(Input::PeerDown(node)),
             PeerInput::Received { from, incarnation, message } => {
                 let known = self.core.view().members.get(&from).map(|m| m.incarnation);
                 if known.is_some_and(|known| known > incarnation) {
@@ -440,7 +295,10 @@ impl Daemon {
                 match message_from_wire(message) {
                     Ok(message) => self.step(Input::Peer { from, message }),
                     Err(error) => {
-                        tracing::error!("cannot decode a message from {}: {error}", self.name(from))
+                        tracing::error!(
+                            "cannot decode a message from {}: {error}",
+                            self.core.name_of(from)
+                        )
                     }
                 }
             }
@@ -450,12 +308,11 @@ impl Daemon {
     fn handle_executor_input(&mut self, input: ExecutorInput) {
         match input {
             ExecutorInput::Up => {
-                self.executor_connected = true;
                 tracing::info!("connected to the executor (systole-lrmd)");
                 self.step(Input::ExecutorUp);
             }
             ExecutorInput::Down => {
-                self.executor_connected = false;
+                self.step(Input::ExecutorDown);
                 tracing::warn!(
                     "lost the connection to the executor (systole-lrmd); no resource can start or stop here until it is back"
                 );
@@ -467,38 +324,23 @@ impl Daemon {
         }
     }
 
-    fn handle_plan(&mut self, plan: u64, answer: Result<Plan, String>) {
-        let input = match answer {
-            Err(reason) => Input::PlanFailed { plan, reason },
-            Ok(Plan { fence_reasons, graph, severity, remarks }) => {
-                if !fence_reasons.is_empty() {
-                    self.step(Input::FenceReasons(fence_reasons));
-                }
-                self.remarks.replace(remarks, self.began.elapsed());
-                Input::Planned { plan, graph, severity }
-            }
-        };
-        self.step(input);
-    }
-
     fn handle_tool_input(&mut self, input: ToolInput) {
         match input {
             ToolInput::Submit { id, request, reply } => {
-                self.publisher.register(id, reply);
+                self.io.publisher.register(id, reply);
                 self.step(Input::Tool { id, request });
             }
             ToolInput::Gone(id) => {
-                self.publisher.forget(id);
+                self.io.publisher.forget(id);
                 self.step(Input::ToolGone(id));
             }
-            ToolInput::Warning(text) => {
-                self.step(Input::HostWarning(text));
-            }
+            ToolInput::Incident(incident) => self.step(Input::Incident(incident)),
             ToolInput::Reload { all, reply } => {
-                self.rereads.begin(ReloadOrigin { all, reply: Some(reply) });
+                self.io.rereads.begin(ReloadOrigin { all, reply: Some(reply) });
             }
             ToolInput::Info(reply) => {
-                let info = info::live(self);
+                self.report_facts();
+                let info = info::live(&self.core, &self.io.network, self.clock.now());
                 let text = serde_json::to_string(&info).unwrap_or_default();
                 // The tool may have disconnected.
                 let _sent = reply.send(text);
@@ -523,12 +365,9 @@ impl Daemon {
                     file.totem.config_version
                 );
                 conf::log_warnings(&file);
-                let me = self.core.settings().me;
-                self.sbd.configure(&file);
-                let nodelist = conf::nodelist(&file);
-                let addresses = self.heartbeats.reload(file.clone(), found);
-                self.peers.configure(&conf::peer_addresses(&file, me, &addresses));
-                self.step(Input::Nodelist(nodelist));
+                self.io.sbd.configure(&file);
+                self.io.network.reload(&file, found);
+                self.step(Input::Nodelist(conf::nodelist(&file)));
                 Outcome::done()
             }
             Err(error) => {
@@ -554,7 +393,7 @@ impl Daemon {
         for output in outputs {
             match output {
                 Output::Send { to, message, snapshot } => {
-                    self.peers.send(to, writer.write(message));
+                    self.io.network.peers().send(to, writer.write(message));
                     if snapshot {
                         // Treat the snapshot as delivered. The stream is reliable, and a break is
                         // reported as `PeerDown`.
@@ -562,35 +401,26 @@ impl Daemon {
                     }
                 }
                 Output::Persist { seq, records, sync } => {
-                    if self.log.send(Batch { seq, records, sync }).is_err() {
-                        tracing::error!(
-                            "cannot save configuration changes: the thread that writes them has ended"
-                        );
-                    }
+                    self.io.storage.persist(Batch { seq, records, sync });
                 }
                 Output::Work(job) => drop(self.jobs.spawn_blocking(move || job.run())),
-                Output::SaveDocument(document) => {
-                    self.bootstrap.discard_if_configured(&document);
-                    self.write(FileWrite::Document(document));
+                Output::SaveDocument(document) => self.io.storage.save_document(document),
+                Output::KeepBeforeSplit(document) => {
+                    self.io.storage.write(FileWrite::BeforeSplit(document))
                 }
-                Output::KeepBeforeSplit(document) => self.write(FileWrite::BeforeSplit(document)),
-                Output::KeepAttributes(text) => self.write(FileWrite::Attributes(text)),
-                Output::KeepDecisions(text) => self.write(FileWrite::Decisions(text)),
+                Output::KeepAttributes(text) => self.io.storage.write(FileWrite::Attributes(text)),
+                Output::KeepDecisions(text) => self.io.storage.write(FileWrite::Decisions(text)),
                 Output::Archive { document, why } => {
-                    self.write(FileWrite::Archive { document, why })
+                    self.io.storage.write(FileWrite::Archive { document, why })
                 }
                 Output::LogCreated => {
-                    self.bootstrap.consume_marker();
+                    self.io.storage.consume_setup_marker();
                     tracing::info!("the cluster has started for the first time");
                 }
-                Output::Executor(command) => {
-                    if let Err(error) = self.executor.try_send(command) {
-                        tracing::error!("cannot send a command to the executor: {error}");
-                    }
-                }
-                Output::PingExecutor => self.checks.ping_executor(),
-                Output::RestartExecutor => self.checks.restart_executor(),
-                Output::TestOwnPort => self.checks.test_own_port(),
+                Output::Executor(command) => self.io.executor.send(command),
+                Output::PingExecutor => self.io.checks.ping_executor(),
+                Output::RestartExecutor => self.io.checks.restart_executor(),
+                Output::TestOwnPort => self.io.checks.test_own_port(),
                 Output::SuspendHeartbeats(suspend) => {
                     if suspend {
                         tracing::warn!(
@@ -601,58 +431,50 @@ impl Daemon {
                             "this node's own cluster port accepts connections again; its heartbeats resume"
                         );
                     }
-                    self.heartbeats_suspended = suspend;
+                    self.io.network.suspend_heartbeats(suspend);
                 }
-                Output::Reply { id, outcome } => self.publisher.answer(id, outcome),
+                Output::Reply { id, outcome } => self.io.publisher.answer(id, outcome),
                 Output::Plan { plan, document, now } => {
-                    self.plans.send_replace(Some(PlanRequest { plan, document, now }));
+                    self.io.planner.request(plan, document, now);
                 }
-                Output::DescribeFenceAgent { agent } => self.fence_agents.describe(agent),
-                Output::RunFenceAgent { run, call } => self.fence_agents.run(run, call),
-                Output::StopFenceAgent { run } => self.fence_agents.stop(run),
+                Output::DescribeFenceAgent { agent } => self.io.fence_agents.describe(agent),
+                Output::RunFenceAgent { run, call } => self.io.fence_agents.run(run, call),
+                Output::StopFenceAgent { run } => self.io.fence_agents.stop(run),
                 Output::SaveInput { plan: _, severity, document, now } => {
-                    self.write(FileWrite::Input { severity, document, now });
+                    self.io.storage.write(FileWrite::Input { severity, document, now });
                 }
                 Output::Journal(entry) => {
-                    log_lines::event(&entry.what, &self.name(self.core.settings().me))
+                    log_lines::event(&entry.what, &self.core.name_of(self.core.settings().me))
                 }
                 Output::Event(event) => {
-                    self.publisher.queue_event(event.line.clone());
-                    self.write(FileWrite::Event(event.line));
+                    self.io.publisher.queue_event(event.line.clone());
+                    self.io.storage.write(FileWrite::Event(event.line));
                 }
-                Output::Alert(calls) => self.alerts.dispatch(calls),
-                Output::Warn(text) => {
-                    tracing::warn!("{text}");
-                    let (at, now) = (self.now().wall.secs(), self.began.elapsed());
-                    self.host_warnings.record_event(text, at, now);
+                Output::Alert(calls) => self.io.alerts.dispatch(calls),
+                Output::Warn(text) => tracing::warn!("{text}"),
+                Output::SoleVoter => self.io.network.heartbeats().wait_for_all_satisfied(),
+                Output::HoldsTieBreaker(holds) => {
+                    self.io.network.heartbeats().set_holds_tie_breaker(holds)
                 }
-                Output::SoleVoter => self.heartbeats.wait_for_all_satisfied(),
-                Output::HoldsTieBreaker(holds) => self.heartbeats.set_holds_tie_breaker(holds),
                 Output::ExpectVotes(votes) => {
                     tracing::info!("an operator has set the expected votes to {votes}");
-                    self.heartbeats.set_expected_votes(votes);
+                    self.io.network.heartbeats().set_expected_votes(votes);
                 }
                 Output::Announce(addresses) => {
                     drop(tokio::task::spawn_blocking(move || agents::announce_held(&addresses)));
                 }
                 Output::Reload => reload = true,
                 Output::ServesWithoutQuorum(serves) => {
-                    self.heartbeats.set_serves_without_quorum(serves);
+                    self.io.network.heartbeats().set_serves_without_quorum(serves);
                 }
                 Output::Leave { in_order } => self.leaving = Some(in_order),
             }
         }
         if reload {
-            self.rereads.begin(ReloadOrigin { all: false, reply: None });
+            self.io.rereads.begin(ReloadOrigin { all: false, reply: None });
         }
         for to in snapshots {
             self.step(Input::SnapshotSent { to, delivered: true });
-        }
-    }
-
-    fn write(&self, file_write: FileWrite) {
-        if self.file_writes.send(file_write).is_err() {
-            tracing::error!("cannot save a file: the thread that writes files has ended");
         }
     }
 }

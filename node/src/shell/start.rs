@@ -3,7 +3,6 @@
 //!
 //! A startup error is reported as one sentence to the user of `pcs cluster start`.
 
-use std::collections::BTreeMap;
 use std::fs;
 use std::io;
 use std::net::{SocketAddr, TcpListener};
@@ -11,12 +10,10 @@ use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
 
 use nix::fcntl::{Flock, FlockArg};
 use tokio::runtime::Handle;
-use tokio::sync::{mpsc, oneshot, watch};
-use tokio::task::JoinSet;
+use tokio::sync::{mpsc, oneshot};
 
 use corosync_conf::{Conf, NodeEntry};
 use crmd::inputs::Inputs;
@@ -26,14 +23,17 @@ use exec::pacemaker::{Settings as HostSettings, StartState};
 use membership::heartbeat::{self, Addresses, LinkError};
 use membership::raft::log_store::LogStore;
 use membership::seal::AuthKey;
-use model::{Incarnation, Monotonic, NodeName, Paths, WallTime};
+use model::{Incarnation, NodeName, Paths};
 
 use crate::core::{NodeCore, Settings};
 
-use super::absent::PcsdProbes;
 use super::alerts::Alerts;
 use super::bootstrap::Bootstrap;
+use super::clock::{Clock, wall_time};
+use super::network::Network;
+use super::planner::Planner;
 use super::startup_tasks::{self, StartupTasks};
+use super::storage::Storage;
 use crate::core::journal::KEPT_MAX;
 use status::event_files;
 use status::start_failure::StartFailure;
@@ -43,7 +43,7 @@ use super::conf::{
     read_conf,
 };
 use super::disk::{DECISIONS, log_thread, spawn_file_writer};
-use super::executor_link;
+use super::executor_link::{self, ExecutorLink};
 use super::existing_cib;
 use super::fence_agents::FenceAgents;
 use super::fencing_file::FencingFile;
@@ -54,13 +54,11 @@ use super::peers::Peers;
 use super::publisher::Publisher;
 use super::quorum_memory::QuorumMemory;
 use super::reload::Rereads;
-use super::run::{Daemon, End, scheduler_task};
+use super::run::{Components, Daemon, End};
 use super::sbd_report::SbdClient;
 use super::scheduler::Scheduler;
-use super::ticks::Ticks;
 use super::tools;
 use super::trust::Trust;
-use super::warnings::WarningTracker;
 
 /// The capacity of each input queue. The event loop handles thousands of inputs per second.
 const INBOX_MAX: usize = 4096;
@@ -277,7 +275,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     if is_written && conf.nodes.len() == 2 && quorum_memory.is_recent() {
         heartbeats.wait_for_all_satisfied();
     }
-    let (began, token_ms) = (Instant::now(), heartbeats.token_ms());
+    let (clock, token_ms) = (Clock::start(), heartbeats.token_ms());
     let mut nodelist = nodelist(&conf);
     nodelist.unnamed.entry(me.id).and_modify(|own| *own = Some(host_name));
     let settings = Settings {
@@ -300,7 +298,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         may_go_alone: true,
         at_once_bytes: crate::core::work::AT_ONCE_BYTES,
     };
-    let now = crmd::core::Now { monotonic: Monotonic(0), wall: wall_time() };
+    let now = clock.now();
     let mut first = Vec::new();
     let mut core = NodeCore::open(settings, recovered.state, now, &mut first);
     match event_files::read(&paths.events_dir(), KEPT_MAX) {
@@ -317,14 +315,11 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     let file_writer =
         spawn_file_writer(paths.cib_dir(), view_file, attributes_file, events, inputs)
             .map_err(|e| cannot("the configurations' thread", &e))?;
-    let (executor_sender, executor_inputs) = mpsc::channel(INBOX_MAX);
     let (may_link, linked) = oneshot::channel();
-    let executor = executor_link::link(paths.lrmd_socket(), executor_sender, linked);
+    let executor = ExecutorLink::spawn(paths.lrmd_socket(), linked);
     let program =
         exec::own_program().map_err(|e| fatal(format!("cannot find this program: {e}")))?;
-    let (plans, plan_requests) = watch::channel(None);
-    let (planned_sender, planned) = mpsc::channel(4);
-    large.spawn(scheduler_task(Scheduler::new(program), plan_requests, planned_sender));
+    let planner = Planner::spawn(Scheduler::new(program), large, clock);
     let (tool_sender, tool_inputs) = mpsc::channel(INBOX_MAX);
     let (publisher, published) = Publisher::new(core.document_parts());
     large.spawn(super::file_access::start(paths, published.document.clone()));
@@ -343,47 +338,22 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     let _of_tools = large.enter();
     tools::serve(&paths.node_socket(), &paths.uidgid_dir(), tool_sender, published)
         .map_err(|e| fatal(format!("cannot listen on {}: {e}", paths.node_socket().display())))?;
-    let mut host_warnings = WarningTracker::default();
-    let started = jiff::Timestamp::now().as_second();
-    for warning in &conf.warnings {
-        host_warnings.record_event(warning.in_file(&conf.file), started, Duration::ZERO);
-    }
-    let daemon = Daemon {
-        core,
-        began,
-        heartbeats,
-        peers,
-        peer_inputs,
+    core.note_conf_warnings(now, conf.warnings.iter().map(|warning| warning.in_file(&conf.file)));
+    let files = (file_writer.sender, file_writer.write_error);
+    let components = Components {
+        network: Network::new(me.id, &conf, paths, heartbeats, (peers, peer_inputs)),
+        storage: Storage::new((log, log_done), files, fencing_file, bootstrap, quorum_memory),
         executor,
-        executor_inputs,
-        executor_connected: false,
+        planner,
         fence_agents: FenceAgents::new(paths),
         checks: LivenessChecks::new(paths.lrmd_socket(), own_addresses),
-        heartbeats_suspended: false,
-        alerts: Alerts::default(),
+        alerts: Alerts::new(),
         sbd: SbdClient::new(paths, &conf),
-        log,
-        log_done,
-        jobs: JoinSet::new(),
-        file_writes: file_writer.sender,
-        write_error: file_writer.write_error,
-        fencing_file,
         tool_inputs,
-        plans,
-        planned,
         publisher,
-        host_warnings,
-        partition_warnings: WarningTracker::default(),
-        pcsd_probes: PcsdProbes::new(paths),
-        remarks: super::log_lines::SchedulerRemarks::default(),
-        warnings_refreshed_at: Duration::ZERO,
-        unconnected: BTreeMap::new(),
-        bootstrap,
-        quorum_memory,
         rereads: Rereads::new(paths.corosync_conf()),
-        leaving: None,
-        ticks: Ticks::default(),
     };
+    let daemon = Daemon::new(core, clock, components);
     Ok(Started { daemon, first, file_writer: file_writer.thread, lock })
 }
 
@@ -509,12 +479,6 @@ fn random_u64() -> Result<u64, Fatal> {
     exec::random_id()
         .map(|id| u64::try_from(id & u128::from(u64::MAX)).unwrap_or(0))
         .map_err(|e| fatal(format!("cannot read random numbers: {e}")))
-}
-
-fn wall_time() -> WallTime {
-    let since =
-        std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
-    WallTime(i64::try_from(since.as_millis()).unwrap_or(0))
 }
 
 /// Formats two random numbers as a version 4 UUID.

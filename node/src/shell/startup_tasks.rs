@@ -10,6 +10,7 @@ use exec::pacemaker::StartState;
 use model::{ExitCode, NodeId, NodeName, Paths};
 use tokio::sync::{mpsc, oneshot};
 
+use crate::core::host_facts::Incident;
 use crate::core::message::{Caller, Change};
 use crate::core::take_over::TIMEOUT_MS;
 
@@ -57,7 +58,8 @@ impl StartupTasks {
         let waits_for_state = is_due && self.state != StartState::Online;
         for remark in std::mem::take(&mut self.found.remarks) {
             // Sending fails only when the process is exiting.
-            let _sent = self.tools.send(ToolInput::Warning(remark)).await;
+            let _sent =
+                self.tools.send(ToolInput::Incident(Incident::SettingIgnored(remark))).await;
         }
         if let Some(offer) = self.found.offer.take() {
             // The node is online once its executor has joined. Delay that, so that scripts waiting
@@ -105,7 +107,7 @@ impl StartupTasks {
             return;
         }
         let text = format!("PCMK_node_start_state has no effect: {}", outcome.message);
-        let _sent = self.tools.send(ToolInput::Warning(text)).await;
+        let _sent = self.tools.send(ToolInput::Incident(Incident::SettingIgnored(text))).await;
     }
 }
 

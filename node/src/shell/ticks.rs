@@ -44,8 +44,9 @@ impl Ticks {
 
     /// Records an input to the core. Any non-routine input marks the node as busy.
     pub(super) fn record_input(&mut self, now: Duration, input: &Input) {
-        let is_routine = matches!(input, Input::Tick | Input::ExecutorResponded)
-            || matches!(input, Input::Peer { message, .. } if message.is_routine());
+        let is_routine =
+            matches!(input, Input::Tick | Input::ExecutorResponded | Input::HostFacts(_))
+                || matches!(input, Input::Peer { message, .. } if message.is_routine());
         if !is_routine {
             self.last_work = now;
         }

@@ -24,6 +24,7 @@ use wire::tools::{
 use super::permit::{self, LocalUser};
 use super::publisher::Published;
 use super::restricted::{self, Visibility};
+use crate::core::host_facts::Incident;
 use crate::core::message::{self, ToolId, ToolRequest};
 use crate::wire::{action_from_wire, attribute_request, change_from_wire, outcome_to_wire};
 
@@ -40,7 +41,7 @@ pub(crate) enum ToolInput {
     /// The tool disconnected before it received its response.
     Gone(ToolId),
     /// A warning for the operator from another task of this daemon.
-    Warning(String),
+    Incident(Incident),
     /// A request to reload corosync.conf.
     Reload { all: bool, reply: oneshot::Sender<message::Outcome> },
     /// A request for the live status as JSON.
@@ -315,6 +316,10 @@ impl Cluster for Tools {
             }
             Some(Kind::WaitIdle(_)) | None => permit::may_see_status(&caller, &document)?,
         }
+        let readable = match &request.kind {
+            Some(Kind::WaitIdle(_)) => permit::readable(&caller, &document)?,
+            _ => None,
+        };
         request.caller = Some(caller);
         if let Some(Kind::Reload(reload)) = &request.kind {
             let all = reload.all;
@@ -325,7 +330,11 @@ impl Cluster for Tools {
         }
         let (caller, action) = action_from_wire(request)
             .ok_or_else(|| Status::invalid_argument("an action this version does not know"))?;
-        self.ask(ToolRequest::Act { caller, action }).await
+        let mut response = self.ask(ToolRequest::Act { caller, action }).await?;
+        if let Some(readable) = readable {
+            Visibility::of(&document, &readable).filter_waits(&mut response.get_mut().xml);
+        }
+        Ok(response)
     }
 
     async fn attributes(

@@ -5,7 +5,6 @@
 
 pub mod config;
 pub mod device;
-pub mod known_hosts;
 pub mod members;
 mod message;
 pub mod options;
@@ -15,3 +14,4 @@ pub mod setup;
 mod setup_check;
 
 pub use message::ClusterMessage;
+pub use model::known_hosts;

@@ -6,6 +6,7 @@ use membership::core::beat::Heartbeat;
 use membership::core::{Effect, Event, Group, Identity};
 use model::group::LinkId;
 use model::{ExecutorCommand, Incarnation, Monotonic, NodeId, View};
+use node::core::host_facts::{FACTS_INTERVAL_MS, HostFacts, Links};
 use node::core::message::PeerMessage;
 use node::core::sbd_report::SbdReporter;
 use node::core::work::AT_ONCE_BYTES;
@@ -88,6 +89,7 @@ impl World {
             view_at: now,
             known_members: Default::default(),
             worked_at: now,
+            facts_due: now + FACTS_INTERVAL_MS,
             left_in_order: None,
             is_withdrawn: false,
             group_due: 0,
@@ -305,9 +307,31 @@ impl World {
         }
         self.after(pause + late, SimEvent::DaemonTick { node, life });
         self.input(node, life, Input::Tick);
+        self.report_facts(node, life);
         if self.setting.fencing.has_sbd() {
             self.send_sbd_report(node, life);
         }
+    }
+
+    /// Passes the state of the membership core and of the executor connection to the node core, if
+    /// that is due.
+    fn report_facts(&mut self, node: NodeId, life: u64) {
+        let now = self.now;
+        let Some(daemon) = self.daemon_of(node, life).filter(|daemon| now >= daemon.facts_due)
+        else {
+            return;
+        };
+        daemon.facts_due = now + FACTS_INTERVAL_MS;
+        let at = Monotonic(now - daemon.began);
+        let facts = HostFacts {
+            membership_warnings: daemon.group.warnings(at),
+            links: Links::of(&daemon.group.status(at)),
+            ..HostFacts::default()
+        };
+        if daemon.executor_link.is_none() && daemon.core.is_executor_connected() {
+            self.input(node, life, Input::ExecutorDown);
+        }
+        self.input(node, life, Input::HostFacts(Box::new(facts)));
     }
 
     /// Passes an input to a node daemon and applies the outputs.
@@ -323,7 +347,10 @@ impl World {
             self.observe_view(node, life, view);
         }
         let Some(core) = self.daemon_of(node, life) else { return };
-        if !matches!(input, Input::Tick | Input::Peer { message: PeerMessage::Raft(_), .. }) {
+        if !matches!(
+            input,
+            Input::Tick | Input::HostFacts(_) | Input::Peer { message: PeerMessage::Raft(_), .. }
+        ) {
             core.worked_at = now;
         }
         let clocks = crmd::core::Now { monotonic: Monotonic(now - core.began), wall };

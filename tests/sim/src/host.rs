@@ -135,6 +135,8 @@ pub(crate) struct DaemonInstance {
     pub(crate) known_members: BTreeMap<NodeId, Incarnation>,
     /// The time of the last input or output, other than a tick or a raft message.
     pub(crate) worked_at: u64,
+    /// The time at which the core next gets the facts of its host.
+    pub(crate) facts_due: u64,
     /// `Some` once the main loop has ended because the node is leaving. The value is `true` for a
     /// clean shutdown.
     pub(crate) left_in_order: Option<bool>,

@@ -38,7 +38,7 @@ pub enum Protection {
 
 impl Protection {
     /// All protections with their command-line names.
-    pub const ALL: [(&'static str, Self); 17] = [
+    pub const ALL: [(&'static str, Self); 18] = [
         ("authority", Self::Authority),
         ("persistence", Self::Persistence),
         ("taking-up", Self::TakingUp),
@@ -56,6 +56,7 @@ impl Protection {
         ("paused-node-listens", Self::Safeguard(Safeguard::PausedNodeListens)),
         ("stored-authority", Self::Safeguard(Safeguard::StoredAuthority)),
         ("tie-breaker-handover", Self::Safeguard(Safeguard::TieBreakerHandover)),
+        ("problem-withdrawal", Self::Safeguard(Safeguard::ProblemWithdrawal)),
     ];
 
     /// Returns `true` if the cluster generated from `seed` can have the failure that this

@@ -6,7 +6,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use model::Safeguard;
 
 use crate::counts::Counts;
-use crate::invariants::{convergence, kept_writes};
+use crate::invariants::{convergence, kept_writes, problems_end};
 use crate::protection::Protection;
 use crate::world::World;
 
@@ -91,7 +91,21 @@ fn run_phases(world: &mut World, steps: u64) -> u64 {
     let calm_at = world.now;
     world.end_faults();
     run_until_healthy(world);
-    world.now - calm_at
+    let recovery_ms = world.now - calm_at;
+    run_until_problems_end(world);
+    recovery_ms
+}
+
+fn run_until_problems_end(world: &mut World) {
+    let end = world.now + problems_end::TIMEOUT_MS;
+    while world.failure.is_none() {
+        let outcome = problems_end::check(&world.hosts, |node| world.daemon_clocks(node));
+        if outcome.is_ok() || world.now >= end {
+            return world.record_check(outcome);
+        }
+        world.run_until(world.now + CHECK_INTERVAL_MS);
+        world.supervise();
+    }
 }
 
 fn run_until_healthy(world: &mut World) {

@@ -61,3 +61,11 @@ fn a_log_that_answers_before_it_has_written_is_noticed() {
 fn a_fence_device_that_lies_is_noticed() {
     assert!(is_noticed(Protection::Proof));
 }
+
+#[test]
+fn a_problem_that_is_never_withdrawn_is_noticed() {
+    let removed = Protection::named("problem-withdrawal");
+    let mut failures = (1..=NOTICED_WITHIN)
+        .filter_map(|seed| run(RunOptions { removed, ..order(seed, 500) }).failure);
+    assert!(failures.next().is_some_and(|failure| failure.contains("invariant 12")));
+}

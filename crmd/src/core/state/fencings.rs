@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::{BootId, Monotonic, NodeId};
 
 use crate::core::graph::ActionId;
+use crate::core::interface::FencingProgress;
 
 /// The retry delay after the first failure. It doubles with each further failure.
 const RETRY_DELAY_MS: u64 = 1_000;
@@ -37,6 +38,7 @@ pub(in crate::core) struct PendingFencing {
 
 #[derive(Clone, Debug)]
 struct Failed {
+    is_unfencing: bool,
     reason: String,
     times: u32,
     /// The time of the next retry, or `None` to retry with the next plan.
@@ -94,13 +96,14 @@ impl Fencings {
         &mut self,
         now: Monotonic,
         node: NodeId,
+        is_unfencing: bool,
         reason: String,
         attempts: u32,
     ) {
         let times = self.failed.get(&node).map_or(0, |failed| failed.times) + 1;
         let pause = (RETRY_DELAY_MS << (times - 1).min(16)).min(RETRY_DELAY_MAX_MS);
         let retry_at = (times < attempts).then(|| now + pause);
-        self.failed.insert(node, Failed { reason, times, retry_at });
+        self.failed.insert(node, Failed { is_unfencing, reason, times, retry_at });
     }
 
     /// Returns the nodes whose retry is due, and clears their retry timers.
@@ -125,25 +128,20 @@ impl Fencings {
         self.under_way.retain(|node, _| wanted.contains(node));
     }
 
-    /// Returns each node that still has to be fenced, with a message that explains the delay.
-    pub(in crate::core) fn awaited(&self, now: Monotonic) -> Vec<(NodeId, String)> {
-        let under_way = self.under_way.iter().map(|(node, under_way)| {
-            let seconds = now.since(under_way.since) / 1000;
-            let last = self.failed.get(node).map(|failed| &failed.reason);
-            let last =
-                last.map(|why| format!("; the last attempt failed: {why}")).unwrap_or_default();
-            (*node, format!("its fencing is under way for {seconds} s{last}"))
-        });
-        let failed = self.failed.iter().map(|(node, failed)| {
-            let reason = match failed.retry_at {
-                Some(at) => {
-                    let seconds = at.since(now).div_ceil(1000);
-                    format!("{}; it is tried again in {seconds} s", failed.reason)
-                }
-                None => failed.reason.clone(),
-            };
-            (*node, reason)
-        });
-        under_way.chain(failed.filter(|(node, _)| !self.under_way.contains_key(node))).collect()
+    /// Returns each node that still has to be fenced or unfenced.
+    pub(in crate::core) fn awaited(&self, now: Monotonic) -> Vec<(NodeId, FencingProgress)> {
+        let mut all: BTreeMap<NodeId, FencingProgress> = BTreeMap::new();
+        for (node, failed) in &self.failed {
+            let progress = all.entry(*node).or_default();
+            progress.is_unfencing = failed.is_unfencing;
+            progress.failure = Some(failed.reason.clone());
+            progress.retry_in_ms = failed.retry_at.map(|at| at.since(now));
+        }
+        for (node, pending) in &self.under_way {
+            let progress = all.entry(*node).or_default();
+            progress.is_unfencing = !pending.ends_boot;
+            (progress.running_ms, progress.retry_in_ms) = (Some(now.since(pending.since)), None);
+        }
+        all.into_iter().collect()
     }
 }

@@ -174,6 +174,13 @@ impl Planning {
         matches!(self.request, Request::Wanted(_))
     }
 
+    /// If a plan is needed but not due yet, returns the time of the first change that needs it and
+    /// the time at which it is due.
+    pub(in crate::core) fn postponed(&self, now: Monotonic) -> Option<(Monotonic, Monotonic)> {
+        let Request::Wanted(wanted) = &self.request else { return None };
+        (wanted.due > now).then_some((wanted.first, wanted.due))
+    }
+
     /// Returns `true` if the scheduler is computing a plan.
     pub(in crate::core) fn is_computing(&self) -> bool {
         matches!(self.request, Request::Asked(_))

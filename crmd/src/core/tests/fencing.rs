@@ -29,9 +29,13 @@ fn a_fencing_that_fails_is_said_and_tried_again_after_a_growing_pause() {
     world.handle(Event::FencingFailed { node, boot, ends_boot: true, reason });
     world.advance(900);
     assert_eq!((world.sent(), world.plan_requests.len()), (Vec::new(), asked));
-    let reason = "no device; it is tried again in 1 s".to_owned();
+    let progress = crate::core::interface::FencingProgress {
+        failure: Some("no device".to_owned()),
+        retry_in_ms: Some(1_000),
+        ..Default::default()
+    };
     let waiting = world.controller.waiting(world.clock());
-    assert_eq!(waiting, [Waiting::Fencing { node: "ser2".into(), reason }]);
+    assert_eq!(waiting, [Waiting::Fencing { node: "ser2".into(), progress }]);
     for pause in [1_000, 2_000, 4_000] {
         let asked = world.plan_requests.len();
         world.graphs.push_back(graph(&cluster_event(1, "stonith", 2)));

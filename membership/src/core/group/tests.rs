@@ -43,7 +43,7 @@ fn a_node_that_finds_nobody_is_alone_after_a_token() {
     let mut net = Net::new(3, 1, VoteRules::default(), 1);
     net.start(2, false);
     net.run(999);
-    assert_eq!(net.view(2), []);
+    assert!(net.view(2).is_empty());
     net.run(10);
     assert_eq!(net.view(2), [2]);
     assert!(!net.full_view(2).quorate);
@@ -571,16 +571,15 @@ fn another_corosync_conf_on_a_peer_is_told_once() {
     conf.version = 4;
     net.handle_event(3, Event::ConfChanged(Box::new(conf)));
     net.run(3_000);
-    let warnings: Vec<String> = net
+    let warnings: Vec<Warning> = net
         .take_effects(1)
         .into_iter()
         .filter_map(|(_, effect)| match effect {
-            Effect::Warning(warning) => Some(warning.to_string()),
+            Effect::Warning(warning) => Some(warning),
             _ => None,
         })
         .collect();
-    assert_eq!(warnings.len(), 1, "{warnings:?}");
-    assert!(warnings[0].starts_with("n3 has another corosync.conf (config_version 4, here 1)"));
+    assert_eq!(warnings, [Warning::ConfDiffers { node: "n3".to_owned(), theirs: 4, ours: 1 }]);
 }
 
 #[test]
@@ -591,17 +590,13 @@ fn who_does_not_hear_this_node_is_told_with_the_cause() {
     net.run(5_000);
     let warned = |seen: Vec<(Monotonic, Effect)>| {
         let texts = seen.into_iter().filter_map(|(_, effect)| match effect {
-            Effect::Warning(warning) => Some(warning.to_string()),
+            Effect::Warning(warning) => Some(warning),
             _ => None,
         });
-        texts.collect::<Vec<String>>()
+        texts.collect::<Vec<Warning>>()
     };
-    let seen = warned(net.take_effects(1));
-    assert!(
-        matches!(&seen[..], [text] if text.contains("n3 cannot hear this node: something on the way")),
-        "{seen:?}"
-    );
-    assert_eq!(warned(net.take_effects(3)), [""; 0]);
+    assert_eq!(warned(net.take_effects(1)), [Warning::Unheard { by: vec!["n3".to_owned()] }]);
+    assert_eq!(warned(net.take_effects(3)), []);
 }
 
 #[test]

@@ -342,7 +342,8 @@ impl World {
                     self.note(|| format!("{id} stopped: {reason}"));
                     self.nodes[index].stopped = Some(reason);
                 }
-                Effect::Warn(text) => {
+                Effect::Warn(warning) => {
+                    let text = warning.describe(|node| format!("node {node}"));
                     self.note(|| format!("{id} warns: {text}"));
                     self.nodes[index].warnings.push(text);
                 }

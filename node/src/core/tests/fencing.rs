@@ -56,7 +56,7 @@ fn nothing_starts_elsewhere_while_a_fence_device_fails_and_it_is_tried_again() {
         let tried = cluster.fenced.len();
         assert!((4..=12).contains(&tried), "{tried} times within ten seconds");
         let dc = cluster.dc();
-        let waiting = cluster.core(dc).waiting(cluster.clocks()).join("\n");
+        let waiting = cluster.waiting(dc).join("\n");
         assert!(waiting.contains("no route to the device"), "{waiting}");
         cluster.devices_work = true;
         cluster.run(20_000);
@@ -173,7 +173,7 @@ fn a_node_whose_resource_was_repaired_is_not_fenced_later() {
     cluster.run(2_000);
     assert_eq!(cluster.fenced, [format!("reboot n{first}")]);
     let dc = cluster.dc();
-    let waiting = cluster.core(dc).waiting(cluster.clocks()).join("\n");
+    let waiting = cluster.waiting(dc).join("\n");
     assert!(waiting.contains("look what is wrong, then run 'pcs stonith fence"), "{waiting}");
     cluster.host(second).executor.unstoppable.clear();
     let repaired = Target { resource: Some("a".into()), ..Target::default() };
@@ -236,8 +236,8 @@ fn what_ran_on_a_node_without_its_storage_is_not_restarted_elsewhere() {
         cluster.start(restarted, false);
         cluster.view(&[1, 2, 3].map(NodeId), true);
         cluster.run(3_000);
-        let waiting = cluster.core(cluster.dc()).waiting(cluster.clocks()).join("\n");
-        assert!(waiting.contains(&format!("reboot n{first} to bring it back")), "{waiting}");
+        let waiting = cluster.waiting(cluster.dc()).join("\n");
+        assert!(waiting.contains(&format!("Reboot n{first} to bring it back")), "{waiting}");
     }
     let done = &cluster.host(second).executor.done;
     assert!(!done.contains(&"stop a".to_owned()), "{done:?}");

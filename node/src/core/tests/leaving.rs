@@ -202,8 +202,7 @@ fn what_cannot_be_stopped_holds_a_leaving_node_for_a_while_and_is_named() {
     cluster.run(30_000);
     assert!(all.iter().all(|node| !cluster.hosts[node].left), "they keep the quorum for it");
     let dc = cluster.dc();
-    let now = cluster.clocks();
-    let said = cluster.core(dc).waiting(now).join("; ");
+    let said = cluster.waiting(dc).join("; ");
     let wanted = format!("n{stuck} cannot leave: {resource} could not be stopped there");
     assert!(said.starts_with(&wanted), "{said}");
     assert!(!said.contains("the record of"), "nothing is about to start: {said}");

@@ -40,11 +40,11 @@ fn a_hung_executor_is_restarted_and_nobody_is_fenced() {
     cluster.host(node).executor_hangs = true;
     cluster.run(15_000);
     assert_eq!(cluster.host(node).executor_kills, 1);
-    assert!(cluster.core(node).liveness_warnings()[0].contains("executor"));
+    assert_eq!(cluster.problem_kinds(node), [status::problem::ProblemKind::ExecutorUnavailable]);
     cluster.host(node).executor_hangs = false;
     cluster.restart_executor(node);
     assert!(first_fencing(&mut cluster).is_empty());
-    assert!(cluster.core(node).liveness_warnings().is_empty());
+    assert_eq!(cluster.problem_kinds(node), []);
 }
 
 #[test]
@@ -63,7 +63,7 @@ fn without_fencing_its_resources_are_reported_as_unknown_and_stay() {
     let (node, homes) = (cluster.follower(), ["a", "b", "c"].map(|id| cluster.active_nodes(id)));
     cluster.host(node).executor_hangs = true;
     cluster.run(DEADLINES_MS);
-    let waiting = cluster.core(cluster.dc()).waiting(cluster.clocks()).join("\n");
+    let waiting = cluster.waiting(cluster.dc()).join("\n");
     assert!(waiting.contains(&format!("resources on n{node} is unknown")), "{waiting}");
     assert_eq!(["a", "b", "c"].map(|id| cluster.active_nodes(id)), homes);
 }

@@ -123,7 +123,7 @@ fn a_node_that_was_cut_off_from_the_disks_is_unfenced_only_when_it_runs_nothing(
         let case = format!("{count} nodes, history lost: {forgets}");
         assert_eq!(actions_on(&cluster, home), ["reboot"], "{case}");
         let dc = cluster.dc();
-        let waiting = cluster.core(dc).waiting(cluster.clocks()).join("\n");
+        let waiting = cluster.waiting(dc).join("\n");
         assert!(
             waiting.contains(&format!("n{home} was fenced and has returned")),
             "{case}: {waiting}"

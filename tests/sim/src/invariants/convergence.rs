@@ -69,7 +69,10 @@ pub(crate) fn check(
     let [dc] = leading.as_slice() else { return Err(format!("DCs: {leading:?}")) };
     let Some((_, leader)) = cores.iter().find(|(id, _)| id == dc) else { return Ok(()) };
     if !leader.controller().is_idle() {
-        return Err(format!("the DC is not idle; it waits for: {:?}", leader.waiting(now(*dc))));
+        return Err(format!(
+            "the DC is not idle; it waits for: {:?}",
+            leader.controller().waiting(now(*dc))
+        ));
     }
     if leader
         .controller()

@@ -10,6 +10,7 @@ pub(crate) mod kept_writes;
 pub(crate) mod no_quorum;
 pub(crate) mod one_dc;
 pub(crate) mod one_place;
+pub(crate) mod problems_end;
 pub(crate) mod restarts;
 pub(crate) mod safe_start;
 pub(crate) mod unfencing;

@@ -1,8 +1,8 @@
 //! The reported state of real servers, as returned by the director and stored in node attributes.
 
-use serde::{Deserialize, Serialize};
+use std::ops::AddAssign;
 
-use crate::core::Rates;
+use serde::{Deserialize, Serialize};
 
 /// The prefix of the node attributes that hold server states. The director's id and the server's
 /// name follow it.
@@ -25,6 +25,22 @@ pub enum State {
     Down,
     /// The server was added, and its first check has not completed yet.
     Unknown,
+}
+
+/// Traffic rates, averaged over the last few seconds.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Rates {
+    /// New connections per second.
+    pub connections: u64,
+    /// Bytes per second in both directions. Responses count only if they pass through the director.
+    pub bytes: u64,
+}
+
+impl AddAssign for Rates {
+    fn add_assign(&mut self, more: Self) {
+        self.connections += more.connections;
+        self.bytes += more.bytes;
+    }
 }
 
 /// The status of a real server, as reported by its director.

@@ -1,0 +1,175 @@
+//! Observations of the I/O layer, from which the core derives problems.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use corosync_conf::{Conf, TieBreaker};
+use membership::core::Warning;
+use model::NodeId;
+use model::group::{ContactState, GroupStatus, LinkId};
+use serde::{Deserialize, Serialize};
+
+/// The interval at which the I/O layer reports [`HostFacts`], in milliseconds.
+pub const FACTS_INTERVAL_MS: u64 = 1_000;
+
+/// The current conditions of this host that only the I/O layer can observe.
+#[derive(Clone, Debug, Default)]
+pub struct HostFacts {
+    /// The current warnings of the membership layer.
+    pub membership_warnings: Vec<Warning>,
+    pub links: Links,
+    pub write_failures: Vec<WriteFailure>,
+    /// The corosync.conf that this node runs with.
+    pub conf: ConfSummary,
+}
+
+/// A file or log sink that cannot be written.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum WriteFailure {
+    /// `cib.xml` cannot be written.
+    Cib { directory: String, error: String },
+    /// Log messages cannot be written.
+    LogSink { name: String, error: String },
+}
+
+/// An event on this host that an administrator should know about.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Incident {
+    /// The membership layer has raised a warning.
+    Membership(Warning),
+    /// The replicated log was deleted, and has been written again.
+    LogRestored,
+    /// These files were deleted, and have been written again.
+    FilesRestored(Vec<String>),
+    /// A file was deleted, and cannot be written again.
+    FileLost { path: String, error: String },
+    /// The executor did not respond, and was killed.
+    ExecutorKilled,
+    /// A setting or file that was read at startup has no effect. The text gives the reason.
+    SettingIgnored(String),
+}
+
+/// The state of the links to the members that exchange heartbeats with this node.
+#[derive(Clone, Debug, Default)]
+pub struct Links {
+    /// The address of each node on each link.
+    addresses: BTreeMap<(NodeId, LinkId), String>,
+    /// The members whose heartbeats arrive on each link.
+    up: BTreeMap<LinkId, BTreeSet<NodeId>>,
+    /// The members whose heartbeats arrive only on other links.
+    down: BTreeMap<LinkId, BTreeSet<NodeId>>,
+}
+
+/// The probable location of a link's fault.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum LinkFault {
+    /// The fault is at this node.
+    At(NodeId),
+    /// The fault is at this node or its only peer.
+    Towards(NodeId),
+}
+
+impl Links {
+    pub fn of(status: &GroupStatus) -> Self {
+        let mut links = Self::default();
+        for node in status.members() {
+            let is_heard =
+                node.contact == ContactState::Mutual && node.links.iter().any(|link| link.up);
+            for link in &node.links {
+                links.addresses.insert((node.id, link.link), link.address.clone());
+                if is_heard {
+                    let state = if link.up { &mut links.up } else { &mut links.down };
+                    state.entry(link.link).or_default().insert(node.id);
+                }
+            }
+        }
+        links
+    }
+
+    /// Returns the faults as seen by the node `me`. If a link reaches none of several members, the
+    /// fault is at `me`.
+    pub fn faults(&self, me: NodeId) -> Vec<(LinkId, LinkFault)> {
+        let mut faults = Vec::new();
+        for (link, nodes) in &self.down {
+            if self.up.contains_key(link) {
+                faults.extend(nodes.iter().map(|node| (*link, LinkFault::At(*node))));
+            } else if nodes.len() > 1 {
+                faults.push((*link, LinkFault::At(me)));
+            } else {
+                faults.extend(nodes.iter().map(|node| (*link, LinkFault::Towards(*node))));
+            }
+        }
+        faults
+    }
+
+    pub fn address(&self, node: NodeId, link: LinkId) -> Option<&str> {
+        self.addresses.get(&(node, link)).map(String::as_str)
+    }
+}
+
+/// The settings of corosync.conf that must be equal on all nodes, keyed by their descriptions.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ConfSummary(BTreeMap<String, String>);
+
+impl ConfSummary {
+    /// Extracts the settings that [`Conf::digest`] covers. Those at their defaults are omitted.
+    pub fn of(conf: &Conf) -> Self {
+        let quorum = &conf.quorum;
+        let flag = |is_on: bool| is_on.then(|| "1".to_owned());
+        let tie_breaker = quorum.auto_tie_breaker.as_ref().map(|breaker| match breaker {
+            TieBreaker::Lowest => "lowest".to_owned(),
+            TieBreaker::Highest => "highest".to_owned(),
+            TieBreaker::Listed(nodes) => {
+                nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")
+            }
+        });
+        let options = [
+            ("expected_votes", quorum.expected_votes.map(|votes| votes.to_string())),
+            ("two_node", flag(quorum.two_node)),
+            ("wait_for_all", quorum.wait_for_all.map(|is_on| u8::from(is_on).to_string())),
+            ("last_man_standing", flag(quorum.last_man_standing)),
+            ("auto_tie_breaker_node", tie_breaker),
+            ("allow_downscale", flag(quorum.allow_downscale)),
+        ];
+        let mut settings: BTreeMap<String, String> =
+            options.into_iter().filter_map(|(key, value)| Some((key.to_owned(), value?))).collect();
+        for (id, node) in &conf.nodes {
+            settings.insert(format!("node {id}"), node.name.to_string());
+            if node.votes != 1 {
+                settings.insert(format!("quorum_votes of node {id}"), node.votes.to_string());
+            }
+            for (link, address) in &node.addresses {
+                settings.insert(format!("ring{link}_addr of node {id}"), address.clone());
+            }
+        }
+        Self(settings)
+    }
+
+    pub fn keys(&self) -> impl Iterator<Item = &str> {
+        self.0.keys().map(String::as_str)
+    }
+
+    pub fn get(&self, key: &str) -> Option<&str> {
+        self.0.get(key).map(String::as_str)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_link_fault_is_located_by_the_other_members() {
+        let faults = |up: &[u32], down: &[u32]| {
+            let on_link = |nodes: &[u32]| {
+                let nodes: BTreeSet<NodeId> = nodes.iter().copied().map(NodeId).collect();
+                BTreeMap::from_iter((!nodes.is_empty()).then_some((LinkId(1), nodes)))
+            };
+            let links = Links { up: on_link(up), down: on_link(down), ..Links::default() };
+            links.faults(NodeId(1)).into_iter().map(|(_, fault)| fault).collect::<Vec<_>>()
+        };
+        assert_eq!(faults(&[2, 3], &[]), []);
+        assert_eq!(faults(&[2], &[3]), [LinkFault::At(NodeId(3))]);
+        assert_eq!(faults(&[], &[2, 3]), [LinkFault::At(NodeId(1))]);
+        assert_eq!(faults(&[], &[2]), [LinkFault::Towards(NodeId(2))]);
+    }
+}

@@ -1,0 +1,127 @@
+//! The conditions of this host and of its partition, except those of the network.
+
+use std::collections::BTreeMap;
+
+use crmd::core::Now;
+use model::WallTime;
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::time::Time;
+use stonithd::core::State;
+
+use super::wording::{critical, node_warning};
+use crate::core::decisions::Decision;
+use crate::core::host_facts::{HostFacts, WriteFailure};
+use crate::core::node_core::NodeCore;
+use crate::core::state::Condition;
+
+/// The number of fencings of one node within [`REPEAT_WINDOW_MS`] that is a problem.
+const REPEATED_FENCINGS: usize = 3;
+
+const REPEAT_WINDOW_MS: i64 = 3_600_000;
+
+impl NodeCore {
+    pub(super) fn host_conditions(&self, facts: &HostFacts) -> Vec<Condition> {
+        let me = self.name_of(self.settings.me);
+        let mut all = Vec::from_iter(self.log_stopped().map(|why| self.log_stopped_problem(why)));
+        all.extend(facts.write_failures.iter().map(|failure| write_problem(&me, failure)));
+        all.extend(self.executor_problem(&me));
+        all.into_iter().map(Condition::from).collect()
+    }
+
+    pub(super) fn partition_conditions(&self) -> Vec<Condition> {
+        let me = self.name_of(self.settings.me);
+        let mut all = self.unfenced_losses();
+        let cannot_continue =
+            |why| critical(node_warning(ProblemKind::CannotContinueAlone, &me, why));
+        all.extend(self.why_not_alone().map(cannot_continue));
+        all.extend(self.unwritten_decisions());
+        all.extend(self.refuted_fencings());
+        all.into_iter().map(Condition::from).collect()
+    }
+
+    pub(in crate::core) fn log_stopped_problem(&self, reason: &str) -> Problem {
+        let message = format!("this node takes no part in the log any more: {reason}");
+        critical(node_warning(ProblemKind::LogStopped, &self.name_of(self.settings.me), message))
+    }
+
+    fn executor_problem(&self, me: &str) -> Option<Problem> {
+        let message = if !self.is_executor_connected {
+            "this node's executor (lrmd) is not running, so nothing can be started or stopped here"
+        } else if self.pings.is_executor_late() {
+            "this node's executor (lrmd) does not respond, so the state of its resources is unknown"
+        } else {
+            return None;
+        };
+        let problem = critical(node_warning(ProblemKind::ExecutorUnavailable, me, message));
+        Some(problem.with_remedy(Remedy::manual("Check that pcsd or systemd restarts it")))
+    }
+
+    /// Returns a problem for each decision that was made without quorum and is not in the CIB yet.
+    pub fn unwritten_decisions(&self) -> Vec<Problem> {
+        let problem = |decision: &Decision| {
+            let message = format!(
+                "{decision} was decided without quorum: it holds on the nodes that were here, and is \
+                 written when there is a quorum, unless the configuration was changed elsewhere"
+            );
+            let subject = decision.subject.node.clone().map_or(Subject::Cluster, Subject::Node);
+            Problem::new(ProblemKind::ChangeWithoutQuorum, Severity::Notice, subject, message)
+        };
+        self.unwritten.decisions.all().map(problem).collect()
+    }
+
+    /// Returns an event for each node that was fenced repeatedly in the last hour.
+    pub(super) fn repeated_fencings(&self, now: Now) -> Vec<Problem> {
+        // Several requests can share one fencing, so count each boot and readmission once.
+        let mut fenced: BTreeMap<&str, BTreeMap<_, WallTime>> = BTreeMap::new();
+        for record in self.fencer.records() {
+            let (request, target) = (&record.request, &record.request.target);
+            let counts = matches!(record.state, State::Done) && request.action.ends_boot();
+            if let Some(end) =
+                record.ended.filter(|end| counts && now.wall.0 - end.0 < REPEAT_WINDOW_MS)
+            {
+                let times = fenced.entry(&target.name).or_default();
+                times.insert((target.boot, record.readmissions), end);
+            }
+        }
+        fenced.retain(|_, times| times.len() >= REPEATED_FENCINGS);
+        let problems = fenced.into_iter().map(|(name, times)| {
+            let message = format!("{name} was fenced {} times in the last hour", times.len());
+            let remedy =
+                Remedy::run("To see the reasons", ["pcs", "stonith", "history", "show", name]);
+            let problem =
+                node_warning(ProblemKind::RepeatedFencing, name, message).with_remedy(remedy);
+            let time = times.values().max().map(|last| Time::from_unix_ms(last.0));
+            Problem { time, is_event: true, ..problem }
+        });
+        problems.collect()
+    }
+
+    fn refuted_fencings(&self) -> Vec<Problem> {
+        let refuted = self.fencer.records().into_iter().filter(|record| record.alarm().is_some());
+        let problems = refuted.map(|record| {
+            let name = &record.request.target.name;
+            let message = format!("{}; its resources may have run twice", record.why_refuted());
+            let remedy = Remedy::run(
+                "Check their data, then clear this warning",
+                ["pcs", "stonith", "history", "cleanup", name],
+            );
+            critical(node_warning(ProblemKind::FencingRefuted, name, message)).with_remedy(remedy)
+        });
+        problems.collect()
+    }
+}
+
+fn write_problem(me: &str, failure: &WriteFailure) -> Problem {
+    let message = match failure {
+        WriteFailure::Cib { directory, error } => {
+            format!(
+                "cib.xml cannot be written in {directory} ({error}), so the file is out of date"
+            )
+        }
+        WriteFailure::LogSink { name, error } => {
+            format!("nothing can be logged in {name} ({error}), so log messages are lost")
+        }
+    };
+    let remedy = Remedy::manual("Check the free space and the permissions there");
+    node_warning(ProblemKind::WriteFailed, me, message).with_remedy(remedy)
+}

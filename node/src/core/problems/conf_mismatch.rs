@@ -1,0 +1,93 @@
+//! Finds the settings in which the corosync.conf files of the members differ.
+//!
+//! Heartbeats carry only a digest of the file. While the digests differ, each member publishes its
+//! settings in a private attribute.
+
+use std::collections::BTreeSet;
+
+use crmd::core::Now;
+use membership::core::Warning;
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+
+use super::wording::list;
+use crate::core::host_facts::{ConfSummary, HostFacts};
+use crate::core::node_core::NodeCore;
+use crate::core::state::Condition;
+
+const ATTRIBUTE: &str = "#corosync-conf";
+
+/// The maximum number of differences in a message.
+const DIFFERENCES_MAX: usize = 3;
+
+impl NodeCore {
+    /// Publishes or withdraws this node's settings, and returns the problem if the files differ.
+    pub(super) fn conf_mismatch(&mut self, now: Now, facts: &HostFacts) -> Option<Condition> {
+        let differs = |warning: &&Warning| matches!(warning, Warning::ConfDiffers { .. });
+        let warnings: Vec<Warning> =
+            facts.membership_warnings.iter().filter(differs).cloned().collect();
+        let own = warnings.first().and_then(|_| serde_json::to_string(&facts.conf).ok());
+        self.set_private_attribute(now, self.settings.me, ATTRIBUTE, own);
+        let by_digest = self.membership_problems(&warnings).into_iter().next()?;
+
+        let published = self.view.members.keys().filter_map(|node| {
+            let summary = serde_json::from_str(self.attributes.get(*node, ATTRIBUTE)?).ok()?;
+            Some((self.name_of(*node), summary))
+        });
+        // An earlier version publishes nothing.
+        let message = describe(&published.collect::<Vec<_>>()).unwrap_or(by_digest.message);
+        let remedy = Remedy::manual(
+            "On a node whose file is right, run 'pcs cluster sync', then 'pcs cluster reload corosync'",
+        );
+        let kind = ProblemKind::CorosyncConfMismatch;
+        let problem = Problem::new(kind, Severity::Warning, Subject::Cluster, message);
+        Some(problem.with_remedy(remedy).into())
+    }
+}
+
+/// Describes the differences between the files of the named nodes, or returns `None` if there are
+/// none.
+fn describe(files: &[(String, ConfSummary)]) -> Option<String> {
+    let keys: BTreeSet<&str> = files.iter().flat_map(|(_, file)| file.keys()).collect();
+    let mut differences: Vec<String> =
+        keys.into_iter().filter_map(|key| difference(files, key)).collect();
+    if differences.len() > DIFFERENCES_MAX {
+        let omitted = differences.split_off(DIFFERENCES_MAX).len();
+        differences.push(format!("and {omitted} more"));
+    }
+    (!differences.is_empty()).then(|| format!("corosync.conf differs: {}", differences.join("; ")))
+}
+
+fn difference(files: &[(String, ConfSummary)], key: &str) -> Option<String> {
+    let mut groups: Vec<(Option<&str>, Vec<&str>)> = Vec::new();
+    for (node, file) in files {
+        match groups.iter_mut().find(|(value, _)| *value == file.get(key)) {
+            Some((_, nodes)) => nodes.push(node),
+            None => groups.push((file.get(key), vec![node])),
+        }
+    }
+    groups.sort_by_key(|(_, nodes)| nodes.len());
+    let phrase = |(value, nodes): &(Option<&str>, Vec<&str>)| match value {
+        Some(value) => format!("\"{value}\" on {}", list(nodes)),
+        None => format!("not set on {}", list(nodes)),
+    };
+    let phrases: Vec<String> = groups.iter().map(phrase).collect();
+    (phrases.len() > 1).then(|| format!("{key} is {}", phrases.join(", but ")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_minority_is_named_first() {
+        let file = |node: &str, json: &str| (node.to_owned(), serde_json::from_str(json).unwrap());
+        let usual = r#"{"node 1":"a","node 3":"c"}"#;
+        let odd = r#"{"node 1":"a","node 3":"three","two_node":"1"}"#;
+        assert_eq!(describe(&[file("a", usual), file("b", usual)]), None);
+        assert_eq!(
+            describe(&[file("a", usual), file("b", usual), file("c", odd)]).unwrap(),
+            "corosync.conf differs: node 3 is \"three\" on c, but \"c\" on a and b; \
+             two_node is \"1\" on c, but not set on a and b"
+        );
+    }
+}

@@ -1,0 +1,147 @@
+//! Records the events of this host as problems.
+
+use crmd::core::Now;
+use crmd::core::journal::{JournalEntry, JournalEvent};
+use membership::core::Warning;
+use membership::raft::LogWarning;
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::time::Time;
+
+use super::wording::node_warning;
+use crate::core::alerts;
+use crate::core::host_facts::Incident;
+use crate::core::interface::Output;
+use crate::core::node_core::NodeCore;
+use crate::core::state::AlertFailure;
+
+impl NodeCore {
+    /// Records an event of this node in the status, the log and the journal.
+    pub(in crate::core) fn warn(
+        &mut self,
+        now: Now,
+        kind: ProblemKind,
+        message: impl Into<String>,
+        out: &mut Vec<Output>,
+    ) {
+        let problem = node_warning(kind, &self.name_of(self.settings.me), message);
+        self.report_event(now, problem, out);
+    }
+
+    /// Records an event in the status, the log and the journal.
+    pub(in crate::core) fn report_event(
+        &mut self,
+        now: Now,
+        event: Problem,
+        out: &mut Vec<Output>,
+    ) {
+        out.push(Output::Warn(event.to_string()));
+        self.problems.host.record_event(now, event);
+    }
+
+    pub(in crate::core) fn handle_incident(
+        &mut self,
+        now: Now,
+        incident: Incident,
+        out: &mut Vec<Output>,
+    ) {
+        let me = self.name_of(self.settings.me);
+        let restored = |what: &str| {
+            let message = format!("deleted while the cluster ran, and written again: {what}");
+            node_warning(ProblemKind::FileDeleted, &me, message)
+        };
+        let event = match incident {
+            Incident::Membership(warning) => {
+                return self.handle_membership_warning(now, &warning, out);
+            }
+            Incident::LogRestored => restored("the log of the configuration"),
+            Incident::FilesRestored(paths) => restored(&paths.join(", ")),
+            Incident::FileLost { path, error } => {
+                let message = format!("{path} was deleted and cannot be written again ({error})");
+                let remedy = Remedy::manual("Copy it from another node before this node restarts");
+                node_warning(ProblemKind::FileDeleted, &me, message).with_remedy(remedy)
+            }
+            Incident::ExecutorKilled => node_warning(
+                ProblemKind::ExecutorUnavailable,
+                &me,
+                "this node's executor (lrmd) did not respond, and was killed to restart it",
+            ),
+            Incident::SettingIgnored(why) => node_warning(ProblemKind::SettingIgnored, &me, why),
+        };
+        self.report_event(now, event, out);
+    }
+
+    /// Records a warning that is an event. Only logs one that lasts, because the facts include it.
+    fn handle_membership_warning(&mut self, now: Now, warning: &Warning, out: &mut Vec<Output>) {
+        for problem in self.membership_problems(std::slice::from_ref(warning)) {
+            if warning.is_event() {
+                self.report_event(now, problem, out);
+            } else if let Warning::Unreadable { address, .. } = warning {
+                tracing::warn!(sender = address, "{problem}");
+            } else {
+                tracing::warn!("{problem}");
+            }
+        }
+    }
+
+    /// Shows the warnings about corosync.conf in the status. The I/O layer has logged them.
+    pub fn note_conf_warnings(&mut self, now: Now, warnings: impl Iterator<Item = String>) {
+        let me = self.name_of(self.settings.me);
+        for text in warnings {
+            let problem = node_warning(ProblemKind::SettingIgnored, &me, text);
+            self.problems.host.record_event(now, problem);
+        }
+    }
+
+    pub(in crate::core) fn handle_log_warning(
+        &mut self,
+        now: Now,
+        warning: &LogWarning,
+        out: &mut Vec<Output>,
+    ) {
+        let message = warning.describe(|node| self.name_of(node));
+        self.warn(now, ProblemKind::LogIncident, message, out);
+    }
+
+    /// Records the result of an alert agent. A success ends the problem of an earlier failure.
+    pub(in crate::core) fn handle_alert_result(
+        &mut self,
+        now: Now,
+        id: &str,
+        path: String,
+        result: Result<(), String>,
+        out: &mut Vec<Output>,
+    ) {
+        let Err(reason) = result else { return self.problems.alert_failures.remove(id) };
+        let failure = AlertFailure { path, reason: reason.clone(), time: now };
+        tracing::warn!("{}", alert_problem(id, &failure).message);
+        // Every event would repeat the failure, and would flood the journal.
+        if self.problems.alert_failures.record(id, failure) {
+            let alert = alerts::split_call_id(id).0.to_owned();
+            let node = self.name_of(self.settings.me).as_str().into();
+            let what = JournalEvent::AlertFailed { alert, node, reason };
+            self.record_event(JournalEntry { time: now.wall, what }, out);
+        }
+        self.expire_alert_failures(now);
+    }
+
+    pub(super) fn expire_alert_failures(&mut self, now: Now) {
+        let config = self.store.committed();
+        self.problems
+            .alert_failures
+            .expire(now, |id, path| alerts::is_configured(config, id, path));
+    }
+
+    pub(super) fn alert_problems(&self) -> impl Iterator<Item = Problem> {
+        self.problems.alert_failures.all().map(|(id, failure)| alert_problem(id, failure))
+    }
+}
+
+fn alert_problem(id: &str, failure: &AlertFailure) -> Problem {
+    let AlertFailure { path, reason, time } = failure;
+    let subject = Subject::Alert(alerts::split_call_id(id).0.to_owned());
+    let message = format!("the alert {id} ({path}) failed: {reason}");
+    let problem = Problem::new(ProblemKind::AlertFailed, Severity::Warning, subject, message)
+        .with_time(Time::from_unix_ms(time.wall.0))
+        .with_remedy(Remedy::run("Check its settings", ["pcs", "alert", "config"]));
+    Problem { is_event: true, ..problem }
+}

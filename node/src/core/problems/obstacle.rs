@@ -1,0 +1,81 @@
+//! Explains why the replicated log cannot commit.
+
+use std::collections::BTreeSet;
+
+use membership::raft::CommitBlocker;
+use model::NodeId;
+use status::live::ObstacleKind;
+
+use crate::core::node_core::NodeCore;
+
+impl NodeCore {
+    /// Returns the reason why no entry can be committed, with its description. `is_removed` is
+    /// `true` if the other nodes have removed this node from the cluster.
+    pub fn log_obstacle(&self, is_removed: bool) -> Option<(ObstacleKind, String)> {
+        Some(match self.consensus.obstacle()? {
+            CommitBlocker::NotCreated { waiting_for } => (
+                ObstacleKind::NotCreated,
+                format!(
+                    "this cluster has never run: waiting for {}, or start with `pcs cluster setup`",
+                    self.names(&waiting_for, ", ")
+                ),
+            ),
+            CommitBlocker::NotAdmitted => {
+                (ObstacleKind::NotAdmitted, "waiting for the DC to take this node in".to_owned())
+            }
+            CommitBlocker::VotersMissing { .. } if is_removed => {
+                (ObstacleKind::Removed, "this node was removed from the cluster".to_owned())
+            }
+            CommitBlocker::VotersMissing { voters, missing } => {
+                self.missing_voters(voters, &missing)
+            }
+            CommitBlocker::NoLeader => match self.fencer.targets().next() {
+                // The survivor of a two-node cluster ignores the raft messages of its target.
+                Some(target) if self.consensus.voters().len() == 2 => (
+                    ObstacleKind::Fencing,
+                    format!("there is no DC until the fencing of {} has ended", target.name),
+                ),
+                Some(_) | None => (ObstacleKind::Election, "a DC is being elected".to_owned()),
+            },
+            CommitBlocker::Stopped { reason } => (ObstacleKind::Stopped, reason),
+        })
+    }
+
+    fn missing_voters(&self, voters: usize, missing: &BTreeSet<NodeId>) -> (ObstacleKind, String) {
+        let (emptied, away): (BTreeSet<NodeId>, BTreeSet<NodeId>) =
+            missing.iter().partition(|node| self.view.members.contains_key(node));
+        if !emptied.is_empty() && !away.is_empty() {
+            let text = format!(
+                "{} came back without the log and cannot vote: start {}, or, if that is lost for \
+                 ever, type 'pcs quorum recover {}' here",
+                self.names(&emptied, ", "),
+                self.names(&away, ", "),
+                self.names(&away, " ")
+            );
+            return (ObstacleKind::ConfigurationMissing, text);
+        }
+        let is_alone = self.view.members.len() <= 1;
+        let advice = if is_alone {
+            "this node hears nobody: either they are off, or this node is cut off (look at its \
+             network and at firewalls first)"
+        } else {
+            "start them, unless it is this part of the cluster that is cut off"
+        };
+        let (names, count) = (self.names(missing, ", "), missing.len());
+        if count == voters {
+            // This node is not a voter, because the others continued while it was offline.
+            let text =
+                format!("the newest configuration is missing, only {names} can have it; {advice}");
+            return (ObstacleKind::ConfigurationMissing, text);
+        }
+        let mut text = format!("{count} of {voters} voters missing ({names}); {advice}");
+        if voters == 2 && self.view.members.len() == 1 && !self.view.quorate {
+            text.push_str(&format!("; if {names} is certainly off, type 'pcs quorum unblock'"));
+        }
+        (ObstacleKind::VotersMissing, text)
+    }
+
+    fn names(&self, nodes: &BTreeSet<NodeId>, separator: &str) -> String {
+        nodes.iter().map(|node| self.name_of(*node)).collect::<Vec<_>>().join(separator)
+    }
+}

@@ -1,0 +1,259 @@
+//! Describes the conditions that the controller is waiting for.
+
+use crmd::core::Now;
+use crmd::core::interface::{Fault, FencingProgress};
+use crmd::core::waiting::Waiting;
+use model::NodeName;
+use status::live::Wait;
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::time::Time;
+use stonithd::core::State;
+
+use super::wording::{critical, node_warning};
+use crate::core::node_core::NodeCore;
+
+impl NodeCore {
+    /// Returns the conditions that the controller is waiting for.
+    pub fn waits(&self, now: Now) -> Vec<Wait> {
+        let with_start = |waiting| {
+            let mut wait = self.describe_wait(now, waiting);
+            wait.problem.time =
+                wait.problem.time.or_else(|| self.problems.wait_starts.get(&wait.problem));
+            wait
+        };
+        self.controller.waiting(now).into_iter().map(with_start).collect()
+    }
+
+    pub(super) fn update_wait_starts(&mut self, now: Now) {
+        // An operation knows its start, and a setting may be older than this DC.
+        let needs_start = |waiting: &Waiting| {
+            !matches!(
+                waiting,
+                Waiting::Operation { .. } | Waiting::Maintenance | Waiting::NoFenceDevice
+            )
+        };
+        let waiting = self.controller.waiting(now).into_iter().filter(needs_start);
+        let current: Vec<Problem> =
+            waiting.map(|one| self.describe_wait(now, one).problem).collect();
+        self.problems.wait_starts.update(now, current.into_iter());
+    }
+
+    fn describe_wait(&self, now: Now, waiting: Waiting) -> Wait {
+        let after = |ms: u64| Time::from_unix_ms(now.wall.0.saturating_add_unsigned(ms));
+        let before = |ms: u64| Time::from_unix_ms(now.wall.0.saturating_sub_unsigned(ms));
+        let of_node = |kind, node: &NodeName, message| node_warning(kind, node.as_str(), message);
+        let mut end_time = None;
+        let problem = match waiting {
+            Waiting::FirstPlan { nodes, remaining_ms } => {
+                end_time = Some(after(remaining_ms));
+                let names: Vec<&str> = nodes.iter().map(NodeName::as_str).collect();
+                let message = format!(
+                    "waiting for {} to join, at most {} s, before anything is started",
+                    names.join(", "),
+                    remaining_ms.div_ceil(1000)
+                );
+                of_cluster(ProblemKind::AwaitingNodes, Severity::Notice, message)
+            }
+            Waiting::TransitionDelay { elapsed_ms, remaining_ms } => {
+                end_time = Some(after(remaining_ms));
+                let message = format!(
+                    "transition-delay holds back all new actions for another {} s",
+                    remaining_ms.div_ceil(1000)
+                );
+                let command = ["pcs", "property", "set", "transition-delay=0s"];
+                of_cluster(ProblemKind::TransitionDelay, Severity::Notice, message)
+                    .with_time(before(elapsed_ms))
+                    .with_remedy(Remedy::run("To react without a delay", command))
+            }
+            Waiting::Silent { node } => of_node(
+                ProblemKind::NodeUnresponsive,
+                &node,
+                format!(
+                    "{node} has not yet said what it runs; the cluster assumes that its resources \
+                     still run"
+                ),
+            ),
+            Waiting::Unresponsive { node, fault } => {
+                let cause = match fault {
+                    Fault::Executor => "its executor (lrmd) does not respond",
+                    Fault::Connection => "its heartbeats arrive, but its messages do not",
+                };
+                let message = format!(
+                    "the state of the resources on {node} is unknown: {cause}; they start elsewhere \
+                     when {node} is fenced, or switched off"
+                );
+                critical(of_node(ProblemKind::NodeUnresponsive, &node, message))
+            }
+            Waiting::NotJoined { node } => of_node(
+                ProblemKind::NodeUnresponsive,
+                &node,
+                format!("{node} sends heartbeats but has not joined, and gets no resources"),
+            )
+            .with_remedy(Remedy::manual("Check its executor (lrmd), its firewall and its MTU")),
+            Waiting::NoQuorum { policy } => no_quorum(&policy),
+            Waiting::NoFenceDevice => of_cluster(
+                ProblemKind::NoFenceDevice,
+                Severity::Critical,
+                "no resource is started: stonith-enabled is true and there is no fence device",
+            )
+            .with_remedy(Remedy::manual(
+                "Create one with `pcs stonith create`, or, where data may be risked, \
+                 `pcs property set stonith-enabled=false`",
+            )),
+            Waiting::Fencing { node, progress } => {
+                end_time = progress.retry_in_ms.map(after);
+                let start = progress.running_ms.filter(|_| progress.failure.is_none()).map(before);
+                Problem { time: start, ..self.fencing_wait(node.as_str(), progress) }
+            }
+            Waiting::PlanFailed { reason } => of_cluster(
+                ProblemKind::SchedulerFailed,
+                Severity::Critical,
+                format!("the scheduler could not make a plan, nothing is changed: {reason}"),
+            ),
+            Waiting::Circle { actions } => of_cluster(
+                ProblemKind::OrderCycle,
+                Severity::Critical,
+                format!(
+                    "order constraints make these wait for each other, so none of them is done: {}",
+                    actions.join(", ")
+                ),
+            )
+            .with_remedy(Remedy::run(
+                "To see the constraints",
+                ["pcs", "constraint", "order", "config", "--full"],
+            )),
+            Waiting::Operation { resource, node, action, since_ms, limit_ms } => {
+                let seconds = since_ms / 1000;
+                let running =
+                    format!("{action} of {resource} on {node} is under way for {seconds} s");
+                let (severity, message) = match limit_ms {
+                    // The timeout starts with the agent, so a queued operation can exceed it.
+                    Some(limit) if since_ms > limit => (
+                        Severity::Warning,
+                        format!(
+                            "{action} of {resource} was asked of {node} {seconds} s ago, which has \
+                             not begun it or cannot end it"
+                        ),
+                    ),
+                    Some(limit) => {
+                        end_time = Some(after(limit - since_ms));
+                        let limit = limit.div_ceil(1000);
+                        (Severity::Notice, format!("{running}; it is ended after {limit} s"))
+                    }
+                    None => (Severity::Notice, running),
+                };
+                let subject = Subject::Resource(resource.to_string());
+                Problem::new(ProblemKind::SlowOperation, severity, subject, message)
+                    .with_time(before(since_ms))
+            }
+            Waiting::Record { node } => notice(of_node(
+                ProblemKind::AwaitingNodeRecord,
+                &node,
+                format!(
+                    "the log has not yet taken the record of {node}; nothing is started there \
+                     before that"
+                ),
+            )),
+            Waiting::StillHere { node } => of_node(
+                ProblemKind::FencedNodeRunning,
+                &node,
+                format!(
+                    "{node} was fenced, and its heartbeats still arrive: its fence device cuts off \
+                     storage or network, and not the power. Nothing is started there"
+                ),
+            )
+            .with_remedy(Remedy::manual(format!("Reboot {node} to bring it back"))),
+            Waiting::Quarantine { node } => of_node(
+                ProblemKind::FencedNodeRunning,
+                &node,
+                format!(
+                    "{node} was fenced and has returned without a reboot. It is unfenced when all \
+                     its resources have stopped"
+                ),
+            )
+            .with_remedy(Remedy::manual(format!("If one cannot be stopped, reboot {node}"))),
+            Waiting::Leaving { node, stuck } => leaving(node.as_str(), &stuck),
+            Waiting::Maintenance => of_cluster(
+                ProblemKind::MaintenanceMode,
+                Severity::Notice,
+                "maintenance-mode is true: resources are neither started, stopped nor monitored",
+            )
+            .with_remedy(Remedy::run(
+                "To end it",
+                ["pcs", "property", "set", "maintenance-mode=false"],
+            )),
+        };
+        Wait { problem, end_time }
+    }
+
+    fn fencing_wait(&self, node: &str, progress: FencingProgress) -> Problem {
+        let FencingProgress { is_unfencing, running_ms, failure, retry_in_ms } = progress;
+        let seconds = running_ms.unwrap_or(0) / 1000;
+        // Only the fencer knows that a requested fencing is on hold for an operator.
+        let hold = self.fencer.records().into_iter().find_map(|record| match &record.state {
+            State::Held(why) if record.request.target.name == node => Some(why.clone()),
+            State::Held(_) | State::Pending | State::Done | State::Failed(_) => None,
+        });
+        let failure = failure.map(|why| match (running_ms, retry_in_ms) {
+            (Some(_), _) => format!("{why}; it is being tried again ({seconds} s so far)"),
+            (None, Some(ms)) => format!("{why}; it is tried again in {} s", ms.div_ceil(1000)),
+            (None, None) => why,
+        });
+        let Some(reason) = hold.or(failure) else {
+            let message = match is_unfencing {
+                true => format!("{node} is being unfenced ({seconds} s so far)"),
+                false => format!(
+                    "{node} is being fenced ({seconds} s so far), and its resources start elsewhere \
+                     after that. You need not confirm anything"
+                ),
+            };
+            return notice(node_warning(ProblemKind::FencingInProgress, node, message));
+        };
+        let message = match is_unfencing {
+            true => format!("{node} must be unfenced before resources start there: {reason}"),
+            false => {
+                format!(
+                    "{node} must be confirmed off before its resources start elsewhere: {reason}"
+                )
+            }
+        };
+        critical(node_warning(ProblemKind::FencingBlocked, node, message))
+    }
+}
+
+fn of_cluster(kind: ProblemKind, severity: Severity, message: impl Into<String>) -> Problem {
+    Problem::new(kind, severity, Subject::Cluster, message)
+}
+
+fn notice(problem: Problem) -> Problem {
+    Problem { severity: Severity::Notice, ..problem }
+}
+
+fn no_quorum(policy: &str) -> Problem {
+    let effect = match policy {
+        "ignore" => {
+            let message = "no quorum, which no-quorum-policy=ignore overrides: UNSAFE";
+            return of_cluster(ProblemKind::QuorumIgnored, Severity::Critical, message);
+        }
+        "freeze" => "what runs goes on, nothing is started",
+        "demote" => "promoted resources are demoted, others stopped",
+        "fence" | "suicide" => "this partition is to be fenced",
+        _ => "resources are stopped",
+    };
+    let message = format!("no quorum: {effect} (no-quorum-policy={policy})");
+    of_cluster(ProblemKind::NoQuorum, Severity::Critical, message)
+}
+
+/// Describes a leaving node. `stuck` has the resources whose stop has failed there.
+fn leaving(node: &str, stuck: &[String]) -> Problem {
+    let Some(first) = stuck.first() else {
+        let message = format!("{node} is leaving; its resources are being stopped");
+        return notice(node_warning(ProblemKind::NodeLeaving, node, message));
+    };
+    let message = format!("{node} cannot leave: {} could not be stopped there", stuck.join(", "));
+    let remedy = Remedy::run(
+        "Give the node up with 'pcs cluster kill' there, or fix the cause and retry the stop",
+        ["pcs", "resource", "cleanup", first],
+    );
+    critical(node_warning(ProblemKind::LeaveBlocked, node, message)).with_remedy(remedy)
+}

@@ -1,0 +1,167 @@
+//! Gives problems their times, and keeps events for a while.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use crmd::core::Now;
+use model::Monotonic;
+use status::problem::{Problem, ProblemKind, Subject};
+use status::time::Time;
+
+/// The time for which the status shows an event, in milliseconds. The journal keeps it longer.
+pub(in crate::core) const EVENT_SHOWN_MS: u64 = 600_000;
+
+/// The maximum number of events shown.
+const EVENTS_MAX: usize = 32;
+
+/// The time within which a recurring condition keeps its original start time, in milliseconds.
+const GAP_MAX_MS: u64 = 5_000;
+
+/// A condition that holds now.
+#[derive(Clone, Debug)]
+pub(in crate::core) struct Condition {
+    pub(in crate::core) problem: Problem,
+    /// The time for which the condition must hold without a gap before it is shown.
+    pub(in crate::core) delay_ms: u64,
+}
+
+impl From<Problem> for Condition {
+    fn from(problem: Problem) -> Self {
+        Self { problem, delay_ms: 0 }
+    }
+}
+
+/// The times at which a condition was observed.
+#[derive(Clone, Copy, Debug)]
+struct Observed {
+    first: Now,
+    last: Monotonic,
+    is_shown: bool,
+}
+
+/// The current problems of one source.
+#[derive(Debug, Default)]
+pub(in crate::core) struct ProblemTracker {
+    events: VecDeque<(Problem, Monotonic)>,
+    observed: BTreeMap<(ProblemKind, String), Observed>,
+    conditions: Vec<Problem>,
+}
+
+impl ProblemTracker {
+    /// Records an event, replacing an earlier one with the same message.
+    pub(in crate::core) fn record_event(&mut self, now: Now, problem: Problem) {
+        self.events.retain(|(old, _)| !is_same(old, &problem));
+        let event = Problem { is_event: true, ..problem.with_time(Time::from_unix_ms(now.wall.0)) };
+        self.events.push_back((event, now.monotonic));
+        if self.events.len() > EVENTS_MAX {
+            self.events.pop_front();
+        }
+    }
+
+    /// Replaces the conditions, and drops the events that have expired.
+    pub(in crate::core) fn update(&mut self, now: Now, conditions: Vec<Condition>) {
+        let mut before = std::mem::take(&mut self.observed);
+        self.conditions.clear();
+        for Condition { problem, delay_ms } in conditions {
+            let key = (problem.kind, problem.message.clone());
+            if self.observed.contains_key(&key) {
+                continue;
+            }
+            let first = before.remove(&key).map_or(now, |seen| seen.first);
+            let is_shown = now.monotonic.since(first.monotonic) >= delay_ms;
+            self.observed.insert(key, Observed { first, last: now.monotonic, is_shown });
+            if is_shown {
+                self.conditions.push(problem.with_time(Time::from_unix_ms(first.wall.0)));
+            }
+        }
+        before.retain(|_, seen| seen.is_shown && now.monotonic.since(seen.last) <= GAP_MAX_MS);
+        self.observed.extend(before);
+        // An event that has become a condition must disappear when the condition ends.
+        self.events.retain(|(event, recorded)| {
+            now.monotonic.since(*recorded) < EVENT_SHOWN_MS
+                && !self.conditions.iter().any(|condition| is_same(condition, event))
+        });
+    }
+
+    /// Returns the conditions, followed by the events.
+    pub(in crate::core) fn current(&self) -> impl Iterator<Item = &Problem> {
+        self.conditions.iter().chain(self.events.iter().map(|(event, _)| event))
+    }
+}
+
+fn is_same(one: &Problem, other: &Problem) -> bool {
+    one.kind == other.kind && one.message == other.message
+}
+
+/// The times at which the controller's waits were first observed.
+#[derive(Debug, Default)]
+pub(in crate::core) struct WaitStarts(BTreeMap<(ProblemKind, Subject), Time>);
+
+impl WaitStarts {
+    /// Keeps the times of the `current` waits, and forgets all others.
+    pub(in crate::core) fn update(&mut self, now: Now, current: impl Iterator<Item = Problem>) {
+        let time = Time::from_unix_ms(now.wall.0);
+        let with_time = |wait: Problem| {
+            let start = self.get(&wait).unwrap_or(time);
+            ((wait.kind, wait.subject), start)
+        };
+        self.0 = current.map(with_time).collect();
+    }
+
+    pub(in crate::core) fn get(&self, wait: &Problem) -> Option<Time> {
+        self.0.get(&(wait.kind, wait.subject.clone())).copied()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use model::WallTime;
+    use status::problem::Severity;
+
+    use super::*;
+
+    fn at(seconds: u32) -> Now {
+        let ms = seconds * 1_000;
+        Now { monotonic: Monotonic(ms.into()), wall: WallTime(ms.into()) }
+    }
+
+    fn full_disk() -> Problem {
+        Problem::new(ProblemKind::WriteFailed, Severity::Warning, Subject::Cluster, "disk full")
+    }
+
+    /// Updates the tracker, and returns the times of its problems in seconds.
+    fn times(tracker: &mut ProblemTracker, seconds: u32, delay_ms: Option<u64>) -> Vec<i64> {
+        let condition = delay_ms.map(|delay_ms| Condition { problem: full_disk(), delay_ms });
+        tracker.update(at(seconds), Vec::from_iter(condition));
+        tracker.current().map(|problem| problem.time.unwrap().unix_secs()).collect()
+    }
+
+    #[test]
+    fn a_condition_keeps_its_start_across_a_short_gap() {
+        let tracker = &mut ProblemTracker::default();
+        assert_eq!(times(tracker, 1, Some(0)), [1]);
+        assert!(times(tracker, 2, None).is_empty());
+        assert_eq!(times(tracker, 3, Some(0)), [1]);
+        assert!(times(tracker, 10, None).is_empty());
+        assert_eq!(times(tracker, 11, Some(0)), [11]);
+    }
+
+    #[test]
+    fn a_delayed_condition_must_hold_without_a_gap() {
+        let tracker = &mut ProblemTracker::default();
+        assert!(times(tracker, 1, Some(2_000)).is_empty());
+        assert!(times(tracker, 2, None).is_empty());
+        assert!(times(tracker, 3, Some(2_000)).is_empty());
+        assert_eq!(times(tracker, 5, Some(2_000)), [3]);
+    }
+
+    #[test]
+    fn an_event_expires_or_ends_with_its_condition() {
+        let tracker = &mut ProblemTracker::default();
+        tracker.record_event(at(1), full_disk());
+        assert_eq!(times(tracker, 600, None), [1]);
+        assert!(times(tracker, 601, None).is_empty());
+        tracker.record_event(at(602), full_disk());
+        assert_eq!(times(tracker, 603, Some(0)), [603]);
+        assert!(times(tracker, 604, None).is_empty());
+    }
+}

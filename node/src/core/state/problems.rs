@@ -1,0 +1,55 @@
+//! The state from which a node derives its problems.
+
+use std::collections::BTreeMap;
+
+use crmd::core::Now;
+
+use super::problem_tracker::{EVENT_SHOWN_MS, ProblemTracker, WaitStarts};
+
+/// A node's problems, by source.
+#[derive(Debug, Default)]
+pub(in crate::core) struct Problems {
+    /// The problems that only this node can observe. They are shared with the other members.
+    pub(in crate::core) host: ProblemTracker,
+    /// The problems that each member of the partition derives by itself.
+    pub(in crate::core) partition: ProblemTracker,
+    pub(in crate::core) wait_starts: WaitStarts,
+    pub(in crate::core) alert_failures: AlertFailures,
+}
+
+/// The last failure of an alert agent for one recipient.
+#[derive(Clone, Debug)]
+pub(in crate::core) struct AlertFailure {
+    pub(in crate::core) path: String,
+    pub(in crate::core) reason: String,
+    pub(in crate::core) time: Now,
+}
+
+/// The alert recipients whose last call failed, keyed by the ID of the call.
+#[derive(Debug, Default)]
+pub(in crate::core) struct AlertFailures(BTreeMap<String, AlertFailure>);
+
+impl AlertFailures {
+    /// Records a failure. Returns `false` if the previous call failed in the same way.
+    pub(in crate::core) fn record(&mut self, id: &str, failure: AlertFailure) -> bool {
+        let is_known = self.0.get(id).is_some_and(|last| last.reason == failure.reason);
+        self.0.insert(id.to_owned(), failure);
+        !is_known
+    }
+
+    pub(in crate::core) fn remove(&mut self, id: &str) {
+        self.0.remove(id);
+    }
+
+    /// Drops the failures that have expired, and those of calls that are no longer configured.
+    pub(in crate::core) fn expire(&mut self, now: Now, is_configured: impl Fn(&str, &str) -> bool) {
+        self.0.retain(|id, failure| {
+            now.monotonic.since(failure.time.monotonic) < EVENT_SHOWN_MS
+                && is_configured(id, &failure.path)
+        });
+    }
+
+    pub(in crate::core) fn all(&self) -> impl Iterator<Item = (&str, &AlertFailure)> {
+        self.0.iter().map(|(id, failure)| (id.as_str(), failure))
+    }
+}

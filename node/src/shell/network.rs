@@ -1,0 +1,142 @@
+//! The daemon's contact with the other nodes: heartbeats, connections and probes of pcsd.
+
+use std::time::Duration;
+
+use corosync_conf::Conf;
+use membership::heartbeat::{Addresses, LinkError};
+use model::{NodeId, Paths, View};
+use tokio::sync::mpsc;
+
+use crate::core::NodeCore;
+use crate::core::host_facts::{ConfSummary, HostFacts, Links};
+
+use super::absent::PcsdProbes;
+use super::conf;
+use super::heartbeats::{GroupInput, Heartbeats};
+use super::peers::{PeerInput, Peers};
+
+/// An event from the network.
+#[allow(clippy::large_enum_variant, reason = "passed by value once, never kept")]
+pub(super) enum NetworkInput {
+    Group(GroupInput),
+    Peer(PeerInput),
+}
+
+/// Keeps the connections in line with the membership view and with corosync.conf.
+pub(super) struct Network {
+    me: NodeId,
+    heartbeats: Heartbeats,
+    /// `true` while the heartbeat thread gets no liveness signal, which stops the heartbeats.
+    is_suspended: bool,
+    peers: Peers,
+    peer_inputs: mpsc::Receiver<PeerInput>,
+    pcsd_probes: PcsdProbes,
+    conf: ConfSummary,
+}
+
+impl Network {
+    pub(super) fn new(
+        me: NodeId,
+        conf: &Conf,
+        paths: &Paths,
+        heartbeats: Heartbeats,
+        (peers, peer_inputs): (Peers, mpsc::Receiver<PeerInput>),
+    ) -> Self {
+        let (pcsd_probes, conf) = (PcsdProbes::new(paths), ConfSummary::of(conf));
+        Self { me, heartbeats, is_suspended: false, peers, peer_inputs, pcsd_probes, conf }
+    }
+
+    /// Waits for the next event. Returns `None` if both sources have ended.
+    pub(super) async fn next(&mut self) -> Option<NetworkInput> {
+        tokio::select! {
+            Some(input) = self.heartbeats.next() => Some(NetworkInput::Group(input)),
+            Some(input) = self.peer_inputs.recv() => Some(NetworkInput::Peer(input)),
+            else => None,
+        }
+    }
+
+    /// Returns an event of a connection if one is queued.
+    pub(super) fn try_next_peer_input(&mut self) -> Option<PeerInput> {
+        self.peer_inputs.try_recv().ok()
+    }
+
+    pub(super) fn heartbeats(&self) -> &Heartbeats {
+        &self.heartbeats
+    }
+
+    pub(super) fn peers(&mut self) -> &mut Peers {
+        &mut self.peers
+    }
+
+    /// Sends the messages that are due, and tells the heartbeat thread that the event loop runs.
+    pub(super) fn flush(&mut self) {
+        self.peers.flush();
+        if !self.is_suspended {
+            self.heartbeats.alive();
+        }
+    }
+
+    pub(super) fn suspend_heartbeats(&mut self, is_suspended: bool) {
+        self.is_suspended = is_suspended;
+    }
+
+    /// Resets the connections to lost members, and dials new members.
+    pub(super) fn follow_view(&self, former: &View, view: &View) {
+        for node in former.members.keys().filter(|node| !view.members.contains_key(node)) {
+            // Data stuck in a connection to a dead host must not delay its next incarnation.
+            self.peers.reconnect(*node);
+        }
+        self.update_addresses(view);
+    }
+
+    /// Gives each unconnected member the addresses from which its heartbeats now arrive.
+    fn update_addresses(&self, view: &View) {
+        for node in view.members.keys().filter(|node| **node != self.me) {
+            if !self.peers.is_up(*node) {
+                self.peers.update_addresses(*node, self.heartbeats.addresses(*node));
+            }
+        }
+    }
+
+    /// Looks for unconnected members and absent nodes. `now` is the time since the daemon's start.
+    pub(super) fn probe(&mut self, now: Duration, core: &NodeCore) {
+        self.update_addresses(core.view());
+        let nodes = core.settings().nodelist.iter();
+        let absent = nodes.filter(|(node, _)| !core.view().members.contains_key(node));
+        let absent = absent.map(|(node, name)| {
+            let addresses = self.heartbeats.addresses(*node);
+            let addresses = addresses.iter().map(|address| address.ip().to_string()).collect();
+            (*node, (name.to_string(), addresses))
+        });
+        let absent = absent.collect();
+        self.pcsd_probes.poll(now, &absent);
+    }
+
+    /// Returns whether an absent node's pcsd was reachable, or `None` if it has not been probed.
+    pub(super) fn is_pcsd_reachable(&self, node: NodeId) -> Option<bool> {
+        self.pcsd_probes.reachable(node)
+    }
+
+    /// Applies a changed corosync.conf with its resolved addresses.
+    pub(super) fn reload(&mut self, file: &Conf, resolved: (Addresses, Vec<LinkError>)) {
+        let addresses = self.heartbeats.reload(file.clone(), resolved);
+        self.peers.configure(&conf::peer_addresses(file, self.me, &addresses));
+        self.conf = ConfSummary::of(file);
+    }
+
+    /// Returns the facts that are about the network.
+    pub(super) fn facts(&self) -> HostFacts {
+        HostFacts {
+            membership_warnings: self.heartbeats.warnings(),
+            links: Links::of(&self.heartbeats.snapshot()),
+            conf: self.conf.clone(),
+            write_failures: Vec::new(),
+        }
+    }
+
+    /// Delivers the queued messages, which may permit other nodes to leave, then leaves.
+    pub(super) async fn leave(&mut self) {
+        self.peers.finish().await;
+        self.heartbeats.leave().await;
+    }
+}

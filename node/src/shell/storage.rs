@@ -1,0 +1,96 @@
+//! The event loop's handle to everything that the daemon writes to disk.
+
+use std::sync::Arc;
+use std::sync::mpsc::Sender;
+
+use cib::Element;
+use tokio::sync::mpsc;
+
+use crate::core::NodeCore;
+use crate::core::host_facts::WriteFailure;
+
+use super::bootstrap::Bootstrap;
+use super::disk::{Batch, FileWrite, LogDone, WriteErrorReceiver};
+use super::fencing_file::FencingFile;
+use super::quorum_memory::QuorumMemory;
+
+/// The queues of the two writer threads, and the small files that the event loop maintains.
+pub(super) struct Storage {
+    log: Sender<Batch>,
+    log_results: mpsc::UnboundedReceiver<LogDone>,
+    files: Sender<FileWrite>,
+    write_error: WriteErrorReceiver,
+    fencing_file: FencingFile,
+    bootstrap: Bootstrap,
+    quorum_memory: QuorumMemory,
+}
+
+impl Storage {
+    pub(super) fn new(
+        (log, log_results): (Sender<Batch>, mpsc::UnboundedReceiver<LogDone>),
+        (files, write_error): (Sender<FileWrite>, WriteErrorReceiver),
+        fencing_file: FencingFile,
+        bootstrap: Bootstrap,
+        quorum_memory: QuorumMemory,
+    ) -> Self {
+        Self { log, log_results, files, write_error, fencing_file, bootstrap, quorum_memory }
+    }
+
+    /// Waits for the next event of the thread that writes the replicated log.
+    pub(super) async fn next(&mut self) -> Option<LogDone> {
+        self.log_results.recv().await
+    }
+
+    /// Queues records for the replicated log.
+    pub(super) fn persist(&self, batch: Batch) {
+        if self.log.send(batch).is_err() {
+            tracing::error!(
+                "cannot save configuration changes: the thread that writes them has ended"
+            );
+        }
+    }
+
+    pub(super) fn write(&self, file_write: FileWrite) {
+        if self.files.send(file_write).is_err() {
+            tracing::error!("cannot save a file: the thread that writes files has ended");
+        }
+    }
+
+    pub(super) fn save_document(&mut self, document: Arc<Element>) {
+        self.bootstrap.discard_if_configured(&document);
+        self.write(FileWrite::Document(document));
+    }
+
+    /// Removes the marker that allowed the creation of the replicated log.
+    pub(super) fn consume_setup_marker(&mut self) {
+        self.bootstrap.consume_marker();
+    }
+
+    /// Saves the fencing history if it has changed.
+    pub(super) fn save_fencings(&mut self, core: &NodeCore) {
+        if let Some(file_write) = self.fencing_file.update(core.fencer()) {
+            self.write(file_write);
+        }
+    }
+
+    /// Saves the quorum state of a two-node cluster for a restart of the daemon.
+    pub(super) fn save_quorum(&self, core: &NodeCore) {
+        // Before the first view, keep the value that the previous daemon saved.
+        if core.settings().nodelist.len() == 2 && !core.view().members.is_empty() {
+            self.quorum_memory.note(core.view().quorate);
+        }
+    }
+
+    /// Discards the state that only a restart after a crash may use.
+    pub(super) fn discard_restart_state(&self) {
+        self.write(FileWrite::Attributes(String::new()));
+        self.quorum_memory.note(false);
+    }
+
+    /// Returns the files and log sinks that cannot be written now.
+    pub(super) fn write_failures(&self) -> Vec<WriteFailure> {
+        let sinks = exec::log::sink_errors().into_iter();
+        let sinks = sinks.map(|sink| WriteFailure::LogSink { name: sink.name, error: sink.error });
+        self.write_error.borrow().clone().into_iter().chain(sinks).collect()
+    }
+}
