@@ -128,7 +128,7 @@ fn failed_start(world: &World) -> TestResult {
 
     // A node that runs behind a firewall is not called stopped.
     let wall = "nft add table inet t && nft add chain inet t out '{ type filter hook output priority 0; }' \
-                && nft add rule inet t out udp dport 5405 drop";
+                && nft add rule inet t out udp dport 5405-5406 drop";
     world.run_ok(2, &format!("ip address add {assignment} && {wall} && pcs cluster start"))?;
     world.until(0, "pcs status", "a firewall as the only cause", |output| {
         output.stdout.contains("firewall") && !output.stdout.contains("stopped since")

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use cib::Element;
 
 pub use nodes::HostReport;
-pub use resources::stopped_until_return;
+pub use resources::{restart_loop, stopped_until_return};
 
 use crate::live::LiveInfo;
 use crate::problem::{Problem, ProblemKind, Subject};

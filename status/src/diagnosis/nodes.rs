@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use model::group::ContactState;
 use pengine::status::Status;
 
-use crate::fencings::{Fencing, Outcome};
+use crate::fencings::{self, Fencing, Outcome};
 use crate::live::{LiveInfo, LiveNode};
 use crate::names::abridged;
 use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
@@ -69,19 +69,42 @@ pub(super) fn problems(
         return Vec::new();
     }
     let problem = |node: &LiveNode| {
-        let presence = presence(node, info, hosts.get(&node.name), reported);
-        describe(&node.name, exit(node, info), presence, &awaiting_fencing(&node.name, status))
+        let name = node.name.as_str();
+        let lost =
+            status.nodes.iter().find(|one| one.name == name && one.unclean && status.fencing);
+        let waiting: Vec<&str> =
+            lost.iter().flat_map(|one| &one.running).map(String::as_str).collect();
+        // A fencing in the history of a node that must be fenced is about an earlier absence.
+        let fencings = if lost.is_some() { &[] } else { info.fencings.as_slice() };
+        let presence = presence(node, info, hosts.get(name), reported);
+        let problem = describe(name, exit(node, fencings), presence, &waiting)?;
+        let may_be_off = matches!(presence, Presence::HostDown | Presence::Unknown);
+        if !(lost.is_some() && may_be_off && is_fencing_blocked(node, info)) {
+            return Some(problem);
+        }
+        let advice = format!("If you have made sure that {name} is off, say so");
+        Some(problem.with_remedy(Remedy::run(advice, ["pcs", "stonith", "confirm", name])))
     };
     info.nodes.iter().filter(|node| !node.member).filter_map(problem).collect()
 }
 
-fn exit<'a>(node: &LiveNode, info: &'a LiveInfo) -> Exit<'a> {
-    let is_since_departure = |ended: i64| {
-        // A node that was fenced cannot also stop in order, so that stop is a later one.
-        let delay = |is_orderly| if is_orderly { 0 } else { NOTICE_DELAY_SECS };
-        node.away.is_none_or(|away| away.since <= ended.saturating_add(delay(away.orderly)))
-    };
-    let done = info.fencings.iter().filter(|one| {
+/// Returns `true` if the fencing of a node is on hold, or has failed since the node left.
+fn is_fencing_blocked(node: &LiveNode, info: &LiveInfo) -> bool {
+    let subject = Subject::Node(node.name.clone());
+    let mut waits = info.waits.iter().map(|wait| &wait.problem);
+    let since = node.away.map_or(0, |away| away.since.saturating_sub(NOTICE_DELAY_SECS));
+    let failed = fencings::with_outcome(&info.fencings, Outcome::Failed);
+    waits.any(|wait| wait.kind == ProblemKind::FencingBlocked && wait.subject == subject)
+        || failed.iter().any(|one| one.target == node.name && one.began >= since)
+}
+
+fn exit<'a>(node: &LiveNode, fencings: &'a [Fencing]) -> Exit<'a> {
+    // An orderly stop on a host that is up cannot be the effect of an earlier fencing.
+    let was_stopped = node.pcsd == Some(true) && node.away.is_some_and(|away| away.orderly);
+    let delay = if was_stopped { 0 } else { NOTICE_DELAY_SECS };
+    let is_since_departure =
+        |ended: i64| node.away.is_none_or(|away| away.since <= ended.saturating_add(delay));
+    let done = fencings.iter().filter(|one| {
         one.target == node.name
             && one.outcome == Outcome::Done
             && !one.refuted
@@ -133,6 +156,7 @@ fn presence<'a>(
     }
 }
 
+/// Builds the problem of an absent node. `waiting` has the resources that wait for its fencing.
 fn describe(
     name: &str,
     exit: Exit<'_>,
@@ -154,7 +178,6 @@ fn describe(
         (Presence::Joining, _) => {
             (ProblemKind::NodeJoining, "answers again and is joining".to_owned(), None)
         }
-        (Presence::Leaving, _) => (kind, format!("{departure}; it is leaving"), None),
         (Presence::OneWay, _) => {
             let text = format!("{absent}; its packets arrive, but ours do not reach it");
             (ProblemKind::NodeUnreachable, text, open_ports())
@@ -173,9 +196,11 @@ fn describe(
                 start("Correct that, then start the cluster there"),
             )
         }
-        (Presence::NotRunning | Presence::HostUp | Presence::Unknown, Exit::Stopped(_)) => {
-            (kind, departure, start("Start the cluster there"))
-        }
+        (
+            Presence::Leaving | Presence::NotRunning | Presence::HostUp | Presence::Unknown,
+            Exit::Stopped(_),
+        ) => (kind, departure, start("Start the cluster there")),
+        (Presence::Leaving, _) => (kind, format!("{departure}; it is leaving"), None),
         (Presence::NotRunning, _) => {
             let text = format!("{departure}; its host is up, but the cluster does not run there");
             (kind, text, start("Start the cluster there"))
@@ -247,14 +272,6 @@ fn describe_exit(exit: Exit<'_>) -> (ProblemKind, Option<i64>, String) {
         }
     };
     (kind, Some(at), format!("{text} {}", time(at)))
-}
-
-/// Returns the resources that may still run on a lost node, and that cannot start elsewhere until
-/// the node is fenced.
-fn awaiting_fencing<'a>(name: &str, status: &'a Status) -> Vec<&'a str> {
-    let lost = status.nodes.iter().find(|node| node.name == name && node.unclean && !node.online);
-    let running = lost.filter(|_| status.fencing).into_iter().flat_map(|node| &node.running);
-    running.map(String::as_str).collect()
 }
 
 #[cfg(test)]

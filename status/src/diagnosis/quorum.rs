@@ -104,7 +104,7 @@ pub(super) fn log_obstacle(info: &LiveInfo, reported: &[Problem]) -> Option<Prob
     let message = info.log.obstacle.as_ref()?;
     let has_stopped = || reported.iter().any(|problem| problem.kind == ProblemKind::LogStopped);
     let severity = match info.log.obstacle_kind {
-        Some(ObstacleKind::VotersMissing) if !info.quorate => return None,
+        Some(ObstacleKind::VotersMissing | ObstacleKind::Election) if !info.quorate => return None,
         Some(ObstacleKind::Stopped) if has_stopped() => return None,
         Some(ObstacleKind::Election | ObstacleKind::Fencing | ObstacleKind::NotAdmitted) => {
             Severity::Notice

@@ -112,22 +112,33 @@ impl Failures<'_> {
 
     /// Describes the fail counts on the nodes where the resource keeps failing and being restarted.
     fn repetition(&self, status: &Status, now: Time) -> Option<String> {
-        let is_recent = |operation: &FailedOperation| {
-            let intervals = i64::try_from(operation.interval_ms / 500).unwrap_or(0);
-            let age = failure_time(status, operation).map(|at| now.unix_secs().saturating_sub(at));
-            age.is_some_and(|age| age <= LOOP_END_SECS.saturating_add(intervals))
-        };
-        let is_looping = |count: &&&FailCountStatus| {
-            (LOOP_FAILURES..i64::from(Score::INFINITY.value())).contains(&count.count)
-                && !is_at_threshold(count)
-                && self.operations.iter().any(|one| one.node == count.node && is_recent(one))
-        };
-        let counts = self.counts.iter().filter(is_looping);
+        let counts = self.counts.iter().filter(|count| is_looping(count, status, now));
         let counts: Vec<String> =
             counts.map(|one| format!("{} times on {}", one.count, one.node)).collect();
         let is_restarted = !self.instances.iter().any(|one| one.failure_ignored);
         (is_restarted && !counts.is_empty()).then(|| counts.join(" and "))
     }
+}
+
+/// Returns a resource's fail count on a node if the resource is in a restart loop there.
+pub fn restart_loop(status: &Status, id: &str, node: &str, now: Time) -> Option<i64> {
+    let mut own =
+        status.fail_counts.iter().filter(|one| base_id(&one.resource) == id && one.node == node);
+    own.find(|count| is_looping(count, status, now)).map(|count| count.count)
+}
+
+fn is_looping(count: &FailCountStatus, status: &Status, now: Time) -> bool {
+    let is_recent = |operation: &FailedOperation| {
+        let intervals = i64::try_from(operation.interval_ms / 500).unwrap_or(0);
+        let age = failure_time(status, operation).map(|at| now.unix_secs().saturating_sub(at));
+        age.is_some_and(|age| age <= LOOP_END_SECS.saturating_add(intervals))
+    };
+    let is_own = |one: &&FailedOperation| {
+        one.node == count.node && base_id(&one.resource) == base_id(&count.resource)
+    };
+    (LOOP_FAILURES..i64::from(Score::INFINITY.value())).contains(&count.count)
+        && !is_at_threshold(count)
+        && status.failed_operations.iter().filter(is_own).any(is_recent)
 }
 
 /// Describes a failure, such as `its start failed on ser1 at … (the disk is full)`.
