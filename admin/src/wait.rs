@@ -33,7 +33,8 @@ impl Session {
             if remaining.is_zero() {
                 return Err(Error::Timeout);
             }
-            let pending = PendingActions::of(&self.cib()?);
+            let cib = self.cib()?;
+            let pending = PendingActions::of(&self.without_false_changes(cib));
             if !pending.is_empty() && reported.as_ref() != Some(&pending) {
                 self.report_step(Progress::Waiting(pending.clone()));
                 reported = Some(pending);

@@ -16,28 +16,40 @@ const WRITTEN_AFTER: Duration = Duration::from_secs(60);
 /// # Errors
 /// Returns an error if the directory cannot be read.
 pub fn newest(directory: &Path, moment: i64) -> io::Result<Option<SavedInput>> {
+    let latest = SystemTime::UNIX_EPOCH + Duration::from_secs(moment.try_into().unwrap_or(0));
+    let files = files(directory)?.into_iter().rev();
+    let candidates = files.filter(|(written, _)| *written <= latest + WRITTEN_AFTER);
+    Ok(candidates.filter_map(|(_, path)| read(&path)).find(|input| input.time <= moment))
+}
+
+/// Like [`newest`], but returns the oldest input if all are later than `moment`.
+pub fn nearest(directory: &Path, moment: i64) -> io::Result<Option<SavedInput>> {
+    match newest(directory, moment)? {
+        Some(input) => Ok(Some(input)),
+        None => Ok(files(directory)?.iter().find_map(|(_, path)| read(path))),
+    }
+}
+
+/// Returns the input files with their modification times, oldest first.
+fn files(directory: &Path) -> io::Result<Vec<(SystemTime, PathBuf)>> {
     let entries = match std::fs::read_dir(directory) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
         entries => entries?,
     };
-    let moment_as_time = u64::try_from(moment).map_or(SystemTime::UNIX_EPOCH, |seconds| {
-        SystemTime::UNIX_EPOCH + Duration::from_secs(seconds)
-    });
     let mut found: Vec<(SystemTime, PathBuf)> = entries
         .flatten()
         .filter(|entry| entry.path().extension().is_some_and(|extension| extension == "bz2"))
         .filter_map(|entry| Some((entry.metadata().ok()?.modified().ok()?, entry.path())))
-        .filter(|(written, _)| *written <= moment_as_time + WRITTEN_AFTER)
         .collect();
     found.sort();
-    for (_, path) in found.into_iter().rev() {
-        // The file may be damaged, or may have been overwritten by a newer input.
-        let Ok(text) = read_text(&path) else { continue };
-        let Some(time) = execution_date(&text).filter(|time| *time <= moment) else { continue };
-        let file = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        return Ok(Some(SavedInput { time, file, text }));
-    }
-    Ok(None)
+    Ok(found)
+}
+
+/// Returns `None` if the file is damaged.
+fn read(path: &Path) -> Option<SavedInput> {
+    let text = read_text(path).ok()?;
+    let file = path.file_name()?.to_string_lossy().into_owned();
+    Some(SavedInput { time: execution_date(&text)?, file, text })
 }
 
 /// Returns the `execution-date` of a scheduler input.
@@ -68,6 +80,7 @@ mod tests {
         std::fs::write(directory.path().join("pe-input.last"), "3").unwrap();
         let file = |moment| newest(directory.path(), moment).unwrap().map(|input| input.file);
         assert_eq!(file(999), None);
+        assert_eq!(nearest(directory.path(), 999).unwrap().map(|input| input.time), Some(1_000));
         for (moment, number) in [(1_000, 1), (1_999, 1), (2_000, 2), (2_990, 2), (9_999, 3)] {
             assert_eq!(file(moment), Some(format!("pe-input-{number}.bz2")), "{moment}");
         }

@@ -78,26 +78,30 @@ pub struct Durations {
     pub longest_ms: u64,
 }
 
+impl Durations {
+    /// Computes the statistics of each action from its name and the duration of each run.
+    pub fn of(runs: impl IntoIterator<Item = (String, u64)>) -> Vec<Self> {
+        let mut known: BTreeMap<String, Vec<u64>> = BTreeMap::new();
+        runs.into_iter().for_each(|(action, ms)| known.entry(action).or_default().push(ms));
+        let all = known.into_iter().filter_map(|(action, mut took)| {
+            took.sort_unstable();
+            let (usual_ms, longest_ms) = (*took.get((took.len() - 1) / 2)?, *took.last()?);
+            Some(Self { action, runs: took.len(), usual_ms, longest_ms })
+        });
+        all.collect()
+    }
+}
+
 /// Computes duration statistics for a resource's non-recurring operations from `events`.
 pub fn durations(id: &str, events: &[Event]) -> Vec<Durations> {
-    let mut known: BTreeMap<String, Vec<u64>> = BTreeMap::new();
-    for operation in events.iter().filter_map(Event::operation) {
+    let own = events.iter().filter_map(Event::operation).filter(|operation| {
         let base = operation.resource.split(':').next().unwrap_or_default();
-        let is_own = operation.resource == id || base == id;
-        if is_own
+        (operation.resource == id || base == id)
             && operation.expected
             && operation.interval_ms == 0
             && operation.action != "monitor"
-        {
-            known.entry(operation.action).or_default().push(operation.exec_time_ms);
-        }
-    }
-    let told = known.into_iter().filter_map(|(action, mut took)| {
-        took.sort_unstable();
-        let (usual, longest) = (*took.get((took.len() - 1) / 2)?, *took.last()?);
-        Some(Durations { action, runs: took.len(), usual_ms: usual, longest_ms: longest })
     });
-    told.collect()
+    Durations::of(own.map(|operation| (operation.action, operation.exec_time_ms)))
 }
 
 /// Formats the typical duration of each operation that ran more than once. Returns `None` if there

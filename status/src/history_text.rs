@@ -66,6 +66,9 @@ pub struct NodeFailures {
     pub expiry_time: Option<Time>,
     /// `true` if the failures keep the resource off the node.
     pub excludes_node: bool,
+    /// `true` for a fence device, whose cleanup has another command.
+    #[serde(skip)]
+    is_device: bool,
 }
 
 impl NodeFailures {
@@ -89,6 +92,7 @@ impl NodeFailures {
                     resource: base.to_owned(),
                     node: one.node.clone(),
                     fail_count: one.count,
+                    is_device: element.get("class") == Some("stonith"),
                     time,
                     expiry_time: time.filter(|_| timeout_ms > 0).map(expiry),
                     excludes_node: subject
@@ -118,10 +122,11 @@ impl fmt::Display for NodeFailures {
             Some(at) => format!("{}, or until you type", time(at.unix_secs())),
             None => "you type".to_owned(),
         };
+        let area = if self.is_device { "stonith" } else { "resource" };
         if self.excludes_node {
-            write!(f, "It will not return to {node} until {end}: pcs resource cleanup {resource}")
+            write!(f, "It will not return to {node} until {end}: pcs {area} cleanup {resource}")
         } else {
-            write!(f, "The fail count stays until {end}: pcs resource cleanup {resource}")
+            write!(f, "The fail count stays until {end}: pcs {area} cleanup {resource}")
         }
     }
 }

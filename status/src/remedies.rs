@@ -8,6 +8,7 @@ use pengine::explain::{
 
 use crate::clock;
 use crate::problem::Remedy;
+use crate::root_cause::Verdict;
 
 /// The command that has created a location constraint, as far as the constraint's id shows it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -42,6 +43,29 @@ pub(crate) fn value<'a>(element: &'a Element, name: &str) -> Option<&'a str> {
 pub(crate) fn cleanup(id: &str) -> Remedy {
     let advice = "Repair the cause of the failure first";
     Remedy::run(advice, ["pcs", "resource", "cleanup", base_id(id)])
+}
+
+/// Rewrites the `pcs resource` commands that name a fence device, because they refuse devices.
+pub(crate) fn adapt_to_devices(mut verdict: Verdict, document: &Element) -> Verdict {
+    let is_device = |id: &str| {
+        let resources = document.at(&["configuration", "resources"]).into_iter();
+        let mut all = resources
+            .flat_map(Element::children)
+            .flat_map(|top| std::iter::once(top).chain(top.children_named("primitive")));
+        all.any(|one| one.id() == Some(id) && one.get("class") == Some("stonith"))
+    };
+    for remedy in &mut verdict.remedies {
+        let words: Vec<&str> = remedy.command.iter().map(String::as_str).collect();
+        let ["pcs", "resource", verb, id, rest @ ..] = words.as_slice() else { continue };
+        let command = match *verb {
+            _ if !is_device(id) => continue,
+            "manage" => vec!["pcs", "stonith", "meta", id, "is-managed=true"],
+            "clear" => vec!["crm_resource", "--clear", "--resource", id],
+            verb => [&["pcs", "stonith", verb, id], rest].concat(),
+        };
+        remedy.command = command.into_iter().map(str::to_owned).collect();
+    }
+    verdict
 }
 
 /// Returns the command that makes a node available for resources again.
@@ -102,14 +126,20 @@ pub(crate) fn for_exclusion(explanation: &Explanation, document: &Element) -> Ve
     excluded.filter_map(of_node).min_by_key(|(causes, _)| *causes).unwrap_or_default().1
 }
 
-/// Returns the strongest location constraint that favours the assigned node over another available
-/// one, with the node whose score it changes.
-pub(crate) fn deciding_location(explanation: &Explanation) -> Option<(&str, &Contribution)> {
+/// Returns the strongest location constraint that favours the assigned node over `rival`, or else over
+/// any available node, with the node whose score it changes.
+pub(crate) fn deciding_location<'a>(
+    explanation: &'a Explanation,
+    rival: Option<&str>,
+) -> Option<(&'a str, &'a Contribution)> {
     let home =
         explanation.nodes.iter().find(|one| Some(&one.node) == explanation.target.as_ref())?;
     let mut found: Vec<(&str, &Contribution)> = Vec::new();
     let is_location = |part: &&Contribution| matches!(part.cause, Cause::Location { .. });
-    let rivals = explanation.nodes.iter().filter(|one| one.node != home.node);
+    let rivals = explanation
+        .nodes
+        .iter()
+        .filter(|one| one.node != home.node && rival.is_none_or(|rival| one.node == rival));
     for rival in rivals.filter(|one| one.unavailable.is_empty()) {
         for (account, other, sign) in [(home, rival, 1), (rival, home, -1)] {
             let locations = account.contributions.iter().filter(is_location);

@@ -58,7 +58,12 @@ pub enum RootCause {
     },
     /// An operation has failed.
     Failure,
-    /// No node has enough free capacity.
+    /// The resource keeps failing and being restarted on a node.
+    RestartLoop {
+        node: String,
+        count: i64,
+    },
+    /// No node has enough free capacity, or the present node has too little.
     Capacity,
     /// `symmetric-cluster` is false, and no constraint allows a node.
     NotAllowed,

@@ -14,6 +14,25 @@ pub fn parse(text: &str) -> Option<Timestamp> {
     parse_at(text, &Timestamp::now().to_zoned(clock::zone().clone()))
 }
 
+/// Parses a time as the last second of the period that it names, so `03:14` means 03:14:59.
+pub fn parse_end(text: &str) -> Option<Timestamp> {
+    parse(text)?.checked_add(jiff::SignedDuration::from_secs(period_secs(text) - 1)).ok()
+}
+
+/// Returns the length of the period that a time names: a day, a minute or a second.
+fn period_secs(text: &str) -> i64 {
+    match text.split_once(':') {
+        Some((_, rest))
+            if rest.trim_start_matches(|c: char| c.is_ascii_digit()).starts_with(':') =>
+        {
+            1
+        }
+        Some(_) => 60,
+        None if local(text.trim(), DateTime::default()).is_some() => 86_400,
+        None => 1,
+    }
+}
+
 /// Parses a time for a tool that evaluates rules. ISO 8601 input is interpreted in the same way as
 /// in a rule.
 pub fn moment(text: &str, now: Moment) -> Option<Moment> {
@@ -85,6 +104,12 @@ mod tests {
     use jiff::tz::TimeZone;
 
     use super::*;
+
+    #[test]
+    fn a_time_names_a_day_a_minute_or_a_second() {
+        let texts = ["2026-12-22", "03:14", "2026-12-22 03:14 +05:00", "03:14:07", "2h", "@60"];
+        assert_eq!(texts.map(period_secs), [86_400, 60, 60, 1, 1, 1]);
+    }
 
     #[test]
     fn dates_times_of_day_zones_and_ages_are_read() {

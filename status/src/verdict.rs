@@ -29,15 +29,6 @@ pub enum StateSource {
     Hypothetical,
 }
 
-/// Returns a verdict for each primitive or instance of a resource in the live cluster.
-pub fn now(document: &Element, id: &str) -> Vec<Verdict> {
-    let (now, options) = crate::clock::scheduler();
-    let about = ExplainScope::ResourceAndStopped(id);
-    let explained = pengine::explain::explain_into(document, now, &options, about, ());
-    let verdict = |subject| of_plan(subject, &explained, document, StateSource::Now);
-    explained.of(id).into_iter().map(verdict).collect()
-}
-
 /// Returns the verdict for a resource, based on a scheduler plan.
 pub fn of_plan<Graph>(
     subject: &Explanation,
@@ -45,8 +36,25 @@ pub fn of_plan<Graph>(
     document: &Element,
     source: StateSource,
 ) -> Verdict {
-    order_cycle::verdict(subject, &explained.plan.report.actions, document)
-        .unwrap_or_else(|| of(subject, &explained.resources, document, source))
+    let verdict = order_cycle::verdict(subject, &explained.plan.report.actions, document)
+        .unwrap_or_else(|| of(subject, &explained.resources, document, source));
+    remedies::adapt_to_devices(verdict, document)
+}
+
+/// Returns the verdict for a resource that has failed `count` times on `node` and is restarted there
+/// each time. `state` is its verdict without that knowledge.
+pub fn restart_loop(id: &str, node: &str, count: i64, state: &str, document: &Element) -> Verdict {
+    let text = format!("{id} is in a restart loop: it has failed {count} times on {node}. {state}");
+    let meta = ["pcs", "resource", "meta", base_id(id), "migration-threshold=3"];
+    let verdict = Verdict::new(RootCause::RestartLoop { node: node.to_owned(), count }, text)
+        .with_remedies([
+            Remedy::run("Take it off a node after three failures", meta),
+            Remedy::run(
+                "Stop it until it is repaired",
+                ["pcs", "resource", "disable", base_id(id)],
+            ),
+        ]);
+    remedies::adapt_to_devices(verdict, document)
 }
 
 /// Returns the resources that are stopped because only absent nodes could run them or their
@@ -173,13 +181,29 @@ fn planned(subject: &Explanation, action: &PlannedAction, document: &Element) ->
     if is_recovery(action) {
         return Verdict::new(RootCause::Failure, text);
     }
-    match (current.next(), remedies::deciding_location(subject)) {
-        (Some(from), Some((node, part)))
-            if from.unavailable.is_empty() && Some(&from.node) != subject.target.as_ref() =>
-        {
-            by_location(text, &part.cause, subject, node, document)
-        }
-        _ => Verdict::new(RootCause::Planned, text),
+    match current.next().filter(|from| Some(&from.node) != subject.target.as_ref()) {
+        Some(from) => moving(text, subject, from, document),
+        None => Verdict::new(RootCause::Planned, text),
+    }
+}
+
+/// Returns the verdict for a resource that leaves the node `from`, with the ways to keep it there.
+fn moving(
+    text: String,
+    subject: &Explanation,
+    from: &NodeScoreBreakdown,
+    document: &Element,
+) -> Verdict {
+    if let Some(why) = from.unavailable.first() {
+        let remedy = remedies::for_node(*why, &from.node, document);
+        let nodes = vec![from.node.clone()];
+        return Verdict::new(RootCause::NodesUnavailable { nodes }, text).with_remedies(remedy);
+    }
+    let worst = from.contributions.iter().min_by_key(|part| part.score);
+    let ban = worst.filter(|_| !from.eligible()).map(|part| (from.node.as_str(), part));
+    match ban.or_else(|| remedies::deciding_location(subject, Some(&from.node))) {
+        Some((node, part)) => by_score(text, &part.cause, subject, node, document),
+        None => Verdict::new(RootCause::Planned, text),
     }
 }
 
@@ -192,18 +216,23 @@ fn awaited(action: &Prerequisite, document: &Element) -> String {
     format!("the {task} of {resource} on {node}{period}")
 }
 
-fn by_location(
+/// Returns a verdict whose root cause is one contribution to the score on `node`.
+fn by_score(
     text: String,
     cause: &Cause,
     subject: &Explanation,
     node: &str,
     document: &Element,
 ) -> Verdict {
-    let constraints = match cause {
-        Cause::Location { constraint, .. } => vec![constraint.clone()],
-        _ => Vec::new(),
+    let root = match cause {
+        Cause::Location { constraint, .. } => {
+            RootCause::Location { constraints: vec![constraint.clone()] }
+        }
+        Cause::Capacity { .. } => RootCause::Capacity,
+        _ if remedies::is_failure(cause) => RootCause::Failure,
+        _ => RootCause::Planned,
     };
-    Verdict::new(RootCause::Location { constraints }, text).with_remedies(remedies::for_cause(
+    Verdict::new(root, text).with_remedies(remedies::for_cause(
         cause,
         &subject.resource,
         node,
@@ -215,12 +244,13 @@ fn in_place(subject: &Explanation, document: &Element) -> Verdict {
     let id = &subject.resource;
     let text = format!("{id} runs on {}, where it should be", subject.active_on.join(", "));
     // The summary of a clone gives the reasons for the placement of its instances.
-    let mut verdict = match remedies::deciding_location(subject).filter(|_| base_id(id) == id) {
+    let mut verdict = match remedies::deciding_location(subject, None).filter(|_| base_id(id) == id)
+    {
         Some((node, part)) => {
             let (score, cause) =
                 (explain_text::signed(part.score), explain_text::cause(&part.cause));
             let text = format!("{text}: {node} gets {score} from {cause}");
-            by_location(text, &part.cause, subject, node, document)
+            by_score(text, &part.cause, subject, node, document)
         }
         None => Verdict::new(RootCause::InPlace, text),
     };
@@ -371,13 +401,7 @@ fn reason(explanation: &Explanation, document: &Element) -> Verdict {
     };
     let plain = |cause| Verdict::new(cause, explain_text::inaction_reason(still, explanation));
     match still {
-        InactionReason::Disabled => {
-            let by = disabled(document, id);
-            let text =
-                if by == id { "it is disabled".to_owned() } else { format!("{by} is disabled") };
-            let remedy = Remedy::run("Let it start", ["pcs", "resource", "enable", &by]);
-            Verdict::new(RootCause::Disabled { by }, text).with_remedies([remedy])
-        }
+        InactionReason::Disabled => disabled(explanation, document),
         InactionReason::StopAll => plain(RootCause::StopAllResources).with_remedies([Remedy::run(
             "Let all resources start",
             ["pcs", "property", "set", "stop-all-resources=false"],
@@ -395,8 +419,15 @@ fn reason(explanation: &Explanation, document: &Element) -> Verdict {
                 document,
             ))
         }
-        InactionReason::Unmanaged => Verdict::new(RootCause::Unmanaged, "it is not managed")
-            .with_remedies([Remedy::run("Manage it again", ["pcs", "resource", "manage", id])]),
+        InactionReason::Unmanaged => {
+            let is_off = |value: &str| !model::is_true(value);
+            let command = match meta_attribute_owner(document, id, "is-managed", &is_off) {
+                Some(_) => vec!["pcs", "resource", "manage", id],
+                None => vec!["pcs", "resource", "meta", id, "is-managed=true"],
+            };
+            let remedy = Remedy::run("Manage it again", command);
+            Verdict::new(RootCause::Unmanaged, "it is not managed").with_remedies([remedy])
+        }
         InactionReason::Blocked => {
             let nodes = explanation.active_on.iter().map(String::as_str);
             let text = match describe_failures(document, &explanation.resource, nodes) {
@@ -415,10 +446,22 @@ fn reason(explanation: &Explanation, document: &Element) -> Verdict {
     }
 }
 
-/// Returns the ID of the resource or ancestor whose `target-role` disables the resource.
-fn disabled(document: &Element, id: &str) -> String {
+/// Returns the verdict for a resource whose `target-role` is `Stopped`.
+fn disabled(explanation: &Explanation, document: &Element) -> Verdict {
+    let id = base_id(&explanation.resource);
     let is_stopped = |role: &str| role.eq_ignore_ascii_case("stopped");
-    meta_attribute_owner(document, id, "target-role", &is_stopped).unwrap_or_else(|| id.to_owned())
+    let Some(by) = meta_attribute_owner(document, id, "target-role", &is_stopped) else {
+        // `pcs resource enable` only removes the resource's own attribute.
+        let top = base_id(explanation.inside.last().unwrap_or(&explanation.resource));
+        let remedy =
+            Remedy::run("Let it start", ["pcs", "resource", "meta", top, "target-role=Started"]);
+        let text = "the resource defaults or its template disable it (target-role=Stopped)";
+        return Verdict::new(RootCause::Disabled { by: id.to_owned() }, text)
+            .with_remedies([remedy]);
+    };
+    let text = if by == id { "it is disabled".to_owned() } else { format!("{by} is disabled") };
+    let remedy = Remedy::run("Let it start", ["pcs", "resource", "enable", &by]);
+    Verdict::new(RootCause::Disabled { by }, text).with_remedies([remedy])
 }
 
 /// Returns the ID of the resource, or of its nearest ancestor, that sets the meta attribute `name`

@@ -28,7 +28,7 @@ fn how_often_something_failed_is_said_as_people_say_it() {
         "{once}"
     );
     assert!(
-        once.contains("It failed on ser1 once; never forgotten by itself, 'pcs resource cleanup web' forgets it"),
+        once.contains("It failed on ser1 once. It will not return to ser1 until you type: pcs resource cleanup web"),
         "{once}"
     );
     assert!(explained("3").contains("it failed here 3 times"));
@@ -37,7 +37,7 @@ fn how_often_something_failed_is_said_as_people_say_it() {
         endless.contains("its fail count here is INFINITY, so it may not start here"),
         "{endless}"
     );
-    assert!(endless.contains("It failed on ser1 and is not tried there again"), "{endless}");
+    assert!(endless.contains("It failed on ser1. It will not return to ser1"), "{endless}");
     assert!(!endless.contains("times"), "{endless}");
 }
 
@@ -49,7 +49,7 @@ fn what_keeps_a_resource_from_running_comes_first_with_what_helps() {
     home.set_cib(&home.document().replace("<status/>", states));
     home.assert_silent(&["property set stonith-enabled=true --force"]);
     let text = home.pcs("resource explain web");
-    let first = "web is stopped: fencing is on (stonith-enabled), and there is no fence device\n  To change that: pcs stonith create\n";
+    let first = "web is stopped: fencing is on (stonith-enabled), and there is no fence device\n  To change that: Create a device with 'pcs stonith create'";
     assert!(text.starts_with(first), "{text}");
     assert!(!text.contains("Nothing is to be done"), "{text}");
 }

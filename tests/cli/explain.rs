@@ -47,6 +47,7 @@ fn a_move_and_a_stop_say_why() {
     assert_eq!(
         home.pcs("resource explain IP --node=ser1"),
         "IP will move (ser1 -> ser2), because: ser1 is in standby
+  To change that: pcs node unstandby ser1
 Resource: IP, started on ser1
   Scores:
     ser1: 100, but it is in standby
@@ -126,4 +127,16 @@ fn the_examples_in_the_documentation_are_true() {
             assert_eq!(home.pcs_without_file(&line), said, "{command}");
         }
     }
+}
+
+#[test]
+fn a_move_has_its_reason_in_json_and_a_command_that_prevents_it() {
+    let home = running();
+    home.pcs("constraint location add far IP ser2 500");
+    let text = home.pcs("resource explain IP --output-format=json");
+    let answer: serde_json::Value = serde_json::from_str(&text).expect("JSON");
+    let ip = &answer["resources"][0];
+    assert_eq!(ip["actions"][0]["reason"], "ser2 has 500 (location constraint far), ser1 has 100");
+    assert_eq!(ip["cause"]["constraints"][0], "far");
+    assert_eq!(ip["remedy"], "pcs constraint delete far");
 }

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::fmt::Write as _;
 
+use admin::explain::ExplainRequest;
 use cib::Element;
 use model::ExitCode;
 use pengine::status::{ResourceKind, ResourceStatus, Status};
@@ -257,10 +258,14 @@ pub(super) fn why(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
             );
         }
         if is_live {
-            for verdict in status::verdict::now(&document, id) {
-                let remedy = verdict.first_remedy().map(|remedy| format!(" ({remedy})"));
+            let id = Some(id.to_owned());
+            let request = ExplainRequest { id, without_runtime: true, ..ExplainRequest::default() };
+            // Pacemaker's tool has no verdicts, so their absence is not an error.
+            let report = crate::resource_call::session().explain(&request).unwrap_or_default();
+            for resource in report.resources {
+                let remedy = resource.remedy.map(|remedy| format!(" ({remedy})"));
                 let _infallible =
-                    writeln!(text, "  * {}{}", verdict.text, remedy.unwrap_or_default());
+                    writeln!(text, "  * {}{}", resource.verdict, remedy.unwrap_or_default());
             }
         }
         return Ok(CommandOutput { text, xml: vec![reason], ..CommandOutput::default() });

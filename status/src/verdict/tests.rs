@@ -3,6 +3,8 @@
 use model::WallTime;
 use pengine::explain::explain;
 
+use super::{StateSource, Verdict};
+
 /// Returns a CIB with three nodes. A group `g` of `a`, `b` and `c` is colocated with `partner`,
 /// which may only run on `n3`.
 fn document(changes: &[(&str, &str)]) -> cib::Element {
@@ -32,11 +34,15 @@ fn document(changes: &[(&str, &str)]) -> cib::Element {
     cib::parse(&text).unwrap()
 }
 
-fn judged(id: &str, changes: &[(&str, &str)]) -> String {
+fn verdict(id: &str, changes: &[(&str, &str)], source: StateSource) -> Verdict {
     let document = document(changes);
     let all = explain(&document, WallTime(0), &pengine::Options::default()).resources;
     let subject = all.iter().find(|one| one.resource == id).unwrap();
-    let verdict = super::of(subject, &all, &document, super::StateSource::Hypothetical);
+    super::of(subject, &all, &document, source)
+}
+
+fn judged(id: &str, changes: &[(&str, &str)]) -> String {
+    let verdict = verdict(id, changes, StateSource::Hypothetical);
     match verdict.first_remedy() {
         Some(remedy) => format!("{}: {remedy}", verdict.text),
         None => verdict.text,
@@ -93,11 +99,11 @@ fn too_few_nodes_are_told_as_they_are_or_would_be() {
     ];
     let supposed = "partner is stopped: n1 has no quorum without n2 and n3";
     assert_eq!(judged("partner", &changes), supposed);
-    let stopped = super::now(&document(&changes), "partner").remove(0);
+    let stopped = verdict("partner", &changes, StateSource::Now);
     assert!(stopped.text.ends_with("no quorum, because n2 and n3 were stopped"), "{stopped:?}");
     assert_eq!(stopped.first_remedy().unwrap(), "pcs cluster start n2 n3");
     let lost = [&changes[..], &[(r#"expected="down""#, r#"expected="member""#)]].concat();
-    let now = super::now(&document(&lost), "partner").remove(0).text;
+    let now = verdict("partner", &lost, StateSource::Now).text;
     assert!(now.starts_with("partner does not run on n1 without a quorum"), "{now}");
     assert!(now.contains("ask there"), "{now}");
 }
@@ -212,4 +218,18 @@ fn what_is_to_be_done_is_said_first() {
     let told =
         judged("partner", &[(r#"name="standby" value="on""#, r#"name="standby" value="off""#)]);
     assert!(told.starts_with("partner will start (n3)"), "{told}");
+}
+
+#[test]
+fn a_remedy_suits_a_fence_device_and_a_default() {
+    let meta = r#"<meta_attributes id="d"><nvpair id="t" name="target-role" value="Stopped"/></meta_attributes>"#;
+    let defaults = format!("<rsc_defaults>{meta}</rsc_defaults></configuration>");
+    let told = judged("b", &[("</configuration>", &defaults)]);
+    assert!(told.ends_with(": pcs resource meta g target-role=Started"), "{told}");
+    let device =
+        format!(r#"<resources><primitive id="f" class="stonith" type="x">{meta}</primitive>"#);
+    let changes = [("<resources>", device.as_str())];
+    let disabled = verdict("f", &changes, StateSource::Now);
+    let adapted = crate::remedies::adapt_to_devices(disabled, &document(&changes));
+    assert_eq!(adapted.first_remedy().unwrap(), "pcs stonith enable f");
 }

@@ -1,0 +1,88 @@
+//! Reads the CIB to explain from the session's source, a file or a saved scheduler input.
+
+use std::time::Duration;
+
+use cib::Element;
+use client::{cib_source, saved_inputs};
+use pcs::cluster::protocol::{Request, SavedInput};
+use status::time::Time;
+
+use super::decision::Decision;
+use super::report::ExplainReport;
+use super::{ExplainError, ExplainInput, ExplainRequest};
+use crate::hosts::{RemoteHost, node_names};
+use crate::plan::{simulate_node_states, upgrade};
+use crate::{Error, Progress, Result, Session};
+
+/// The timeout for fetching a saved input, so that an unreachable host does not block the request.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The name of this host for an input that only the local directory has provided.
+const THIS_NODE: &str = "this node";
+
+impl Session {
+    /// Reads the whole CIB and applies the requested node states. Notes its origin in `report`.
+    pub(super) fn explain_input(
+        &mut self,
+        request: &ExplainRequest,
+        report: &mut ExplainReport,
+    ) -> Result<Element> {
+        let document = match &request.input {
+            ExplainInput::Current => {
+                let document = self.cib()?;
+                self.without_false_changes(document)
+            }
+            ExplainInput::File(path) => cib_source::read_cib(path).map_err(Error::File)?,
+            ExplainInput::At(time) => {
+                let (node, SavedInput { time, file, text }) = self.saved_input(*time)?;
+                let document = match cib::parse(&text) {
+                    Ok(document) => document,
+                    Err(source) => {
+                        return Err(ExplainError::DamagedDecision { node, file, source }.into());
+                    }
+                };
+                report.decision = Some(Decision { node, time: Time::from_unix_secs(time), file });
+                document
+            }
+        };
+        let mut document = upgrade(document)?;
+        let is_current = self.is_live() && request.input == ExplainInput::Current;
+        simulate_node_states(&mut document, &request.nodes_up, &[])?;
+        report.problems = self.forecast_loss(&document, &request.nodes_down, is_current)?;
+        simulate_node_states(&mut document, &[], &request.nodes_down)?;
+        Ok(document)
+    }
+
+    /// Searches all nodes for the newest scheduler input at or before a time, and returns it with
+    /// the name of its node.
+    fn saved_input(&self, time: Time) -> Result<(String, SavedInput)> {
+        let (host, moment) = (self.host(), time.unix_secs());
+        let (names, known) = (node_names(&host.corosync_conf()?), host.known_hosts()?.known_hosts);
+        let peer = |name: String| Some(RemoteHost { host: known.get(&name)?.clone(), name });
+        let peers: Vec<RemoteHost> = names.into_iter().filter_map(peer).collect();
+        let warn = |reason| self.warn(Progress::MissingDecisions { reason });
+        let mut found = Vec::new();
+        let directory = host.paths.pengine_dir();
+        match saved_inputs::nearest(&directory, moment) {
+            Ok(input) => found.extend(input.map(|input| (THIS_NODE.to_owned(), input))),
+            Err(error) => warn(format!("{}: {error}", directory.display())),
+        }
+        let fields = vec![("until", moment.to_string()), ("or_oldest", "1".to_owned())];
+        for (name, response) in
+            host.request_all(&peers, Request::SchedulerInput, &fields, REQUEST_TIMEOUT)?
+        {
+            match response {
+                // An invalid response counts as no input.
+                Ok(body) => {
+                    found.extend(serde_json::from_str(&body).ok().map(|input| (name, input)))
+                }
+                Err(error) => warn(error.text(&name)),
+            }
+        }
+        let oldest = found.iter().map(|(_, input)| Time::from_unix_secs(input.time)).min();
+        found.retain(|(_, input)| input.time <= moment);
+        // The last of equal inputs wins, which is the copy from pcsd with the node's real name.
+        let newest = found.into_iter().max_by_key(|(_, input)| input.time);
+        Ok(newest.ok_or(ExplainError::NoDecision { time, oldest })?)
+    }
+}

@@ -1,0 +1,149 @@
+//! The reasons for the placement and the planned actions of resources.
+
+mod decision;
+pub(crate) mod error;
+mod input;
+mod report;
+mod runtime;
+mod text;
+
+use std::path::PathBuf;
+
+use cib::Element;
+use client::live::Excerpt;
+use pengine::excerpt;
+use pengine::explain::{ExplainScope, Explained, explain_into};
+use status::clock;
+use status::clone_verdict::CloneSummary;
+use status::time::Time;
+use status::verdict::StateSource;
+
+pub use decision::Decision;
+pub use error::ExplainError;
+pub use report::{
+    ConstraintReport, ExplainReport, LastChange, Recurring, ResourceReport, Simulated,
+};
+
+use crate::plan::upgrade;
+use crate::{Result, Session};
+
+/// A request to explain one resource or all of them.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ExplainRequest {
+    /// A primitive, group, clone or bundle. `None` gives each resource's verdict and scores only.
+    pub id: Option<String>,
+    pub input: ExplainInput,
+    /// The nodes to treat as online.
+    pub nodes_up: Vec<String>,
+    /// The nodes to treat as lost and fenced.
+    pub nodes_down: Vec<String>,
+    /// A node that must be in the configuration, because the caller will show only its scores.
+    pub node: Option<String>,
+    /// `true` to leave out waits, events and statistics, which cost further requests.
+    pub without_runtime: bool,
+    /// `true` if the caller exits next, so the scheduler need not free its memory.
+    pub is_last: bool,
+}
+
+/// The state to explain.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum ExplainInput {
+    /// The CIB of the session's source.
+    #[default]
+    Current,
+    /// The last scheduler input that any node has saved at or before this time.
+    At(Time),
+    /// A CIB file or a saved scheduler input.
+    File(PathBuf),
+}
+
+impl ExplainRequest {
+    fn simulates_nodes(&self) -> bool {
+        !self.nodes_up.is_empty() || !self.nodes_down.is_empty()
+    }
+
+    fn explain(&self, document: &Element) -> Explained<()> {
+        let (now, options) = clock::scheduler();
+        let options = pengine::Options { is_last: self.is_last, ..options };
+        let scope =
+            self.id.as_deref().map_or(ExplainScope::Everything, ExplainScope::ResourceAndStopped);
+        explain_into(document, now, &options, scope, ())
+    }
+}
+
+impl Session {
+    /// Explains where resources run and what the cluster does about them. Nothing is changed.
+    ///
+    /// # Errors
+    /// Returns an [`ExplainError`] if the resource, the node or the saved input does not exist.
+    pub fn explain(&mut self, request: &ExplainRequest) -> Result<ExplainReport> {
+        let is_live = self.is_live() && request.input == ExplainInput::Current;
+        let is_now = is_live && !request.simulates_nodes();
+        let simulated = request.simulates_nodes().then(|| Simulated {
+            nodes_up: request.nodes_up.clone(),
+            nodes_down: request.nodes_down.clone(),
+        });
+        let mut report =
+            ExplainReport { id: request.id.clone(), simulated, ..ExplainReport::default() };
+        let excerpt = match &request.id {
+            Some(id) if is_now => self.explain_excerpt(request, id)?,
+            _ => None,
+        };
+        let (document, explained) = match excerpt {
+            Some(both) => both,
+            None => {
+                let document = self.explain_input(request, &mut report)?;
+                let explained = request.explain(&document);
+                (document, explained)
+            }
+        };
+        report.is_filtered = is_live && self.is_filtered();
+        let subjects = match &request.id {
+            Some(id) => explained.of(id),
+            None => explained.resources.iter().collect(),
+        };
+        if let Some(id) = &request.id {
+            if subjects.is_empty() {
+                return Err(ExplainError::unknown_resource(id, &document, report.decision).into());
+            }
+            report.clone = CloneSummary::of(&subjects, &document);
+        }
+        if let Some(node) = &request.node
+            && !subjects.iter().flat_map(|one| &one.nodes).any(|known| known.node == *node)
+        {
+            return Err(ExplainError::UnknownNode(node.clone()).into());
+        }
+        let source = if is_now { StateSource::Now } else { StateSource::Hypothetical };
+        let of = |subject| ResourceReport::new(subject, &explained, &document, source);
+        report.resources = subjects.into_iter().map(of).collect();
+        let actions = explained.plan.report.actions.iter();
+        // Only a fencing has neither a source nor a destination.
+        let fencing =
+            actions.filter(|action| action.source.is_none() && action.destination.is_none());
+        report.fencing = fencing.cloned().collect();
+        if let Some(id) = &request.id {
+            report.add_details(&document, is_now);
+            if is_now && !request.without_runtime {
+                self.add_runtime(&mut report, id, &document)?;
+            }
+        }
+        Ok(ExplainReport { cib: Some(document), ..report })
+    }
+
+    /// Explains a resource using only the part of the CIB that it depends on. Returns `None` if the
+    /// whole CIB is needed.
+    fn explain_excerpt(
+        &mut self,
+        request: &ExplainRequest,
+        id: &str,
+    ) -> Result<Option<(Element, Explained<()>)>> {
+        let Excerpt { document, is_whole } = self.resource_excerpt(id)?;
+        let document = upgrade(self.without_false_changes(document))?;
+        let explained = request.explain(&document);
+        // Planned actions need the whole CIB, because their column widths depend on the actions of all
+        // resources.
+        let is_quiet = explained.plan.report.actions.is_empty();
+        let is_enough = is_whole || (is_quiet && excerpt::is_enough(&document, id, &explained));
+        Ok(is_enough.then_some((document, explained)))
+    }
+}

@@ -1,0 +1,231 @@
+//! The result of an explanation, and its parts that come from the CIB.
+
+use std::cell::LazyCell;
+
+use cib::Element;
+use pengine::PlannedAction;
+use pengine::explain::{Cause, Explained, Explanation};
+use serde::Serialize;
+use status::clock;
+use status::clone_verdict::CloneSummary;
+use status::durations::{Durations, RecurringOperation};
+use status::history_text::{LastOperation, NodeFailures, has_failed};
+use status::last_operation::PendingOperation;
+use status::live::Wait;
+use status::problem::{Problem, Remedy};
+use status::root_cause::RootCause;
+use status::time::Time;
+use status::verdict::{self, StateSource};
+
+use super::decision::Decision;
+use crate::history::{self, Entry};
+
+/// The explanation of one resource or of all. [`Self::lines`] and JSON are its two views.
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct ExplainReport {
+    /// The resource that was requested, or `None` for all.
+    pub id: Option<String>,
+    /// The saved scheduler input that is explained, if one was requested by its time.
+    pub decision: Option<Decision>,
+    /// The node states that were assumed, if any.
+    pub simulated: Option<Simulated>,
+    /// `true` if access lists hide part of the CIB, so the explanation may be incomplete.
+    pub is_filtered: bool,
+    /// The problems that affect the recovery or the safety of the resources.
+    pub problems: Vec<Problem>,
+    /// The summary of a requested clone.
+    pub clone: Option<CloneSummary>,
+    /// One entry for each primitive or clone instance.
+    pub resources: Vec<ResourceReport>,
+    /// All planned fencing actions, including those unrelated to the resources.
+    pub fencing: Vec<PlannedAction>,
+    /// The conditions that hold back the controller's actions on the resources.
+    pub waiting: Vec<Wait>,
+    /// The events that led to the present state, oldest first. Only root can read them.
+    pub history: Vec<Entry>,
+    /// The CIB, or the part of it, that was explained.
+    #[serde(skip)]
+    pub cib: Option<Element>,
+}
+
+/// The node states that replace the real ones.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Simulated {
+    pub nodes_up: Vec<String>,
+    pub nodes_down: Vec<String>,
+}
+
+/// The explanation of one primitive or clone instance.
+#[derive(Clone, Debug, Serialize)]
+pub struct ResourceReport {
+    /// The answer in a sentence or two.
+    pub verdict: String,
+    pub cause: RootCause,
+    /// The stopped resources that this one needs, nearest first. `cause` applies to the last one.
+    pub depends_on: Vec<String>,
+    /// The first of `remedies` as one line.
+    pub remedy: Option<String>,
+    /// Alternative ways to change the state, the most likely one first.
+    pub remedies: Vec<Remedy>,
+    /// The scores and the planned actions. Each action's `reason` is the one that the text gives.
+    #[serde(flatten)]
+    pub explanation: Explanation,
+    pub pending: Option<PendingOperation>,
+    /// The operation that brought the resource into its present state.
+    pub last_change: Option<LastChange>,
+    pub constraints: Vec<ConstraintReport>,
+    pub failures: Vec<NodeFailures>,
+    pub operations: Vec<LastOperation>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub recurring: Vec<Recurring>,
+    /// The durations of the operations that do not recur.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub durations: Vec<Durations>,
+}
+
+/// A successful operation that changed a resource's state.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct LastChange {
+    /// The action, such as `start`.
+    pub operation: String,
+    pub node: String,
+    pub time: Time,
+    pub cause: Option<history::Cause>,
+}
+
+/// A constraint that contributes to a resource's scores, or a rule that could.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct ConstraintReport {
+    pub id: String,
+    /// The constraint's rule in the syntax of `pcs`, if it has one.
+    pub rule: Option<String>,
+    /// `false` for a rule that holds on no node.
+    pub is_in_effect: bool,
+    /// The score that a rule would have, if the rule is not in effect.
+    pub score: Option<String>,
+    /// The time at which the rule's dates make it begin or end.
+    pub next_change_time: Option<Time>,
+    /// The user who created the constraint or changed it last, if the history has that event.
+    pub user: Option<String>,
+    pub change_time: Option<Time>,
+}
+
+/// The statistics and the last result of a recurring operation.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Recurring {
+    #[serde(flatten)]
+    pub statistics: RecurringOperation,
+    pub last_time: Option<Time>,
+    pub next_time: Option<Time>,
+    pub last_result: Option<&'static str>,
+}
+
+impl ExplainReport {
+    /// Removes the scores of all other nodes.
+    pub fn retain_node(&mut self, node: &str) {
+        for resource in &mut self.resources {
+            resource.explanation.nodes.retain(|account| account.node == node);
+        }
+    }
+
+    /// Adds the operations, failures and constraints that the CIB records for each resource.
+    pub(super) fn add_details(&mut self, document: &Element, is_live: bool) {
+        let (now, options) = clock::scheduler();
+        let status = LazyCell::new(|| pengine::status::read(document, now, &options));
+        for resource in &mut self.resources {
+            let explanation = &resource.explanation;
+            let (id, nodes) = (&explanation.resource, &explanation.active_on);
+            resource.pending = PendingOperation::of(document, id, nodes, is_live.then_some(now));
+            resource.operations = LastOperation::of(id, nodes, document);
+            resource.constraints = constraints(explanation);
+            if has_failed(id, document) {
+                resource.failures = NodeFailures::of(explanation, &status, document);
+                if is_live {
+                    resource.note_restart_loop(&status, Time::from_unix_ms(now.0), document);
+                }
+            }
+        }
+    }
+}
+
+impl ResourceReport {
+    pub(super) fn new(
+        subject: &Explanation,
+        explained: &Explained<()>,
+        document: &Element,
+        source: StateSource,
+    ) -> Self {
+        let verdict = verdict::of_plan(subject, explained, document, source);
+        let mut explanation = subject.clone();
+        for action in &mut explanation.actions {
+            action.reason = verdict::action_reason(action, subject, document);
+        }
+        Self {
+            remedy: verdict.first_remedy(),
+            verdict: verdict.text,
+            cause: verdict.cause,
+            depends_on: verdict.depends_on,
+            remedies: verdict.remedies,
+            explanation,
+            pending: None,
+            last_change: None,
+            constraints: Vec::new(),
+            failures: Vec::new(),
+            operations: Vec::new(),
+            recurring: Vec::new(),
+            durations: Vec::new(),
+        }
+    }
+
+    /// Returns the resource's id without the number of its clone instance.
+    pub fn base_id(&self) -> &str {
+        self.explanation.resource.split(':').next().unwrap_or_default()
+    }
+
+    /// Makes a restart loop the root cause, if the resource keeps failing on its node.
+    fn note_restart_loop(
+        &mut self,
+        status: &pengine::status::Status,
+        now: Time,
+        document: &Element,
+    ) {
+        let Explanation { resource, target: Some(node), .. } = &self.explanation else { return };
+        if let Some(count) = status::diagnosis::restart_loop(status, self.base_id(), node, now) {
+            let verdict = verdict::restart_loop(resource, node, count, &self.verdict, document);
+            self.remedy = verdict.first_remedy();
+            (self.verdict, self.cause, self.remedies) =
+                (verdict.text, verdict.cause, verdict.remedies);
+        }
+    }
+}
+
+fn constraints(explanation: &Explanation) -> Vec<ConstraintReport> {
+    let scores = explanation.nodes.iter().flat_map(|account| &account.contributions);
+    let promotion = explanation.promotion.iter().flat_map(|promotion| &promotion.contributions);
+    let mut found: Vec<ConstraintReport> = Vec::new();
+    for contribution in scores.chain(promotion) {
+        let (id, condition) = match &contribution.cause {
+            Cause::Location { constraint, condition, .. } => (constraint, condition.as_ref()),
+            Cause::Colocation { constraint, .. } => (constraint, None),
+            _ => continue,
+        };
+        let report = ConstraintReport {
+            id: id.clone(),
+            rule: condition.map(|condition| condition.text.clone()),
+            is_in_effect: true,
+            next_change_time: condition.and_then(|one| one.ends).map(Time::from_unix_secs),
+            ..ConstraintReport::default()
+        };
+        if !found.contains(&report) {
+            found.push(report);
+        }
+    }
+    found.extend(explanation.inactive_rules.iter().map(|rule| ConstraintReport {
+        id: rule.constraint.clone(),
+        rule: Some(rule.text.clone()),
+        score: Some(rule.score.clone()),
+        next_change_time: rule.begins.map(Time::from_unix_secs),
+        ..ConstraintReport::default()
+    }));
+    found
+}

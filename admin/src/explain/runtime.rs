@@ -1,0 +1,211 @@
+//! The parts of an explanation that the running cluster keeps outside the CIB: waits, past events
+//! and the statistics of operations.
+
+use std::time::Duration;
+
+use cib::Element;
+use crmd::core::journal::{JournalEvent, base_id, mentions};
+use pcs::cluster::protocol::Request;
+use status::durations::{Durations, RecurringOperation};
+use status::live::{LiveInfo, Wait};
+use status::problem::{Problem, ProblemKind, Subject};
+use status::time::Time;
+
+use super::report::{ExplainReport, LastChange, Recurring, ResourceReport};
+use crate::history::Entry;
+use crate::hosts::RemoteHost;
+use crate::{Host, Result, Session};
+
+/// The timeout for querying a node, so that an unresponsive host does not delay the explanation.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(1);
+
+impl Session {
+    pub(super) fn add_runtime(
+        &mut self,
+        report: &mut ExplainReport,
+        id: &str,
+        document: &Element,
+    ) -> Result {
+        let info = self.cluster()?.info_with_obstacles()?;
+        report.waiting =
+            info.all_waits().into_iter().filter(|wait| report.waits_for(wait)).collect();
+        report.problems =
+            info.all_problems().into_iter().filter(|one| report.is_affected_by(one)).collect();
+        let is_active = |name: &&String| {
+            report.resources.iter().any(|one| one.explanation.active_on.contains(name))
+        };
+        let members = info.nodes.iter().filter(|node| node.member).map(|node| &node.name);
+        let nodes: Vec<&String> = members.filter(is_active).collect();
+        let host = self.host().clone();
+        let statistics = std::thread::scope(|scope| {
+            let statistics = scope.spawn(|| statistics(&host, id, &nodes, &info));
+            let inspect = |events: &[Entry]| {
+                report.resources.iter_mut().for_each(|one| one.add_events(events))
+            };
+            // Only root can read the events, and the explanation is still useful without them.
+            report.history = self.resource_history(document, id, inspect).unwrap_or_default();
+            statistics.join().unwrap_or_default()
+        });
+        report.resources.iter_mut().for_each(|one| one.add_statistics(&statistics));
+        Ok(())
+    }
+}
+
+impl ExplainReport {
+    /// Returns the ids of the resources and of those whose actions they wait for.
+    fn involved(&self) -> impl Iterator<Item = &str> {
+        let names = self.resources.iter().flat_map(|one| {
+            let awaited = one.explanation.prerequisites.iter().map(|action| &action.resource);
+            awaited.chain(&one.depends_on).chain([&one.explanation.resource])
+        });
+        names.map(|name| base_id(name))
+    }
+
+    fn is_subject(&self, subject: &Subject) -> bool {
+        matches!(subject, Subject::Resource(id) | Subject::FenceDevice(id)
+            if self.involved().any(|own| own == base_id(id)))
+    }
+
+    fn waits_for(&self, wait: &Wait) -> bool {
+        let explanations = || self.resources.iter().map(|one| &one.explanation);
+        let has_actions = explanations().any(|one| !one.actions.is_empty());
+        let Problem { kind, subject, message, .. } = &wait.problem;
+        let is_own_node = matches!(subject, Subject::Node(node)
+            if explanations().any(|one| one.active_on.contains(node) || one.target.as_ref() == Some(node)));
+        match kind {
+            ProblemKind::FencingInProgress | ProblemKind::FencingBlocked => {
+                !self.fencing.is_empty()
+            }
+            ProblemKind::TransitionDelay
+            | ProblemKind::AwaitingNodes
+            | ProblemKind::SchedulerFailed => has_actions,
+            // An earlier version sends only a sentence.
+            ProblemKind::Other => {
+                !self.fencing.is_empty() || self.involved().any(|id| mentions(message, id))
+            }
+            _ => is_own_node || self.is_subject(subject),
+        }
+    }
+
+    fn is_affected_by(&self, problem: &Problem) -> bool {
+        let is_active = self.resources.iter().any(|one| !one.explanation.active_on.is_empty());
+        let is_unfenced =
+            matches!(problem.kind, ProblemKind::PeerNotFenced | ProblemKind::StartedWithoutFencing);
+        (is_unfenced && is_active) || self.is_subject(&problem.subject)
+    }
+}
+
+impl ResourceReport {
+    /// Adds the last change, the durations and the authors of constraints from events, oldest first.
+    fn add_events(&mut self, events: &[Entry]) {
+        let id = self.base_id().to_owned();
+        let mut samples = Vec::new();
+        for entry in events {
+            match &entry.event {
+                Some(JournalEvent::Operation {
+                    resource,
+                    node,
+                    action,
+                    interval_ms: 0,
+                    expected: true,
+                    exec_time_ms,
+                    ..
+                }) if base_id(resource.as_str()) == id && action != "monitor" => {
+                    samples.push((action.clone(), *exec_time_ms));
+                    if self.is_result_of(action, node.as_str()) {
+                        let (operation, node) = (action.clone(), node.to_string());
+                        let (time, cause) = (entry.time, entry.cause.clone());
+                        self.last_change = Some(LastChange { operation, node, time, cause });
+                    } else if matches!(action.as_str(), "start" | "migrate_from")
+                        && self.explanation.active_on.is_empty()
+                    {
+                        // The resource ran after its last stop, so it was lost with its node.
+                        self.last_change = None;
+                    }
+                }
+                Some(JournalEvent::Changed { user, subjects, .. }) => {
+                    for constraint in
+                        self.constraints.iter_mut().filter(|one| subjects.contains(&one.id))
+                    {
+                        (constraint.user, constraint.change_time) =
+                            (Some(user.clone()), Some(entry.time));
+                    }
+                }
+                _ => {}
+            }
+        }
+        self.durations = Durations::of(samples);
+    }
+
+    /// Returns `true` if an operation on a node leads to the resource's present state.
+    fn is_result_of(&self, action: &str, node: &str) -> bool {
+        let active_on = &self.explanation.active_on;
+        match action {
+            _ if self.pending.is_some() => false,
+            // A stopped instance of an anonymous clone has no past of its own.
+            "stop" => active_on.is_empty() && self.base_id() == self.explanation.resource,
+            "start" | "migrate_from" | "promote" | "demote" => {
+                active_on.iter().any(|on| on == node)
+            }
+            _ => false,
+        }
+    }
+
+    fn add_statistics(&mut self, all: &[RecurringOperation]) {
+        let is_own = |one: &&RecurringOperation| {
+            [self.base_id(), &self.explanation.resource].contains(&one.resource.as_str())
+                && self.explanation.active_on.contains(&one.node)
+        };
+        let recurring = |one: &RecurringOperation| {
+            let last = self.operations.iter().find(|last| {
+                (&last.node, &last.operation, last.interval_ms)
+                    == (&one.node, &one.action, one.interval_ms)
+            });
+            Recurring {
+                statistics: one.clone(),
+                last_time: one.last_ms.map(Time::from_unix_ms),
+                next_time: one.next_ms.map(Time::from_unix_ms),
+                last_result: last.map(|last| last.result),
+            }
+        };
+        self.recurring = all.iter().filter(is_own).map(recurring).collect();
+    }
+}
+
+/// Fetches the statistics of recurring operations from the executors of `nodes`, through pcsd.
+/// The statistics are optional, so nodes that do not respond are skipped.
+fn statistics(
+    host: &Host,
+    id: &str,
+    nodes: &[&String],
+    info: &LiveInfo,
+) -> Vec<RecurringOperation> {
+    let fields = vec![("resource", id.to_owned())];
+    let (local, others): (Vec<&String>, Vec<&String>) =
+        nodes.iter().partition(|name| ***name == info.local_node);
+    let ask_local = |name: &String| {
+        Some((
+            name.clone(),
+            host.request_local(Request::Repetitions, &fields, REQUEST_TIMEOUT).ok()?,
+        ))
+    };
+    let mut responses: Vec<(String, String)> = local.into_iter().filter_map(ask_local).collect();
+    if !others.is_empty()
+        && let Ok(known) = host.known_hosts()
+    {
+        let peer = |name: &String| {
+            Some(RemoteHost { host: known.known_hosts.get(name)?.clone(), name: name.clone() })
+        };
+        let peers: Vec<RemoteHost> = others.into_iter().filter_map(peer).collect();
+        let all = host
+            .request_all(&peers, Request::Repetitions, &fields, REQUEST_TIMEOUT)
+            .unwrap_or_default();
+        responses.extend(all.into_iter().filter_map(|(name, body)| Some((name, body.ok()?))));
+    }
+    responses.sort();
+    let parse = |(node, body): (String, String)| {
+        let all = serde_json::from_str::<Vec<RecurringOperation>>(&body).unwrap_or_default();
+        all.into_iter().map(move |one| RecurringOperation { node: node.clone(), ..one })
+    };
+    responses.into_iter().flat_map(parse).collect()
+}

@@ -1,0 +1,122 @@
+//! The text of an explanation.
+
+use status::root_cause::{RootCause, remedy_lines};
+use status::time::Time;
+use status::{clock, durations, explain_text};
+
+use super::decision::Decision;
+use super::report::{ConstraintReport, ExplainReport, LastChange, ResourceReport, Simulated};
+
+impl ExplainReport {
+    /// Formats the explanation. If `node` is given, only that node's scores are shown.
+    pub fn lines(&self, node: Option<&str>) -> Vec<String> {
+        let mut lines = Vec::from_iter(self.heading());
+        // A simulated recovery means little if it cannot happen, so its problems come first.
+        let warnings = self.problems.iter().map(|problem| format!("Warning: {problem}"));
+        let (before, after): (Vec<_>, Vec<_>) = warnings.partition(|_| self.simulated.is_some());
+        lines.extend(before);
+        if self.resources.is_empty() {
+            lines.push("There are no resources".to_owned());
+        }
+        lines.extend(self.clone.iter().flat_map(|clone| clone.lines()));
+        // The entry of a failing instance may be far down, so the summary repeats its verdict.
+        let is_failing = |one: &&ResourceReport| {
+            self.clone.is_some()
+                && one.explanation.target.is_some()
+                && matches!(one.cause, RootCause::Failure | RootCause::RestartLoop { .. })
+        };
+        lines.extend(
+            self.resources.iter().filter(is_failing).map(|one| format!("  {}", one.verdict)),
+        );
+        for (at, resource) in self.resources.iter().enumerate() {
+            if self.id.is_some() && (at > 0 || self.clone.is_some()) {
+                lines.push(String::new());
+            }
+            lines.push(resource.verdict.clone());
+            lines.extend(resource.last_change.iter().filter_map(last_change));
+            lines.extend(remedy_lines(&resource.remedies, resource.remedies.len() > 1));
+            if at == 0 {
+                lines
+                    .extend(self.waiting.iter().map(|wait| format!("  Waiting: {}", wait.problem)));
+                lines.extend(after.iter().map(|warning| format!("  {warning}")));
+            }
+            if self.id.is_some() {
+                lines.extend(details(resource, node));
+            }
+        }
+        lines.extend(self.fencing.iter().map(|action| format!("First: {}", action.line)));
+        if !self.history.is_empty() {
+            lines.push("How it came here ('pcs status history' tells more):".to_owned());
+            lines.extend(self.history.iter().map(|entry| format!("  {entry}")));
+        }
+        if self.is_filtered {
+            lines.push(format!("Note: {}", crate::session::FILTERED_NOTE));
+        }
+        lines
+    }
+
+    fn heading(&self) -> Option<String> {
+        let Decision { node, time, file } = self.decision.as_ref()?;
+        let Some(Simulated { nodes_up, nodes_down }) = &self.simulated else {
+            return Some(format!("As {node} decided at {} ({file})", local(*time)));
+        };
+        let states = [(nodes_up, "up"), (nodes_down, "down")].into_iter();
+        let states = states.filter(|(nodes, _)| !nodes.is_empty());
+        let states: Vec<String> =
+            states.map(|(nodes, state)| format!("{} {state}", nodes.join(", "))).collect();
+        Some(format!(
+            "A simulation, not a real decision: the state that {node} had at {} ({file}), but with {}",
+            local(*time),
+            states.join(" and ")
+        ))
+    }
+}
+
+fn local(time: Time) -> String {
+    clock::local(time.unix_ms())
+}
+
+/// Returns `None` if the cause is unknown, because the history then says as much.
+fn last_change(change: &LastChange) -> Option<String> {
+    let cause = change.cause.as_ref()?;
+    let done = match change.operation.as_str() {
+        "stop" => "stopped on",
+        "promote" => "promoted on",
+        "demote" => "demoted on",
+        "migrate_from" => "migrated to",
+        _ => "started on",
+    };
+    let (node, time, cause_time) = (&change.node, local(change.time), local(cause.time));
+    let at = if cause_time == time { String::new() } else { format!(" at {cause_time}") };
+    Some(format!("  It was {done} {node} at {time}, because {}{at}", cause.text))
+}
+
+fn details(resource: &ResourceReport, node: Option<&str>) -> Vec<String> {
+    let mut facts: Vec<String> = resource.constraints.iter().filter_map(constraint).collect();
+    facts.extend(resource.failures.iter().map(ToString::to_string));
+    if !resource.operations.is_empty() {
+        let operations: Vec<String> = resource.operations.iter().map(ToString::to_string).collect();
+        facts.push(format!("Operations: {}", operations.join(", ")));
+    }
+    facts.extend(durations::typical_durations_line(&resource.durations));
+    facts.extend(resource.recurring.iter().flat_map(|one| one.statistics.lines(one.last_result)));
+    let mut lines = explain_text::lines(&resource.explanation, resource.pending.as_ref(), node);
+    lines.extend(facts.into_iter().map(|fact| format!("  {fact}")));
+    lines
+}
+
+/// Describes the facts about a constraint that the scores do not show.
+fn constraint(constraint: &ConstraintReport) -> Option<String> {
+    let ConstraintReport { id, rule, score, .. } = constraint;
+    let author = constraint.user.as_ref().zip(constraint.change_time);
+    let author = author.map(|(user, time)| format!("was set by {user} at {}", local(time)));
+    let Some((rule, score)) = rule.as_ref().zip(score.as_ref()) else {
+        return Some(format!("Constraint {id} {}", author?));
+    };
+    let state = match constraint.next_change_time {
+        Some(time) => format!("takes effect at {}", local(time)),
+        None => "applies to no node".to_owned(),
+    };
+    let author = author.map(|author| format!("; it {author}")).unwrap_or_default();
+    Some(format!("Constraint {id} {state}: score {score}, rule \"{rule}\"{author}"))
+}

@@ -1,0 +1,244 @@
+//! Tests that `pcs resource explain` reaches the cause, and that its remedies work.
+
+use crate::world::{TestResult, World, ensure, fail_test};
+
+pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
+    ("explain_names_changes_rules_capacity_and_promotions_with_remedies_that_work", || {
+        World::with_cluster(3, 1, placement)
+    }),
+    ("explain_names_timeouts_waits_and_restart_loops_and_respects_access_lists", || {
+        World::with_cluster(2, 1, operations)
+    }),
+];
+
+/// An agent whose start hangs with output if `hang` is set, and whose monitor fails while a file exists.
+const AGENT: &str = r#"#!/bin/sh
+state=/run/noisy-$OCF_RESOURCE_INSTANCE
+case $1 in
+meta-data) echo '<resource-agent name="noisy"><parameters><parameter name="pin" private="1"/>
+<parameter name="hang"/></parameters><actions/></resource-agent>' ;;
+start) [ -z "$OCF_RESKEY_hang" ] || { echo first; echo "mounting with $OCF_RESKEY_pin"; echo "no route" >&2; sleep 300; }
+    touch $state ;;
+stop) rm -f $state ;;
+monitor) [ -e $state ] || exit 7; [ ! -e /run/sick-$OCF_RESOURCE_INSTANCE ] || exit 1 ;;
+esac"#;
+
+/// Waits until the explanation of `id` contains all needles.
+fn explains(world: &World, id: &str, needles: &[&str]) -> TestResult {
+    world.until_output(0, &format!("pcs resource explain {id}"), needles)
+}
+
+/// Returns the value of a Python expression on `report`, the JSON of an explanation.
+fn json(world: &World, arguments: &str, expression: &str) -> TestResult<String> {
+    let line = format!(
+        "pcs resource explain {arguments} --output-format=json | python3 -c 'import json, sys; \
+         report = json.load(sys.stdin); first = report[\"resources\"][0]; print({expression})'"
+    );
+    Ok(world.run_ok(0, &line)?.stdout.trim().to_owned())
+}
+
+/// Runs the first command that the explanation of `id` suggests.
+fn apply_remedy(world: &World, id: &str) -> TestResult {
+    let text = world.run_ok(0, &format!("pcs resource explain {id}"))?.stdout;
+    let mut remedies = text.lines().filter_map(|line| {
+        let line = line.trim_start();
+        line.strip_prefix("To change that: ").or_else(|| line.strip_prefix("Or: "))
+    });
+    match remedies.find(|remedy| remedy.starts_with("pcs ")) {
+        Some(command) => world.run_ok(0, command).map(drop),
+        None => fail_test(format!("no command in:\n{text}")),
+    }
+}
+
+fn placement(world: &mut World) -> TestResult {
+    moves(world)?;
+    rules(world)?;
+    promotion(world)?;
+    capacity(world)?;
+    past_decisions(world)?;
+    world.run_ok(0, "pcs cluster stop ser3 && pcs cluster stop ser2 --force")?;
+    let stopped = ["web is stopped: there is no quorum, because ser2 and ser3 were stopped"];
+    explains(world, "web", &stopped)?;
+    world.expect_output(0, "crm_resource --why -r web", &stopped)?;
+    apply_remedy(world, "web")?;
+    world.wait_started(0, "web").map(drop)
+}
+
+fn moves(world: &World) -> TestResult {
+    world.run_ok(0, "pcs resource create web ocf:test:journal op monitor interval=1s")?;
+    world.run_ok(0, "pcs constraint location add home web ser3 100")?;
+    world.wait_started_on(0, "web", 2)?;
+    let preferred = [
+        "web runs on ser3, where it should be: ser3 gets +100 from location constraint home",
+        "To change that: pcs constraint delete home",
+        "Constraint home was set by root at 20",
+        "Last result: ok. Usually ",
+    ];
+    explains(world, "web", &preferred)?;
+    world.expect_output(0, "pcs node standby ser3 --plan", &["+ ser3: standby=on"])?;
+    world.run_ok(0, "pcs node standby ser3")?;
+    world.wait_moved(0, "web", 2)?;
+    explains(world, "web", &["  It was started on ser", ", because root put ser3 in standby"])?;
+    let cause = r#"first["last_change"]["cause"]["user"], len(report["history"]) > 1"#;
+    let cause = json(world, "web", cause)?;
+    ensure(cause == "root True", || cause.clone())?;
+    world.run_ok(0, "pcs node unstandby ser3")?;
+    world.wait_started_on(0, "web", 2)
+}
+
+fn rules(world: &World) -> TestResult {
+    let year: u32 = world.run_ok(0, "date +%Y")?.stdout.trim().parse().unwrap_or_default();
+    let (next, later) = (year + 1, year + 2);
+    world.run_ok(0, "pcs resource create job ocf:test:journal")?;
+    let rule = "pcs constraint location job rule score=-INFINITY";
+    world.run_ok(0, &format!("{rule} constraint-id=future date gt {later}-06-01"))?;
+    world.run_ok(0, &format!("{rule} constraint-id=night date-spec years={year}-{next}"))?;
+    let night = format!("night (rule \"date-spec years={year}-{next}\", until {later}-01-01 ");
+    let future = format!("Constraint future takes effect at {later}-06-01 00:00:01");
+    let wait = format!("To change that: Wait until {later}-01-01");
+    explains(world, "job", &["job is stopped", &night, &future, &wait, "night was set by root"])?;
+    apply_remedy(world, "job")?;
+    world.wait_started(0, "job")?;
+    world.run_ok(0, &format!("{rule} constraint-id=link not_defined uplink"))?;
+    explains(world, "job", &["rule \"not_defined uplink\", and uplink is not set on ser"])?;
+    world.run_ok(0, "pcs resource delete job").map(drop)
+}
+
+fn promotion(world: &World) -> TestResult {
+    world.run_ok(0, "pcs resource create db ocf:heartbeat:Stateful promotable")?;
+    explains(world, "db-clone", &["Promoted: ser", "instead"])?;
+    world.until_idle(0)?;
+    let runner_up = json(world, "db-clone", r#"report["clone"]["promotion"]["runner_up"]"#)?;
+    apply_remedy(world, "db-clone")?;
+    explains(
+        world,
+        "db-clone",
+        &[&format!("It was promoted on {runner_up}"), "pcs resource clear db-clone"],
+    )?;
+    world.run_ok(0, "pcs resource delete db").map(drop)
+}
+
+fn capacity(world: &World) -> TestResult {
+    world.run_ok(
+        0,
+        "pcs property set placement-strategy=utilization && pcs node utilization ser1 cpu=4",
+    )?;
+    for id in ["vm1", "vm2"] {
+        let create = format!("pcs resource create {id} ocf:test:journal --disabled");
+        let rest = format!("pcs resource utilization {id} cpu=3 && pcs resource enable {id}");
+        world.run_ok(0, &format!("{create} && {rest}"))?;
+    }
+    let numbers = "not enough cpu: 3 needed, 1 of 4 free, used by vm1 with 3";
+    explains(
+        world,
+        "vm2",
+        &["vm2 is stopped", numbers, "To change that: pcs node utilization ser"],
+    )?;
+    apply_remedy(world, "vm2")?;
+    world.wait_started(0, "vm2").map(drop)
+}
+
+fn past_decisions(world: &World) -> TestResult {
+    world.run_ok(0, "sleep 1.1")?;
+    let before = world.run_ok(0, "date '+%F %T'")?.stdout.trim().to_owned();
+    world.run_ok(0, "sleep 1.1; pcs resource create late ocf:test:journal")?;
+    world.wait_started(0, "late")?;
+    let minute = "late --at \"$(date '+%F %H:%M')\"";
+    explains(world, minute, &["As ser", " decided at ", "Resource: late"])?;
+    let too_early = format!("pcs resource explain late --at '{before}'");
+    world.expect_failure(0, &too_early, &["'late' did not exist when ser", " decided at 20"])?;
+    explains(
+        world,
+        "web --at now --node-down ser3",
+        &["A simulation, not a real decision", "ser3 down"],
+    )?;
+    let decision = json(world, "web --at now", r#"sorted(report["decision"])"#)?;
+    ensure(decision == "['file', 'node', 'time']", || decision.clone())
+}
+
+fn operations(world: &mut World) -> TestResult {
+    for number in 0..world.count() {
+        let file = "/usr/lib/ocf/resource.d/test/noisy";
+        let install = format!(
+            "mount -t tmpfs tmpfs /usr/lib/ocf/resource.d/test && cat >{file} <<'END'\n{AGENT}\nEND\n\
+             chmod 755 {file} && useradd -M -G haclient anna"
+        );
+        world.run_ok(number, &install)?;
+    }
+    access_lists(world)?;
+    timeout(world)?;
+    restart_loop(world)?;
+    waits(world)
+}
+
+fn access_lists(world: &World) -> TestResult {
+    world.run_ok(0, "pcs resource create vault ocf:test:noisy pin=hush")?;
+    world.wait_started(0, "vault")?;
+    world.run_ok(
+        0,
+        "pcs acl role create limited write xpath /cib deny xpath //instance_attributes && \
+         pcs acl user create anna limited && pcs acl enable",
+    )?;
+    world.until_idle(0)?;
+    let anna = |command: &str| format!("systole as-user anna /proc/self/exe {command}");
+    for (command, needle) in [
+        ("pcs resource explain vault", "access lists hide part of the configuration"),
+        (
+            "pcs resource meta vault priority=1 --plan",
+            "access lists hide part of the configuration",
+        ),
+        ("crm_resource --why -r vault", "where it should be"),
+    ] {
+        let text = world.expect_output(0, &anna(command), &[needle])?.stdout;
+        ensure(!text.to_lowercase().contains("restart"), || text.clone())?;
+    }
+    world.expect_failure(0, &anna("pcs resource update vault hang=1"), &["permission denied"])?;
+    world.run_ok(0, "pcs acl disable").map(drop)
+}
+
+fn timeout(world: &World) -> TestResult {
+    world
+        .run_ok(0, "pcs resource create disk ocf:test:noisy hang=1 pin=hush op start timeout=3s")?;
+    let output = "its last output: \"mounting with ******\", and on stderr \"no route\"";
+    let remedy = "It will not return to ser2 until you type: pcs resource cleanup disk";
+    explains(world, "disk", &["disk is stopped", "did not complete within 3s", output, remedy])?;
+    world.until_output(0, "cat /var/log/pacemaker/pacemaker.log", &["mounting with ******"])?;
+    let text = world.run_ok(0, "pcs resource explain disk")?.stdout;
+    let time = text.split_once("It failed on ser1 at ").and_then(|(_, rest)| rest.split_once('.'));
+    let Some((time, _)) = time else { return fail_test(text) };
+    let failed = "pcs status | grep 'disk.* ser1 '";
+    world.expect_output(0, failed, &[time])?;
+    let failure =
+        json(world, "disk", r#"first["failures"][0]["fail_count"], first["cause"]["kind"]"#)?;
+    ensure(failure == "1000000 failure", || failure.clone())
+}
+
+fn restart_loop(world: &World) -> TestResult {
+    world.run_ok(0, "pcs resource create cache ocf:test:noisy op monitor interval=1s clone")?;
+    world.until_idle(0)?;
+    world.run_ok(1, "touch /run/sick-cache")?;
+    explains(world, "cache-clone", &["is in a restart loop: it has failed ", " times on ser2"])?;
+    let healthy = r#"[r["verdict"] for r in report["resources"] if r["target"] == "ser1"]"#;
+    let healthy = json(world, "cache-clone", healthy)?;
+    ensure(healthy.contains("runs on ser1") && !healthy.contains("failed"), || healthy.clone())?;
+    apply_remedy(world, "cache-clone")?;
+    explains(world, "cache-clone", &["ser2 has no instance: its monitor failed on ser2"])
+}
+
+fn waits(world: &World) -> TestResult {
+    world.until_idle(0)?;
+    world.run_ok(0, "pcs property set transition-delay=5min")?;
+    world.run_ok(0, "pcs resource create delayed ocf:test:noisy")?;
+    explains(world, "delayed", &["delayed will start", "Waiting: ", "transition-delay"])?;
+    world.run_ok(
+        0,
+        "pcs resource create slow ocf:test:noisy hang=1 op start timeout=200s --group g",
+    )?;
+    world.run_ok(0, "pcs resource create after ocf:test:noisy --group g")?;
+    world.run_ok(0, "pcs property set transition-delay=0")?;
+    explains(
+        world,
+        "after",
+        &["after will start (ser", "after the start of slow on ser", " at most)"],
+    )
+}
