@@ -21,6 +21,8 @@ pub struct Event {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Observer {
     pub node: String,
+    /// The members of its view. Empty if `is_whole`, to keep the usual event small.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub members: Vec<String>,
     pub quorate: bool,
     /// `true` if all configured nodes were members.

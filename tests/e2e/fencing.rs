@@ -287,8 +287,6 @@ fn dies_while_it_joins(world: &mut World) -> TestResult {
         // The node's daemons are starting at this point.
         if fenced {
             world.run_ok(0, "pcs stonith fence ser3")?;
-            let asked = "root asked to fence ser3 (reboot), on ser1 with pcs";
-            world.until_output(0, "pcs status history ser3", &[asked])?;
         } else {
             pause(Duration::from_millis(150));
             world.crash(2)?;
@@ -398,6 +396,7 @@ fn manual_fencing(world: &mut World) -> TestResult {
     world.wait_online(0, 2)?;
     for (node, line, words) in [
         (1, "stonith_admin --history ser3", &["reboot of ser3 successful", "1 event found"][..]),
+        (1, "pcs status history ser3", &["root asked to fence ser3 (reboot), on ser1 with pcs"]),
         (0, "stonith_admin --last ser3", &["Node ser3 last fenced at: "]),
         (1, "pcs stonith history", &["reboot of ser3 successful", "power on "]),
         (0, "crm_mon -1 --fence-history", &["Fencing History:", "reboot of ser3 successful"]),

@@ -24,6 +24,7 @@ fn account(world: &mut World) -> TestResult {
     split(world)?;
     let short = world.expect_output(0, HISTORY, &["Not shown: ", "(--full)"])?.stdout;
     lacks(&short, &["  plan ", "probe of", "with node"])?;
+    ensure(short.contains("link 1 from ser1 to ser2 is down"), || short.clone())?;
     let full =
         world.expect_output(0, &format!("{HISTORY} --full"), &["  plan ", "probe of"])?.stdout;
     lacks(&full, &["Not shown", "after its plan", "attribute fail-count"])?;
@@ -42,7 +43,7 @@ fn causes(world: &World) -> TestResult {
     for line in [
         "pcs resource defaults update priority=2",
         "pcs resource create db ocf:heartbeat:Dummy --wait",
-        "pcs resource create web ocf:heartbeat:Dummy op monitor interval=200ms --disabled",
+        "pcs resource create web ocf:heartbeat:Dummy op monitor interval=1s --disabled",
         "pcs constraint location add here web ser2 100",
         "pcs constraint order db then web",
         "pcs resource enable web --wait",
@@ -86,8 +87,14 @@ fn failures(world: &World) -> TestResult {
         &format!("{HISTORY} pager"),
         &["alert pager added", "pager failed on ser2"],
     )?;
-    world.run_ok(0, "pcs alert delete pager")?;
-    let lines = world.log(1).matches("monitor of web: not running").count();
+    world.run_ok(0, "pcs alert delete pager && pcs resource cleanup web")?;
+    world.until_output(
+        0,
+        HISTORY,
+        &["a cleanup removed the failures and records of web on ser2"],
+    )?;
+    world.until_idle(0)?;
+    let lines = world.log(1).matches("WARN lrmd: monitor of web: not running").count();
     ensure(lines == 3, || format!("each failure should have one line:\n{}", world.log(1)))?;
     world.host(1).cut(1)?;
     world.until_output(0, HISTORY, &["link 1 from ser1 to ser2 is down"])?;

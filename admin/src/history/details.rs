@@ -38,12 +38,31 @@ pub(super) fn mark(entries: &mut [Entry]) {
         })
         .collect();
     let mut known = Known::default();
-    for entry in entries {
-        entry.is_detail = !known.is_news(entry, &departures);
+    let recoveries = link_recoveries(entries);
+    for (entry, recovery) in entries.iter_mut().zip(recoveries) {
+        // A link that comes back before a node departs has had a fault of its own.
+        let end = recovery.map(|up| departures.partition_point(|(_, time)| *time <= up));
+        entry.is_detail = !known.is_news(entry, &departures[..end.unwrap_or(departures.len())]);
         if let (true, Some(JournalEvent::Joined { node, .. })) = (entry.is_detail, &entry.event) {
             entry.text = format!("{node} reported its resources");
         }
     }
+}
+
+/// Returns for each entry that reports a link as down the time at which the link came up again.
+fn link_recoveries(entries: &[Entry]) -> Vec<Option<Time>> {
+    let mut next_up = BTreeMap::new();
+    let mut recoveries = vec![None; entries.len()];
+    for (entry, recovery) in entries.iter().zip(&mut recoveries).rev() {
+        if let Some(JournalEvent::Link { node, peer, link, up }) = &entry.event {
+            if *up {
+                next_up.insert((node, peer, link), entry.time);
+            } else {
+                *recovery = next_up.get(&(node, peer, link)).copied();
+            }
+        }
+    }
+    recoveries
 }
 
 impl Known {
@@ -118,16 +137,18 @@ impl Known {
 
     /// Returns `true` if a join ends an absence. Every member also joins each new DC.
     fn is_arrival(&mut self, node: &NodeName, boot: BootId, observer: Option<&Observer>) -> bool {
-        let is_here =
-            |name: &str| observer.is_none_or(|seen| seen.members.iter().any(|m| m == name));
-        let mut was_absent = false;
-        self.absent.retain(|(absent, by)| {
-            let has_returned = absent == node && by.as_deref().is_none_or(is_here);
-            was_absent |= has_returned;
-            // The returning node's own view of the others is obsolete, too.
-            let is_obsolete = by.as_deref() == Some(node.as_str()) && is_here(absent.as_str());
-            !has_returned && !is_obsolete
-        });
+        let is_here = |name: &str| {
+            observer.is_none_or(|seen| seen.is_whole || seen.members.iter().any(|m| m == name))
+        };
+        let count = self.absent.len();
+        self.absent.retain(|(absent, by)| absent != node || !by.as_deref().is_none_or(is_here));
+        let was_absent = self.absent.len() < count;
+        if was_absent {
+            // Both halves of a pair have quorum, and each has recorded the loss of the other.
+            self.absent.retain(|(absent, by)| {
+                by.as_deref() != Some(node.as_str()) || !is_here(absent.as_str())
+            });
+        }
         let is_arrival = self.boots.insert(node.clone(), boot) != Some(boot) || was_absent;
         if is_arrival {
             self.fenced.remove(node);

@@ -9,8 +9,8 @@ use status::clock;
 use status::events::Observer;
 use status::time::Time;
 
-/// The maximum number of characters of a description in the default account.
-const TEXT_CHARS_MAX: usize = 240;
+/// The maximum number of characters of a description and its cause in the default account.
+const TEXT_CHARS_MAX: usize = 380;
 
 /// The number of characters that a list of changes may take in the default account.
 pub(super) const LIST_CHARS_MAX: usize = 130;
@@ -88,10 +88,11 @@ impl Entry {
     pub fn parse(line: String) -> Option<Self> {
         let Header { by, number, time, text, observer } = serde_json::from_str(&line).ok()?;
         let event: Option<JournalEvent> = serde_json::from_str(&line).ok();
+        // Events of older versions get the present wording. A warning has only its stored text.
+        let reworded = event.as_ref().filter(|event| !matches!(event, JournalEvent::Warned { .. }));
         Some(Self {
             time: Time::from_unix_ms(time),
-            // Events of older versions get the present wording.
-            text: event.as_ref().map_or(text, ToString::to_string),
+            text: reworded.map_or(text, ToString::to_string),
             event,
             cause: None,
             repetition: None,
@@ -143,7 +144,8 @@ impl Entry {
         {
             self.text = event.brief(LIST_CHARS_MAX);
         }
-        self.text = list_within(std::slice::from_ref(&self.text), "", TEXT_CHARS_MAX, 0);
+        let cause = self.cause.as_ref().map_or(0, |cause| cause.text.len().min(TEXT_CHARS_MAX / 2));
+        self.text = list_within(&[&self.text], "", TEXT_CHARS_MAX - cause, 0);
     }
 }
 

@@ -105,6 +105,25 @@ fn events_of_older_and_newer_versions_are_shown() {
 }
 
 #[test]
+fn a_stored_event_keeps_its_kind_and_its_description() {
+    let (resource, node) = (model::ResourceId::from("web"), model::NodeName::from("ser1"));
+    for event in [
+        JournalEvent::Cleared {
+            resource,
+            node: node.clone(),
+            by: "cleanup".into(),
+            deleted: false,
+        },
+        JournalEvent::Warned { node, text: "the disk is full".into() },
+    ] {
+        let stored = Event::new(model::NodeId(1), 1, model::WallTime(1), &event, event.to_string());
+        let entry = Entry::parse(stored.line).unwrap();
+        assert!(entry.event.is_some());
+        assert_eq!(entry.text, event.to_string());
+    }
+}
+
+#[test]
 fn a_restart_loop_is_one_round_with_a_count() {
     let round = [
         operation("monitor", "web", "ser1", 7),

@@ -104,7 +104,9 @@ pub enum JournalEvent {
     Cleared {
         resource: ResourceId,
         node: NodeName,
-        /// The trigger: `cleanup`, `refresh` or `plan`.
+        /// The trigger: `cleanup`, `refresh` or `plan`. Empty in events of older versions.
+        // In a stored event, `by` is the recording node.
+        #[serde(rename = "trigger", default)]
         by: String,
         /// `true` if the resource is no longer in the configuration.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -269,7 +271,7 @@ impl JournalEvent {
                 }
                 Self::Link { peer, .. } => peer.as_str() == name,
                 Self::Server { server, .. } => server == name || mentions(server, name),
-                Self::AlertFailed { alert, .. } => alert.split(['/', ' ']).any(|id| id == name),
+                Self::AlertFailed { alert, .. } => alert == name,
                 Self::TookOver { .. }
                 | Self::Joined { .. }
                 | Self::Silent { .. }

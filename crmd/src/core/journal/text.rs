@@ -142,6 +142,9 @@ impl fmt::Display for JournalEvent {
             Self::Cleared { resource, node, deleted: true, .. } => {
                 write!(f, "{resource} was deleted; its records on {node} are removed")
             }
+            Self::Cleared { resource, node, by, .. } if by.is_empty() => {
+                write!(f, "the failures and records of {resource} on {node} are removed")
+            }
             Self::Cleared { resource, node, by, .. } if by == "plan" => write!(
                 f,
                 "the records of {resource} on {node} have expired or are outdated, and are removed"
