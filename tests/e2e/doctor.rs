@@ -46,10 +46,13 @@ fn remedies(world: &mut World) -> TestResult {
     cure(world, "fence_device_untested", &["power has not fenced", "pcs stonith fence ser2"])?;
     let history = ["reason: requested by an operator", "user: root, with pcs", "duration: "];
     world.expect_output(0, "pcs stonith history", &history)?;
+    world.cluster.reboot(1)?;
     world.wait_online(0, 3)?;
     world.run_ok(0, "pcs resource create web ocf:test:journal op monitor interval=1s")?;
     world.wait_started(0, "web")?;
     world.until_output(0, &format!("{DOCTOR} && echo passed"), &[HEALTHY, "passed"])?;
+    let unprivileged = format!("CIB_user=hacluster {DOCTOR}");
+    world.expect_output(0, &unprivileged, &["Notice: the hosts were not checked", HEALTHY])?;
 
     world.run_ok(0, "pcs node standby ser3")?;
     world.expect_output(0, DOCTOR, &["Notice: ser3 is in standby", HEALTHY])?;
@@ -162,6 +165,7 @@ fn fencing(world: &mut World) -> TestResult {
     let fields = ["\"cause\"", "\"user\"", "\"duration_ms\"", "\"end_time\""];
     world.expect_output(0, "pcs stonith history --output-format=json", &fields)?;
     for _ in 0..2 {
+        world.cluster.reboot(2)?;
         world.wait_online(0, 3)?;
         world.run_ok(0, "pcs stonith fence ser3")?;
     }

@@ -1,22 +1,16 @@
-//! The option `--plan` of the commands that stop, start or fence nodes, or clean up resources.
+//! The option `--plan` of the commands that fence nodes or clean up resources.
 
 use admin::plan::{NodeEvent, Nodes};
 
 use crate::context::{Cli, Context, Failure};
 
-pub(crate) fn stop(context: &mut Context, words: &[String]) -> Cli {
-    simulate(context, NodeEvent::Stop, words)
-}
-
-pub(crate) fn start(context: &mut Context, words: &[String]) -> Cli {
-    simulate(context, NodeEvent::Start, words)
-}
-
 pub(crate) fn fence(context: &mut Context, words: &[String]) -> Cli {
     let [_] = words else {
         return Err(Failure::Usage { area: "stonith", command: "fence" });
     };
-    simulate(context, NodeEvent::Fence, words)
+    context.call(|session| {
+        session.simulate_node_event(NodeEvent::Fence, &Nodes::Named(words.to_vec()))
+    })
 }
 
 /// Predicts the effect of clearing failures or, with `refresh`, the whole operation history.
@@ -29,14 +23,4 @@ pub(crate) fn forget(
     context.call(|session| {
         session.simulate_event(|cib| pcs::history::forget(cib, resource, node, !refresh))
     })
-}
-
-/// Applies an event to the named nodes, to all nodes with `--all`, or by default to this node.
-fn simulate(context: &mut Context, event: NodeEvent, words: &[String]) -> Cli {
-    let nodes = match words {
-        _ if context.has("--all") => Nodes::All,
-        [] => Nodes::Local,
-        names => Nodes::Named(names.to_vec()),
-    };
-    context.call(|session| session.simulate_node_event(event, &nodes))
 }
