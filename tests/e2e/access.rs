@@ -91,7 +91,13 @@ fn access_lists(world: &World, dc: usize, other: usize) -> TestResult {
         |user: &str, request: &str| format!("systole as-user {user} python3 /run/ask.py {request}");
     world.expect_output(other, &ask("anna", "cluster_status_plaintext"), &["200 OK", "vault"])?;
     lacks(world, other, &ask("anna", "cluster_status_plaintext"), &["payroll"])?;
-    world.expect_output(other, &ask("root", "cluster_status_plaintext"), &["payroll"])?;
+    let whole = ["payroll", "Daemon Status:", "pcsd: active/"];
+    world.expect_output(other, &ask("root", "cluster_status_plaintext"), &whole)?;
+    let reset = "remove_stonith_watchdog_timeout";
+    world.run_ok(other, "pcs property set stonith-watchdog-timeout=0")?;
+    world.expect_output(other, &ask("anna", reset), &["400 Bad Request", "`anna`"])?;
+    world.expect_output(other, &ask("root", reset), &["200 OK"])?;
+    lacks(world, other, "pcs property config", &["stonith-watchdog-timeout"])?;
     world.expect_output(
         other,
         &ask("bob", "cluster_status_plaintext"),

@@ -41,5 +41,5 @@ pub use random::{fill_random, new_key, new_uuid};
 pub use requests::Offline;
 pub use restore::RestoreRequest;
 pub use sbd::EnableSbdRequest;
-pub use services::{StartRequest, StopRequest, Target};
+pub use services::{StartRequest, StopRequest};
 pub use setup::SetupRequest;

@@ -14,7 +14,7 @@ use super::{
     Fields, HostAction, HostFailure, HostProgress, HostsError, Offline, RemoteHost, node_names,
     peers, run, to_json,
 };
-use crate::plan::HostStep;
+use crate::plan::{HostStep, NodeEvent, Nodes};
 use crate::{Result, Session};
 
 /// A request to add a known host to the cluster of this host.
@@ -100,6 +100,7 @@ impl Session {
         let mut conf = before.document.clone();
         self.validate(|reports| members::remove_nodes(&mut conf.clone(), &request.nodes, reports))?;
         if self.is_dry_run() {
+            self.simulate_node_event(NodeEvent::Stop, &Nodes::Named(request.nodes.clone()))?;
             return Ok(NodeRemoval::default());
         }
         let known = self.host().known_hosts()?;

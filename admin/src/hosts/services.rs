@@ -11,6 +11,7 @@ use super::{
     Fields, HostAction, HostFailure, HostProgress, HostsError, JoinedNode, LocalAction, RemoteHost,
     peers, run,
 };
+use crate::plan::{NodeEvent, Nodes};
 use crate::{Result, Session};
 
 /// The timeout for stopping the cluster, which depends on how long the agents take. It matches the
@@ -20,27 +21,18 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(30 * 60);
 /// The timeout of the reachability check before all nodes stop.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The hosts that an operation applies to.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub enum Target {
-    /// This host, which needs no token for itself.
-    #[default]
-    Local,
-    /// All nodes in corosync.conf.
-    All,
-    Nodes(Vec<String>),
-}
-
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+/// A request to start the cluster on nodes.
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StartRequest {
-    pub target: Target,
+    pub target: Nodes,
     /// The time to wait for the nodes to join, or `None` not to wait.
     pub wait: Option<Duration>,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+/// A request to stop the cluster on nodes.
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StopRequest {
-    pub target: Target,
+    pub target: Nodes,
     /// `true` to proceed although the other nodes lose quorum.
     pub force: bool,
 }
@@ -48,7 +40,11 @@ pub struct StopRequest {
 impl Session {
     /// Starts the cluster. Returns the nodes that have joined, if the request waits for them.
     pub fn start_cluster(&mut self, request: &StartRequest) -> Result<Vec<JoinedNode>> {
-        self.require_real_run()?;
+        if self.is_dry_run() {
+            return self
+                .simulate_node_event(NodeEvent::Start, &request.target)
+                .map(|()| Vec::new());
+        }
         let Some(peers) = self.remote_hosts(&request.target)? else {
             self.notify(HostProgress::StartingHere);
             self.host()
@@ -57,13 +53,15 @@ impl Session {
             let joined = request.wait.map(|timeout| self.await_local_node(timeout)).transpose()?;
             return Ok(joined.into_iter().collect());
         };
-        self.run_plain(&peers, HostAction::Start { all: request.target == Target::All })?;
+        self.run_plain(&peers, HostAction::Start { all: request.target == Nodes::All })?;
         Ok(self.await_nodes(&peers, request.wait)?)
     }
 
     /// Stops the resources and the cluster, and waits for that.
     pub fn stop_cluster(&mut self, request: &StopRequest) -> Result {
-        self.require_real_run()?;
+        if self.is_dry_run() {
+            return self.simulate_node_event(NodeEvent::Stop, &request.target);
+        }
         let Some(peers) = self.remote_hosts(&request.target)? else {
             if !request.force {
                 self.require_quorum_without_local()?;
@@ -74,7 +72,7 @@ impl Session {
             self.notify(HostProgress::StoppedHere);
             return Ok(());
         };
-        let (nodes, all) = (names(&peers), request.target == Target::All);
+        let (nodes, all) = (names(&peers), request.target == Nodes::All);
         if !all && !request.force {
             self.require_quorum_without(&nodes)?;
         }
@@ -93,18 +91,20 @@ impl Session {
     }
 
     /// Makes the cluster start at boot.
-    pub fn enable_cluster(&self, target: &Target) -> Result {
-        self.run_on(target, HostAction::Enable { all: *target == Target::All })
+    pub fn enable_cluster(&self, target: &Nodes) -> Result {
+        self.run_on(target, HostAction::Enable { all: *target == Nodes::All })
     }
 
     /// Keeps the cluster from starting at boot.
-    pub fn disable_cluster(&self, target: &Target) -> Result {
-        self.run_on(target, HostAction::Disable { all: *target == Target::All })
+    pub fn disable_cluster(&self, target: &Nodes) -> Result {
+        self.run_on(target, HostAction::Disable { all: *target == Nodes::All })
     }
 
     /// Stops the cluster and deletes its files for good.
-    pub fn destroy_cluster(&mut self, target: &Target) -> Result {
-        self.require_real_run()?;
+    pub fn destroy_cluster(&mut self, target: &Nodes) -> Result {
+        if self.is_dry_run() {
+            return self.simulate_node_event(NodeEvent::Stop, target);
+        }
         self.disconnect();
         self.invalidate_cache();
         let Some(peers) = self.remote_hosts(target)? else {
@@ -114,7 +114,7 @@ impl Session {
             return Ok(());
         };
         // All nodes stop together first, so that no resource moves to a node that is destroyed next.
-        if *target == Target::All {
+        if *target == Nodes::All {
             match self.stop_all(peers.clone()) {
                 Err(HostsError::Action(failure)) => {
                     self.notify(HostProgress::DestroyingWithoutStop(failure));
@@ -125,16 +125,16 @@ impl Session {
         Ok(self.run_action(&peers, HostAction::Destroy, |_| Fields::new(), self.stop_timeout())?)
     }
 
-    /// Returns the hosts of a target, or `None` for [`Target::Local`].
-    fn remote_hosts(&self, target: &Target) -> Result<Option<Vec<RemoteHost>>, HostsError> {
+    /// Returns the hosts of a target, or `None` for [`Nodes::Local`].
+    fn remote_hosts(&self, target: &Nodes) -> Result<Option<Vec<RemoteHost>>, HostsError> {
         match target {
-            Target::Local => Ok(None),
-            Target::All => self.host().cluster_peers().map(Some),
-            Target::Nodes(nodes) => peers(&self.host().known_hosts()?, nodes).map(Some),
+            Nodes::Local => Ok(None),
+            Nodes::All => self.host().cluster_peers().map(Some),
+            Nodes::Named(nodes) => peers(&self.host().known_hosts()?, nodes).map(Some),
         }
     }
 
-    fn run_on(&self, target: &Target, action: HostAction) -> Result {
+    fn run_on(&self, target: &Nodes, action: HostAction) -> Result {
         self.require_real_run()?;
         let host = self.host();
         match self.remote_hosts(target)? {

@@ -125,7 +125,8 @@ fn unresolvable(nodes: &[NewNode]) -> BTreeSet<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::hosts::{ConfChange, Offline, Target};
+    use crate::hosts::{ConfChange, Offline};
+    use crate::plan::Nodes;
     use crate::{ConfFile, Error, Host, Source};
 
     fn detached(directory: &std::path::Path) -> (Session, SetupRequest) {
@@ -170,7 +171,7 @@ mod tests {
         let (mut session, _) = detached(directory.path());
         let refused = |result| matches!(result, Err(Error::Hosts(HostsError::DryRun)));
         assert!(refused(session.plan(|session| session.kill_cluster())));
-        assert!(refused(session.plan(|session| session.enable_cluster(&Target::Local))));
+        assert!(refused(session.plan(|session| session.enable_cluster(&Nodes::Local))));
         assert!(refused(session.plan(|session| session.reload_corosync_conf())));
     }
 }

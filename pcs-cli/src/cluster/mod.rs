@@ -10,7 +10,8 @@ pub(crate) mod report;
 pub(crate) mod setup;
 pub(crate) mod users;
 
-use admin::hosts::{Fields, RemoteHost, StartRequest, StopRequest, Target};
+use admin::hosts::{Fields, RemoteHost, StartRequest, StopRequest};
+use admin::plan::Nodes;
 use pcs::cluster::protocol::Request;
 
 use crate::context::{Cli, Context, Failure, fail, print_error};
@@ -105,21 +106,18 @@ fn auth(context: &mut Context, words: &[String]) -> Cli {
 }
 
 /// Returns the hosts that `--all` or the node names select, and by default this host.
-fn target(context: &Context, words: &[String]) -> Cli<Target> {
+fn target(context: &Context, words: &[String]) -> Cli<Nodes> {
     match (context.has("--all"), words) {
-        (true, []) => Ok(Target::All),
+        (true, []) => Ok(Nodes::All),
         (true, _) => fail("Cannot specify both --all and a list of nodes."),
-        (false, []) => Ok(Target::Local),
-        (false, nodes) => Ok(Target::Nodes(nodes.to_vec())),
+        (false, []) => Ok(Nodes::Local),
+        (false, nodes) => Ok(Nodes::Named(nodes.to_vec())),
     }
 }
 
 fn start(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--all", "--wait", "--request-timeout", "--force", "--plan"])?;
     let wait = hosts::wait_limit(context)?;
-    if context.is_plan() {
-        return plan::start(context, words);
-    }
     let request = StartRequest { target: target(context, words)?, wait };
     context.call(|session| session.start_cluster(&request)).map(drop)
 }
@@ -135,9 +133,6 @@ fn stop(context: &mut Context, words: &[String]) -> Cli {
         // The command always waits, but Ansible passes this option.
         "--wait",
     ])?;
-    if context.is_plan() {
-        return plan::stop(context, words);
-    }
     let request = StopRequest { target: target(context, words)?, force: context.force() };
     context.call(|session| session.stop_cluster(&request))
 }
@@ -154,7 +149,7 @@ fn kill(context: &mut Context, words: &[String]) -> Cli {
 fn set_autostart(
     context: &mut Context,
     words: &[String],
-    operation: fn(&admin::Session, &Target) -> admin::Result,
+    operation: fn(&admin::Session, &Nodes) -> admin::Result,
 ) -> Cli {
     context.supports(&["--all", "--request-timeout"])?;
     let target = target(context, words)?;
@@ -166,10 +161,9 @@ fn destroy(context: &mut Context, words: &[String]) -> Cli {
     if !words.is_empty() {
         return Err(Failure::Usage { area: "cluster", command: "destroy" });
     }
-    if context.is_plan() {
-        return plan::stop(context, words);
+    if !context.is_plan() {
+        confirm_destroy(context)?;
     }
-    confirm_destroy(context)?;
     let target = target(context, words)?;
     context.call(|session| session.destroy_cluster(&target))
 }

@@ -80,11 +80,7 @@ fn remove(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--force", "--request-timeout", "--skip-offline", "--plan"])?;
     let (force, offline) = (context.force(), hosts::offline(context));
     let request = RemoveNodesRequest { nodes: words.to_vec(), force, offline };
-    context.call(|session| session.remove_nodes(&request))?;
-    if context.is_plan() {
-        return super::plan::stop(context, words);
-    }
-    Ok(())
+    context.call(|session| session.remove_nodes(&request)).map(drop)
 }
 
 /// Runs `pcs cluster link …`.
