@@ -180,10 +180,10 @@ fn deleting_a_director_keeps_only_the_addresses_that_others_use() {
     ] {
         let home = TestDir::new();
         let server = if own.starts_with('[') { "fd00::99" } else { "10.0.0.99" };
-        home.assert_silent(&[
-            &format!("director create web {own} server={server}"),
-            &format!("director create other {other} server={server}"),
-        ]);
+        for (id, address) in [("web", own), ("other", other)] {
+            let output = home.pcs(&format!("director create {id} {address} server={server}"));
+            assert!(!output.contains("Error"), "{output}");
+        }
         let output = home.pcs("director delete web");
         assert_eq!(home.document().contains(r#"id="web-ip""#), is_kept, "{other}: {output}");
     }

@@ -9,7 +9,8 @@ use pcs::cluster::setup::Setup;
 
 use super::error::ImportError;
 use super::progress::ImportProgress;
-use crate::hosts::{AuthRequest, SetupRequest, StartRequest, Target};
+use crate::hosts::{AuthRequest, SetupRequest, StartRequest};
+use crate::plan::Nodes;
 use crate::{Progress, Result, Session};
 
 /// The time to wait for the nodes of the new cluster to join.
@@ -68,10 +69,10 @@ impl Session {
                     self.set_up_cluster(&SetupRequest { setup, ..SetupRequest::default() })?;
                 }
                 HostStep::Start => {
-                    let request = StartRequest { target: Target::All, wait: Some(START_TIMEOUT) };
+                    let request = StartRequest { target: Nodes::All, wait: Some(START_TIMEOUT) };
                     self.start_cluster(&request)?;
                 }
-                HostStep::Enable => self.enable_cluster(&Target::All)?,
+                HostStep::Enable => self.enable_cluster(&Nodes::All)?,
             }
         }
         self.disconnect();

@@ -51,10 +51,6 @@ pub(super) fn run(
     let mut store = Store::new(before.clone(), agents);
     let mut trial = Trial::default();
     for (index, step) in steps {
-        if is_for_printing && let Some(word) = step.command_line().ambiguous_word() {
-            trial.refusals.insert(*index, StepError::Ambiguous { word: word.to_owned() });
-            continue;
-        }
         let mut result = apply(applier, &mut store, step, is_for_printing);
         if result.is_err() && force && is_for_printing {
             result = apply(Applier { force, ..applier }, &mut store, step, is_for_printing);
@@ -73,14 +69,14 @@ fn apply(
     applier: Applier<'_>,
     store: &mut Store,
     step: &Step,
-    allows_missing_agents: bool,
+    is_for_printing: bool,
 ) -> Result<Vec<Progress>, StepError> {
     let agents = applier.agents;
     let attempt = |cib: &Element| {
         let failures = agents.failed_lookups();
         let result = applier.apply(cib, step);
         let lacks_agent = result.is_err() && agents.failed_lookups() > failures;
-        if lacks_agent && allows_missing_agents && !applier.force {
+        if lacks_agent && is_for_printing && !applier.force {
             // Without the agent, its parameters cannot be checked.
             return Applier { force: true, ..applier }.apply(cib, step);
         }
@@ -92,6 +88,9 @@ fn apply(
         store.select(keys, &mut selection);
         let excerpt = store.excerpt(&selection);
         let (changed, warnings) = attempt(&excerpt)?;
+        if is_for_printing && let Some(word) = step.command_line().ambiguous_word() {
+            return Err(StepError::Ambiguous { word: word.to_owned() });
+        }
         if changed.get("validate-with") != excerpt.get("validate-with") {
             // A schema upgrade can change any element, so repeat the step on the whole CIB.
             let (changed, warnings) = attempt(&store.document())?;
