@@ -203,7 +203,12 @@ fn sums_are_the_scores_of_the_listing_in_every_case_of_the_corpus() {
                 }
                 _ => !one.actions.is_empty(),
             });
-            if !some.resources.iter().eq(of_all) {
+            // Prerequisites are searched only for the resources that were requested.
+            let bare = |one: &pengine::explain::Explanation| pengine::explain::Explanation {
+                prerequisites: Vec::new(),
+                ..one.clone()
+            };
+            if !some.resources.iter().map(bare).eq(of_all.map(bare)) {
                 wrong.insert(format!("{case}: {about:?} is told otherwise"));
             }
         }

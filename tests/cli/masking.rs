@@ -24,10 +24,15 @@ fn home() -> TestDir {
 #[test]
 fn a_plan_masks_by_name_metadata_and_shape() {
     let home = home();
-    for format in ["text", "json"] {
+    // JSON has each pair in `value` and in `values`.
+    for (format, count) in [("text", 3), ("json", 6)] {
         let line = "resource update A pin=hush7 password=hush8 url=db://u:hush9@db --plan";
         let plan = home.pcs(&format!("{line} --output-format={format}"));
-        assert_eq!((plan.matches("******").count(), plan.contains("hush")), (3, false), "{plan}");
+        assert_eq!(
+            (plan.matches("******").count(), plan.contains("hush")),
+            (count, false),
+            "{plan}"
+        );
     }
 }
 
