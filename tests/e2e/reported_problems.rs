@@ -70,7 +70,7 @@ fn different_conf(world: &World) -> TestResult {
     gone(world, "corosync.conf")
 }
 
-fn split_without_fencing(world: &World) -> TestResult {
+fn split_without_fencing(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs property set no-quorum-policy=freeze")?;
     world.wait_started_on(0, "web", 2)?;
     (0..3).try_for_each(|host| world.until_idle(host))?;
@@ -83,7 +83,12 @@ fn split_without_fencing(world: &World) -> TestResult {
     shown_once(world, "split brain", "and ser3 at the same time")?;
     gone(world, unproven)?;
     apply_remedy(world, 2, &problem(world, 2, "split_brain", &["split brain: web ran on"])?)?;
-    gone(world, "split brain")
+    gone(world, "split brain")?;
+
+    world.wait_started_on(0, "web", 2)?;
+    world.until_idle(0)?;
+    world.crash(2)?;
+    apply_remedy(world, 0, &problem(world, 0, "started_without_fencing", &[unproven])?)
 }
 
 fn fencings(world: &mut World) -> TestResult {

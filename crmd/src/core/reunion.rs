@@ -45,11 +45,25 @@ impl Controller {
     pub fn duplicates_of(&self, node: NodeId) -> BTreeMap<NodeId, Vec<ResourceId>> {
         let own = activities(self.history_of(node).as_deref());
         let mut found: BTreeMap<NodeId, Vec<ResourceId>> = BTreeMap::new();
-        for member in self.view.members.keys().filter(|member| **member != node && !own.is_empty())
-        {
+        if own.is_empty() {
+            return found;
+        }
+        // One pass over the configuration spares a search for each resource that is not cloned.
+        let resources = self.config.document().and_then(|c| c.at(&["configuration", "resources"]));
+        let cloned: BTreeSet<&str> = resources
+            .into_iter()
+            .flat_map(Element::children)
+            .filter(|top| !matches!(top.name(), "primitive" | "group"))
+            .flat_map(Element::descendants)
+            .filter_map(Element::id)
+            .collect();
+        for member in self.view.members.keys().filter(|member| **member != node) {
             for (resource, activity) in activities(self.history_of(*member).as_deref()) {
                 let Some(copy) = own.get(&resource) else { continue };
-                if !self.may_run_twice(&resource, copy.is_promoted && activity.is_promoted) {
+                let are_promoted = copy.is_promoted && activity.is_promoted;
+                if !(cloned.contains(resource.as_str())
+                    && self.may_run_twice(&resource, are_promoted))
+                {
                     found.entry(*member).or_default().push(resource.as_str().into());
                 }
             }

@@ -31,7 +31,7 @@ fn a_fencing_that_fails_is_said_and_tried_again_after_a_growing_pause() {
     assert_eq!((world.sent(), world.plan_requests.len()), (Vec::new(), asked));
     let progress = crate::core::interface::FencingProgress {
         failure: Some("no device".to_owned()),
-        retry_in_ms: Some(1_000),
+        retry_in_ms: Some(100),
         ..Default::default()
     };
     let waiting = world.controller.waiting(world.clock());
@@ -76,7 +76,8 @@ fn a_node_that_was_switched_on_is_not_taken_for_one_that_is_off() {
     let reason = "it is being fenced".to_owned();
     world.handle(Event::FencingFailed { node, boot, ends_boot: false, reason });
     let waiting = world.controller.waiting(world.clock());
-    assert!(format!("{waiting:?}").contains("is under way"), "{waiting:?}");
+    let is_running = matches!(&waiting[..], [Waiting::Fencing { progress, .. }] if progress.running_ms.is_some());
+    assert!(is_running, "{waiting:?}");
 }
 
 #[test]

@@ -45,16 +45,20 @@ impl NodeCore {
         out: &mut Vec<Output>,
     ) {
         let me = self.name_of(self.settings.me);
-        let restored = |what: &str| {
-            let message = format!("deleted while the cluster ran, and written again: {what}");
-            node_warning(ProblemKind::FileDeleted, &me, message)
-        };
+        let restored = |message: String| node_warning(ProblemKind::FileDeleted, &me, message);
         let event = match incident {
             Incident::Membership(warning) => {
                 return self.handle_membership_warning(now, &warning, out);
             }
-            Incident::LogRestored => restored("the log of the configuration"),
-            Incident::FilesRestored(paths) => restored(&paths.join(", ")),
+            Incident::LogRestored => restored(
+                "the log of the configuration was deleted while the cluster ran, and has been \
+                 written again"
+                    .to_owned(),
+            ),
+            Incident::FilesRestored(paths) => restored(format!(
+                "files were deleted while the cluster ran, and have been written again: {}",
+                paths.join(", ")
+            )),
             Incident::FileLost { path, error } => {
                 let message = format!("{path} was deleted and cannot be written again ({error})");
                 let remedy = Remedy::manual("Copy it from another node before this node restarts");

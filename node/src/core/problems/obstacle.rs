@@ -55,7 +55,13 @@ impl NodeCore {
             return (ObstacleKind::ConfigurationMissing, text);
         }
         let is_alone = self.view.members.len() <= 1;
-        let advice = if is_alone {
+        let was_stopped = |id: &NodeId| {
+            let departure = self.settings().nodelist.get(id).and_then(|name| self.away(name));
+            departure.is_some_and(|departure| departure.orderly)
+        };
+        let advice = if missing.iter().all(was_stopped) {
+            "they were stopped; type 'pcs cluster start --all'"
+        } else if is_alone {
             "this node hears nobody: either they are off, or this node is cut off (look at its \
              network and at firewalls first)"
         } else {
