@@ -13,7 +13,7 @@ use status::time::Time;
 const TEXT_CHARS_MAX: usize = 380;
 
 /// The number of characters that a list of changes may take in the default account.
-pub(super) const LIST_CHARS_MAX: usize = 130;
+const LIST_CHARS_MAX: usize = 200;
 
 /// The identity of an event: the ID of the node that recorded it, and that node's number for it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

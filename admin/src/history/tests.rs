@@ -156,7 +156,7 @@ fn a_long_entry_is_shortened_and_its_json_is_complete() {
     let mut event = change("");
     event["changes"] = json!(vec!["x".repeat(60); 10]);
     let history = account(analyzed(vec![event]), &HistoryRequest::default());
-    assert!(history.entries[0].text.ends_with("; and 8 more"), "{}", history.entries[0]);
+    assert!(history.entries[0].text.ends_with("; and 7 more"), "{}", history.entries[0]);
     let json = json!(history.entries[0]);
     assert_eq!(json["changes"].as_array().unwrap().len(), 10);
     assert_eq!(json["time"], 1_000);
