@@ -62,7 +62,7 @@ impl Diagnosis {
         let mut diagnosis = Self::default();
         if let Some(info) = live {
             let reported = info.all_problems();
-            let quorum = quorum::problems(cib, status, info);
+            let quorum = quorum::problems(cib, status, info, hosts);
             let waits = info.all_waits().into_iter().map(|wait| wait.problem);
             // The derived problem also names the cause.
             let waits: Vec<Problem> = waits

@@ -1,8 +1,11 @@
 //! The lack of quorum, and other reasons why the configuration cannot change.
 
+use std::collections::BTreeMap;
+
 use cib::Element;
 use pengine::status::{ResourceStatus, Status};
 
+use super::nodes::HostReport;
 use crate::live::{LiveInfo, LiveNode, ObstacleKind};
 use crate::names::{abridged, joined};
 use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
@@ -10,8 +13,13 @@ use crate::summary::property;
 use crate::time::Time;
 
 /// Returns the cause of a missing quorum, followed by its effect on the resources.
-pub(super) fn problems(cib: &Element, status: &Status, info: &LiveInfo) -> Vec<Problem> {
-    let Some(mut cause) = no_quorum(info) else { return Vec::new() };
+pub(super) fn problems(
+    cib: &Element,
+    status: &Status,
+    info: &LiveInfo,
+    hosts: &BTreeMap<String, HostReport>,
+) -> Vec<Problem> {
+    let Some(mut cause) = no_quorum(info, hosts) else { return Vec::new() };
     let policy = property(cib, "no-quorum-policy").unwrap_or("stop");
     let effect = match policy {
         // The controller reports that this policy is unsafe.
@@ -40,7 +48,7 @@ fn is_held_back(resource: &ResourceStatus) -> bool {
     is_wanted && !resource.active && !resource.orphaned && !resource.agent.starts_with("stonith:")
 }
 
-fn no_quorum(info: &LiveInfo) -> Option<Problem> {
+fn no_quorum(info: &LiveInfo, hosts: &BTreeMap<String, HostReport>) -> Option<Problem> {
     let quorum = &info.membership.quorum;
     if info.quorate || quorum.removed {
         return None;
@@ -49,18 +57,26 @@ fn no_quorum(info: &LiveInfo) -> Option<Problem> {
     let names = |matches: &dyn Fn(&LiveNode) -> bool| -> Vec<&str> {
         absent.iter().filter(|node| matches(node)).map(|node| &*node.name).collect()
     };
-    let is_stopped = |node: &LiveNode| node.away.is_some_and(|away| away.orderly);
-    let (stopped, silent) = (names(&is_stopped), names(&|node| !is_stopped(node)));
+    let is_running = |node: &LiveNode| hosts.get(&node.name).map(|host| host.is_running);
+    let is_stopped = |node: &LiveNode| {
+        node.away.is_some_and(|away| away.orderly) && is_running(node) != Some(true)
+    };
+    let stopped = names(&is_stopped);
+    let not_started = names(&|node| !is_stopped(node) && is_running(node) == Some(false));
+    let silent = names(&|node| !is_stopped(node) && is_running(node) != Some(false));
     let is_alone = absent.len() + 1 >= info.nodes.len();
     let mut parts = Vec::new();
     if !stopped.is_empty() {
         let verb = if stopped.len() == 1 { "was" } else { "were" };
         parts.push(format!("{} {verb} stopped", joined(&stopped)));
     }
+    if !not_started.is_empty() {
+        parts.push(format!("the cluster does not run on {}", joined(&not_started)));
+    }
     if !silent.is_empty() {
         let verb = if silent.len() == 1 { "is" } else { "are" };
         // A node that hears no other node is more likely the faulty one.
-        let guess = if is_alone && stopped.is_empty() { ", or this node is cut off" } else { "" };
+        let guess = if is_alone && parts.is_empty() { ", or this node is cut off" } else { "" };
         parts.push(format!("{} {verb} missing{guess}", joined(&silent)));
     }
     let votes = match quorum.waiting_for.is_empty() {
@@ -80,8 +96,9 @@ fn no_quorum(info: &LiveInfo) -> Option<Problem> {
         let names = joined(&all);
         message = format!("{message}; if {names} {verb} certainly off, type 'pcs quorum unblock'");
     }
-    let startable =
-        names(&|node| node.pcsd == Some(true) || (node.pcsd.is_none() && is_stopped(node)));
+    let startable = names(&|node| {
+        is_running(node) != Some(true) && node.pcsd.unwrap_or_else(|| is_stopped(node))
+    });
     let remedy = match startable.as_slice() {
         [] if all.is_empty() => Remedy::run("Check the votes", ["pcs", "quorum", "status"]),
         [] => Remedy::manual(format!("Check the network and the power of {}", joined(&all))),
@@ -128,7 +145,10 @@ mod tests {
             pcsd: Some(pcsd),
             ..LiveNode::default()
         };
-        no_quorum(&LiveInfo { nodes: (1..=3).map(node).collect(), ..LiveInfo::default() }).unwrap()
+        let info = LiveInfo { nodes: (1..=3).map(node).collect(), ..LiveInfo::default() };
+        let reports = ["n2", "n3"].into_iter().filter(|_| pcsd);
+        no_quorum(&info, &reports.map(|name| (name.to_owned(), HostReport::default())).collect())
+            .unwrap()
     }
 
     #[test]
@@ -137,6 +157,8 @@ mod tests {
         assert!(stopped.message.starts_with("no quorum: n2 and n3 were stopped ("), "{stopped}");
         assert_eq!(stopped.time, Some(Time::from_unix_secs(3)));
         assert_eq!(stopped.remedy.unwrap().command_line(), "pcs cluster start --all");
+        let rebooted = alone(false, true);
+        assert!(rebooted.message.contains("the cluster does not run on n2 and n3 ("), "{rebooted}");
         let lost = alone(false, false);
         assert!(lost.message.contains("or this node is cut off"), "{lost}");
         assert!(lost.remedy.unwrap().command.is_empty());
