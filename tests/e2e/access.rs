@@ -138,7 +138,7 @@ fn masking(world: &World, dc: usize) -> TestResult {
     )?;
     world.until_output(
         dc,
-        "pcs status history",
+        "pcs status history --full",
         &["note=third", "db://user:******@db", "pcmk_delay_max=1"],
     )?;
     let home = world.wait_started(dc, "vault")?;
