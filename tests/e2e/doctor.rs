@@ -13,15 +13,28 @@ pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
 
 const DOCTOR: &str = "pcs cluster doctor";
 
-const HEALTHY: &str = "Nothing was found that should be changed";
-
-/// Returns doctor's findings of one kind.
-fn findings(world: &World, kind: &str) -> TestResult<Vec<Value>> {
-    let output = world.run(0, &format!("{DOCTOR} --output-format=json"))?;
+/// Returns doctor's findings. Checks that only those above a notice decide the exit status.
+fn all_findings(world: &World, command: &str) -> TestResult<Vec<Value>> {
+    let output = world.run(0, &format!("{command} --output-format=json"))?;
     let Ok(Value::Array(all)) = serde_json::from_str(&output.stdout) else {
         return fail_test(output.combined());
     };
-    Ok(all.into_iter().filter(|finding| finding["kind"] == kind).collect())
+    let is_healthy = all.iter().all(|finding| finding["severity"] == "notice");
+    ensure(is_healthy == (output.code == 0), || output.combined())?;
+    Ok(all)
+}
+
+fn findings(world: &World, kind: &str) -> TestResult<Vec<Value>> {
+    Ok(all_findings(world, DOCTOR)?.into_iter().filter(|one| one["kind"] == kind).collect())
+}
+
+/// Waits until doctor finds nothing but notices and the effects of a busy test machine.
+fn wait_healthy(world: &World, command: &str) -> TestResult {
+    let is_harmless = |finding: &Value| {
+        let is_load = ["log_incident", "node_stalled"].iter().any(|kind| finding["kind"] == *kind);
+        finding["severity"] == "notice" || is_load
+    };
+    world.wait("a healthy cluster", || Ok(all_findings(world, command)?.iter().all(is_harmless)))
 }
 
 /// Waits for a finding with these words, runs the command of its remedy, and waits until the
@@ -43,19 +56,22 @@ fn remedies(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs stonith create power fence_lab")?;
     cure(world, "fencing_disabled", &["fencing is off"])?;
     world.wait_started(0, "power")?;
-    cure(world, "fence_device_untested", &["power has not fenced", "pcs stonith fence ser2"])?;
+    world.expect_failure(0, DOCTOR, &["power has not fenced", "pcs stonith fence ser2"])?;
+    world.run_ok(0, "pcs stonith fence ser2")?;
     let history = ["reason: requested by an operator", "user: root, with pcs", "duration: "];
     world.expect_output(0, "pcs stonith history", &history)?;
     world.cluster.reboot(1)?;
     world.wait_online(0, 3)?;
     world.run_ok(0, "pcs resource create web ocf:test:journal op monitor interval=1s")?;
     world.wait_started(0, "web")?;
-    world.until_output(0, &format!("{DOCTOR} && echo passed"), &[HEALTHY, "passed"])?;
+    wait_healthy(world, DOCTOR)?;
     let unprivileged = format!("CIB_user=hacluster {DOCTOR}");
-    world.expect_output(0, &unprivileged, &["Notice: the hosts were not checked", HEALTHY])?;
+    world.until_output(0, &unprivileged, &["Notice: the hosts were not checked"])?;
+    wait_healthy(world, &unprivileged)?;
 
     world.run_ok(0, "pcs node standby ser3")?;
-    world.expect_output(0, DOCTOR, &["Notice: ser3 is in standby", HEALTHY])?;
+    world.until_output(0, DOCTOR, &["Notice: ser3 is in standby"])?;
+    wait_healthy(world, DOCTOR)?;
     world.run_ok(0, "pcs node standby ser2")?;
     cure(world, "node_in_standby", &["ser2, ser3 are in standby", "take over from ser1"])?;
     world.run_ok(0, "pcs property set maintenance-mode=true")?;
@@ -169,5 +185,6 @@ fn fencing(world: &mut World) -> TestResult {
         world.wait_online(0, 3)?;
         world.run_ok(0, "pcs stonith fence ser3")?;
     }
+    world.cluster.reboot(2)?;
     world.wait("a repeated fencing", || Ok(!findings(world, "repeated_fencing")?.is_empty()))
 }

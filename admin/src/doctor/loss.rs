@@ -96,7 +96,7 @@ fn lack_of_capacity(node: &NodeScoreBreakdown) -> Option<String> {
         _ => None,
     })?;
     let describe = |Shortage { attribute, needed, free, total, .. }: &Shortage| {
-        format!("{free} of {total} {attribute} free and needs {needed}")
+        format!("{free} of {total} {attribute} free ({needed} needed)")
     };
     let amounts: Vec<String> = shortages.iter().map(describe).collect();
     Some(match amounts.as_slice() {
