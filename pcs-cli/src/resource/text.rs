@@ -6,7 +6,7 @@ use pcs::resource::config::{
 };
 
 use super::secrets::is_secret;
-use crate::text::{indent, pair, quote, shown, word};
+use crate::text::{indent, pair, quote, shown};
 
 fn sets(title: &str, sets: &[SetView]) -> Vec<String> {
     let mut lines = Vec::new();
