@@ -10,6 +10,7 @@ use pcs::Environment;
 use pcs::without_quorum::Decision;
 use wire::tools::action::{Decide, Kind, decide};
 
+use crate::plan::DryRun;
 use crate::{ConfigVersion, Error, Progress, Result, Session, Source};
 
 /// The number of times that a change is merged with a concurrent one and sent again.
@@ -97,6 +98,21 @@ impl Session {
         }
         self.require_version(None);
         Ok(())
+    }
+
+    /// Fails if a version is required and the configuration has another one.
+    ///
+    /// A change of the CIB checks this again as it is committed. Call this before other operations,
+    /// such as a cleanup or a fencing.
+    pub fn check_required_version(&mut self) -> Result {
+        if self.required_version().is_none() {
+            return Ok(());
+        }
+        // The dry run keeps a missing file from being created.
+        let outer = self.replace_dry_run(Some(DryRun::default()));
+        let cib = self.cib();
+        self.replace_dry_run(outer);
+        self.check_version(&cib?)
     }
 
     fn check_version(&self, cib: &Element) -> Result {

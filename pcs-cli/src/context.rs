@@ -198,19 +198,15 @@ impl Context {
     /// Returns an error if an option that is not in `options` is given.
     pub(crate) fn supports(&self, options: &[&str]) -> Cli {
         let mut unsupported = self.arguments.unsupported(options);
-        // Any command that accepts `-f` also accepts `--plan`, unless it contacts other hosts too.
+        // Any command that accepts `-f` also accepts `--plan` and `--if-version`, unless it contacts other hosts too.
         if options.contains(&"--plan")
             || (options.contains(&"-f") && (self.has("-f") || !options.contains(&"--skip-offline")))
         {
             unsupported.retain(|option| {
-                *option != "--plan" && (*option != "--output-format" || !self.has("--plan"))
+                !["--plan", "--if-version"].contains(option)
+                    && (*option != "--output-format" || !self.has("--plan"))
             });
         }
-        // A version can be required of every command that can commit a change of the CIB.
-        let changes_cib = options.contains(&"-f")
-            || (options.contains(&"--plan")
-                && self.arguments.words.first().is_some_and(|area| area == "resource"));
-        unsupported.retain(|option| *option != "--if-version" || !changes_cib);
         if unsupported.is_empty() {
             return Ok(());
         }

@@ -122,7 +122,8 @@ fn dispatch(context: &mut Context) -> Cli {
         return Ok(());
     }
     let run: Command = match area.as_str() {
-        "apply" => desired::apply,
+        // `apply` checks the version itself, because its `-f` may name the input.
+        "apply" => return desired::apply(context, rest),
         "cluster" => cluster::run,
         "export" => desired::export,
         "host" => host::run,
@@ -148,5 +149,6 @@ fn dispatch(context: &mut Context) -> Cli {
         "status" => status::run,
         _ => return Err(Failure::Usage { area: "", command: "" }),
     };
+    context.call(admin::Session::check_required_version)?;
     run(context, rest)
 }

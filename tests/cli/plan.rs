@@ -155,7 +155,12 @@ fn a_change_can_require_the_version_of_its_plan() {
     home.assert_silent(&[&format!("node standby ser1 --if-version={version}")]);
 
     let before = home.document();
-    for command in ["node standby ser2", "node standby ser1", "resource delete IP"] {
+    for command in [
+        "node standby ser2",
+        "node standby ser1",
+        "resource delete IP",
+        "stonith fence ser2 --plan",
+    ] {
         let output = home.pcs(&format!("{command} --if-version={version}"));
         assert!(output.contains(&format!("not {version}, so nothing was changed")), "{output}");
     }

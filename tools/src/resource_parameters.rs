@@ -4,7 +4,7 @@
 use std::fmt::Write as _;
 use std::time::Instant;
 
-use admin::resource::{ResourceError, RestartRequest, RestartTimeout};
+use admin::resource::{ResourceError, RestartRequest, RestartScope, RestartTimeout};
 use admin::{DEFAULT_WAIT_TIMEOUT, Error};
 use cib::Element;
 use cib::edit::{Request, Target};
@@ -298,8 +298,8 @@ pub(super) fn restart(call: &mut Invocation) -> Result<CommandOutput, ToolOutput
     let timeout = Instant::now()
         .checked_add(limit)
         .map_or(RestartTimeout::PerStep(limit), RestartTimeout::Deadline);
-    let Err(error) = session().restart_resource(&RestartRequest { resource, node: None, timeout })
-    else {
+    let request = RestartRequest { resource, node: None, scope: RestartScope::Parent, timeout };
+    let Err(error) = session().restart_resource(&request) else {
         return Ok(CommandOutput::default());
     };
     let advice = format!("`crm_resource --why -r {id}` says why");

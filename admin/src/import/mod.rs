@@ -108,6 +108,7 @@ impl Session {
             if is_new { self.host_steps(&plan, password.is_some())? } else { Vec::new() };
         warnings.into_iter().for_each(|warning| self.warn(Progress::Import(warning)));
         if is_new {
+            self.check_required_version()?;
             self.form_cluster(host_steps, password.unwrap_or_default())?;
             before = self.cib()?;
             (trial, applied) =

@@ -16,7 +16,7 @@ pub use error::ResourceError;
 pub use kind::Kind;
 pub use location::Location;
 pub use moves::{MoveOutcome, MoveRequest};
-pub use restart::{RestartRequest, RestartTimeout};
+pub use restart::{RestartRequest, RestartScope, RestartTimeout};
 
 use crate::{Result, Session};
 
@@ -58,10 +58,29 @@ impl Session {
     }
 }
 
-/// Returns the `target-role` that each resource has in its own meta attributes.
+/// Returns the `target-role` of each resource in its first set of meta attributes, which is the set
+/// that enabling and disabling change.
 fn target_roles(cib: &cib::Element, ids: &[String]) -> Vec<(String, Option<String>)> {
     let role = |id: &str| {
-        pcs::nvset::value(pcs::resource::find(cib, id)?, "meta_attributes", "target-role")
+        let resource = pcs::references::resolved(cib, pcs::resource::find(cib, id)?);
+        let mut pairs = resource.child("meta_attributes")?.children_named("nvpair");
+        pairs.find(|pair| pair.get("name") == Some("target-role"))?.get("value").map(str::to_owned)
     };
-    ids.iter().map(|id| (id.clone(), role(id).map(str::to_owned))).collect()
+    ids.iter().map(|id| (id.clone(), role(id))).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_role_in_a_later_set_is_not_restored_into_the_first() {
+        let cib = cib::parse(
+            r#"<cib><configuration><resources><primitive id="a">
+            <meta_attributes id="first"><nvpair id="s" name="priority" value="1"/></meta_attributes>
+            <meta_attributes id="weekend"><nvpair id="r" name="target-role" value="Stopped"/></meta_attributes>
+            </primitive></resources></configuration></cib>"#,
+        );
+        assert_eq!(target_roles(&cib.unwrap(), &["a".to_owned()]), [("a".to_owned(), None)]);
+    }
 }

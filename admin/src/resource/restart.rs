@@ -16,7 +16,18 @@ pub struct RestartRequest {
     pub resource: String,
     /// For a clone or a bundle, the only node whose instance is restarted.
     pub node: Option<String>,
+    pub scope: RestartScope,
     pub timeout: RestartTimeout,
+}
+
+/// The resource that is restarted if the requested one is inside a clone or a bundle.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RestartScope {
+    /// The whole clone or bundle, as in `pcs`.
+    Outermost,
+    /// The clone only if it is the direct parent, as in `crm_resource`. A member of a cloned group
+    /// restarts without the members before it.
+    Parent,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -40,14 +51,14 @@ impl RestartTimeout {
 type Instances = BTreeMap<String, Vec<String>>;
 
 impl Session {
-    /// Stops a resource and starts it again. Returns the id of the restarted resource, which is
-    /// that of the enclosing clone or bundle if there is one.
+    /// Stops a resource and starts it again. Returns the id of the restarted resource, which
+    /// depends on the [`RestartScope`].
     ///
     /// The change that causes the stop is undone, also after a timeout or an interrupt.
     pub fn restart_resource(&mut self, request: &RestartRequest) -> Result<String> {
         let (requested, node) = (&request.resource, request.node.as_ref());
         let cib = self.cib()?;
-        let Some(element) = restart_unit(&cib, requested) else {
+        let Some(element) = restart_unit(&cib, requested, request.scope) else {
             let similar = resource::near(&cib, requested);
             return Err(ResourceError::RestartUnknown { id: requested.clone(), similar }.into());
         };
@@ -140,11 +151,19 @@ fn is_replicated(element: &Element) -> bool {
     resource::is_clone(element) || element.name() == "bundle"
 }
 
-/// Returns the outermost clone or bundle that contains a resource, or else the resource itself.
-fn restart_unit<'a>(cib: &'a Element, id: &str) -> Option<&'a Element> {
+fn restart_unit<'a>(cib: &'a Element, id: &str, scope: RestartScope) -> Option<&'a Element> {
     let own = resource::find(cib, id)?;
-    let parents = std::iter::successors(Some(own), |inner| resource::parent(cib, inner.id()?));
-    Some(parents.filter(|element| is_replicated(element)).last().unwrap_or(own))
+    let unit = match scope {
+        RestartScope::Parent => {
+            resource::parent(cib, id).filter(|parent| resource::is_clone(parent))
+        }
+        RestartScope::Outermost => {
+            let chain =
+                std::iter::successors(Some(own), |inner| resource::parent(cib, inner.id()?));
+            chain.filter(|element| is_replicated(element)).last()
+        }
+    };
+    Some(unit.unwrap_or(own))
 }
 
 fn instances(cib: &Element, id: &str) -> Instances {
@@ -160,6 +179,20 @@ mod tests {
     fn on(all: &[(&str, &[&str])]) -> Instances {
         let nodes = |nodes: &[&str]| nodes.iter().map(|&node| node.to_owned()).collect();
         all.iter().map(|(id, on)| ((*id).to_owned(), nodes(on))).collect()
+    }
+
+    #[test]
+    fn the_scope_decides_if_a_member_of_a_cloned_group_restarts_alone() {
+        let cib = cib::parse(
+            r#"<cib><configuration><resources>
+            <clone id="stack"><group id="g"><primitive id="dlm"/><primitive id="app"/></group></clone>
+            </resources></configuration></cib>"#,
+        )
+        .unwrap();
+        let unit = |id, scope| restart_unit(&cib, id, scope).and_then(Element::id);
+        assert_eq!(unit("app", RestartScope::Outermost), Some("stack"));
+        assert_eq!(unit("app", RestartScope::Parent), Some("app"));
+        assert_eq!(unit("g", RestartScope::Parent), Some("stack"));
     }
 
     #[test]

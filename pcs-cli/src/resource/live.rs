@@ -1,6 +1,6 @@
 //! `pcs resource restart` and `pcs resource debug-*`.
 
-use admin::resource::{RestartRequest, RestartTimeout};
+use admin::resource::{RestartRequest, RestartScope, RestartTimeout};
 use cib::Element;
 use pcs::resource;
 
@@ -28,7 +28,12 @@ fn restart(context: &mut Context, words: &[String]) -> Cli {
         _ => return Err(Failure::Usage { area: "resource", command: "restart" }),
     };
     let timeout = RestartTimeout::PerStep(context.wait_timeout()?);
-    let request = RestartRequest { resource: given.clone(), node: node.cloned(), timeout };
+    let request = RestartRequest {
+        resource: given.clone(),
+        node: node.cloned(),
+        scope: RestartScope::Outermost,
+        timeout,
+    };
     let id = context.call(|session| session.restart_resource(&request))?;
     context.progress(&format!("{id} successfully restarted"));
     Ok(())
