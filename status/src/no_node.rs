@@ -139,3 +139,16 @@ pub(crate) fn is_excluded_by_failures(account: &NodeScoreBreakdown) -> bool {
         && forbidding(account).next().is_some()
         && forbidding(account).all(is_failure)
 }
+
+/// Returns `true` if failures keep a resource off a node that its location constraints prefer at
+/// least as much as the assigned one.
+pub(crate) fn is_displaced_by_failure(explanation: &Explanation) -> bool {
+    let preference = |account: &NodeScoreBreakdown| {
+        let parts = account.contributions.iter();
+        let locations = parts.filter(|part| matches!(part.cause, Cause::Location { .. }));
+        locations.fold(Score::ZERO, |sum, part| sum + part.score)
+    };
+    let nodes = || explanation.nodes.iter();
+    let home = nodes().find(|one| Some(&one.node) == explanation.target.as_ref()).map(preference);
+    nodes().any(|one| is_excluded_by_failures(one) && Some(preference(one)) >= home)
+}

@@ -14,7 +14,7 @@ use pengine::{ActionCause, PlannedAction};
 use crate::explain_text;
 use crate::history_text::{failure_nodes, has_failed};
 use crate::last_operation::{PendingOperation, describe_failures, join_names};
-use crate::no_node::{is_excluded_by_failures, no_node};
+use crate::no_node::{is_displaced_by_failure, is_excluded_by_failures, no_node};
 use crate::order_cycle;
 use crate::problem::Remedy;
 use crate::remedies::{self, base_id, value};
@@ -243,9 +243,12 @@ fn by_score(
 fn in_place(subject: &Explanation, document: &Element) -> Verdict {
     let id = &subject.resource;
     let text = format!("{id} runs on {}, where it should be", subject.active_on.join(", "));
-    // The summary of a clone gives the reasons for the placement of its instances.
-    let mut verdict = match remedies::deciding_location(subject, None).filter(|_| base_id(id) == id)
-    {
+    let mut verdict = match remedies::deciding_location(subject, None) {
+        // The summary of a clone gives the reasons for the placement of its instances.
+        _ if base_id(id) != id => Verdict::new(RootCause::InPlace, text),
+        _ if is_displaced_by_failure(subject) => {
+            Verdict::new(RootCause::Failure, text).with_remedies([remedies::cleanup(id)])
+        }
         Some((node, part)) => {
             let (score, cause) =
                 (explain_text::signed(part.score), explain_text::cause(&part.cause));

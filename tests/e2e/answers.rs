@@ -127,7 +127,7 @@ fn moved(world: &mut World) -> TestResult {
         world.until_output(
             host,
             "pcs resource explain web",
-            &["web runs on", &monitor, "start web"],
+            &["web runs on", &monitor, "because the monitor of web"],
         )?;
     }
     Ok(())
