@@ -42,7 +42,7 @@ pub(super) fn assign(entries: &mut [Entry], is_contiguous: bool) {
                 plans.add(entries, at, reasons, actions);
             }
             Some(JournalEvent::Operation { resource, node, action, expected, .. }) => {
-                if !expected {
+                if !expected && !entries[at].is_detail {
                     plans.triggers.push(at);
                 }
                 if action != "monitor" {

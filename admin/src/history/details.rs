@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crmd::core::journal::JournalEvent;
-use model::{BootId, NodeName};
+use model::{BootId, NodeName, OcfCode, ResourceId};
 use status::events::Observer;
 use status::time::Time;
 
@@ -20,6 +20,8 @@ struct Known {
     /// The absent nodes, each with the node that recorded the departure, if that is known.
     absent: BTreeSet<(NodeName, Option<String>)>,
     fenced: BTreeSet<NodeName>,
+    /// The resources whose records on a node were cleared and that have not been probed since.
+    cleared: BTreeSet<(ResourceId, NodeName)>,
     /// The links that are down, as the observing node, its peer and the link number.
     links_down: BTreeSet<(NodeName, NodeName, u32)>,
     /// The real servers that are down, as the director's node, the director and the server.
@@ -75,10 +77,18 @@ impl Known {
             | JournalEvent::Aborted { .. }
             | JournalEvent::Finished { .. }
             | JournalEvent::MayLeave { .. } => false,
-            JournalEvent::Cleared { deleted, .. } => !deleted,
+            JournalEvent::Cleared { resource, node, deleted, .. } => {
+                self.cleared.insert((resource.clone(), node.clone()));
+                !deleted
+            }
             JournalEvent::FailCount { count, .. } => count.parse::<u32>().is_err(),
-            JournalEvent::Operation { action, expected, .. } => {
-                let is_routine = *expected && matches!(action.as_str(), "monitor" | "notify");
+            JournalEvent::Operation { resource, node, action, expected, rc, .. } => {
+                // The probe after a cleanup finds the resource running, which no plan expects.
+                let is_found = !self.cleared.is_empty()
+                    && self.cleared.remove(&(resource.clone(), node.clone()))
+                    && matches!(OcfCode::from_code(*rc), OcfCode::Ok | OcfCode::RunningPromoted);
+                let is_routine =
+                    (*expected || is_found) && matches!(action.as_str(), "monitor" | "notify");
                 !is_routine && self.operations.insert((entry.time, entry.text.clone()))
             }
             JournalEvent::TookOver { dc, quorate: true } => {
