@@ -27,6 +27,15 @@ struct Activity {
 /// The activity of each resource on the DC (side 0) and on the other node (side 1).
 type Copies = BTreeMap<String, [Option<Activity>; 2]>;
 
+/// Returns `true` if a resource in `clone` may be active on two nodes, both promoted or not.
+fn may_run_twice(clone: Option<&Element>, are_promoted: bool) -> bool {
+    let allows_two = |pair: &Element| {
+        matches!(pair.get("name"), Some("promoted-max" | "master-max"))
+            && pair.get("value") != Some("1")
+    };
+    clone.is_some_and(|clone| !are_promoted || clone.descendants().any(allows_two))
+}
+
 impl Controller {
     /// Prepares to resolve duplicate resources if `node` is a returning peer in a two-node cluster
     /// without fencing.
@@ -48,22 +57,19 @@ impl Controller {
         if own.is_empty() {
             return found;
         }
-        // One pass over the configuration spares a search for each resource that is not cloned.
+        // One pass over the configuration spares a search for each resource.
         let resources = self.config.document().and_then(|c| c.at(&["configuration", "resources"]));
-        let cloned: BTreeSet<&str> = resources
+        let clones: BTreeMap<&str, &Element> = resources
             .into_iter()
             .flat_map(Element::children)
             .filter(|top| !matches!(top.name(), "primitive" | "group"))
-            .flat_map(Element::descendants)
-            .filter_map(Element::id)
+            .flat_map(|top| top.descendants().filter_map(move |part| Some((part.id()?, top))))
             .collect();
         for member in self.view.members.keys().filter(|member| **member != node) {
             for (resource, activity) in activities(self.history_of(*member).as_deref()) {
                 let Some(copy) = own.get(&resource) else { continue };
                 let are_promoted = copy.is_promoted && activity.is_promoted;
-                if !(cloned.contains(resource.as_str())
-                    && self.may_run_twice(&resource, are_promoted))
-                {
+                if !may_run_twice(clones.get(resource.as_str()).copied(), are_promoted) {
                     found.entry(*member).or_default().push(resource.as_str().into());
                 }
             }
@@ -117,7 +123,7 @@ impl Controller {
         }
         copies.retain(|resource, pair| {
             let are_promoted = pair.iter().all(|copy| copy.is_some_and(|copy| copy.is_promoted));
-            !self.may_run_twice(resource, are_promoted)
+            !may_run_twice(self.clone_of(resource), are_promoted)
         });
         let ties = self.config.document().map(|config| ties(config)).unwrap_or_default();
         let mut stops: BTreeMap<NodeId, Vec<ResourceId>> = BTreeMap::new();
@@ -170,17 +176,6 @@ impl Controller {
         let Reunion::Stopping { joins, stops, .. } = &self.reunion else { return Vec::new() };
         let stopping = stops.iter().filter(|(node, _)| joins.contains_key(node));
         stopping.flat_map(|(node, ids)| ids.iter().map(|id| (*node, id.as_str()))).collect()
-    }
-
-    /// Returns `true` if a resource may be active on both nodes. That holds for a clone, unless
-    /// both instances are promoted and only one may be.
-    fn may_run_twice(&self, resource: &str, are_promoted: bool) -> bool {
-        let allows_two = |pair: &Element| {
-            matches!(pair.get("name"), Some("promoted-max" | "master-max"))
-                && pair.get("value") != Some("1")
-        };
-        self.clone_of(resource)
-            .is_some_and(|clone| !are_promoted || clone.descendants().any(allows_two))
     }
 
     /// Returns the `ip` parameters of these resources.

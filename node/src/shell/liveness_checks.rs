@@ -47,7 +47,9 @@ impl LivenessChecks {
         let socket = self.executor_socket.clone();
         let ping = async move {
             let mut client = HandsClient::new(wire::client::connect(&socket).await.ok()?);
-            match client.repetitions(RepetitionsRequest::default()).await {
+            // No resource has this ID, so the response is empty. An empty ID would select all.
+            let request = RepetitionsRequest { resource: "#ping".to_owned() };
+            match client.repetitions(request).await {
                 Err(status) if status.code() != tonic::Code::Unimplemented => None,
                 Ok(_) | Err(_) => Some(Input::ExecutorResponded),
             }

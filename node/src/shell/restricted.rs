@@ -115,6 +115,13 @@ impl Visibility {
             if !self.allows(&fencing.reason) {
                 fencing.reason.clear();
             }
+            fencing.cause.take_if(|cause| !self.allows(cause));
+        }
+        if let Some(fencer) = &mut info.fencer {
+            fencer.self_fencing.retain(|node| self.allows(node));
+            fencer.distrusted.retain(|entry| {
+                [&entry.device, &entry.node, &entry.reason].iter().all(|text| self.allows(text))
+            });
         }
     }
 
@@ -364,6 +371,27 @@ mod tests {
         .unwrap();
         assert!(line.contains("because ser2 is lost: fence ser2, start web on ser1\""), "{line}");
         assert!(!line.contains("db") && !line.contains("new"), "{line}");
+    }
+
+    #[test]
+    fn the_state_of_the_fencer_names_no_hidden_resource() {
+        use status::fencings::{DistrustedDevice, FencerInfo, Fencing};
+        let [document, readable] = documents();
+        let fencing =
+            |id| Fencing { cause: Some(format!("{id} failed there")), ..Fencing::default() };
+        let distrusted = ["db", "web"].map(|id| DistrustedDevice {
+            device: id.to_owned(),
+            node: "ser1".to_owned(),
+            reason: "false success".to_owned(),
+        });
+        let mut info = LiveInfo {
+            fencings: vec![fencing("db"), fencing("web")],
+            fencer: Some(FencerInfo { distrusted: distrusted.into(), ..FencerInfo::default() }),
+            ..LiveInfo::default()
+        };
+        Visibility::of(&document, &readable).filter_info(&mut info);
+        let json = serde_json::to_string(&info).unwrap();
+        assert!(!json.contains("db") && json.matches("web").count() == 2, "{json}");
     }
 
     #[test]

@@ -124,12 +124,6 @@ impl Context {
         self.call(Session::configuration).inspect(|cib| self.keep_until_exit(cib))
     }
 
-    /// Reads the part of the CIB that determines the placement of a resource.
-    pub(crate) fn about_resource(&mut self, id: &str) -> Cli<Excerpt> {
-        self.call(|session| session.resource_excerpt(id))
-            .inspect(|read| self.keep_until_exit(&read.document))
-    }
-
     /// Upgrades a CIB with an old schema, as the cluster does before it plans.
     pub(crate) fn upgraded(&self, cib: Element) -> Cli<Element> {
         admin::plan::upgrade(cib).map_err(|error| self.failure(&error))

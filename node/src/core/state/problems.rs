@@ -30,11 +30,9 @@ pub(in crate::core) struct AlertFailure {
 pub(in crate::core) struct AlertFailures(BTreeMap<String, AlertFailure>);
 
 impl AlertFailures {
-    /// Records a failure. Returns `false` if the previous call failed in the same way.
+    /// Records a failure. Returns `false` if the previous call has failed too.
     pub(in crate::core) fn record(&mut self, id: &str, failure: AlertFailure) -> bool {
-        let is_known = self.0.get(id).is_some_and(|last| last.reason == failure.reason);
-        self.0.insert(id.to_owned(), failure);
-        !is_known
+        self.0.insert(id.to_owned(), failure).is_none()
     }
 
     pub(in crate::core) fn remove(&mut self, id: &str) {
