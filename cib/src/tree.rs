@@ -303,7 +303,7 @@ impl<'a> Iterator for Descendants<'a> {
 
 #[cfg(test)]
 mod tests {
-    use crate::parse;
+    use crate::{Element, parse};
 
     #[test]
     fn an_id_is_found_for_changing_wherever_it_is() {

@@ -72,8 +72,7 @@ fn coverage(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs stonith create cloud fence_cloud && pcs stonith delete power")?;
     world.until_output(0, "stonith_admin --list ser2", &["cloud"])?;
     world.until_absent(0, "stonith_admin --list ser3", "power")?;
-    let doctor =
-        world.expect_failure(0, "pcs cluster doctor", &["ser3 cannot be fenced"])?;
+    let doctor = world.expect_failure(0, "pcs cluster doctor", &["ser3 cannot be fenced"])?;
     ensure(!doctor.stdout.contains("ser2 cannot be fenced"), || doctor.stdout.clone())?;
     world.expect_failure(0, "pcs stonith fence ser3", &["no device can fence ser3"])?;
     // Make `list` fail, so that the fencer falls back to querying the status of each target.

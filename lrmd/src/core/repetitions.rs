@@ -12,7 +12,8 @@ impl Executor {
     pub fn repetitions(&self, now: Monotonic, wall: WallTime, resource: &str) -> Vec<Repetition> {
         let base = |id: &str| id.split(':').next().unwrap_or_default().to_owned();
         let wanted = base(resource);
-        let lanes = self.lanes.iter().filter(|(id, _)| wanted.is_empty() || base(id.as_str()) == wanted);
+        let lanes =
+            self.lanes.iter().filter(|(id, _)| wanted.is_empty() || base(id.as_str()) == wanted);
         lanes
             .flat_map(|(id, lane)| {
                 let active = lane.active.and_then(|token| self.running.get(&token));

@@ -6,7 +6,7 @@ use admin::status::{ClusterState, StatusRequest};
 use admin::{Error, Session};
 use cib::Element;
 use client::cib_source::SourceError;
-use client::live::{Excerpt, Live};
+use client::live::Live;
 use pcs::cluster::protocol::SUPERUSER;
 use pcs::{Environment, Failed, Message, Report, Severity};
 

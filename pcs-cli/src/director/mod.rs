@@ -13,7 +13,6 @@ use crate::json;
 use crate::text::{quote, word};
 use crate::words::Pairs;
 
-
 /// The subcommands of `pcs director`.
 const COMMANDS: [&str; 8] =
     ["status", "create", "server", "drain", "enable", "config", "delete", "remove"];
