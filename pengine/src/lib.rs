@@ -70,7 +70,11 @@ fn decide(
     let constrained = constraints::apply::apply(unpacked);
     let placed = place::assign::place(constrained, record);
     let planned = actions::create::actions(placed);
-    order::flags::relate(planned)
+    let mut ordered = order::flags::relate(planned);
+    if options.waits_for_pending_starts {
+        order::pending_starts::keep_orderings(&mut ordered.planned.placed);
+    }
+    ordered
 }
 
 /// Computes an operation's `op-digest`, as recorded in its history, from its `<attributes>` in the

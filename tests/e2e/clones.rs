@@ -2,10 +2,52 @@
 
 use crate::world::{TestResult, World, ensure, fail_test};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[(
-    "clones_run_on_every_node_and_another_instance_is_promoted_when_the_promoted_ones_node_crashes",
-    || World::with_cluster(3, 1, copies),
-)];
+pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
+    (
+        "clones_run_on_every_node_and_another_instance_is_promoted_when_the_promoted_ones_node_crashes",
+        || World::with_cluster(3, 1, copies),
+    ),
+    ("a_new_plan_keeps_the_order_after_a_group_or_clone_that_is_starting", || {
+        World::with_cluster(2, 1, order_across_plans)
+    }),
+];
+
+/// Causes a new plan while the last start of a group, and of a clone, is pending.
+fn order_across_plans(world: &mut World) -> TestResult {
+    let name = world.name(1).to_owned();
+    for command in [
+        "resource create disk ocf:test:journal start_time=4 --disabled".to_owned(),
+        "resource group add storage disk".to_owned(),
+        format!(
+            "resource create lock ocf:test:journal start_time=4 slow_on={name} clone --disabled"
+        ),
+        "resource create db ocf:test:journal --disabled".to_owned(),
+        "resource create web ocf:test:journal --disabled".to_owned(),
+        "constraint order storage then db".to_owned(),
+        "constraint order lock-clone then web".to_owned(),
+    ] {
+        world.run_ok(0, &format!("pcs {command}"))?;
+    }
+    world.until_idle(0)?;
+    world.run_ok(0, "pcs resource enable disk lock-clone db web")?;
+    world.wait("the slow starts to begin, and the fast one to end", || {
+        let count = |resource, step| world.journal.count(resource, step);
+        Ok(count("disk", "start begin")? == 1 && count("lock", "start end")? >= 1)
+    })?;
+    world.run_ok(0, "pcs resource create other ocf:test:journal")?;
+    world.wait_started(0, "db")?;
+    world.wait_started(0, "web")?;
+    world.until_idle(0)?;
+    let entries = world.journal.entries()?;
+    let last = |resource: &str, step: &str| {
+        entries.iter().rposition(|entry| entry.resource == resource && entry.what == step)
+    };
+    for (first, then) in [("disk", "db"), ("lock", "web")] {
+        let (ended, began) = (last(first, "start end"), last(then, "start begin"));
+        ensure(ended.is_some() && ended < began, || format!("{then} started before {first}"))?;
+    }
+    Ok(())
+}
 
 fn copies(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs resource create one ocf:test:journal clone interleave=true")?;

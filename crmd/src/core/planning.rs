@@ -12,6 +12,8 @@
 //!   operation.
 //! - While a start is pending, the scheduler does not see the failure before it. Otherwise it would
 //!   restart the resource.
+//! - Actions that are ordered after a group or clone wait for the pending starts of its members
+//!   (`pengine::Options::for_controller`).
 //! - A result that the current plan does not expect causes a new plan.
 //! - A new plan does wait for outstanding clone notifications. It also waits for promotions,
 //!   because the scheduler treats a pending promotion as finished.

@@ -361,7 +361,7 @@ pub(crate) fn fence_requests(world: &World) -> Vec<BootId> {
 /// operations and pseudo-actions.
 pub(crate) fn planned(world: &World) -> Vec<String> {
     let document = &world.plan_requests.last().unwrap().1;
-    let plan = pengine::schedule(document, world.clock().wall, &pengine::Options::default());
+    let plan = pengine::schedule(document, world.clock().wall, &pengine::Options::for_controller());
     let graph = super::graph::TransitionGraph::from_xml(&plan.graph).unwrap();
     graph
         .actions

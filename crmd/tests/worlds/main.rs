@@ -279,7 +279,7 @@ impl World {
                 let graph = match self.scheduler {
                     Scheduler::Small => cib::parse(&scheduler::plan(&document)).unwrap(),
                     Scheduler::Real => {
-                        let options = pengine::Options::default();
+                        let options = pengine::Options::for_controller();
                         pengine::schedule(&document, self.clock().wall, &options).graph
                     }
                 };

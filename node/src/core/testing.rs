@@ -551,7 +551,7 @@ impl Cluster {
                     self.replies.insert(id, outcome);
                 }
                 Output::Plan { plan, document, now } => {
-                    let options = pengine::Options::default();
+                    let options = pengine::Options::for_controller();
                     let made = pengine::schedule(&document, now, &options);
                     let (graph, severity) = (Arc::new(made.graph), Severity::Good);
                     own.push(Input::Planned { plan, graph, severity });

@@ -224,7 +224,7 @@ fn answer(header: &[u8], document: &[u8]) -> Result<SchedulerResponse, String> {
     let options = pengine::Options {
         time_is_set: true,
         utc_offset: i64::from(exec::local_zone().to_offset(jiff::Timestamp::now()).seconds()),
-        ..pengine::Options::default()
+        ..pengine::Options::for_controller()
     };
     let plan = pengine::schedule(&input, model::WallTime(now_ms), &options);
     let status = pengine::status::read(&input, model::WallTime(now_ms), &options);

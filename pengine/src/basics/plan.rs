@@ -123,6 +123,16 @@ pub struct Options {
     /// `true` if the process exits after this run. The scheduler then leaks its working data,
     /// because freeing it takes about a tenth of the run time.
     pub is_last: bool,
+    /// `true` if actions that are ordered after a group or clone also wait for the pending starts
+    /// of its members. Pacemaker's plans lack these orderings.
+    pub waits_for_pending_starts: bool,
+}
+
+impl Options {
+    /// Returns the options for a plan that the controller carries out.
+    pub fn for_controller() -> Self {
+        Self { waits_for_pending_starts: true, ..Self::default() }
+    }
 }
 
 /// A line of the utilization listing.

@@ -15,7 +15,7 @@ pub(crate) struct PlanResult {
 
 /// Runs the scheduler on a CIB. Returns an error if the plan fails its consistency checks.
 pub(crate) fn plan(document: &Element, now: WallTime) -> Result<PlanResult, String> {
-    let options = pengine::Options::default();
+    let options = pengine::Options::for_controller();
     let plan = pengine::schedule(document, now, &options);
     let status = pengine::status::read(document, now, &options);
     let mut objections = pengine::check::objections(&status, &plan.graph);
