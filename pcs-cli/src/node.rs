@@ -84,7 +84,8 @@ fn attribute(context: &mut Context, words: &[String]) -> Cli {
 
 /// Returns `true` if an option is given that is valid only for showing values.
 fn has_display_option(context: &Context) -> bool {
-    context.has("--name") || context.has("--output-format")
+    // With `--plan`, the format applies to the plan of a change.
+    context.has("--name") || (context.has("--output-format") && !context.is_plan())
 }
 
 /// Warns if the cluster's placement strategy ignores utilization.

@@ -167,3 +167,20 @@ fn a_change_can_require_the_version_of_its_plan() {
     assert!(home.pcs("node standby ser2 --if-version=7").contains("not a valid --if-version"));
     assert_eq!(home.document(), before);
 }
+
+#[test]
+fn commands_that_also_show_values_give_their_plan_as_json() {
+    let home = running();
+    for command in [
+        "node attribute ser1 a=1",
+        "node utilization ser1 cpu=1",
+        "resource utilization IP cpu=1",
+        "resource meta IP priority=1",
+        "resource description IP text",
+        "resource defaults update priority=1",
+        "property set batch-limit=7",
+    ] {
+        let output = home.pcs(&format!("{command} --plan --output-format=json"));
+        assert!(output.contains("\"nothing_to_do\": false"), "{command}: {output}");
+    }
+}
