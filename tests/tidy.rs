@@ -459,7 +459,7 @@ fn only_the_raft_module_uses_the_raft_crate() {
 }
 
 #[test]
-fn every_file_says_what_it_is_for() {
+fn every_file_starts_with_a_module_comment() {
     let silent: Vec<String> = rust_files(&root())
         .iter()
         .filter(|path| !relative_path(path).contains("/generated/"))
@@ -482,7 +482,7 @@ const OBSCURE: &[&str] = &[
 ];
 
 #[test]
-fn messages_have_no_words_of_ours() {
+fn messages_contain_no_project_jargon() {
     let mut wrong = Vec::new();
     for path in rust_files(&root()).into_iter().filter(|path| !is_test_file(path)) {
         let text = fs::read_to_string(&path).unwrap();
@@ -595,7 +595,7 @@ fn the_tests_of_a_module_are_in_its_module_tests() {
 }
 
 #[test]
-fn nothing_is_left_half_done() {
+fn no_source_file_has_markers_of_unfinished_work() {
     let marks = [
         concat!("FIX", "ME"),
         concat!("XX", "X"),

@@ -1,8 +1,11 @@
 //! Counts the votes of an assumed membership.
 
+use corosync_conf::TieBreaker;
 use pengine::status::{NodeKind, Status};
 use status::live::LiveInfo;
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+
+use crate::Host;
 
 /// The votes of an assumed membership.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -16,14 +19,30 @@ pub(crate) struct Votes {
     has_log: bool,
 }
 
+/// Returns the `auto_tie_breaker_node` setting, or its default if this user cannot read it.
+pub(crate) fn tie_breaker(host: &Host) -> TieBreaker {
+    host.corosync_conf().ok().and_then(|conf| conf.quorum.auto_tie_breaker).unwrap_or_default()
+}
+
 impl Votes {
     /// Counts the votes of the nodes that `stays` accepts. `stays` receives a node's name and
     /// whether it is a member now.
-    pub(crate) fn of_cluster(info: &LiveInfo, stays: impl Fn(&str, bool) -> bool) -> Self {
+    pub(crate) fn of_cluster(
+        info: &LiveInfo,
+        breaker: &TieBreaker,
+        stays: impl Fn(&str, bool) -> bool,
+    ) -> Self {
         let (nodes, quorum) = (&info.membership.nodes, &info.membership.quorum);
         let staying = || nodes.iter().filter(|node| stays(&node.name, node.member));
         let total: u32 = staying().map(|node| node.votes).sum();
-        let lowest = info.membership.members().map(|node| node.id).min();
+        let members = || info.membership.members().map(|node| node.id);
+        let winner = match breaker {
+            TieBreaker::Lowest => members().min(),
+            TieBreaker::Highest => members().max(),
+            TieBreaker::Listed(ids) => {
+                ids.iter().copied().find(|id| members().any(|one| one == *id))
+            }
+        };
         let voters = &info.log.voters;
         let present = staying().filter(|node| voters.contains(&node.name)).count();
         Self {
@@ -32,7 +51,7 @@ impl Votes {
             needed: quorum.needed,
             wins_tie_breaker: quorum.auto_tie_breaker
                 && 2 * total == quorum.expected
-                && staying().any(|node| Some(node.id) == lowest),
+                && staying().any(|node| Some(node.id) == winner),
             has_log: voters.len() <= 2 || 2 * present > voters.len(),
         }
     }
@@ -81,6 +100,22 @@ mod tests {
         assert!(!half.is_quorate() && half.stall().is_none());
         let winning = Votes { wins_tie_breaker: true, ..half };
         assert!(winning.is_quorate() && !winning.can_recover() && winning.stall().is_some());
+    }
+
+    #[test]
+    fn the_configured_node_breaks_a_tie() {
+        let mut info = LiveInfo::default();
+        for id in [1, 2] {
+            let node = serde_json::json!({"id": id, "name": format!("n{id}"), "votes": 1,
+                "member": true, "contact": "Local", "joins": 1, "links": []});
+            info.membership.nodes.push(serde_json::from_value(node).unwrap());
+        }
+        let quorum = &mut info.membership.quorum;
+        (quorum.expected, quorum.needed, quorum.auto_tie_breaker) = (2, 2, true);
+        let second_wins =
+            |breaker| Votes::of_cluster(&info, &breaker, |name, _| name == "n2").is_quorate();
+        assert!(!second_wins(TieBreaker::Lowest) && second_wins(TieBreaker::Highest));
+        assert!(second_wins(TieBreaker::Listed([9, 2, 1].map(model::NodeId).into())));
     }
 
     #[test]

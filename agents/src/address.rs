@@ -237,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_named() {
+    fn an_invalid_address_parameter_is_named_in_the_error() {
         for (parameters, words) in [
             (vec![], "the ip parameter"),
             (vec![("ip", "banana")], "ip=banana"),
@@ -251,7 +251,7 @@ mod tests {
     }
 
     #[test]
-    fn the_broadcast_address_follows_from_the_network_or_with_a_sign_from_the_netmask() {
+    fn the_broadcast_address_is_derived_from_the_network_or_the_netmask() {
         let resolve_placement =
             |prefix, network| AddressPlacement { interface: "eth0".to_owned(), prefix, network };
         let ip = IpAddr::from([10, 9, 0, 77]);
@@ -277,7 +277,7 @@ mod tests {
     }
 
     #[test]
-    fn the_older_name_of_the_netmask_counts_unless_the_newer_one_is_there() {
+    fn cidr_netmask_overrides_the_legacy_netmask_parameter() {
         let old = [("ip", "10.0.0.1"), ("netmask", "255.255.0.0")];
         assert_eq!(read(&old).unwrap().prefix, Some(16));
         let both = [("ip", "10.0.0.1"), ("netmask", "16"), ("cidr_netmask", "24")];
@@ -285,7 +285,7 @@ mod tests {
     }
 
     #[test]
-    fn an_alias_is_no_part_of_the_interface() {
+    fn an_alias_suffix_is_stripped_from_the_interface_name() {
         let wanted = read(&[("ip", "10.0.0.1"), ("nic", "eth0:3"), ("iflabel", "web")]).unwrap();
         assert_eq!(wanted.interface.as_deref(), Some("eth0"));
         assert_eq!(wanted.full_label("eth0").unwrap().as_deref(), Some("eth0:web"));

@@ -201,7 +201,7 @@ mod tests {
     const MAC: Mac = [2, 0, 0, 0, 0, 7];
 
     #[test]
-    fn a_gratuitous_arp_is_as_the_rfc_has_it() {
+    fn a_gratuitous_arp_frame_follows_the_rfc() {
         let ip = Ipv4Addr::new(10, 9, 9, 100);
         let frame = arp(REQUEST, MAC, ip, ip);
         assert_eq!(frame.len(), 42);

@@ -216,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn a_command_must_be_named_and_ends_in_time() {
+    fn the_check_command_is_required_and_has_a_timeout() {
         let failure = act(&call("check", "validate-all", &[])).unwrap_err();
         assert_eq!(failure.code, OcfCode::NotConfigured);
         let result =

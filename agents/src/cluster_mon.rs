@@ -105,7 +105,7 @@ mod tests {
     }
 
     #[test]
-    fn another_program_with_the_number_is_not_ours() {
+    fn a_pid_file_that_names_another_program_means_not_running() {
         let file = tempfile::NamedTempFile::new().unwrap();
         fs::write(file.path(), std::process::id().to_string()).unwrap();
         let path = file.path().display().to_string();

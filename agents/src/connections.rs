@@ -49,7 +49,7 @@ mod tests {
     use crate::call::tests::call;
 
     #[test]
-    fn it_wants_an_interface_and_a_small_number() {
+    fn validation_requires_an_interface_and_an_id_from_1_to_255() {
         let act = |options: &[(&str, &str)]| act(&call("connections", "validate-all", options));
         let wanted =
             wanted(&call("connections", "validate-all", &[("interface", "eth0")])).unwrap();

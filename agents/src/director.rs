@@ -55,7 +55,7 @@ mod tests {
     use crate::call::tests::call;
 
     #[test]
-    fn its_metadata_has_every_parameter() {
+    fn the_metadata_lists_every_parameter() {
         let metadata = crate::metadata("systole", "director").unwrap();
         for name in NAMES {
             assert!(metadata.contains(&format!("<parameter name=\"{name}\"")), "{name}");
@@ -64,7 +64,7 @@ mod tests {
     }
 
     #[test]
-    fn what_it_cannot_do_is_refused_before_anything_changes() {
+    fn unsupported_settings_are_refused_before_any_change() {
         let usual = [("virtual", "10.0.0.100:80"), ("server", "10.0.0.11")];
         let act = |more: &[(&str, &str)]| act(&call("tunnelor", "start", &[&usual, more].concat()));
         let tunnel = act(&[("forward", "tun"), ("backend", "nftables")]).unwrap_err();

@@ -58,7 +58,7 @@ mod tests {
     use crate::call::tests::call;
 
     #[test]
-    fn it_runs_from_start_to_stop() {
+    fn the_dummy_agent_runs_between_start_and_stop() {
         let directory = tempfile::tempdir().unwrap();
         let state = directory.path().join("state").display().to_string();
         let act = |action| pacemaker(&call("Dummy", action, &[("state", &state)]));
@@ -78,7 +78,7 @@ mod tests {
     }
 
     #[test]
-    fn a_bogus_failure_leaves_it_running() {
+    fn a_simulated_failure_leaves_the_resource_running() {
         let directory = tempfile::tempdir().unwrap();
         let state = directory.path().join("state").display().to_string();
         let parameters =

@@ -151,7 +151,7 @@ mod tests {
     use crate::call::tests::call;
 
     #[test]
-    fn the_share_of_a_column_is_that_since_the_last_look() {
+    fn cpu_percentages_are_computed_since_the_previous_sample() {
         let before = "cpu  100 0 100 1000 50 0 0 0 0 0";
         let now = "cpu  160 0 120 1010 60 0 0 0 0 0";
         assert_eq!(percent(before, now, 3), Some(10));
@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn idle_is_bad_below_its_limits_and_waiting_above_them() {
+    fn health_degrades_with_low_idle_time_and_with_high_iowait() {
         let idle = |percent| colour(percent, (50, 10), true);
         assert_eq!([idle(50), idle(49), idle(10), idle(9)], ["green", "yellow", "yellow", "red"]);
         let waiting = |percent| colour(percent, (10, 15), false);

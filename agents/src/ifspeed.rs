@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn what_carries_together_is_counted_together() {
+    fn the_speed_of_a_bond_or_bridge_is_computed_from_its_ports() {
         let root = tempfile::tempdir().unwrap();
         write_sysfs(
             root.path(),

@@ -238,7 +238,7 @@ eth1\t640019AC\t00000000\t0001\t0\t0\t0\tE0FFFFFF\t0\t0\t0
     }
 
     #[test]
-    fn duplicates_and_tentative_addresses_are_told_apart() {
+    fn duplicate_and_tentative_addresses_are_distinguished() {
         let text = "fd000009000000000000000000000005 03 40 00 c0 lan0\n\
                     fd000009000000000000000000000006 03 40 00 88 lan0\n";
         let state = |ip: &str| parse_dad_state(text, ip.parse().unwrap(), "lan0");

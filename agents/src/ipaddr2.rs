@@ -434,7 +434,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_an_address_that_is_certainly_there_needs_no_agent() {
+    fn the_agent_is_skipped_only_if_the_address_is_certainly_configured() {
         let is_in_place = |parameters: &[(&str, &str)]| {
             let pairs = parameters.iter().map(|(name, value)| ((*name).into(), (*value).into()));
             AddressCache::default().has(&pairs.collect())

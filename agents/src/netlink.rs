@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_was_said_of_an_address_is_in_its_message() {
+    fn an_address_message_contains_only_the_attributes_that_are_set() {
         let plain = Address::plain(3, "10.0.0.1".parse().unwrap(), 24);
         assert_eq!(plain.message().attributes.len(), 2);
         let special = Address {

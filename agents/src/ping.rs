@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_never_started_does_not_run() {
+    fn monitor_reports_not_running_before_the_first_start() {
         let parameters = [("pidfile", "/no/such/pidfile"), ("host_list", "127.0.0.1")];
         assert_eq!(act(&call("ping", "monitor", &parameters)), Ok(OcfCode::NotRunning));
     }

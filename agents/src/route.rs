@@ -173,7 +173,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_route_is_told_from_others_to_the_same_destination() {
+    fn a_route_is_distinguished_from_others_to_the_same_destination() {
         let single = r#"{"gateway":"10.0.0.1","dev":"eth0"}"#;
         let double = r#"{"nexthops":[{"gateway":"10.0.0.1"},{"gateway":"10.0.0.2"}]}"#;
         let joined = r#"{"metric":1024,"nexthops":[{"gateway":"fd00::1"},{"gateway":"fd00::2"}]}"#;

@@ -148,7 +148,7 @@ mod tests {
     use crate::call::tests::call;
 
     #[test]
-    fn the_text_of_status_decides() {
+    fn the_status_output_determines_whether_the_service_runs() {
         for running in ["db is running", "Running (pid 7)", "[  OK  ]"] {
             assert!(reports_running(running), "{running}");
         }
@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn a_script_is_monitored_from_the_time_when_it_says_that_it_runs() {
+    fn a_script_is_monitored_once_it_has_reported_running() {
         let folder = tempfile::tempdir().unwrap();
         let path = |name: &str| folder.path().join(name).display().to_string();
         let (script, state) = (path("script"), path("state"));

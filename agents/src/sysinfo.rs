@@ -171,7 +171,7 @@ mod tests {
     use crate::call::tests::call;
 
     #[test]
-    fn what_the_kernel_says_becomes_attributes() {
+    fn cpu_and_memory_information_becomes_attributes() {
         let processors = "processor\t: 0\nmodel name\t: Some CPU 3 GHz\nbogomips\t: 4890.82\n\n\
                           processor\t: 1\nmodel name\t: Some CPU 3 GHz\nbogomips\t: 4890.82\n";
         let memory = "MemTotal:       24683712 kB\nMemFree:         1024 kB\nMemAvailable:    2048000 kB\n\
@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn the_least_that_must_be_free_has_a_unit() {
+    fn min_disk_free_is_parsed_with_its_unit() {
         let min_free_bytes = |text, unit| {
             super::min_free_bytes(&call(
                 "SysInfo",

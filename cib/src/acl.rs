@@ -328,7 +328,7 @@ mod tests {
     }
 
     #[test]
-    fn what_may_not_be_read_is_not_there() {
+    fn unreadable_elements_are_hidden() {
         let document = document();
         assert_eq!(of("root", "").readable(&document), Some(document.clone()));
         assert_eq!(of("stranger", "").readable(&document), None);
@@ -345,7 +345,7 @@ mod tests {
     }
 
     #[test]
-    fn what_may_not_be_written_stays() {
+    fn a_write_without_permission_is_denied() {
         let modify = |id: &str| Request::Modify {
             target: Target::Document,
             xml: Element::new("primitive").with("id", id).with("type", "S"),
@@ -375,7 +375,7 @@ mod tests {
     }
 
     #[test]
-    fn lists_that_are_off_bind_nobody() {
+    fn disabled_acls_grant_all_permissions() {
         let text = document().to_xml().replace("value=\"true\"", "value=\"false\"");
         let off = parse(&text).unwrap();
         assert!(matches!(Permissions::of(&off, "stranger", &[]), Permissions::All));

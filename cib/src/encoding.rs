@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn what_can_not_be_read_is_refused_with_the_way_out() {
+    fn an_encoding_error_names_the_encoding_or_the_line() {
         let refused = |bytes: &[u8]| decode(bytes.to_vec()).unwrap_err();
         assert_eq!(
             refused(b"<a>\n<b c='Gr\xfc\xdfe'/></a>"),

@@ -264,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn systole_stores_no_document_that_passes_for_pacemakers() {
+    fn normalize_never_leaves_a_document_marked_as_written_by_pacemaker() {
         for (mark, maintenance, is_pacemakers, stored) in [
             ("prepared 7", "true", true, Some("arrived 7")),
             ("prepared 7", "false", true, None),
@@ -302,7 +302,7 @@ mod tests {
     }
 
     #[test]
-    fn an_abandoned_move_back_is_pacemakers_once_its_dc_has_written() {
+    fn an_abandoned_move_back_belongs_to_pacemaker_after_its_dc_writes() {
         let leaving = |version| {
             document(&[(MAINTENANCE, "true"), (MARK, "leaving 7"), ("dc-version", version)])
         };

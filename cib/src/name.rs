@@ -204,7 +204,7 @@ mod tests {
     use super::{KNOWN, Kind, Name, SLOTS, slot};
 
     #[test]
-    fn known_names_are_in_order_and_have_a_place_each() {
+    fn known_names_are_sorted_and_each_has_a_hash_slot() {
         assert!(KNOWN.is_sorted_by(|a, b| a < b));
         let looks = |name: &str| {
             let at = slot(name.len(), super::ends(name.as_bytes()));

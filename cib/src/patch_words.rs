@@ -322,7 +322,7 @@ mod tests {
     }
 
     #[test]
-    fn values_are_told_with_what_they_were_and_to_whom_they_belong() {
+    fn a_changed_value_is_described_with_its_owner_and_old_value() {
         assert_eq!(words(&[("Started", "Stopped")]), ["web: target-role=Stopped (was Started)"]);
         assert_eq!(
             words(&[(r#"value="false""#, r#"value="true""#), (r#"epoch="1""#, r#"epoch="2""#)]),
@@ -337,7 +337,7 @@ mod tests {
     }
 
     #[test]
-    fn what_comes_and_goes_has_its_kind_and_id() {
+    fn added_and_removed_elements_are_described_by_kind_and_id() {
         let more = r#"<resources><primitive id="db" class="ocf" type="Dummy"/>"#;
         assert_eq!(words(&[("<resources>", more)]), ["resource db added"]);
         let constraint = r#"<rsc_location id="here" rsc="web" node="ser1" score="5"/>"#;

@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_path_is_refused() {
+    fn a_malformed_path_is_refused() {
         for text in ["c", "/c/", "//c", "/c[@id=x]", "/c[@id='x'", "/c[@id='x']y", "/c[1]"] {
             assert!(Path::parse(text).is_err(), "{text}");
         }

@@ -231,7 +231,7 @@ mod tests {
         </lrm_resources></lrm></node_state></status></cib>"#;
 
     #[test]
-    fn a_document_loses_private_parameters_and_all_those_of_an_unknown_agent() {
+    fn private_parameters_and_all_parameters_of_unknown_agents_are_masked() {
         let document = parse(DOCUMENT).unwrap();
         let masking = Masking::new(|agent| recorded(&document, agent));
         let mut scrubber = Scrubber::default();

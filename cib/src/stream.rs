@@ -111,7 +111,7 @@ mod tests {
     use super::XmlStream;
 
     #[test]
-    fn a_stream_is_what_the_tree_would_be() {
+    fn streamed_xml_equals_the_serialized_tree() {
         let text =
             "<a x=\"1 &lt; &quot;2&quot;\">\n  <b/>\n  <c y=\"&#x09;\">\n    <b/>\n  </c>\n</a>\n";
         let mut stream = XmlStream::new(Vec::new());

@@ -75,7 +75,7 @@ mod tests {
         <status><node_state id=\"1\"><lrm id=\"1\"/></node_state><node_state id=\"2\"/></status></cib>";
 
     #[test]
-    fn a_document_that_changes_has_the_text_of_the_new_one() {
+    fn the_cached_text_follows_changes_to_the_document() {
         let mut document = parse(TEXT).unwrap();
         let mut texts = XmlCache::default();
         for step in 0..5 {
@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_kept_is_what_the_document_has() {
+    fn the_cache_keeps_only_elements_of_the_current_document() {
         let document = parse(TEXT).unwrap();
         let mut texts = XmlCache::default();
         texts.text(&document);

@@ -306,7 +306,7 @@ mod tests {
     use crate::{Element, parse};
 
     #[test]
-    fn an_id_is_found_for_changing_wherever_it_is() {
+    fn find_id_mut_finds_an_element_at_any_depth() {
         let text = "<a id=\"1\"><!-- x --><b><c id=\"2\"/></b><b id=\"3\">t<c id=\"2\"/></b></a>";
         for (id, changed) in [
             ("1", text.replacen("id=\"1\"", "id=\"1\" k=\"v\"", 1)),

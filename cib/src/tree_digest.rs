@@ -123,7 +123,7 @@ mod tests {
         </resources></configuration></cib>";
 
     #[test]
-    fn a_document_has_one_digest_whatever_came_before() {
+    fn the_digest_does_not_depend_on_the_cache_history() {
         let mut document = parse(TEXT).unwrap();
         let mut kept = TreeDigests::default();
         let mut seen = Vec::new();
@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn who_wrote_does_not_count_and_order_does() {
+    fn the_digest_ignores_the_author_but_not_the_element_order() {
         let digest = |text: &str| TreeDigests::default().digest(&parse(text).unwrap());
         let base = digest("<cib><a><b id=\"1\"/><b id=\"2\"/></a></cib>");
         assert_eq!(

@@ -194,7 +194,7 @@ mod tests {
     use crate::parse;
 
     #[test]
-    fn only_what_xml_can_not_write_is_replaced() {
+    fn only_characters_that_xml_forbids_are_replaced() {
         assert_eq!(super::printable("\x1b[31mno\0 disk\x7f\n\tü"), "?[31mno? disk\x7f\n\tü");
     }
 

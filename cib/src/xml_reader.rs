@@ -475,7 +475,7 @@ mod tests {
     use super::parse;
 
     #[test]
-    fn what_is_no_xml_is_refused_with_its_place() {
+    fn malformed_xml_is_refused_with_line_and_column() {
         let check = |text: &str, line: u32, column: u32, what: &str| {
             let error = parse(text).unwrap_err();
             assert_eq!((error.line, error.column), (line, column), "{text}: {error}");
@@ -518,7 +518,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_around_the_elements_is_read_or_skipped() {
+    fn prolog_comments_entities_and_cdata_are_read_or_skipped() {
         let text = "\u{feff}<?xml version='1.0'?>\n<!DOCTYPE a [ <!ENTITY b '>'> ]>\n<!-- before -->\n\
                     <a  b = \"1\"\n\tc='it&apos;s &#65;\r\n\"' >\n <!-- in --><?skip this?>\
                     x &lt; <![CDATA[<y> & ]]>z</a >\n<!-- after -->\n";

@@ -595,7 +595,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_xpath_is_refused_with_its_place() {
+    fn a_malformed_xpath_is_refused() {
         for text in [
             "",
             "//",
@@ -614,7 +614,7 @@ mod tests {
     }
 
     #[test]
-    fn a_question_that_explodes_is_refused() {
+    fn a_query_that_is_too_costly_is_refused() {
         let mut wide = Element::new("cib");
         for _ in 0..2_000 {
             wide.push(Element::new("a"));

@@ -480,7 +480,7 @@ fn lines_of(text: &[u8]) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn an_agent_that_gives_no_answer_is_ended_with_what_it_started() {
+    fn an_agent_that_times_out_is_killed_with_its_children() {
         use std::os::unix::process::CommandExt as _;
         use std::process::{Command, Stdio};
         let spawn = |line: &str| {
@@ -496,7 +496,7 @@ mod tests {
     }
 
     #[test]
-    fn passwords_are_hidden_in_what_an_agent_says() {
+    fn passwords_are_masked_in_agent_output() {
         let given = [("Passwd", "secret"), ("ip", "10.0.0.1"), ("password", "")]
             .map(|(name, value)| (name.to_owned(), value.to_owned()));
         let said = b"no option Passwd=secret\n\n ip=10.0.0.1 is wrong ";

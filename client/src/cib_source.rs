@@ -342,7 +342,7 @@ pub fn write(path: &Path, document: &Element) -> Result<(), SourceError> {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn what_is_too_large_is_refused_and_not_cut() {
+    fn oversized_input_is_refused_instead_of_truncated() {
         let mut bytes = Vec::new();
         let error = super::read_all(std::io::repeat(b' '), &mut bytes).unwrap_err();
         assert_eq!(error.to_string(), "it has more than 128 MB");
@@ -393,7 +393,7 @@ mod tests {
     ];
 
     #[test]
-    fn what_xz_packed_is_unpacked_and_what_is_damaged_refused() {
+    fn xz_input_is_decompressed_and_damaged_input_is_refused() {
         assert_eq!(super::text_of(PACKED.to_vec()).unwrap(), "<cib/>\n");
         assert!(super::text_of(PACKED[..40].to_vec()).is_err());
         let error = super::text_of(b"\x1f\x8b".to_vec()).unwrap_err();
@@ -401,7 +401,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_missing_or_no_cib_is_named() {
+    fn the_error_for_a_missing_file_names_the_file() {
         let mut source = CibSource::File("/nonexistent/cib.xml".into());
         let error = source.query().unwrap_err();
         assert_eq!(error.code(), ExitCode::NoSuch);

@@ -565,7 +565,7 @@ mod tests {
     use super::{LiveError, is_retryable, why_unreachable};
 
     #[test]
-    fn what_may_have_been_done_is_not_tried_again() {
+    fn a_change_with_an_unknown_outcome_is_not_retried() {
         for code in [ExitCode::Ok, ExitCode::Indeterminate, ExitCode::Old, ExitCode::Quorum] {
             assert!(!is_retryable(code), "{code:?}");
         }
@@ -573,7 +573,7 @@ mod tests {
     }
 
     #[test]
-    fn a_user_who_is_not_let_in_does_not_hear_that_the_cluster_is_stopped() {
+    fn a_permission_error_is_not_reported_as_a_stopped_cluster() {
         let directory = tempfile::tempdir().unwrap();
         let socket = directory.path().join("node.sock");
         assert!(matches!(why_unreachable(&socket), LiveError::NotRunning));

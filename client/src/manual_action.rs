@@ -257,7 +257,7 @@ fn set_meta_environment(command: &mut Command, primitive: &Element, timeout: Dur
 #[cfg(test)]
 mod tests {
     #[test]
-    fn what_is_active_on_another_node_is_in_the_way_of_a_start() {
+    fn an_instance_active_on_another_node_blocks_a_manual_start() {
         let document = cib::parse(
             r#"<cib have-quorum="1"><configuration><crm_config/><nodes><node id="1" uname="n1"/><node id="2" uname="n2"/></nodes>
             <resources><primitive id="A" class="ocf" provider="heartbeat" type="Dummy"/></resources><constraints/></configuration>

@@ -102,7 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stop_and_an_absent_node_are_objections_and_a_start_is_none() {
+    fn a_planned_stop_or_an_absent_node_is_an_objection_but_a_start_is_not() {
         let texts =
             |document| objections(&document).iter().map(ToString::to_string).collect::<Vec<_>>();
         assert_eq!(first_plan(&cluster("link", true))[0].subject, "new");

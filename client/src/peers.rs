@@ -351,7 +351,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_trouble_names_the_host_and_a_way_out() {
+    fn a_pcsd_error_names_the_host_and_the_remedy_or_cause() {
         assert_eq!(
             PcsdError::NotAuthorized.text("n1"),
             "Unable to authenticate to n1 (HTTP error: 401), try running 'pcs host auth n1'"
@@ -361,7 +361,7 @@ mod tests {
     }
 
     #[test]
-    fn a_host_that_is_not_there_is_told_apart_from_one_that_refuses() {
+    fn a_refused_connection_is_reported_as_unreachable() {
         let host = KnownHost {
             dest_list: vec![Destination { addr: "127.0.0.1".into(), port: 1 }],
             token: String::new(),

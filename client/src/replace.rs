@@ -164,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn a_rewritten_file_is_the_same_file_in_a_folder_that_nobody_may_write_to() {
+    fn a_file_in_a_read_only_directory_is_rewritten_in_place() {
         use std::os::unix::fs::MetadataExt as _;
         let directory = tempfile::tempdir().unwrap();
         let (file, link) = (directory.path().join("file"), directory.path().join("link"));

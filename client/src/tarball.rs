@@ -69,7 +69,7 @@ mod tests {
     use super::{ArchiveEntry, pack, unpack};
 
     #[test]
-    fn what_was_packed_comes_out_again() {
+    fn an_archive_survives_a_round_trip() {
         let long = format!("d/{}", "n".repeat(200));
         let files =
             [ArchiveEntry::public("a", "one"), ArchiveEntry::public(&long, vec![0; 10_000])];
@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_archive_is_refused() {
+    fn an_invalid_or_truncated_archive_is_refused() {
         assert!(unpack(b"root:x:0:0").is_err());
         let mut cut = pack(&[ArchiveEntry::public("a", vec![7; 50_000])], 7).unwrap();
         cut.truncate(cut.len() / 2);

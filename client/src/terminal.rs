@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn long_lines_break_between_words_and_what_is_missing_is_counted() {
+    fn long_lines_wrap_between_words_and_omitted_lines_are_counted() {
         assert_eq!(
             fit("WARNINGS:\n  ser3 is lost and must be fenced\n", (20, 9)),
             "WARNINGS:\n  ser3 is lost and\n    must be fenced"

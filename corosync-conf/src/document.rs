@@ -405,7 +405,7 @@ mod tests {
     }
 
     #[test]
-    fn a_new_setting_stands_before_the_sections_and_an_old_one_keeps_its_place() {
+    fn a_new_setting_precedes_subsections_and_an_existing_one_keeps_its_place() {
         let mut document = parse(TWO);
         let totem = document.section_mut("totem");
         totem.set("token", "8000");
@@ -422,7 +422,7 @@ mod tests {
     }
 
     #[test]
-    fn of_a_repeated_key_the_last_counts_and_setting_leaves_one() {
+    fn the_last_duplicate_key_wins_and_set_removes_the_duplicates() {
         let mut document = parse("totem {\n    token: 1\n    version: 2\n    token: 2\n}\n");
         assert_eq!(document.section("totem").unwrap().get("token"), Some("2"));
         document.section_mut("totem").set("token", "3");
@@ -455,7 +455,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_corosync_conf_is_refused_with_its_line() {
+    fn a_syntax_error_is_refused_with_its_line_number() {
         assert_eq!(
             refusal("totem {\n    version 2\n}\n"),
             "corosync.conf:2: 'version 2' is neither 'key: value' nor the beginning or end of a \

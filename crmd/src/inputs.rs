@@ -210,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn a_negative_limit_means_all_and_what_is_no_number_the_default() {
+    fn a_negative_limit_is_unlimited_and_an_invalid_limit_uses_the_default() {
         let limit = |value| {
             let document = document(1, "pe-input-series-max", value);
             SeriesLimits::read(&Options::read(&document, WallTime::default())).good

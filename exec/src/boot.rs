@@ -53,7 +53,7 @@ mod tests {
     use super::boot_id;
 
     #[test]
-    fn everybody_reads_the_same_boot_id() {
+    fn concurrent_readers_get_the_same_boot_id() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("run/boot-id");
         let ids: Vec<_> = std::thread::scope(|scope| {

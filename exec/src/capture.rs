@@ -59,7 +59,7 @@ mod tests {
     }
 
     #[test]
-    fn what_fits_is_kept_whole() {
+    fn output_within_the_limit_is_not_truncated() {
         let mut captured = Captured::default();
         assert!(captured.is_empty());
         captured.add(b"0123", 10);

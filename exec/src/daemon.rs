@@ -43,7 +43,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_whoever_started_a_daemon_had_blocked_is_let_through() {
+    fn reset_signals_unblocks_inherited_blocked_signals() {
         let checked = std::thread::spawn(|| {
             SigSet::from(Signal::SIGTERM).thread_block().unwrap();
             reset_signals();

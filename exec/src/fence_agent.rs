@@ -218,7 +218,7 @@ mod tests {
     use crate::secrets::{MARK, Secrets};
 
     #[test]
-    fn a_failure_is_told_in_the_agents_last_words_without_its_secrets() {
+    fn a_failure_message_has_the_last_agent_output_with_secrets_masked() {
         let directory = tempfile::tempdir().unwrap();
         let secrets = Secrets::below(directory.path());
         secrets.write("f", "community", "s3cret-too").unwrap();
@@ -237,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn only_names_of_agents_are_looked_for() {
+    fn an_invalid_agent_name_is_refused() {
         for name in ["", "../bin/sh", ".x", "/bin/sh", "external/..", "a/b/c"] {
             assert!(find(name).unwrap_err().to_string().contains("no name"), "{name}");
         }

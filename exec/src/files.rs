@@ -196,6 +196,23 @@ fn writer_of(name: &str) -> Option<u32> {
     writer.split_once('-')?.0.parse().ok()
 }
 
+/// Writes an executable file that can be run as soon as this function returns.
+///
+/// A child that another thread has just forked holds a copy of the descriptor until its `exec`.
+/// Running the file during that time would fail with `ETXTBSY`, so this function waits for it.
+///
+/// # Errors
+///
+/// Returns an error if the file cannot be written.
+pub fn write_program(path: &Path, content: impl AsRef<[u8]>) -> io::Result<()> {
+    let mut file = File::create(path)?;
+    file.lock()?;
+    file.write_all(content.as_ref())?;
+    file.set_permissions(fs::Permissions::from_mode(0o755))?;
+    drop(file);
+    File::open(path)?.lock_shared()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -235,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn what_an_earlier_version_left_open_is_closed_and_half_written_files_go() {
+    fn restrict_tightens_permissions_and_removes_stale_temporary_files() {
         let root = tempfile::tempdir().unwrap();
         let directory = root.path().join("cib");
         fs::create_dir_all(directory.join("below")).unwrap();

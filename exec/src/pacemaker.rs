@@ -216,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn settings_that_say_nothing_are_the_defaults() {
+    fn empty_or_commented_settings_use_the_defaults() {
         let settings = read("# PCMK_logfile=/elsewhere\nPCMK_logfile=\nSYSTOLE_LOG=debug\n");
         assert_eq!(settings, read(""));
         assert_eq!(settings.log_file, Some("/var/log/pacemaker/pacemaker.log".into()));
@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_set_counts_and_what_has_no_effect_is_named() {
+    fn settings_are_applied_and_ineffective_ones_get_a_warning() {
         let text = "PCMK_logfile=\"/var/log/ha.log\"\nexport PCMK_logfile_mode=0640\n\
             PCMK_logpriority=warning\nPCMK_debug=pacemaker-execd,pacemakerd\n\
             PCMK_node_start_state='standby'\nPCMK_node_action_limit=3\nPCMK_ipc_buffer=131072\n";
@@ -242,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_value_is_named_with_the_right_ones() {
+    fn an_invalid_value_is_reported_with_the_allowed_values() {
         let settings = read("PCMK_node_start_state=stanby\nPCMK_node_action_limit=many");
         assert_eq!(settings.start_state, StartState::AsBefore);
         let expected = "PCMK_node_start_state=stanby has no effect: use default, online or standby";

@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_environment_is_exactly_what_was_given() {
+    async fn the_child_gets_only_the_given_environment() {
         let finished =
             run_script("/usr/bin/env | grep -v -e ^PWD= -e ^SHLVL= -e ^_=", 60_000).await;
         assert_eq!(finished.stdout.text(), "PATH=/usr/bin:/bin\n");
@@ -239,7 +239,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn at_the_deadline_the_whole_group_dies_also_what_ignores_term() {
+    async fn a_timeout_kills_the_process_group_even_if_it_ignores_sigterm() {
         let script = "trap '' TERM; sh -c 'trap \"\" TERM; sleep 600 & echo $!; wait' & wait";
         let finished = run_script(script, 300).await;
         assert_eq!(finished.ending, Termination::TimedOut);
@@ -277,7 +277,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn output_beyond_all_measure_is_cut() {
+    async fn oversized_output_is_truncated() {
         let finished = run_script("yes | head -c 3000000", 60_000).await;
         let text = finished.stdout.text();
         assert!(text.len() < 4200 && text.contains("bytes left out"), "{}", text.len());
@@ -291,7 +291,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_cannot_start_says_why() {
+    async fn a_spawn_failure_reports_its_errno() {
         let program = Program { path: "/no/such/agent".into(), ..Program::default() };
         let finished = run(&program, &limits(1_000), std::future::pending()).await;
         assert!(
@@ -302,14 +302,14 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_timeout_beyond_all_clocks_is_fine() {
+    async fn a_maximal_timeout_does_not_overflow() {
         let limits = Limits::within(Duration::from_millis(u64::MAX));
         let finished = run(&shell("exit 0"), &limits, std::future::pending()).await;
         assert_eq!(finished.ending, Termination::Exited(0));
     }
 
     #[tokio::test]
-    async fn death_by_a_signal_is_told() {
+    async fn termination_by_a_signal_is_reported() {
         let finished = run_script("kill -SEGV $$", 60_000).await;
         assert_eq!(finished.ending, Termination::Signalled(11));
     }

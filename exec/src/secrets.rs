@@ -251,7 +251,7 @@ mod tests {
     use super::{MARK, SecretError, Secrets};
 
     #[test]
-    fn a_value_is_kept_for_root_only_and_forgotten_wholly() {
+    fn a_secret_is_readable_by_root_only_and_is_removed_completely() {
         let directory = tempfile::tempdir().unwrap();
         let secrets = Secrets::below(directory.path().join("secrets"));
         secrets.write("fence", "passwd", "a b").unwrap();
@@ -266,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn a_value_keeps_the_space_at_its_end_and_loses_that_of_an_editor() {
+    fn a_secret_keeps_trailing_spaces_but_not_a_newline_added_by_an_editor() {
         let directory = tempfile::tempdir().unwrap();
         let secrets = Secrets::below(directory.path());
         secrets.write("db", "passwd", "open sesame ").unwrap();
@@ -299,7 +299,7 @@ mod tests {
     }
 
     #[test]
-    fn values_that_others_could_read_are_closed() {
+    fn permissions_of_existing_secrets_are_restricted_to_root() {
         let directory = tempfile::tempdir().unwrap();
         let secrets = Secrets::below(directory.path().join("secrets"));
         secrets.restrict_to_root().unwrap();
@@ -315,7 +315,7 @@ mod tests {
     }
 
     #[test]
-    fn a_crash_in_between_leaves_a_value() {
+    fn a_crash_during_a_write_leaves_a_readable_secret() {
         let directory = tempfile::tempdir().unwrap();
         let secrets = Secrets::below(directory.path());
         secrets.write("db", "passwd", "old").unwrap();
@@ -331,7 +331,7 @@ mod tests {
     }
 
     #[test]
-    fn marks_are_replaced_and_what_is_missing_or_changed_is_named() {
+    fn placeholders_are_replaced_and_missing_or_modified_secrets_are_reported() {
         let directory = tempfile::tempdir().unwrap();
         let secrets = Secrets::below(directory.path());
         secrets.write("db", "passwd", "x").unwrap();
@@ -350,7 +350,7 @@ mod tests {
     }
 
     #[test]
-    fn a_missing_value_keeps_no_other_from_its_place() {
+    fn a_missing_secret_does_not_prevent_filling_in_the_others() {
         let directory = tempfile::tempdir().unwrap();
         let secrets = Secrets::below(directory.path());
         secrets.write("db", "passwd", "x").unwrap();

@@ -221,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_comes_back_as_it_was_last_at_the_second_check() {
+    fn a_deleted_file_is_restored_at_the_second_check() {
         for size in [10, 100_000] {
             let top = tempfile::tempdir().unwrap();
             let (directory, file) = (top.path().join("etc"), top.path().join("etc/key"));

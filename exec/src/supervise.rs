@@ -254,7 +254,7 @@ mod tests {
     }
 
     #[test]
-    fn at_the_deadline_the_group_dies_and_the_child_takes_term_as_usual() {
+    fn a_timeout_ends_the_process_group_and_the_child_can_trap_sigterm() {
         let finished = run_blocking(
             &shell("trap 'echo bye; exit 0' TERM; sleep 600 & wait"),
             &limits(2_000),

@@ -66,7 +66,7 @@ mod tests {
     use crate::web_client::fetch_page;
 
     #[test]
-    fn it_answers_until_it_is_dropped() {
+    fn the_server_responds_until_it_is_dropped() {
         let server = WebServer::start(SocketAddrV4::new(Ipv4Addr::LOCALHOST, 0), "one").unwrap();
         let address = server.socket.local_addr().unwrap().as_socket().unwrap();
         drop(TcpStream::connect(address).unwrap());

@@ -373,7 +373,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_missing_is_named() {
+    fn the_error_for_a_missing_agent_names_the_cause() {
         let root = tempfile::tempdir().unwrap();
         let paths = Paths {
             ocf_root: root.path().join("ocf"),
@@ -409,7 +409,7 @@ mod tests {
     }
 
     #[test]
-    fn an_installed_agent_goes_before_ours() {
+    fn an_installed_agent_overrides_the_built_in_one() {
         let root = tempfile::tempdir().unwrap();
         let paths = Paths { ocf_root: root.path().to_owned(), ..Paths::default() };
         let dummy = operation("ocf:heartbeat:Dummy", "start").agent;

@@ -55,7 +55,7 @@ mod tests {
     }
 
     #[test]
-    fn the_load_is_read_now_and_then() {
+    fn load_readings_are_rate_limited() {
         let mut load = Load::new();
         assert!(load.read(Monotonic(10)).is_some());
         assert_eq!(load.read(Monotonic(4_000)), None);

@@ -99,7 +99,7 @@ mod tests {
     use super::tools;
 
     #[test]
-    fn tools_are_where_the_path_first_has_this_program_under_their_name() {
+    fn the_tools_directory_is_the_first_path_entry_that_links_to_this_program() {
         let root = tempfile::tempdir().unwrap();
         let at = |name: &str| root.path().join(name);
         for directory in ["theirs", "ours", "later"] {

@@ -245,7 +245,7 @@ mod tests {
     use crate::paths::Paths;
 
     #[test]
-    fn an_operation_that_cannot_be_read_leaves_its_result_to_no_other() {
+    fn an_unreadable_operation_is_set_aside_with_its_result() {
         let root = tempfile::tempdir().unwrap();
         let paths = Paths { run: root.path().into(), ..Paths::default() };
         let call = OperationDir::of(&paths, 1);

@@ -288,7 +288,7 @@ mod tests {
     }
 
     #[test]
-    fn every_command_comes_back_as_it_went() {
+    fn every_command_survives_a_round_trip() {
         let operation = Operation {
             resource: "web:1".into(),
             agent: agent(),
@@ -334,7 +334,7 @@ mod tests {
     }
 
     #[test]
-    fn every_report_comes_back_as_it_went() {
+    fn every_report_survives_a_round_trip() {
         let record = OpRecord {
             resource: "web".into(),
             agent: agent(),
@@ -372,7 +372,7 @@ mod tests {
     }
 
     #[test]
-    fn a_message_that_lacks_something_is_refused() {
+    fn a_message_with_a_missing_field_is_refused() {
         assert_eq!(to_command(proto::Command { kind: None }), Err(MissingField("command.kind")));
         let execute = proto::command::Execute { authority: None, operation: None };
         let kind = Some(proto::command::Kind::Execute(execute));

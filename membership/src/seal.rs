@@ -419,7 +419,7 @@ mod tests {
     const WRONG_KEY: Refused = Refused::Unreadable { claims: NodeId(7), why: Unreadable::WrongKey };
 
     #[test]
-    fn what_is_sealed_is_opened_once_with_either_cipher() {
+    fn a_sealed_packet_opens_once_with_either_cipher() {
         for cipher in [Cipher::Aes256Gcm, Cipher::ChaCha20Poly1305] {
             let ring = keyring(1, "my", cipher);
             let packet = sealer(&ring, 3).seal(LINK, b"hello");
@@ -439,7 +439,7 @@ mod tests {
     }
 
     #[test]
-    fn every_changed_bit_is_noticed_and_leaves_no_trace() {
+    fn a_tampered_packet_is_refused_and_does_not_affect_the_replay_window() {
         let ring = keyring(1, "my", Cipher::default());
         let packet = sealer(&ring, 3).seal(LINK, b"hello");
         let mut opener = Opener::new(ring);
@@ -456,7 +456,7 @@ mod tests {
     }
 
     #[test]
-    fn another_key_is_told_apart_from_another_cluster() {
+    fn a_wrong_key_is_distinguished_from_another_cluster() {
         let mut opener = Opener::new(keyring(1, "my", Cipher::default()));
         let wrong = sealer(&keyring(2, "my", Cipher::default()), 1).seal(LINK, b"x");
         assert_eq!(open(&mut opener, &wrong), Err(WRONG_KEY));

@@ -383,7 +383,7 @@ mod tests {
     }
 
     #[test]
-    fn dates_are_read_as_the_established_tool_reads_them() {
+    fn dates_are_parsed_as_pacemaker_parses_them() {
         for (text, expected) in [
             ("2020-01-02T03", "2020-01-02 03:00:00Z"),
             ("2020-01-02 03:04", "2020-01-02 03:04:00Z"),
@@ -422,7 +422,7 @@ mod tests {
     }
 
     #[test]
-    fn what_has_no_offset_is_local_but_for_a_date_alone() {
+    fn a_time_without_an_offset_is_local_but_a_bare_date_is_utc() {
         let berlin = Moment { offset: 3600, ..NOW };
         for (text, expected) in [
             ("2020-01-02 12:00", "2020-01-02 12:00:00 +01:00"),
@@ -438,7 +438,7 @@ mod tests {
     }
 
     #[test]
-    fn a_calendar_shows_a_moment_where_it_was_written() {
+    fn civil_fields_use_the_offset_of_the_moment() {
         let read = |text| Moment::parse(text, NOW).unwrap().civil();
         let parts = read("2021-01-03 01:01:01");
         assert_eq!((parts.year, parts.month, parts.day, parts.hour), (2021, 1, 3, 1));
@@ -450,7 +450,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_of_a_month_stays_within_the_next() {
+    fn adding_months_clamps_to_the_last_day_of_the_month() {
         let month = Duration { months: 1, ..Duration::default() };
         let end = Moment::parse("2023-01-31", NOW).unwrap().after(month);
         assert_eq!(end.display(Style::Calendar, false), "2023-02-28 00:00:00Z");
@@ -461,7 +461,7 @@ mod tests {
     }
 
     #[test]
-    fn durations_are_told_as_the_established_tool_tells_them() {
+    fn durations_are_formatted_as_pacemaker_formats_them() {
         for (text, expected) in [
             ("PT5S", "5 seconds"),
             ("PT60S", "60 seconds (1 minute)"),

@@ -46,7 +46,7 @@ mod tests {
     }
 
     #[test]
-    fn every_cause_is_told_once() {
+    fn each_cause_appears_once_in_an_error_chain() {
         let told = |texts: [&'static str; 3]| {
             let inner = Failure(texts[1], Some(Box::new(Failure(texts[2], None))));
             with_causes(&Failure(texts[0], Some(Box::new(inner))))

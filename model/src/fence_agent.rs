@@ -47,7 +47,7 @@ mod tests {
     use super::{agent_parameters, input};
 
     #[test]
-    fn an_agent_sees_its_own_parameters_and_no_second_line() {
+    fn agent_input_omits_cluster_parameters_and_refuses_line_breaks() {
         let all = [
             ("ip", "10.0.0.9"),
             ("pcmk_host_list", "a"),

@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn what_means_something_else_than_it_seems_is_recognised() {
+    fn ambiguous_intervals_are_not_exact() {
         for text in ["30", "30s", "10 Seconds", "5min", "2hours", "500ms", "PT5M"] {
             assert!(Interval::is_exact(text), "{text}");
         }

@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn a_newer_form_and_no_json_are_refused() {
+    fn a_newer_format_and_invalid_json_are_refused() {
         let newer = r#"{"format_version":2,"data_version":1,"known_hosts":{}}"#;
         assert!(matches!(KnownHosts::parse(newer), Err(KnownHostsError::Newer(2))));
         assert!(matches!(KnownHosts::parse("hosts!"), Err(KnownHostsError::Form(_))));

@@ -305,7 +305,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_wanted_and_what_is_degraded_only_is_no_failure() {
+    fn expected_degraded_and_cancelled_results_are_not_failures() {
         use ExecStatus::{Cancelled, Done, Timeout};
         use OcfCode::{Degraded, DegradedPromoted, NotRunning, Ok, RunningPromoted};
         for (wanted, rc, status, unexpected) in [
@@ -326,7 +326,7 @@ mod tests {
     }
 
     #[test]
-    fn an_agent_need_not_take_notifications_but_must_take_everything_else() {
+    fn only_notify_may_be_unimplemented() {
         let answer = monitor(OcfCode::Ok, OcfCode::from_code(3), ExecStatus::Done);
         for (action, unexpected) in [("notify", false), ("start", true), ("promote", true)] {
             let record = OpRecord { action: action.into(), interval_ms: 0, ..answer.clone() };
@@ -335,7 +335,7 @@ mod tests {
     }
 
     #[test]
-    fn a_transition_key_is_taken_apart_and_nothing_else() {
+    fn only_a_well_formed_transition_key_is_parsed() {
         let key = TransitionKey { action: 3, transition: 5, target_rc: 7, uuid: "a:b" };
         assert_eq!(TransitionKey::parse("3:5:7:a:b"), Some(key));
         for text in ["", "3:5:7", "x:5:7:a", "3:5:x:a"] {

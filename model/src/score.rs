@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_are_read_up_to_what_is_none() {
+    fn leading_number_stops_at_the_first_non_digit() {
         assert_eq!(leading_number("12abc"), Some(12));
         assert_eq!(leading_number(" +12 "), Some(12));
         assert_eq!(leading_number("1700000000"), Some(1_700_000_000));

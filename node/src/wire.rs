@@ -318,7 +318,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn members_read_the_change_that_is_meant_for_them() {
+    fn peer_status_messages_survive_a_round_trip() {
         let update = |sequence| {
             let change = StatusChange::ForgetNode { node: NodeId(7) };
             PeerMessage::Status(Arc::new(StatusUpdate { sequence, change }))

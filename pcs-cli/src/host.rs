@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn hosts_are_reached_by_their_names_or_by_what_is_said() {
+    fn a_host_uses_its_given_addresses_or_else_its_name() {
         let hosts =
             parse(&words("n1 n2 addr=10.0.0.2 addr=[fe80::2]:3000 n3 addr=fe80::3")).unwrap();
         let shown = |name: &str| -> Vec<String> {

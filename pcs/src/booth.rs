@@ -346,7 +346,7 @@ mod tests {
     }
 
     #[test]
-    fn peers_are_odd_and_different() {
+    fn booth_peers_must_be_odd_in_number_and_unique() {
         let mut reports = Vec::new();
         assert!(Config::new(&words("a"), &words("a"), "/k", &mut reports).is_err());
         assert_eq!(
@@ -360,7 +360,7 @@ mod tests {
     }
 
     #[test]
-    fn options_of_the_whole_do_not_fit_below_a_ticket() {
+    fn global_options_are_refused_in_a_ticket() {
         let mut config = Config::default();
         let (port, own) = (("port".to_owned(), "1".to_owned()), ("own".to_owned(), "1".to_owned()));
         let mut reports = Vec::new();

@@ -331,7 +331,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_element_is_named_with_its_place() {
+    fn an_invalid_json_element_is_reported_with_its_location() {
         let read =
             |text: &str| from_json(&serde_json::from_str(text).unwrap()).unwrap_err().to_string();
         assert_eq!(

@@ -60,7 +60,7 @@ mod tests {
     use super::forget;
 
     #[test]
-    fn only_what_failed_is_forgotten_unless_all_is() {
+    fn cleanup_removes_only_failures_and_refresh_removes_all_history() {
         let cib = cib::parse(
             r#"<cib><configuration><resources><primitive id="A"/><primitive id="B"/></resources></configuration>
             <status><node_state uname="n1"><transient_attributes><instance_attributes>

@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_id_can_be_made_one() {
+    fn sanitize_removes_invalid_id_characters() {
         assert_eq!(sanitize("10:db.*x"), "db.x");
     }
 

@@ -224,7 +224,7 @@ mod tests {
     const NO_B: (&str, &str) = ("<primitive id=\"b\"/>", "");
 
     #[test]
-    fn what_is_apart_comes_together() {
+    fn independent_changes_are_merged() {
         let text = merged(&[NEW, VALUE], &[OTHER, NEWER, NO_B]).unwrap();
         for expected in ["id=\"l\"", "id=\"o\"", "value=\"2\"", "epoch=\"2\""] {
             assert!(text.contains(expected), "{expected}: {text}");
@@ -233,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn one_thing_changed_twice_is_named() {
+    fn conflicting_changes_are_reported_by_id() {
         assert_eq!(merged(&[VALUE], &[("value=\"1\"", "value=\"3\"")]), Err(vec!["a-m-x".into()]));
         assert_eq!(merged(&[NEW], &[NEW]), Err(vec!["l".into()]));
         let in_b = ("<primitive id=\"b\"/>", "<primitive id=\"b\"><operations/></primitive>");
@@ -243,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_may_refer_to_what_goes() {
+    fn a_new_reference_to_a_deleted_element_is_a_conflict() {
         let about_b =
             ("<constraints/>", "<constraints><rsc_location id=\"l\" rsc=\"b\"/></constraints>");
         let tag = (
@@ -257,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn a_place_that_both_make_is_one() {
+    fn a_container_created_on_both_sides_is_merged() {
         let pair = |id: &str| {
             format!(
                 "<primitive id=\"b\"><utilization id=\"b-u\"><nvpair id=\"{id}\" name=\"{id}\"/></utilization></primitive>"

@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn a_slip_finds_the_word_that_was_meant() {
+    fn a_typo_finds_the_nearest_name() {
         assert_eq!(nearest("IPadr2", ["Dummy", "IPaddr2"]).as_deref(), Some("IPaddr2"));
         assert_eq!(nearest("vip", ["WebSite", "fs"]), None);
     }

@@ -344,7 +344,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_outermost_of_what_is_new_is_named() {
+    fn only_the_outermost_new_element_is_reported() {
         let before = cib::parse(
             r#"<cib><configuration><resources><group id="g"><primitive id="a"/></group></resources>
             <constraints><rsc_location id="l"/></constraints></configuration></cib>"#,

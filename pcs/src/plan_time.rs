@@ -247,7 +247,7 @@ mod tests {
         </lrm_resources></lrm></node_state></status></cib>"#;
 
     #[test]
-    fn a_chain_adds_up_and_what_is_not_known_is_named() {
+    fn durations_of_a_chain_add_up_and_unknown_ones_are_listed() {
         let graph = cib::parse(
             r#"<transition_graph><synapse><action_set><rsc_op id="1" operation="stop" on_node="a">
             <primitive id="r" class="ocf" provider="p" type="T"/></rsc_op></action_set><inputs/></synapse>

@@ -70,7 +70,7 @@ mod tests {
     const DOCUMENT: &str = r#"<cib><primitive id="a"><instance_attributes id="s"><nvpair id="n" name="x" value="1"/></instance_attributes><operations id="o"><op id="m" name="monitor" interval="9"/></operations></primitive><primitive id="b"><instance_attributes id-ref="s"/><operations id-ref="o"/></primitive></cib>"#;
 
     #[test]
-    fn a_resource_is_read_with_what_it_refers_to() {
+    fn references_of_a_resource_are_resolved() {
         let cib = cib::parse(DOCUMENT).unwrap();
         let whole = resolved(&cib, cib.find_id("b").unwrap());
         assert_eq!(crate::nvset::value(&whole, "instance_attributes", "x"), Some("1"));

@@ -45,7 +45,7 @@ fn mark(sign: char, line: &str) -> String {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn what_is_far_from_a_difference_is_left_out() {
+    fn lines_far_from_a_difference_are_omitted() {
         let lines =
             ["  a", "  b", "  c", "+ d", "  e", "  f", "  g", "  h", "- i"].map(str::to_owned);
         let short = super::shortened(&lines, 1);
@@ -61,7 +61,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_differs_is_marked() {
+    fn only_differing_lines_are_marked() {
         check("a b c", "a b c", "  a,  b,  c");
         check("a b c", "a x c", "  a,- b,+ x,  c");
         check("a b c d", "b c e d", "- a,  b,  c,+ e,  d");

@@ -48,7 +48,7 @@ pub fn obsolete_properties(cib: &Element) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn what_the_cluster_would_ignore_or_not_start_is_a_problem() {
+    fn ignored_settings_and_startup_blockers_are_reported() {
         let cib = cib::parse(
             r#"<cib><configuration><crm_config><cluster_property_set id="o"><nvpair id="s" name="stonith-enabled" value="false"/>
             </cluster_property_set></crm_config><resources><primitive id="A"><meta_attributes id="m">

@@ -94,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn standby_and_maintenance_are_decisions_and_nothing_else_is() {
+    fn only_standby_and_maintenance_changes_count_as_decisions() {
         let standby = r#"<nvpair id="s" name="standby" value="on"/>"#;
         let mode = r#"<nvpair id="m" name="maintenance-mode" value="true"/>"#;
         let other = r#"<nvpair id="o" name="no-quorum-policy" value="ignore"/>"#;

@@ -65,7 +65,7 @@ fn documents() -> Vec<(String, Element)> {
 }
 
 #[test]
-fn an_export_changes_nothing_where_it_came_from() {
+fn applying_an_export_to_its_source_changes_nothing() {
     for (name, document) in documents() {
         let exported = desired::export(&document);
         let text = desired::to_json(&exported).to_string();
@@ -78,7 +78,7 @@ fn an_export_changes_nothing_where_it_came_from() {
 }
 
 #[test]
-fn whatever_was_there_becomes_as_exported_and_stays_so() {
+fn applying_an_export_converges_and_is_idempotent() {
     let documents = documents();
     for pair in documents.windows(2) {
         let ((name, from), (_, to)) = (&pair[0], &pair[1]);
@@ -100,7 +100,7 @@ fn whatever_was_there_becomes_as_exported_and_stays_so() {
 
 /// Concurrent changes to different CIB sections are both preserved by the merge.
 #[test]
-fn changes_of_different_sections_always_come_together() {
+fn changes_to_different_sections_always_merge() {
     for (name, base) in documents() {
         let mut ours = base.clone();
         let mut theirs = base.clone();

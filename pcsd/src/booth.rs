@@ -46,7 +46,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn files_travel_and_no_name_leads_elsewhere() {
+    fn booth_files_round_trip_and_path_traversal_is_refused() {
         let root = tempfile::tempdir().unwrap();
         let paths = Paths::under(Some(root.path().into()));
         assert_eq!(read(&paths, "booth").unwrap().config, "");

@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn a_secret_value_is_kept_by_name_and_nowhere_else() {
+    fn a_secret_is_stored_only_under_a_valid_name() {
         let root = tempfile::tempdir().unwrap();
         let paths = Paths::under(Some(root.path().into()));
         let named = |name: &str, value: &[u8]| FileRequest {
@@ -231,7 +231,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_new_cluster_gets_the_mark_of_its_birth() {
+    fn only_a_new_cluster_gets_a_bootstrap_mark() {
         let conf =
             b"totem {\n version: 2\n}\nnodelist {\n node {\n ring0_addr: 10.0.0.1\n nodeid: 1\n \
                      }\n}\n";

@@ -74,7 +74,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_quorum_is_told_as_the_tool_does() {
+    fn quorum_text_matches_corosync_quorumtool() {
         assert_eq!(quorum_text(None).trim(), "Cannot initialize CMAP service");
         let text = quorum_text(Some(&LiveInfo::default()));
         for section in ["Quorum information", "Votequorum information", "Qdevice Name"] {
@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn a_reload_is_told_by_a_code() {
+    fn a_reload_result_is_reported_as_a_code() {
         let told = |result| serde_json::to_string(&reload_outcome(result)).unwrap();
         assert_eq!(told(Ok(String::new())), r#"{"code":"not_running","message":""}"#);
         assert_eq!(told(Ok("done".to_owned())), r#"{"code":"reloaded","message":""}"#);

@@ -532,7 +532,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_token_is_given_without_a_right_and_keys_need_all() {
+    fn only_authentication_needs_no_right_and_put_file_needs_full_rights() {
         for request in Request::ALL {
             let free = matches!(request, Request::Auth | Request::CheckAuth);
             assert_eq!(request.right() == Right::None, free, "{request:?}");

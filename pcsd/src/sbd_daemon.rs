@@ -248,7 +248,6 @@ impl SbdDaemon {
 #[cfg(test)]
 mod tests {
     use std::fs::{self, File};
-    use std::os::unix::fs::PermissionsExt as _;
 
     use rustix::fs::{FlockOperation, flock};
 
@@ -260,8 +259,11 @@ mod tests {
         let paths = Paths::under(Some(root.path().into()));
         let started = root.path().join("started");
         let program = root.path().join("systole");
-        fs::write(&program, format!("#!/bin/sh\necho \"$@\" > {}\n", started.display())).unwrap();
-        fs::set_permissions(&program, fs::Permissions::from_mode(0o755)).unwrap();
+        exec::files::write_program(
+            &program,
+            format!("#!/bin/sh\necho \"$@\" > {}\n", started.display()),
+        )
+        .unwrap();
         let daemon = SbdDaemon::new(paths.clone(), program);
         daemon.enable(true).unwrap();
         // A real sbd keeps its pid file locked for as long as it runs.

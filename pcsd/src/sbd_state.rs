@@ -76,7 +76,7 @@ mod tests {
     }
 
     #[test]
-    fn a_missing_watchdog_and_a_file_that_is_no_disk_are_told_apart() {
+    fn a_missing_watchdog_and_a_non_block_device_are_reported_separately() {
         let file = tempfile::NamedTempFile::new().unwrap();
         let path = file.path().display().to_string();
         let text = format!("watchdog=/nowhere&device_list=[\"{path}\",\"/nowhere\"]");

@@ -235,7 +235,6 @@ impl Services {
 
 #[cfg(test)]
 mod tests {
-    use std::os::unix::fs::PermissionsExt as _;
     use std::time::Duration;
 
     use model::Paths;
@@ -254,8 +253,7 @@ mod tests {
         // This daemon never becomes ready.
         let program = root.path().join("daemon");
         let script = format!("#!/bin/sh\necho $1 >> {}\nexec sleep 600\n", begun.display());
-        std::fs::write(&program, script).unwrap();
-        std::fs::set_permissions(&program, std::fs::Permissions::from_mode(0o755)).unwrap();
+        exec::files::write_program(&program, script).unwrap();
         let count = || std::fs::read_to_string(&begun).unwrap_or_default().lines().count();
         let sbd = SbdDaemon::new(paths.clone(), program.clone());
         let supervisor = Supervisor::launch(paths.clone(), program).unwrap();

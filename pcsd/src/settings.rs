@@ -104,7 +104,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nothing_said_means_port_2224_on_every_address() {
+    fn the_default_is_port_2224_on_all_addresses() {
         assert_eq!(parse("# PCSD_PORT=1\n\nPCSD_SSL_CIPHERS=x").unwrap(), Settings::default());
     }
 
@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn the_clusters_daemons_get_what_both_files_say() {
+    fn the_daemon_environment_merges_both_settings_files() {
         let root = tempfile::tempdir().unwrap();
         let paths = Paths::under(Some(root.path().into()));
         assert!(cluster_environment(&paths).unwrap().is_empty());

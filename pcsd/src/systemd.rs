@@ -96,7 +96,6 @@ fn parse(text: &str) -> BTreeMap<String, UnitState> {
 
 #[cfg(test)]
 mod tests {
-    use std::os::unix::fs::PermissionsExt as _;
 
     use super::*;
 
@@ -106,8 +105,7 @@ mod tests {
         let notes = directory.join("notes");
         let script =
             format!("#!/bin/sh\necho \"$@\" >> {}\ncat <<'END'\n{prints}\nEND\n", notes.display());
-        std::fs::write(&program, script).unwrap();
-        std::fs::set_permissions(&program, std::fs::Permissions::from_mode(0o755)).unwrap();
+        exec::files::write_program(&program, script).unwrap();
         Systemd { program: program.display().to_string() }
     }
 
@@ -123,7 +121,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn one_question_tells_the_state_of_all_units() {
+    async fn one_systemctl_call_returns_the_state_of_all_units() {
         let directory = tempfile::tempdir().unwrap();
         let text = "Id=pacemaker.service\nActiveState=active\nUnitFileState=enabled\n\
             StatusText=waiting for ser2=\n\nId=pcsd.service\nActiveState=activating\n\

@@ -87,7 +87,7 @@ fn the_state_is_read_from_an_excerpt_as_from_the_whole_document() {
 }
 
 #[test]
-fn what_is_remembered_of_one_document_leaves_the_excerpt_of_the_next_as_it_is() {
+fn the_excerpt_cache_does_not_change_later_excerpts() {
     let mut compared = 0;
     for (path, mut document) in documents() {
         let mut memory = ExcerptCache::default();

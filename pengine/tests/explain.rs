@@ -82,7 +82,7 @@ fn every_contribution_has_a_name_and_the_winner_a_margin() {
 }
 
 #[test]
-fn equal_scores_are_decided_by_what_the_scheduler_decided_by() {
+fn a_tie_is_explained_by_the_tie_breaker_of_the_scheduler() {
     let two = format!("{}{}", WEB.replace("web", "app"), WEB);
     let explained = explained(&[("RESOURCES", &two), (WEB, &two)]);
     let winner = |id: &str| explained.of(id)[0].winner.clone().unwrap();
@@ -98,7 +98,7 @@ fn equal_scores_are_decided_by_what_the_scheduler_decided_by() {
 }
 
 #[test]
-fn a_resource_that_stays_stopped_says_why() {
+fn a_stopped_resource_has_an_inaction_reason() {
     let why = |replace: &[(&str, &str)]| explained(replace).of("web")[0].still.clone();
     let off = r#"<nvpair id="web-t" name="target-role" value="Stopped"/>"#;
     assert_eq!(why(&[("META", off)]), Some(InactionReason::Disabled));
@@ -121,7 +121,7 @@ fn a_resource_that_stays_stopped_says_why() {
 }
 
 #[test]
-fn an_instance_too_many_is_no_resource_that_was_removed() {
+fn a_surplus_instance_is_not_reported_as_a_removed_resource() {
     let clone = format!(
         r#"<clone id="all"><meta_attributes id="all-m"><nvpair id="all-x" name="clone-max" value="1"/>
         </meta_attributes>{WEB}</clone>"#
@@ -134,7 +134,7 @@ fn an_instance_too_many_is_no_resource_that_was_removed() {
 }
 
 #[test]
-fn an_unavailable_node_says_so_beside_its_score() {
+fn an_unavailable_node_is_marked_and_keeps_its_score() {
     let standby = r#"<instance_attributes id="i"><nvpair id="n" name="standby" value="on"/></instance_attributes>"#;
     let explained = explained(&[("ALPHA", standby), ("HISTORY", RUNS)]);
     let web = explained.of("web")[0];
@@ -199,7 +199,7 @@ fn sums_are_the_scores_of_the_listing_in_every_case_of_the_corpus() {
             let of_all = explained.resources.iter().filter(|one| match about {
                 ExplainScope::Resource(id) => explained.of(id).contains(one),
                 ExplainScope::ResourceAndStopped(id) => {
-                    one.target.is_none() || explained.of(id).contains(one)
+                    !one.will_run() || !one.actions.is_empty() || explained.of(id).contains(one)
                 }
                 _ => !one.actions.is_empty(),
             });

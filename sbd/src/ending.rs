@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn a_container_never_ends_the_machine_around_it() {
+    fn a_container_never_resets_its_host() {
         assert!(has_own_machine(Path::new("pid:[4026531836]"), false));
         for (namespace, is_test) in
             [("pid:[4026532210]", false), ("", false), ("pid:[4026531836]", true)]

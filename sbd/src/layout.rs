@@ -378,7 +378,7 @@ mod tests {
     }
 
     #[test]
-    fn mail_keeps_a_number_without_a_meaning() {
+    fn an_unknown_message_code_is_preserved() {
         assert_eq!(encode_mail(Message::Reset, "node1"), b"\x02node1");
         let mail = |message, sender: &str| Mail { message, sender: sender.to_owned() };
         assert_eq!(decode_mail(b"\x05node1\0rest"), mail(Ok(Message::Crashdump), "node1"));

@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_named() {
+    fn an_invalid_option_is_named_in_the_error() {
         for (line, words) in [
             ("-d a -d b -d c -d d list", "3 disks"),
             ("-4 soon create", "-4 soon"),

@@ -42,7 +42,7 @@ mod tests {
     use super::lock_with;
 
     #[test]
-    fn a_look_at_the_file_does_not_keep_the_daemon_from_starting() {
+    fn a_brief_lock_by_a_reader_does_not_prevent_the_daemon_from_starting() {
         let path = tempfile::NamedTempFile::new().expect("a file");
         let open = || std::fs::File::open(&path).expect("opened");
         let (file, looked_at) = (open(), open());

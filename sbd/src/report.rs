@@ -183,7 +183,7 @@ mod tests {
     use model::{Monotonic, Paths};
 
     #[test]
-    fn a_node_without_a_daemon_is_not_told_to_end() {
+    fn a_reset_message_to_a_node_without_sbd_is_refused() {
         let root = tempfile::tempdir().expect("a directory");
         let paths = Paths::under(Some(root.path().into()));
         std::fs::create_dir_all(paths.run_dir()).expect("made");
@@ -208,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn reports_are_read_as_they_were_meant() {
+    fn reports_survive_a_round_trip() {
         let why = "no quorum since 5 s".to_owned();
         for state in [
             ClusterState::Healthy,

@@ -328,7 +328,7 @@ mod tests {
     }
 
     #[test]
-    fn a_setting_without_a_meaning_is_named() {
+    fn an_invalid_setting_is_named_in_the_error() {
         for line in ["SBD_WATCHDOG_TIMEOUT=soon", "SBD_TIMEOUT_ACTION=sleep", "SBD_OPTS=-x y"] {
             let name = line.split('=').next().expect("a name");
             let error = Settings::read(line, "host", &Options::default()).expect_err(line);

@@ -243,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_on_the_disk_is_gone_and_all_slots_are_free() {
+    fn create_wipes_the_disk_and_frees_all_slots() {
         for size in [512, 4096] {
             let (_directory, disk) = disk(size);
             assert!(matches!(header(&disk), Err(DiskError::NoHeader { .. })));
@@ -287,7 +287,7 @@ mod tests {
     }
 
     #[test]
-    fn a_test_does_not_replace_an_order_to_end() {
+    fn a_test_message_does_not_overwrite_a_fencing_message() {
         let (_directory, disk, new) = disk_of_two();
         for order in [Message::Reset, Message::Off, Message::Crashdump] {
             send(&disk, &new, "node2", order, "node1").expect("sent");
@@ -301,7 +301,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_empties_its_mailbox_only_of_what_it_has_read() {
+    fn a_node_clears_only_the_message_that_it_has_read() {
         let (_directory, disk, new) = disk_of_two();
         send(&disk, &new, "node2", Message::Test, "node1").expect("sent");
         let read = mail(&disk, 1).expect("mail");
@@ -314,7 +314,7 @@ mod tests {
     }
 
     #[test]
-    fn an_order_to_end_that_a_test_replaced_is_written_again() {
+    fn a_fencing_message_overwritten_by_a_test_is_written_again() {
         let (_directory, disk, _) = disk_of_two();
         let mut waited = 0;
         deliver(&disk, "node2", Message::Off, "node1", |seconds| {

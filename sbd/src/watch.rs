@@ -496,7 +496,7 @@ mod tests {
     }
 
     #[test]
-    fn who_feeds_the_watchdog_does_not_wait_for_a_disk() {
+    fn the_watchdog_thread_does_not_block_on_a_disk() {
         let ((answer, disk), (notify, told)) = (mpsc::channel::<u32>(), mpsc::channel());
         let (tell_late, sender) = (notify.clone(), notify);
         let read = move || disk.recv_timeout(Duration::from_secs(20)).unwrap_or(99);

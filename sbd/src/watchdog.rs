@@ -302,7 +302,7 @@ mod tests {
     use super::Watchdog;
 
     #[test]
-    fn a_watchdog_that_waits_for_longer_than_the_others_is_given_back() {
+    fn a_watchdog_with_too_long_a_timeout_is_released_unless_relied_on() {
         let file = tempfile::NamedTempFile::new().expect("a file");
         let root = tempfile::tempdir().expect("a directory");
         let paths = model::Paths::under(Some(root.path().into()));

@@ -3,13 +3,15 @@
 
 use std::collections::BTreeSet;
 
-use cib::Element;
 use model::Score;
-use pengine::explain::{BuiltIn, Cause, Explanation, NodeScoreBreakdown, Promotion};
+use pengine::explain::{
+    BuiltIn, Cause, Explanation, InactionReason, NodeScoreBreakdown, Promotion,
+};
 use serde::Serialize;
 
 use crate::effective::effective;
-use crate::explain_text::{against, cause, why_unavailable};
+use crate::explain_text::{action_reason, against, cause, inaction_reason, why_unavailable};
+use crate::indexed_cib::IndexedCib;
 use crate::last_operation::describe_failures;
 use crate::problem::Remedy;
 use crate::remedies::{self, is_failure};
@@ -19,7 +21,7 @@ use crate::root_cause::remedy_lines;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct CloneSummary {
     pub id: String,
-    /// The nodes that are assigned an instance.
+    /// The nodes on which an instance is to run.
     pub nodes: Vec<String>,
     pub without_instance: Vec<MissingInstance>,
     /// `None` if the clone is not promotable.
@@ -49,27 +51,26 @@ pub struct PromotionSummary {
 impl CloneSummary {
     /// Summarizes the clone whose instances the explanations describe. Returns `None` if the
     /// resource is not in a clone or the clone is globally unique.
-    pub fn of(explanations: &[&Explanation], document: &Element) -> Option<Self> {
+    pub fn of(explanations: &[&Explanation], cib: &IndexedCib<'_>) -> Option<Self> {
         let first = explanations.first()?;
-        let mut ancestors = first.inside.iter().filter_map(|id| document.find_id(id));
+        let mut ancestors = first.inside.iter().filter_map(|id| cib.element(id));
         let element = ancestors.find(|found| matches!(found.name(), "clone" | "master"))?;
         let clone = element.id()?;
-        let option = |name: &str| effective(document, element, "meta_attributes", name);
+        let option = |name: &str| effective(cib.document, element, "meta_attributes", name);
         if option("globally-unique").is_some_and(|text| model::is_true(&text)) {
             return None;
         }
-        let homes: BTreeSet<&str> =
-            explanations.iter().filter_map(|one| one.target.as_deref()).collect();
+        let running = explanations.iter().filter(|one| one.will_run());
+        let homes: BTreeSet<&str> = running.filter_map(|one| one.target.as_deref()).collect();
         let limit = option("clone-max").and_then(|text| text.parse::<usize>().ok());
         let reached = limit.filter(|limit| homes.len() >= *limit);
         let idle = first.nodes.iter().filter(|account| !homes.contains(account.node.as_str()));
-        let missing =
-            |account| MissingInstance::of(account, clone, reached, explanations, document);
+        let missing = |account| MissingInstance::of(account, clone, reached, explanations, cib);
         Some(Self {
             id: clone.to_owned(),
             without_instance: idle.map(missing).collect(),
             nodes: homes.iter().map(|node| (*node).to_owned()).collect(),
-            promotion: promotion(clone, explanations, document),
+            promotion: promotion(clone, explanations, cib),
         })
     }
 
@@ -80,7 +81,7 @@ impl CloneSummary {
         }];
         let mut add = |text: &str, remedies: &[Remedy]| {
             lines.push(format!("  {text}"));
-            lines.extend(remedy_lines(remedies, true).into_iter().map(|line| format!("  {line}")));
+            lines.extend(remedy_lines(remedies).into_iter().map(|line| format!("  {line}")));
         };
         for MissingInstance { node, reason, remedies } in &self.without_instance {
             add(&format!("{node} has no instance: {reason}"), remedies);
@@ -97,15 +98,24 @@ impl MissingInstance {
         clone: &str,
         reached: Option<usize>,
         explanations: &[&Explanation],
-        document: &Element,
+        cib: &IndexedCib<'_>,
     ) -> Self {
         let node = account.node.clone();
         if let Some(why) = why_unavailable(&account.unavailable) {
-            let remedy = account
-                .unavailable
-                .first()
-                .and_then(|why| remedies::for_node(*why, &node, document));
+            let remedy =
+                account.unavailable.first().and_then(|why| remedies::for_node(*why, &node, cib));
             return Self { node, reason: format!("it {why}"), remedies: Vec::from_iter(remedy) };
+        }
+        if let Some(held) = explanations.iter().find(|one| one.target.as_ref() == Some(&node)) {
+            let why = held.actions.first().and_then(|action| action_reason(action, held));
+            let why = why.or_else(|| Some(inaction_reason(held.still.as_ref()?, held)));
+            let state = if held.active_on.is_empty() { "cannot start" } else { "is to be stopped" };
+            let why = why.map(|why| format!(", because: {why}")).unwrap_or_default();
+            return Self {
+                node,
+                reason: format!("{} {state}{why}", held.resource),
+                remedies: Vec::new(),
+            };
         }
         // Raising `clone-max` does not help if a constraint, a failure or node health bans the node.
         let is_ban = |cause: &Cause| is_failure(cause) || !matches!(cause, Cause::BuiltIn { .. });
@@ -117,14 +127,14 @@ impl MissingInstance {
                 .find(|part| part.score.forbids() && is_ban(&part.cause))?;
             Some((&one.resource, ban))
         });
+        let is_disabled = |one: &&Explanation| one.still == Some(InactionReason::Disabled);
         let (reason, remedies) = match (ban, reached) {
             (Some((id, ban)), _) => {
-                let failure =
-                    is_failure(&ban.cause).then(|| describe_failures(document, id, [&*node]));
+                let failure = is_failure(&ban.cause).then(|| describe_failures(cib, id, [&*node]));
                 let reason = format!("it has {} ({})", ban.score, cause(&ban.cause));
                 (
                     failure.flatten().unwrap_or(reason),
-                    remedies::for_cause(&ban.cause, id, &node, document),
+                    remedies::for_cause(&ban.cause, id, &node, cib),
                 )
             }
             (None, Some(limit)) => {
@@ -132,6 +142,9 @@ impl MissingInstance {
                 let remedy =
                     Remedy::run("Allow one more", ["pcs", "resource", "meta", clone, &more]);
                 (format!("clone-max is {limit}"), vec![remedy])
+            }
+            (None, None) if explanations.iter().all(is_disabled) => {
+                ("the clone is disabled".to_owned(), Vec::new())
             }
             (None, None) => (
                 format!("it {}", against(worst(explanations, &node).unwrap_or(account))),
@@ -161,15 +174,16 @@ struct Candidate<'a> {
 fn promotion(
     clone: &str,
     explanations: &[&Explanation],
-    document: &Element,
+    cib: &IndexedCib<'_>,
 ) -> Option<PromotionSummary> {
     let mut ranked: Vec<Candidate<'_>> = explanations
         .iter()
+        .filter(|one| one.will_run())
         .filter_map(|one| {
             Some(Candidate {
                 node: one.target.as_deref()?,
                 promotion: one.promotion.as_ref()?,
-                is_chosen: one.next_role == "Promoted",
+                is_chosen: one.will_be_promoted(),
                 was_promoted: one.role == "Promoted",
             })
         })
@@ -195,7 +209,7 @@ fn promotion(
         promoted: chosen.iter().map(|one| one.node.to_owned()).collect(),
         runner_up: best.map(|one| one.node.to_owned()),
         text,
-        remedies: best.map(|best| to_promote(clone, best, last, document)).unwrap_or_default(),
+        remedies: best.map(|best| to_promote(clone, best, last, cib)).unwrap_or_default(),
     })
 }
 
@@ -223,7 +237,7 @@ fn to_promote(
     clone: &str,
     best: &Candidate<'_>,
     winner: Option<&Candidate<'_>>,
-    document: &Element,
+    cib: &IndexedCib<'_>,
 ) -> Vec<Remedy> {
     let node = best.node;
     let against = best.promotion.contributions.iter().min_by_key(|part| part.score);
@@ -237,12 +251,12 @@ fn to_promote(
                     "Check the service and its replication on {node}; the agent sets a promotion score when the instance is ready"
                 ))]
             }
-            _ => remedies::for_cause(&part.cause, clone, node, document),
+            _ => remedies::for_cause(&part.cause, clone, node, cib),
         };
     }
     let Some(winner) = winner else { return Vec::new() };
     match winner.promotion.contributions.iter().find(|part| part.score == Score::INFINITY) {
-        Some(part) => remedies::for_cause(&part.cause, clone, winner.node, document),
+        Some(part) => remedies::for_cause(&part.cause, clone, winner.node, cib),
         None => vec![Remedy::run(
             format!("Promote {node} instead"),
             ["pcs", "resource", "move-with-constraint", clone, node, "--promoted"],
@@ -289,7 +303,9 @@ mod tests {
         );
         let document = cib::parse(&text).unwrap();
         let explained = explain(&document, WallTime(0), &pengine::Options::default());
-        super::CloneSummary::of(&explained.of("db-clone"), &document).unwrap().lines()
+        super::CloneSummary::of(&explained.of("db-clone"), &super::IndexedCib::new(&document))
+            .unwrap()
+            .lines()
     }
 
     #[test]
@@ -302,6 +318,8 @@ mod tests {
         let ban = r#"<rsc_location id="no" rsc="db-clone" node="n1" score="-INFINITY"/>"#;
         let both = summary(&[("clone-max", "2")], ban);
         assert!(both[1].ends_with("(location constraint no)"), "{both:?}");
+        let disabled = summary(&[("target-role", "Stopped")], "");
+        assert!(disabled[1].ends_with("no instance: the clone is disabled"), "{disabled:?}");
         let lines = summary(&[], ban);
         assert_eq!(lines[0], "db-clone is to run on n2, n3");
         assert!(

@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn the_usual_duration_is_that_of_runs_that_went_well() {
+    fn the_typical_duration_counts_only_successful_runs() {
         #[derive(Serialize)]
         struct Operation {
             kind: &'static str,

@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn who_came_or_went_is_known() {
+    fn membership_changes_are_extracted_from_events() {
         let event = |fields: &str| Event {
             by: NodeId(1),
             number: 1,

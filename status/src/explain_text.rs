@@ -2,8 +2,8 @@
 
 use model::Score;
 use pengine::explain::{
-    Cause, Condition, Contribution, DecidedBy, Explanation, InactionReason, NodeScoreBreakdown,
-    Promotion, Shortage, Unavailable,
+    BuiltIn, Cause, Condition, Contribution, DecidedBy, Explanation, InactionReason,
+    NodeScoreBreakdown, Promotion, Shortage, Unavailable,
 };
 use pengine::{ActionCause, OtherAction, PlannedAction};
 
@@ -39,7 +39,7 @@ pub fn lines(
             lines.push(format!(
                 "      {:>width$}  {}",
                 signed(contribution.score),
-                cause_and_remedy(&contribution.cause)
+                cause_and_remedy(&contribution.cause, explanation)
             ));
         }
     }
@@ -53,7 +53,7 @@ pub fn lines(
             lines.push(format!(
                 "      {:>width$}  {}",
                 signed(contribution.score),
-                cause_and_remedy(&contribution.cause)
+                cause_and_remedy(&contribution.cause, explanation)
             ));
         }
     }
@@ -119,7 +119,7 @@ pub(crate) fn signed(score: Score) -> String {
 }
 
 /// Describes the cause of a score contribution, with the command that removes it if there is one.
-fn cause_and_remedy(one: &Cause) -> String {
+fn cause_and_remedy(one: &Cause, explanation: &Explanation) -> String {
     let text = cause(one);
     match one {
         Cause::Location { constraint, .. }
@@ -135,8 +135,21 @@ fn cause_and_remedy(one: &Cause) -> String {
             format!("{text} (from 'pcs resource move'; 'pcs resource clear' takes it back)")
         }
         Cause::FailCount { .. } => format!("{text} ('pcs resource cleanup' forgets)"),
+        Cause::BuiltIn { name: BuiltIn::MustStop } => stop_reason(explanation).unwrap_or(text),
         _ => text,
     }
+}
+
+/// Returns the reason why a resource must be stopped, if it is known.
+fn stop_reason(explanation: &Explanation) -> Option<String> {
+    if explanation.still == Some(InactionReason::Disabled) {
+        return Some("it is disabled (target-role=Stopped)".to_owned());
+    }
+    let mut parts = explanation.nodes.iter().flat_map(|account| &account.contributions);
+    if parts.any(|part| part.cause == Cause::BuiltIn { name: BuiltIn::OnFailStop }) {
+        return Some("it is to be stopped after a failure".to_owned());
+    }
+    needed(explanation).map(|with| format!("it needs {with}, which will not run"))
 }
 
 /// Describes the cause of a score contribution.
@@ -263,10 +276,7 @@ pub fn inaction_reason(why: &InactionReason, explanation: &Explanation) -> Strin
         InactionReason::InPlace => "it is where it should be".to_owned(),
         InactionReason::Removed => "it is not configured any more".to_owned(),
         InactionReason::Surplus => "its clone has as many instances as clone-max allows".to_owned(),
-        InactionReason::Disabled => format!(
-            "it is disabled (target-role=Stopped); 'pcs resource enable {}' lets it start",
-            explanation.resource.split(':').next().unwrap_or_default()
-        ),
+        InactionReason::Disabled => "it is disabled (target-role=Stopped)".to_owned(),
         InactionReason::StopAll => "the property stop-all-resources is true".to_owned(),
         InactionReason::NoFenceDevice => "the property stonith-enabled is true and there is no fence device; 'pcs stonith create' makes one".to_owned(),
         InactionReason::Maintenance => "maintenance mode leaves it alone".to_owned(),
@@ -274,10 +284,7 @@ pub fn inaction_reason(why: &InactionReason, explanation: &Explanation) -> Strin
             "{node} was stopped and left it running; {}",
             crate::left_running::remedy(node)
         ),
-        InactionReason::Unmanaged => format!(
-            "it is not managed; 'pcs resource manage {}' changes that",
-            explanation.resource.split(':').next().unwrap_or_default()
-        ),
+        InactionReason::Unmanaged => "it is not managed".to_owned(),
         InactionReason::Blocked => "a failure blocks it; 'pcs resource cleanup' after its repair lets it go on".to_owned(),
         InactionReason::NoQuorum => "this partition has no quorum".to_owned(),
         InactionReason::NoNode => no_node_reason(&explanation.nodes),
@@ -359,7 +366,6 @@ pub fn action_reason(action: &PlannedAction, explanation: &Explanation) -> Optio
     }
     if explanation.target.is_none() {
         return explanation.still.as_ref().and_then(|why| match why {
-            InactionReason::Disabled => Some("it is disabled (target-role=Stopped)".to_owned()),
             InactionReason::InPlace => None,
             InactionReason::NoNode => Some(match needed(explanation) {
                 Some(with) => format!("it needs {with}, which will not run"),
@@ -434,7 +440,7 @@ mod tests {
     use pengine::explain::explain;
 
     #[test]
-    fn members_of_a_group_are_held_by_those_before_them() {
+    fn a_group_member_is_blocked_by_its_predecessors() {
         let text = r#"<cib have-quorum="1"><configuration><crm_config><cluster_property_set id="p">
             <nvpair id="s" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>
             <nodes><node id="1" uname="n1"/><node id="2" uname="n2"/></nodes><resources><group id="g">
@@ -466,7 +472,7 @@ mod tests {
     }
 
     #[test]
-    fn infinities_have_no_margin_but_their_names() {
+    fn infinite_scores_are_shown_by_name_without_a_margin() {
         assert_eq!(super::signed(Score::INFINITY), "+INFINITY");
         let input = cib::parse(
             r#"<cib have-quorum="1"><configuration><crm_config><cluster_property_set id="p">

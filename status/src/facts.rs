@@ -342,7 +342,7 @@ mod tests {
     use super::active_nodes;
 
     #[test]
-    fn the_last_operation_decides_and_what_a_lost_node_ran_is_gone() {
+    fn active_nodes_follow_the_last_operation_and_the_state_of_lost_nodes() {
         let here = r#"in_ccm="true" crmd="online" join="member" expected="member""#;
         let lost = r#"in_ccm="false" crmd="offline" join="down" expected="member""#;
         let operation = |name: &str, call: u32| {

@@ -255,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn a_confirmation_that_was_wrong_is_marked_and_others_look_as_ever() {
+    fn only_a_refuted_confirmation_is_marked() {
         let right = fencing("ser2", Outcome::Done, 100);
         let wrong = Fencing { refuted: true, ..right.clone() };
         let wanted = "reboot of ser2 successful: delegate=ser1, client=";

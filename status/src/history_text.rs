@@ -15,31 +15,6 @@ use crate::remedies::{base_id, is_failure};
 use crate::summary_text::time;
 use crate::time::Time;
 
-/// Returns the node and the value of each fail count attribute of a resource.
-fn fail_counts<'a>(id: &'a str, document: &'a Element) -> impl Iterator<Item = (&'a str, i64)> {
-    let states = document.child("status").into_iter().flat_map(|s| s.children_named("node_state"));
-    states.flat_map(move |state| {
-        let sets = state.children_named("transient_attributes").flat_map(Element::children);
-        sets.flat_map(Element::children).filter_map(move |pair| {
-            let resource = pair.get("name")?.strip_prefix("fail-count-")?.split('#').next()?;
-            let count: Score = pair.get("value")?.parse().ok()?;
-            let is_own = resource == id || resource == base_id(id);
-            is_own.then_some((state.get("uname")?, count.value().into()))
-        })
-    })
-}
-
-/// Returns `true` if any node has a fail count for the resource. This is cheaper than reading the
-/// full status.
-pub fn has_failed(id: &str, document: &Element) -> bool {
-    fail_counts(id, document).any(|(_, count)| count > 0)
-}
-
-/// Returns the sum of a resource's fail counts on a node.
-pub(crate) fn fail_count(id: &str, node: &str, document: &Element) -> i64 {
-    fail_counts(id, document).filter(|(on, _)| *on == node).map(|(_, count)| count).sum()
-}
-
 /// Returns the nodes whose failures belong to a primitive or a clone instance.
 ///
 /// The instances of a clone share the name of their fail counts, so an instance that has a node
@@ -259,7 +234,7 @@ mod tests {
     }
 
     #[test]
-    fn a_failure_says_when_it_expires() {
+    fn a_failure_shows_its_expiry_time() {
         let text = |meta: &str| {
             let (document, options) = (document(meta), pengine::Options::default());
             let now = model::WallTime::from_secs(1_001);
@@ -279,7 +254,9 @@ mod tests {
 
     #[test]
     fn a_fail_count_belongs_only_to_the_resource_with_exactly_that_name() {
-        let failed = ["web", "web:1", "we", "web2"].map(|id| has_failed(id, &document("")));
+        let document = document("");
+        let cib = crate::indexed_cib::IndexedCib::new(&document);
+        let failed = ["web", "web:1", "we", "web2"].map(|id| cib.has_failed(id));
         assert_eq!(failed, [true, true, false, false]);
     }
 

@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn who_has_quorum_or_takes_over_without_it_takes_lost_nodes_for_off() {
+    fn with_quorum_or_policy_ignore_resources_of_lost_nodes_are_shown_as_stopped() {
         let ignore = format!("{OFF}<nvpair id='q' name='no-quorum-policy' value='ignore'/>");
         for (properties, quorum) in [(OFF, 1), (ignore.as_str(), 0)] {
             let (_, lines) = shown(properties, quorum);

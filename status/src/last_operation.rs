@@ -6,7 +6,8 @@ use serde::Serialize;
 
 use crate::clock;
 use crate::exit_codes::exit_status;
-use crate::history_text::{fail_count, limit_ms};
+use crate::history_text::limit_ms;
+use crate::indexed_cib::IndexedCib;
 use crate::status_text::pending_state;
 use crate::summary_text::time;
 use crate::time::Time;
@@ -21,29 +22,14 @@ struct Failure {
     count: i64,
 }
 
-/// Returns the recorded operations of a resource on a node. The history of a clone instance may
-/// omit the instance number.
-fn operations<'a>(
-    document: &'a Element,
-    id: &'a str,
-    node: &'a str,
-) -> impl Iterator<Item = &'a Element> {
-    let base = id.split(':').next().unwrap_or(id);
-    let states = document.child("status").into_iter().flat_map(Element::children);
-    let own = states.filter(move |state| state.get("uname") == Some(node));
-    let histories = own.filter_map(|state| state.at(&["lrm", "lrm_resources"]));
-    let histories = histories.flat_map(Element::children);
-    let own = histories.filter(move |one| one.id().is_some_and(|name| name == id || name == base));
-    own.flat_map(|history| history.children_named("lrm_rsc_op"))
-}
-
 fn seconds(operation: &Element) -> Option<i64> {
     operation.get("last-rc-change")?.parse().ok().filter(|at| *at > 0)
 }
 
-fn failure(document: &Element, id: &str, node: &str) -> Option<Failure> {
+fn failure(cib: &IndexedCib<'_>, id: &str, node: &str) -> Option<Failure> {
     let is_failure = |one: &&Element| one.id().is_some_and(|id| id.ends_with("_last_failure_0"));
-    let last = operations(document, id, node).filter(is_failure).max_by_key(|one| seconds(one))?;
+    let last =
+        cib.operations(id, node).into_iter().filter(is_failure).max_by_key(|one| seconds(one))?;
     let result = || last.get("rc-code").and_then(|text| text.parse().ok()).unwrap_or(-1);
     let words = match (last.get("exit-reason").unwrap_or_default(), last.get("op-status")) {
         ("", Some("2")) => "it took longer than its timeout".to_owned(),
@@ -53,7 +39,7 @@ fn failure(document: &Element, id: &str, node: &str) -> Option<Failure> {
     Some(Failure {
         operation: last.get("operation")?.to_owned(),
         words,
-        count: fail_count(id, node, document),
+        count: cib.fail_count(id, node),
     })
 }
 
@@ -61,13 +47,13 @@ fn failure(document: &Element, id: &str, node: &str) -> Option<Failure> {
 /// `its start failed on ser1 and ser2 (the disk is full)`. Returns `None` if no failure is
 /// recorded.
 pub(crate) fn describe_failures<'a>(
-    document: &Element,
+    cib: &IndexedCib<'_>,
     id: &str,
     nodes: impl IntoIterator<Item = &'a str>,
 ) -> Option<String> {
     let mut known: Vec<(Failure, Vec<&str>)> = Vec::new();
     for node in nodes {
-        let Some(failure) = failure(document, id, node) else { continue };
+        let Some(failure) = failure(cib, id, node) else { continue };
         match known.iter_mut().find(|(other, _)| *other == failure) {
             Some((_, nodes)) => nodes.push(node),
             None => known.push((failure, vec![node])),
@@ -108,7 +94,7 @@ pub struct PendingOperation {
 impl PendingOperation {
     /// Finds the pending operation of a resource on one of `nodes`.
     pub fn of(
-        document: &Element,
+        cib: &IndexedCib<'_>,
         id: &str,
         nodes: &[String],
         now: Option<WallTime>,
@@ -119,9 +105,9 @@ impl PendingOperation {
         };
         let (node, entry) = nodes
             .iter()
-            .find_map(|node| Some((node, operations(document, id, node).find(is_change)?)))?;
+            .find_map(|node| Some((node, cib.operations(id, node).into_iter().find(is_change)?)))?;
         let operation = entry.get("operation")?;
-        let timeout_ms = limit_ms(document, id, operation, 0);
+        let timeout_ms = limit_ms(cib.document, id, operation, 0);
         let start_time = seconds(entry).map(Time::from_unix_secs);
         let deadline_ms =
             start_time.map(|start| start.unix_ms().saturating_add_unsigned(timeout_ms));
@@ -179,7 +165,7 @@ fn past_participle(operation: &str) -> Option<&'static str> {
 mod tests {
     use model::WallTime;
 
-    use super::{PendingOperation, clock, describe_failures, time};
+    use super::{IndexedCib, PendingOperation, clock, describe_failures, time};
 
     fn document(operation: &str) -> cib::Element {
         let state = |name: &str| {
@@ -193,12 +179,13 @@ mod tests {
     }
 
     #[test]
-    fn a_failure_has_its_operation_its_nodes_and_the_words_of_the_agent() {
+    fn a_failure_shows_its_operation_nodes_and_exit_reason() {
         let descriptions = |rest: &str| {
             let operation = format!(
                 r#"<lrm_rsc_op id="web_last_failure_0" operation="start" rc-code="5" {rest}/>"#
             );
-            describe_failures(&document(&operation), "web:0", ["n1", "n2", "n3"]).unwrap()
+            describe_failures(&IndexedCib::new(&document(&operation)), "web:0", ["n1", "n2", "n3"])
+                .unwrap()
         };
         let words = r#"op-status="0" exit-reason="the disk is full""#;
         assert_eq!(descriptions(words), "its start failed on n1 and n2 (the disk is full)");
@@ -207,20 +194,28 @@ mod tests {
             "its start failed on n1 and n2 (not installed)"
         );
         assert!(descriptions(r#"op-status="2""#).ends_with("(it took longer than its timeout)"));
-        assert_eq!(describe_failures(&document(""), "web", ["n1"]), None);
+        assert_eq!(describe_failures(&IndexedCib::new(&document("")), "web", ["n1"]), None);
     }
 
     #[test]
-    fn what_is_under_way_has_a_beginning() {
+    fn a_pending_operation_shows_its_start_time_and_timeout() {
         let pending = r#"<lrm_rsc_op id="web_last_0" operation="start" op-status="-1" last-rc-change="1000"/>"#;
         let nodes = ["n3".to_owned(), "n2".to_owned()];
         let descriptions =
-            PendingOperation::of(&document(pending), "web", &nodes, None).unwrap().predicate();
+            PendingOperation::of(&IndexedCib::new(&document(pending)), "web", &nodes, None)
+                .unwrap()
+                .predicate();
         assert_eq!(descriptions, format!("is being started on n2 since {}", time(1_000)));
         let done = pending.replace("-1", "0");
-        assert_eq!(PendingOperation::of(&document(&done), "web", &nodes, None), None);
-        let state =
-            |now| PendingOperation::of(&document(pending), "web", &nodes, now).unwrap().state();
+        assert_eq!(
+            PendingOperation::of(&IndexedCib::new(&document(&done)), "web", &nodes, None),
+            None
+        );
+        let state = |now| {
+            PendingOperation::of(&IndexedCib::new(&document(pending)), "web", &nodes, now)
+                .unwrap()
+                .state()
+        };
         let start = format!("starting on n2 since {}", clock::time_of_day(1_000_000));
         assert_eq!(state(None), start);
         let at = |secs| state(Some(WallTime::from_secs(secs)));

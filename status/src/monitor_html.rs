@@ -368,7 +368,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_is_coloured_by_what_it_says_of_its_resource() {
+    fn a_line_is_coloured_by_its_resource_state() {
         for (state, class) in [
             ("Started n", Some("rsc-ok")),
             ("Stopped (disabled)", Some("rsc-failed")),

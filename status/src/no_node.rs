@@ -1,20 +1,20 @@
 //! Explains why no node can run a resource.
 
-use cib::Element;
 use model::Score;
 use pengine::explain::{Cause, Explanation, InactionReason, NodeScoreBreakdown};
 
 use crate::explain_text::{self, against, why_unavailable};
+use crate::indexed_cib::IndexedCib;
 use crate::last_operation::describe_failures;
 use crate::problem::Remedy;
-use crate::remedies::{self, base_id, is_failure, value};
+use crate::remedies::{self, base_id, is_failure};
 use crate::root_cause::{RootCause, Verdict};
 
 /// Returns the reason why no node can run a resource.
-pub(crate) fn no_node(explanation: &Explanation, document: &Element) -> Verdict {
-    let verdict = not_allowed(explanation, document)
-        .or_else(|| nodes_unavailable(explanation, document))
-        .or_else(|| failed_everywhere(explanation, document))
+pub(crate) fn no_node(explanation: &Explanation, cib: &IndexedCib<'_>) -> Verdict {
+    let verdict = not_allowed(explanation, cib)
+        .or_else(|| nodes_unavailable(explanation, cib))
+        .or_else(|| failed_everywhere(explanation, cib))
         .or_else(|| constraints_forbid(explanation))
         .unwrap_or_else(|| {
             let mut causes = explanation.nodes.iter().flat_map(forbidding);
@@ -25,7 +25,7 @@ pub(crate) fn no_node(explanation: &Explanation, document: &Element) -> Verdict 
     if verdict.cause == RootCause::NotAllowed {
         return verdict;
     }
-    verdict.with_remedies(remedies::for_exclusion(explanation, document))
+    verdict.with_remedies(remedies::for_exclusion(explanation, cib))
 }
 
 fn forbidding(account: &NodeScoreBreakdown) -> impl Iterator<Item = &Cause> {
@@ -33,8 +33,7 @@ fn forbidding(account: &NodeScoreBreakdown) -> impl Iterator<Item = &Cause> {
 }
 
 /// Returns a verdict if the cluster is opt-in and no constraint allows a node.
-fn not_allowed(explanation: &Explanation, document: &Element) -> Option<Verdict> {
-    let options = document.at(&["configuration", "crm_config"])?;
+fn not_allowed(explanation: &Explanation, cib: &IndexedCib<'_>) -> Option<Verdict> {
     let is_allowed = |account: &NodeScoreBreakdown| {
         account.score.is_some_and(|score| !score.forbids())
             || account.contributions.iter().any(|part| {
@@ -42,9 +41,7 @@ fn not_allowed(explanation: &Explanation, document: &Element) -> Option<Verdict>
             })
             || is_excluded_by_failures(account)
     };
-    if model::read_boolean(value(options, "symmetric-cluster")?)?
-        || explanation.nodes.iter().any(is_allowed)
-    {
+    if !cib.is_opt_in() || explanation.nodes.iter().any(is_allowed) {
         return None;
     }
     let top = base_id(explanation.inside.last().unwrap_or(&explanation.resource));
@@ -58,7 +55,7 @@ fn not_allowed(explanation: &Explanation, document: &Element) -> Option<Verdict>
 }
 
 /// Returns a verdict if the scores allow nodes, which must then all be unavailable.
-fn nodes_unavailable(explanation: &Explanation, document: &Element) -> Option<Verdict> {
+fn nodes_unavailable(explanation: &Explanation, cib: &IndexedCib<'_>) -> Option<Verdict> {
     let is_wanted = |one: &&NodeScoreBreakdown| one.score.is_some_and(|score| score >= Score::ZERO);
     let (wanted, others): (Vec<_>, Vec<_>) = explanation.nodes.iter().partition(is_wanted);
     let first = wanted.first()?;
@@ -66,11 +63,17 @@ fn nodes_unavailable(explanation: &Explanation, document: &Element) -> Option<Ve
     let failed: Vec<&str> = failed.map(|account| account.node.as_str()).collect();
     let nodes: Vec<&str> = wanted.iter().map(|account| account.node.as_str()).collect();
     let mut parts = Vec::new();
-    if others.len() > failed.len() {
+    let is_colocation = |cause: &Cause| matches!(cause, Cause::Colocation { .. });
+    let is_kept_off = |account: &NodeScoreBreakdown| {
+        let mut against = account.contributions.iter().filter(|part| part.score < Score::ZERO);
+        against.clone().next().is_some() && against.all(|part| is_colocation(&part.cause))
+    };
+    let kept_off = others.iter().filter(|account| is_kept_off(account)).count();
+    if kept_off == 0 && others.len() > failed.len() {
         parts.push(format!("it may only run on {}", [&*failed, &*nodes].concat().join(" and ")));
     }
     if !failed.is_empty() {
-        let how = describe_failures(document, &explanation.resource, failed.iter().copied());
+        let how = describe_failures(cib, &explanation.resource, failed.iter().copied());
         parts.push(how.unwrap_or_else(|| format!("it failed on {}", failed.join(", "))));
     }
     let state = |one: &&NodeScoreBreakdown| {
@@ -78,11 +81,13 @@ fn nodes_unavailable(explanation: &Explanation, document: &Element) -> Option<Ve
     };
     parts.push(wanted.iter().filter_map(state).collect::<Vec<_>>().join(", "));
     let mut text = parts.join(", and ");
-    // A rule or a lack of capacity can end, so the exclusion of those nodes is part of the cause.
+    // A rule, a lack of capacity or the placement of a partner can change, so the exclusion of those
+    // nodes is part of the cause.
     let is_temporary = |cause: &Cause| {
         matches!(cause, Cause::Capacity { .. } | Cause::Location { condition: Some(_), .. })
     };
-    for account in others.iter().filter(|account| forbidding(account).any(is_temporary)) {
+    for account in others.iter().filter(|one| is_kept_off(one) || forbidding(one).any(is_temporary))
+    {
         text.push_str(&format!("; {} {}", account.node, against(account)));
     }
     let verdict = if failed.is_empty() {
@@ -93,17 +98,17 @@ fn nodes_unavailable(explanation: &Explanation, document: &Element) -> Option<Ve
             .with_remedies([remedies::cleanup(&explanation.resource)])
     };
     let why = first.unavailable.first();
-    Some(verdict.with_remedies(why.and_then(|why| remedies::for_node(*why, &first.node, document))))
+    Some(verdict.with_remedies(why.and_then(|why| remedies::for_node(*why, &first.node, cib))))
 }
 
 /// Describes a resource's failures on its eligible nodes, and what excludes the other nodes.
 /// Returns `None` if no failure is recorded.
-fn failed_everywhere(explanation: &Explanation, document: &Element) -> Option<Verdict> {
+fn failed_everywhere(explanation: &Explanation, cib: &IndexedCib<'_>) -> Option<Verdict> {
     let candidates = explanation.nodes.iter().filter(|account| account.score.is_some());
     let (failed, others): (Vec<_>, Vec<_>) =
         candidates.partition(|account| is_excluded_by_failures(account));
     let nodes = failed.iter().map(|account| account.node.as_str());
-    let mut text = describe_failures(document, &explanation.resource, nodes)?;
+    let mut text = describe_failures(cib, &explanation.resource, nodes)?;
     for account in others {
         if !forbidding(account).any(|cause| explain_text::partner(cause).is_some()) {
             text.push_str(&format!("; {} {}", account.node, against(account)));

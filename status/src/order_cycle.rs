@@ -23,23 +23,22 @@ type Vertex<'a> = (&'a str, Point);
 
 /// The ordering graph. Maps each point to its successors, each with the ID of the responsible
 /// constraint, if any.
-#[derive(Default)]
-struct OrderGraph<'a>(BTreeMap<Vertex<'a>, Vec<(Vertex<'a>, Option<&'a str>)>>);
+#[derive(Debug, Default)]
+pub(crate) struct OrderGraph<'a>(BTreeMap<Vertex<'a>, Vec<(Vertex<'a>, Option<&'a str>)>>);
+
+fn will_begin(action: &PlannedAction) -> bool {
+    !action.blocked && action.verb != "Stop"
+}
 
 /// Returns a verdict if the resource's planned start is part of an ordering cycle.
-pub(crate) fn verdict(
-    explanation: &Explanation,
-    planned: &[PlannedAction],
-    document: &Element,
+pub(crate) fn verdict<'a, 'b: 'a>(
+    explanation: &'a Explanation,
+    orders: impl FnOnce() -> &'a OrderGraph<'b>,
 ) -> Option<Verdict> {
-    let will_begin = |action: &PlannedAction| !action.blocked && action.verb != "Stop";
     if !explanation.actions.first().is_some_and(will_begin) {
         return None;
     }
-    let begins = planned.iter().filter(|action| will_begin(action));
-    let begins: BTreeSet<&str> = begins.map(|action| base_name(&action.subject)).collect();
-    let id = base_name(&explanation.resource);
-    let constraints = OrderGraph::of(document, &begins).cycle_through(id)?;
+    let constraints = orders().cycle_through(base_name(&explanation.resource))?;
     let text = format!(
         "{} cannot start: order constraints make it wait for itself: {}",
         explanation.resource,
@@ -90,6 +89,12 @@ fn base_name(id: &str) -> &str {
 }
 
 impl<'a> OrderGraph<'a> {
+    /// Builds the ordering graph of the planned actions.
+    pub(crate) fn of_plan(document: &'a Element, planned: &[PlannedAction]) -> Self {
+        let begins = planned.iter().filter(|action| will_begin(action));
+        Self::of(document, &begins.map(|action| base_name(&action.subject)).collect())
+    }
+
     /// Builds the ordering graph. `begins` holds the primitives that have yet to be started or
     /// promoted, because only those can block others.
     fn of(document: &'a Element, begins: &BTreeSet<&str>) -> Self {
@@ -106,7 +111,25 @@ impl<'a> OrderGraph<'a> {
                 orders.add_constraint(order);
             }
         }
+        orders.prune();
         orders
+    }
+
+    /// Removes the points that no cycle leads to, so that searches from them end at once.
+    fn prune(&mut self) {
+        let mut predecessors: BTreeMap<Vertex<'a>, usize> = BTreeMap::new();
+        for (then, _) in self.0.values().flatten() {
+            *predecessors.entry(*then).or_default() += 1;
+        }
+        let mut free: Vec<Vertex<'a>> =
+            self.0.keys().filter(|point| !predecessors.contains_key(*point)).copied().collect();
+        while let Some(point) = free.pop() {
+            for (then, _) in self.0.remove(&point).unwrap_or_default() {
+                let left = predecessors.entry(then).or_insert(1);
+                *left -= 1;
+                free.extend((*left == 0).then_some(then));
+            }
+        }
     }
 
     fn add(&mut self, first: Vertex<'a>, then: Vertex<'a>, constraint: Option<&'a str>) {
@@ -215,7 +238,8 @@ mod tests {
     use model::WallTime;
     use pengine::explain::explain;
 
-    use crate::verdict::{StateSource, of_plan};
+    use crate::indexed_cib::IndexedCib;
+    use crate::verdict::{StateSource, Verdicts};
 
     #[test]
     fn each_circle_of_a_configuration_is_found_once() {
@@ -257,7 +281,8 @@ mod tests {
         );
         let document = cib::parse(&text).unwrap();
         let explained = explain(&document, WallTime(0), &pengine::Options::default());
-        let verdict = of_plan(&explained.resources[0], &explained, &document, StateSource::Now);
+        let cib = IndexedCib::new(&document);
+        let verdict = Verdicts::new(&explained, &cib, StateSource::Now).of(&explained.resources[0]);
         format!("{} / {}", verdict.text, verdict.first_remedy().unwrap_or_default())
     }
 

@@ -7,6 +7,7 @@ use pengine::explain::{
 };
 
 use crate::clock;
+use crate::indexed_cib::IndexedCib;
 use crate::problem::Remedy;
 use crate::root_cause::Verdict;
 
@@ -35,6 +36,16 @@ pub(crate) fn base_id(id: &str) -> &str {
     id.split(':').next().unwrap_or(id)
 }
 
+/// Returns the ids of a resource and of its ancestors, innermost first and without instance numbers.
+pub(crate) fn family(explanation: &Explanation) -> impl Iterator<Item = &str> {
+    std::iter::once(&explanation.resource).chain(&explanation.inside).map(|id| base_id(id))
+}
+
+/// Returns the id by which commands know a resource. For a part of a bundle, it is the bundle's.
+pub(crate) fn configured_id<'a>(explanation: &'a Explanation, cib: &IndexedCib<'_>) -> &'a str {
+    family(explanation).find(|id| cib.element(id).is_some()).unwrap_or(&explanation.resource)
+}
+
 /// Returns the value of the first descendant of `element` whose `name` attribute matches.
 pub(crate) fn value<'a>(element: &'a Element, name: &str) -> Option<&'a str> {
     element.descendants().find(|pair| pair.get("name") == Some(name))?.get("value")
@@ -46,14 +57,9 @@ pub(crate) fn cleanup(id: &str) -> Remedy {
 }
 
 /// Rewrites the `pcs resource` commands that name a fence device, because they refuse devices.
-pub(crate) fn adapt_to_devices(mut verdict: Verdict, document: &Element) -> Verdict {
-    let is_device = |id: &str| {
-        let resources = document.at(&["configuration", "resources"]).into_iter();
-        let mut all = resources
-            .flat_map(Element::children)
-            .flat_map(|top| std::iter::once(top).chain(top.children_named("primitive")));
-        all.any(|one| one.id() == Some(id) && one.get("class") == Some("stonith"))
-    };
+pub(crate) fn adapt_to_devices(mut verdict: Verdict, cib: &IndexedCib<'_>) -> Verdict {
+    let is_device =
+        |id: &str| cib.element(id).is_some_and(|one| one.get("class") == Some("stonith"));
     for remedy in &mut verdict.remedies {
         let words: Vec<&str> = remedy.command.iter().map(String::as_str).collect();
         let ["pcs", "resource", verb, id, rest @ ..] = words.as_slice() else { continue };
@@ -69,13 +75,10 @@ pub(crate) fn adapt_to_devices(mut verdict: Verdict, document: &Element) -> Verd
 }
 
 /// Returns the command that makes a node available for resources again.
-pub(crate) fn for_node(why: Unavailable, node: &str, document: &Element) -> Option<Remedy> {
-    let states = document.child("status").into_iter().flat_map(Element::children);
-    let mut own = states.filter(|state| state.get("uname") == Some(node));
-    let until_reboot = own.find_map(|state| value(state.child("transient_attributes")?, "standby"));
+pub(crate) fn for_node(why: Unavailable, node: &str, cib: &IndexedCib<'_>) -> Option<Remedy> {
     let run = |advice: &str, area, command| Remedy::run(advice, ["pcs", area, command, node]);
     Some(match why {
-        Unavailable::Standby if until_reboot.is_some_and(model::is_true) => {
+        Unavailable::Standby if cib.is_in_standby_until_reboot(node) => {
             let node = format!("--node={node}");
             Remedy::run("End the standby", ["crm_standby", &node, "--lifetime=reboot", "--delete"])
         }
@@ -88,13 +91,13 @@ pub(crate) fn for_node(why: Unavailable, node: &str, document: &Element) -> Opti
 }
 
 /// Returns the remedies for a contribution to the score of resource `id` on `node`.
-pub(crate) fn for_cause(cause: &Cause, id: &str, node: &str, document: &Element) -> Vec<Remedy> {
+pub(crate) fn for_cause(cause: &Cause, id: &str, node: &str, cib: &IndexedCib<'_>) -> Vec<Remedy> {
     match cause {
         Cause::Location { constraint, condition, .. } => {
-            for_location(constraint, condition.as_ref(), document)
+            for_location(constraint, condition.as_ref(), cib)
         }
-        Cause::Capacity { shortages, .. } => for_capacity(shortages, node),
-        Cause::Colocation { constraint, .. } => vec![delete(constraint)],
+        Cause::Capacity { shortages, .. } => for_capacity(shortages, node, cib),
+        Cause::Colocation { constraint, with } => for_colocation(constraint, id, with, cib),
         Cause::Health => vec![show_attributes("Repair what the #health attributes report")],
         _ if is_failure(cause) => vec![cleanup(id)],
         _ => Vec::new(),
@@ -113,13 +116,16 @@ pub(crate) fn is_failure(cause: &Cause) -> bool {
     )
 }
 
-/// Returns the remedies for the available node that the fewest causes exclude.
-pub(crate) fn for_exclusion(explanation: &Explanation, document: &Element) -> Vec<Remedy> {
+/// Returns the remedies for the available node that the fewest causes exclude. A node that a
+/// colocation excludes comes last, because the colocation is usually needed.
+pub(crate) fn for_exclusion(explanation: &Explanation, cib: &IndexedCib<'_>) -> Vec<Remedy> {
     let of_node = |account: &NodeScoreBreakdown| {
         let negative = account.contributions.iter().filter(|part| part.score < Score::ZERO);
         let worst = negative.clone().min_by_key(|part| part.score)?;
-        let remedies = for_cause(&worst.cause, &explanation.resource, &account.node, document);
-        (!remedies.is_empty()).then(|| (negative.count(), remedies))
+        let remedies = for_cause(&worst.cause, &explanation.resource, &account.node, cib);
+        let is_colocated =
+            negative.clone().any(|part| matches!(part.cause, Cause::Colocation { .. }));
+        (!remedies.is_empty()).then(|| ((is_colocated, negative.count()), remedies))
     };
     let excluded =
         explanation.nodes.iter().filter(|one| one.unavailable.is_empty() && !one.eligible());
@@ -153,16 +159,104 @@ pub(crate) fn deciding_location<'a>(
     found.into_iter().min_by_key(|(_, part)| (part.score < Score::ZERO, -part.score.value().abs()))
 }
 
-fn delete(constraint: &str) -> Remedy {
-    Remedy::run("Remove the constraint for good", ["pcs", "constraint", "delete", constraint])
+/// Returns `true` if a constraint can apply to further resources, through a pattern, a set, a tag
+/// or a template.
+fn is_shared(constraint: &Element, cib: &IndexedCib<'_>) -> bool {
+    let resource = constraint.get("rsc").and_then(|id| cib.element(id));
+    !resource.is_some_and(cib::resources::is_resource)
+}
+
+fn is_negative(constraint: &Element) -> bool {
+    let scores = std::iter::once(constraint).chain(constraint.children());
+    let mut scores = scores.filter_map(|one| one.get("score")?.parse::<Score>().ok());
+    scores.any(|score| score < Score::ZERO)
+}
+
+/// Returns the remedy that deletes a constraint. `condition` says when that is safe.
+fn delete(constraint: &str, condition: Option<&str>, cib: &IndexedCib<'_>) -> Remedy {
+    let mut advice = "Remove the constraint for good".to_owned();
+    advice.extend(condition.map(|condition| format!(", but only if {condition}")));
+    if cib.element(constraint).is_some_and(|element| is_shared(element, cib)) {
+        advice.push_str("; it also applies to other resources");
+    }
+    Remedy::run(advice, ["pcs", "constraint", "delete", constraint])
+}
+
+/// Returns `true` if a resource that has a node could lose it, or if other resources could move,
+/// when the location constraint behind `part` is removed. `part` belongs to the score on `node`.
+pub(crate) fn is_needed(
+    part: &Contribution,
+    explanation: &Explanation,
+    node: &str,
+    cib: &IndexedCib<'_>,
+) -> bool {
+    let Cause::Location { constraint, .. } = &part.cause else { return false };
+    let also_allows = |other: &Contribution| {
+        other.score >= Score::ZERO
+            && matches!(&other.cause, Cause::Location { constraint: id, .. } if id != constraint)
+    };
+    let accounts = explanation.nodes.iter().filter(|account| account.node == node);
+    let is_only_permission = part.score >= Score::ZERO
+        && cib.is_opt_in()
+        && !accounts.flat_map(|account| &account.contributions).any(also_allows);
+    is_only_permission || cib.element(constraint).is_some_and(|element| is_shared(element, cib))
+}
+
+fn for_colocation(constraint: &str, id: &str, with: &str, cib: &IndexedCib<'_>) -> Vec<Remedy> {
+    let (id, with) = (base_id(id), base_id(with));
+    let condition = match cib.element(constraint).is_some_and(is_negative) {
+        true => format!("{id} and {with} may share a node"),
+        false => format!("{id} and {with} work on different nodes"),
+    };
+    let advice = format!("See what decides the node and the role of {with}");
+    let explain = Remedy::run(advice, ["pcs", "resource", "explain", with]);
+    vec![explain, delete(constraint, Some(&condition), cib)]
+}
+
+/// Returns the ways to end a restart loop on `node`.
+pub(crate) fn for_restart_loop(
+    explanation: &Explanation,
+    node: &str,
+    cib: &IndexedCib<'_>,
+) -> Vec<Remedy> {
+    let id = configured_id(explanation, cib);
+    let can_yield = |cause: &Cause| {
+        matches!(
+            cause,
+            Cause::Colocation { .. }
+                | Cause::Group { .. }
+                | Cause::BuiltIn { name: BuiltIn::InstanceOnNode | BuiltIn::InstanceLimit }
+        )
+    };
+    let is_possible = |other: &&NodeScoreBreakdown| {
+        let mut against = other.contributions.iter().filter(|part| part.score < Score::ZERO);
+        other.node != node
+            && other.unavailable.is_empty()
+            && other.score.is_some()
+            && (other.eligible() || against.all(|part| can_yield(&part.cause)))
+    };
+    let others: Vec<&NodeScoreBreakdown> = explanation.nodes.iter().filter(is_possible).collect();
+    let is_instance = base_id(&explanation.resource) != explanation.resource;
+    let advice = if is_instance {
+        format!("Take the instance off {node} now, and off any other node after three failures")
+    } else if others.iter().any(|other| other.eligible()) {
+        format!("Move it off {node} now, and off any other node after three failures")
+    } else {
+        format!("Take it off {node} now; it stops unless its colocations allow another node")
+    };
+    let threshold = Remedy::run(advice, ["pcs", "resource", "meta", id, "migration-threshold=3"]);
+    let stopped = if is_instance { "all instances" } else { "it" };
+    let advice = format!("Stop {stopped} and all dependent resources until it is repaired");
+    let stop = Remedy::run(advice, ["pcs", "resource", "disable", id]);
+    (!others.is_empty()).then_some(threshold).into_iter().chain([stop]).collect()
 }
 
 fn show_attributes(advice: impl Into<String>) -> Remedy {
     Remedy::run(advice, ["crm_mon", "--one-shot", "--show-node-attributes"])
 }
 
-fn for_location(constraint: &str, rule: Option<&Condition>, document: &Element) -> Vec<Remedy> {
-    let resource = || document.find_id(constraint)?.get("rsc");
+fn for_location(constraint: &str, rule: Option<&Condition>, cib: &IndexedCib<'_>) -> Vec<Remedy> {
+    let resource = || cib.element(constraint)?.get("rsc");
     if ConstraintOrigin::of(constraint) != ConstraintOrigin::Other
         && let Some(resource) = resource()
     {
@@ -179,11 +273,12 @@ fn for_location(constraint: &str, rule: Option<&Condition>, document: &Element) 
             remedies.push(show_attributes(advice));
         }
     }
-    remedies.push(delete(constraint));
+    let is_ban = cib.element(constraint).is_some_and(is_negative);
+    remedies.push(delete(constraint, is_ban.then_some("its reason is gone"), cib));
     remedies
 }
 
-fn for_capacity(shortages: &[Shortage], node: &str) -> Vec<Remedy> {
+fn for_capacity(shortages: &[Shortage], node: &str, cib: &IndexedCib<'_>) -> Vec<Remedy> {
     let Some(first) = shortages.first() else { return Vec::new() };
     let enough =
         |one: &Shortage| format!("{}={}", one.attribute, one.total + one.needed - one.free);
@@ -195,10 +290,14 @@ fn for_capacity(shortages: &[Shortage], node: &str) -> Vec<Remedy> {
             .iter()
             .any(|user| user.resource == resource && one.free + user.amount >= one.needed)
     };
-    let mut users = first.users.iter().rev().map(|user| user.resource.as_str());
+    let users = first.users.iter().rev().map(|user| user.resource.as_str());
+    let mut users = users.filter(|user| cib.element(base_id(user)).is_some());
     let smallest = users.find(|user| shortages.iter().all(|one| frees_enough(user, one)));
     let stop = smallest.map(|user| {
-        Remedy::run("Stop another resource", ["pcs", "resource", "disable", base_id(user)])
+        Remedy::run(
+            "Stop another resource and what depends on it",
+            ["pcs", "resource", "disable", base_id(user)],
+        )
     });
     std::iter::once(raise).chain(stop).collect()
 }

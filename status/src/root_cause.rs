@@ -107,14 +107,13 @@ impl Verdict {
     }
 }
 
-/// Formats remedies as indented lines. With `has_advice`, a comment explains each command.
-pub fn remedy_lines(remedies: &[Remedy], has_advice: bool) -> Vec<String> {
+/// Formats remedies as indented lines. A comment gives the advice for each command.
+pub fn remedy_lines(remedies: &[Remedy]) -> Vec<String> {
     let line = |(at, remedy): (usize, &Remedy)| {
         let title = if at == 0 { "To change that" } else { "Or" };
-        match (remedy.command.is_empty(), has_advice) {
-            (true, _) => format!("  {title}: {}", remedy.advice),
-            (false, true) => format!("  {title}: {}  # {}", remedy.command_line(), remedy.advice),
-            (false, false) => format!("  {title}: {}", remedy.command_line()),
+        match remedy.command.is_empty() {
+            true => format!("  {title}: {}", remedy.advice),
+            false => format!("  {title}: {}  # {}", remedy.command_line(), remedy.advice),
         }
     };
     remedies.iter().enumerate().map(line).collect()

@@ -84,7 +84,7 @@ mod tests {
     use crate::live::{LiveInfo, LiveNode};
 
     #[test]
-    fn a_member_that_is_away_is_offline_whatever_the_document_says() {
+    fn an_absent_member_is_offline_regardless_of_the_document() {
         let cib = cib::parse(
             r#"<cib dc-uuid="1"><configuration><nodes><node id="1" uname="a"/><node id="2" uname="b"/></nodes>
             </configuration><status>

@@ -19,6 +19,9 @@ const METADATA_TIMEOUT: Duration = Duration::from_secs(30);
 /// The default timeout of an action that a tool requests.
 const TOOL_TIMEOUT_MS: u64 = 20_000;
 
+/// The result of `status` for a target that is off.
+pub(crate) const OFF: &str = "off";
+
 /// Runs an agent's `metadata` action and parses the result.
 ///
 /// # Errors
@@ -72,6 +75,24 @@ pub async fn unfence(
     run_with_retries(device, &traits, "on", Some(node), secrets).await
 }
 
+/// Prepares an action for a tool, with the device's timeout.
+pub(crate) fn tool_call(
+    device: &FenceDevice,
+    traits: &AgentTraits,
+    action: &str,
+    target: Option<&str>,
+) -> Result<AgentCall, AgentError> {
+    Ok(AgentCall {
+        device: device.id.clone(),
+        agent: device.agent.clone(),
+        action: action.to_owned(),
+        parameters: device::agent_parameters(device, traits, action, target)?,
+        private: traits.private.clone(),
+        timeout_ms: device::timeout_ms(device, traits, action, TOOL_TIMEOUT_MS),
+        origin: None,
+    })
+}
+
 /// Runs an action for a tool, with the device's timeout and retries.
 pub(crate) async fn run_with_retries(
     device: &FenceDevice,
@@ -80,13 +101,8 @@ pub(crate) async fn run_with_retries(
     target: Option<&str>,
     secrets: &Secrets,
 ) -> Result<String, AgentError> {
-    let parameters = device::agent_parameters(device, traits, action, target)?;
-    let timeout_ms = device::timeout_ms(device, traits, action, TOOL_TIMEOUT_MS);
-    let mut attempts = device::attempts(device, traits, action);
-    let (device, agent, action) = (device.id.clone(), device.agent.clone(), action.to_owned());
-    let private = traits.private.clone();
-    let mut call =
-        AgentCall { device, agent, action, parameters, private, timeout_ms, origin: None };
+    let mut call = tool_call(device, traits, action, target)?;
+    let (timeout_ms, mut attempts) = (call.timeout_ms, device::attempts(device, traits, action));
     let began = Instant::now();
     loop {
         let result = run(call.clone(), secrets, std::future::pending()).await;
@@ -125,7 +141,7 @@ pub async fn run(
             Ok(parameters.quote(last.unwrap_or_default()))
         }
         // Exit code 2 means that the target is off, which is not an error.
-        (Some(2), "status" | "monitor") => Ok("off".to_owned()),
+        (Some(2), "status" | "monitor") => Ok(OFF.to_owned()),
         _ => Err(AgentError::Failed { reason: fence_agent::failure(&finished, &parameters) }),
     }
 }

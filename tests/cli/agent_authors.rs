@@ -49,7 +49,7 @@ fn block(begin: &str) -> String {
 }
 
 #[test]
-fn the_agent_of_the_page_passes_its_test_as_the_page_says() {
+fn the_documented_example_agent_passes_with_the_documented_output() {
     if !has_hosts() {
         return;
     }
@@ -121,7 +121,7 @@ fn the_environment_is_shown_without_its_secrets() {
 }
 
 #[test]
-fn what_cannot_be_tested_is_refused() {
+fn an_invalid_agent_test_request_is_refused() {
     let home = TestDir::new();
     for (line, wanted) in [
         ("resource agent test", "Usage: pcs resource agent test"),

@@ -51,7 +51,7 @@ impl Asked {
 }
 
 #[test]
-fn a_stand_in_is_asked_to_check_parameters_as_pacemaker_is() {
+fn agent_validation_calls_crm_resource_with_the_pacemaker_arguments() {
     let home = Asked::new();
     let output = home.pcs("resource create A ocf:test:Pair port=1 host=bad --agent-validation");
     let objection =
@@ -63,7 +63,7 @@ fn a_stand_in_is_asked_to_check_parameters_as_pacemaker_is() {
 }
 
 #[test]
-fn of_parameters_that_are_unique_together_one_must_differ() {
+fn parameters_of_a_unique_group_must_differ_in_at_least_one_value() {
     let home = Asked::new();
     for line in ["create A ocf:test:Pair host=a port=1", "create B ocf:test:Pair host=a port=2"] {
         home.pcs(&format!("resource {line}"));
@@ -78,7 +78,7 @@ fn of_parameters_that_are_unique_together_one_must_differ() {
 }
 
 #[test]
-fn operations_have_the_roles_of_today_and_intervals_of_their_own() {
+fn default_operations_get_current_role_names_and_unique_intervals() {
     let home = Asked::new();
     let warning = "Warning: changing a monitor operation interval from 10s to 11 to make the operation unique\n";
     assert_eq!(home.pcs("resource create A ocf:test:Pair"), warning);
@@ -92,7 +92,7 @@ fn operations_have_the_roles_of_today_and_intervals_of_their_own() {
 }
 
 #[test]
-fn what_an_agent_does_not_know_is_told_with_all_that_it_knows() {
+fn an_unknown_operation_is_reported_with_the_supported_ones() {
     let home = Asked::new();
     let output = home.pcs("resource create A ocf:test:Pair op stop interval=3");
     let known = "use 'monitor', 'monitor', 'start', use --force to override";

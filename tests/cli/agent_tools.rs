@@ -84,7 +84,7 @@ fn a_check_in_xml_has_the_reason() {
 }
 
 #[test]
-fn digests_tell_what_a_change_of_parameters_would_be() {
+fn digests_reflect_overridden_parameters() {
     let home = home();
     // This is the MD5 of ` <parameters ip="10.0.0.1" nic="e0"/>` followed by a newline.
     let own = "3a79efdcd955678f2862646baaadd40e";
@@ -118,7 +118,7 @@ fn digests_tell_what_a_change_of_parameters_would_be() {
 }
 
 #[test]
-fn why_a_resource_does_not_run_is_told_in_xml_too() {
+fn the_reason_for_a_stopped_resource_is_also_in_xml_output() {
     let home = home();
     home.assert_silent(&["resource disable addr"]);
     let xml = home.tool("crm_resource -Y -r addr --output-as=xml", &[]);
@@ -131,7 +131,7 @@ fn why_a_resource_does_not_run_is_told_in_xml_too() {
 }
 
 #[test]
-fn cibadmin_shows_ids_and_takes_an_xpath_for_all_it_is_told() {
+fn cibadmin_shows_ids_and_applies_the_xpath_to_each_command() {
     let home = home();
     assert_eq!(home.tool("cibadmin -Q --xpath //primitive -e -n", &[]), "addr\n");
     // The XPath selects the element to delete, and the `-X` argument is ignored.
@@ -143,7 +143,7 @@ fn cibadmin_shows_ids_and_takes_an_xpath_for_all_it_is_told() {
 }
 
 #[test]
-fn what_is_no_xml_is_no_valid_configuration() {
+fn crm_verify_refuses_malformed_xml() {
     let home = home();
     home.write("cut.xml", "<cib>\n  <configuration>\n</cib>");
     assert_eq!(

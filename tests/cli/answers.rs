@@ -20,7 +20,7 @@ fn failed(count: &str) -> TestDir {
 }
 
 #[test]
-fn how_often_something_failed_is_said_as_people_say_it() {
+fn fail_counts_are_shown_in_plain_words() {
     let explained = |count: &str| failed(count).pcs("resource explain web");
     let once = explained("1");
     assert!(
@@ -42,7 +42,7 @@ fn how_often_something_failed_is_said_as_people_say_it() {
 }
 
 #[test]
-fn what_keeps_a_resource_from_running_comes_first_with_what_helps() {
+fn the_blocking_cause_is_shown_first_with_its_remedy() {
     let home = TestDir::new();
     home.assert_silent(&["resource create web ocf:test:Address ip=10.0.0.1"]);
     let states = r#"<status><node_state id="1" uname="ser1" in_ccm="true" crmd="online" join="member" expected="member"/></status>"#;
@@ -55,7 +55,7 @@ fn what_keeps_a_resource_from_running_comes_first_with_what_helps() {
 }
 
 #[test]
-fn who_asks_for_more_hears_that_something_failed_too_often() {
+fn verbose_crm_verify_reports_a_reached_migration_threshold() {
     let verified = failed("1").tool("crm_verify -x cib.xml -VV", &[]);
     assert!(
         verified.contains("web cannot run on ser1 due to reaching migration threshold"),
@@ -64,7 +64,7 @@ fn who_asks_for_more_hears_that_something_failed_too_often() {
 }
 
 #[test]
-fn a_ban_tells_both_commands_that_may_have_left_it() {
+fn a_ban_is_attributed_to_resource_ban_or_move() {
     let home = failed("0");
     home.pcs("resource ban web ser1");
     let text = home.pcs("resource explain web");
@@ -75,7 +75,7 @@ fn a_ban_tells_both_commands_that_may_have_left_it() {
 }
 
 #[test]
-fn of_equal_nodes_the_one_is_named_against_which_the_reason_holds() {
+fn a_tie_explanation_names_the_node_that_lost_the_tie() {
     let home = TestDir::new();
     let state = |id: u8| {
         format!(

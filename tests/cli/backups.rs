@@ -49,7 +49,7 @@ fn the_newest_checkpoint_is_the_last_also_when_the_numbers_have_begun_again() {
 }
 
 #[test]
-fn a_checkpoint_that_is_not_there_is_named() {
+fn a_missing_checkpoint_is_named_in_the_error() {
     let home = TestDir::new();
     home.write("var/lib/pacemaker/cib/cib-1.raw", &home.document());
     for (line, output) in [
@@ -97,7 +97,7 @@ fn a_backup_holds_the_keys_and_is_for_its_owner_only() {
 }
 
 #[test]
-fn what_is_no_backup_is_refused_before_anything_is_done() {
+fn an_invalid_backup_is_refused_before_any_change() {
     let home = TestDir::new();
     let output = home.host("config restore cib.xml");
     assert!(

@@ -75,7 +75,7 @@ fn only_a_promotable_clone_is_promoted_elsewhere() {
 }
 
 #[test]
-fn access_lists_know_a_user_by_a_name_that_is_no_id() {
+fn an_acl_user_name_does_not_conflict_with_an_id() {
     let home = home();
     home.assert_silent(&[
         "acl user create A",
@@ -147,7 +147,7 @@ fn orders_and_colocations_are_of_two_resources() {
 }
 
 #[test]
-fn a_new_resource_has_what_was_typed_and_no_empty_parameters() {
+fn a_new_resource_has_only_the_given_non_empty_parameters() {
     let home = home();
     assert_refused(
         &home,
@@ -180,7 +180,7 @@ fn a_new_resource_has_what_was_typed_and_no_empty_parameters() {
 }
 
 #[test]
-fn a_word_behind_a_group_of_commands_has_the_group_told() {
+fn an_unknown_subcommand_shows_the_usage_of_its_command_group() {
     let home = home();
     for (line, head, code) in [
         ("resource group", "resource group...", "exit 1\n"),

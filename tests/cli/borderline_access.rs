@@ -4,7 +4,7 @@ use crate::borderline::{ERROR_TRAILER, assert_refused};
 use crate::home::TestDir;
 
 #[test]
-fn what_is_changed_must_be_there_before_its_new_value_is_judged() {
+fn a_missing_object_is_reported_before_an_invalid_value() {
     let home = TestDir::new();
     home.assert_silent(&[
         "resource create A ocf:test:Address ip=10.0.0.1",
@@ -39,7 +39,7 @@ fn a_user_without_roles_has_an_empty_list() {
 }
 
 #[test]
-fn an_alert_shows_what_it_is_told_of() {
+fn alert_config_shows_the_selected_events() {
     let home = TestDir::new();
     home.assert_silent(&["alert create path=/a id=N"]);
     let select = r#"<alert id="N" path="/a"><select><select_nodes/><select_attributes><attribute id="s" name="load"/></select_attributes></select><instance_attributes id="i"><nvpair id="p" name="a" value=""/><nvpair id="q" name="b" value="c d"/></instance_attributes></alert>"#;

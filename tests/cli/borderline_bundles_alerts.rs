@@ -22,7 +22,7 @@ fn with_closing(cases: &[(&'static str, &str)], home: &TestDir) {
 }
 
 #[test]
-fn what_is_wrong_with_a_bundle_is_told_in_one_order_whatever_was_typed_first() {
+fn bundle_errors_have_a_fixed_order() {
     let home = bundles();
     with_closing(
         &[
@@ -169,7 +169,7 @@ fn an_empty_value_of_an_alert_is_none() {
 }
 
 #[test]
-fn access_lists_are_told_what_they_miss() {
+fn acl_commands_report_missing_arguments_and_objects() {
     let home = TestDir::new();
     home.assert_silent(&["acl role create R READ XPath /cib"]);
     assert!(home.document().contains("kind=\"read\" xpath=\"/cib\""), "{}", home.document());

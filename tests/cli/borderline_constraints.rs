@@ -4,7 +4,7 @@
 use crate::borderline::{ERROR_TRAILER, assert_refused, home};
 
 #[test]
-fn what_is_wrong_first_is_said_first() {
+fn constraint_errors_are_reported_in_validation_order() {
     assert_refused(
         &home(),
         &[
@@ -58,7 +58,7 @@ fn only_resources_stand_in_sets() {
 }
 
 #[test]
-fn a_policy_is_typed_in_any_letter_case_and_a_named_score_counts_most() {
+fn loss_policy_is_case_insensitive_and_a_named_score_takes_precedence() {
     let home = home();
     home.assert_silent(&["constraint ticket add W A loss-policy=Fence"]);
     assert!(home.document().contains("loss-policy=\"fence\""), "{}", home.document());

@@ -15,7 +15,7 @@ fn with_closing(home: &TestDir, cases: &[(&str, &str)]) {
 }
 
 #[test]
-fn a_new_resource_is_judged_from_its_agent_over_its_place_to_its_parameters() {
+fn resource_create_validates_agent_then_placement_then_parameters() {
     let home = home();
     assert_refused(
         &home,
@@ -48,7 +48,7 @@ fn a_new_resource_is_judged_from_its_agent_over_its_place_to_its_parameters() {
 }
 
 #[test]
-fn a_clone_that_stays_stopped_begins_with_that() {
+fn a_disabled_clone_has_its_meta_attributes_first() {
     let home = home();
     home.assert_silent(&["resource create X ocf:test:Address ip=10.0.0.9 clone clone --disabled"]);
     assert!(
@@ -59,7 +59,7 @@ fn a_clone_that_stays_stopped_begins_with_that() {
 }
 
 #[test]
-fn sets_of_resources_are_named_after_the_first_three_and_judged_before_their_resources() {
+fn set_ids_use_the_first_three_resources_and_options_are_validated_first() {
     let home = home();
     home.assert_silent(&["resource create D ocf:test:Address ip=10.0.0.4"]);
     home.assert_silent(&["constraint colocation set A B set C D"]);
@@ -118,7 +118,7 @@ fn a_role_may_be_typed_in_small_letters() {
 }
 
 #[test]
-fn what_is_not_there_is_told_before_what_is_wrong_with_its_words() {
+fn a_missing_resource_is_reported_before_invalid_arguments() {
     let home = home();
     assert_refused(
         &home,
@@ -195,7 +195,7 @@ fn a_monitor_of_another_depth_is_another_monitor() {
 }
 
 #[test]
-fn a_remote_node_has_attributes_before_it_has_any() {
+fn attributes_can_be_set_on_a_remote_node_without_a_node_entry() {
     let home = home();
     home.pcs("resource update A meta remote-node=far --force");
     assert_eq!(
@@ -209,7 +209,7 @@ fn a_remote_node_has_attributes_before_it_has_any() {
 }
 
 #[test]
-fn sets_and_orders_are_true_or_false_in_so_many_words() {
+fn boolean_options_of_sets_and_orders_are_validated_and_normalized() {
     let home = home();
     with_closing(
         &home,
@@ -232,7 +232,7 @@ fn sets_and_orders_are_true_or_false_in_so_many_words() {
 }
 
 #[test]
-fn words_that_do_not_go_together_are_found_before_files() {
+fn conflicting_arguments_are_reported_before_file_errors() {
     let home = home();
     assert_refused(
         &home,
@@ -265,7 +265,7 @@ fn words_that_do_not_go_together_are_found_before_files() {
 }
 
 #[test]
-fn a_name_is_a_nodes_and_an_address_another_matter() {
+fn guest_node_names_and_addresses_are_checked_separately() {
     let home = home();
     home.pcs("resource update A meta remote-node=far remote-addr=10.0.0.77 --force");
     with_closing(
@@ -287,7 +287,7 @@ fn a_name_is_a_nodes_and_an_address_another_matter() {
 }
 
 #[test]
-fn the_server_of_a_remote_node_is_no_name_for_a_guest() {
+fn a_guest_node_cannot_be_named_after_the_server_of_a_remote_node() {
     let home = home();
     home.pcs("resource create far ocf:pacemaker:remote server=far.example --force");
     for line in [

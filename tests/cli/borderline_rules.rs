@@ -12,7 +12,7 @@ fn no_rule(rule: &str, column: usize) -> String {
 }
 
 #[test]
-fn what_a_rule_says_must_be_possible() {
+fn invalid_rule_values_are_refused() {
     let home = TestDir::new();
     let parts = "'hours', 'minutes', 'monthdays', 'months', 'seconds', 'weekdays', 'weeks', 'weekyears', 'yeardays', 'years'";
     for (rule, text) in [

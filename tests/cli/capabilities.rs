@@ -279,7 +279,7 @@ fn each_capability_has_a_command_that_shows_it() {
 }
 
 #[test]
-fn the_second_line_of_the_full_version_names_them() {
+fn the_full_version_lists_the_capabilities_on_its_second_line() {
     let home = TestDir::new();
     let short = home.pcs_without_file("--version");
     let full = home.pcs_without_file("--version --full");

@@ -25,7 +25,7 @@ fn home() -> TestDir {
 }
 
 #[test]
-fn a_tag_that_was_only_about_a_group_goes_with_it_and_with_its_constraints() {
+fn ungroup_removes_a_tag_of_only_that_group_and_its_constraints() {
     let home = home();
     assert_eq!(
         home.pcs("resource ungroup shop"),
@@ -59,7 +59,7 @@ fn a_member_that_leaves_its_clone_empty_takes_the_constraints_of_the_clone_along
 }
 
 #[test]
-fn a_clone_is_not_asked_for_what_its_agent_cannot_do() {
+fn clone_options_that_the_agent_does_not_support_need_force() {
     let home = home();
     // An OCF 1.1 agent must advertise every action that it supports.
     let agent = "ocf/resource.d/test/Address";
@@ -91,7 +91,7 @@ fn a_clone_is_not_asked_for_what_its_agent_cannot_do() {
 }
 
 #[test]
-fn an_id_that_is_chosen_for_a_mapping_is_not_made_up_for_another() {
+fn a_generated_mapping_id_avoids_an_explicit_one() {
     let home = home();
     home.assert_silent(&[
         "resource bundle create b container podman image=i port-map port=80 port-map id=b-port-map-80 port=81",
@@ -101,7 +101,7 @@ fn an_id_that_is_chosen_for_a_mapping_is_not_made_up_for_another() {
 }
 
 #[test]
-fn a_group_that_something_names_does_not_lose_its_last_member_to_another_group() {
+fn the_last_member_of_a_referenced_group_cannot_move_to_another_group() {
     let home = home();
     let refusal = |resource: &str, group: &str| {
         format!(

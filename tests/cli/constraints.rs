@@ -40,7 +40,7 @@ Ticket Constraints:
 }
 
 #[test]
-fn an_order_says_what_it_adds() {
+fn creating_an_order_prints_a_summary() {
     let home = two();
     assert_eq!(
         home.pcs("constraint order stop A then start B kind=Serialize"),
@@ -56,7 +56,7 @@ exit 1
 }
 
 #[test]
-fn a_rule_that_makes_no_sense_is_shown_where_it_stops_to() {
+fn a_rule_parse_error_shows_its_position() {
     let home = two();
     assert_eq!(
         home.pcs("constraint location A rule rack~eq"),
@@ -70,7 +70,7 @@ exit 1
 }
 
 #[test]
-fn what_the_schema_refuses_is_not_written() {
+fn a_change_that_violates_the_schema_is_not_written() {
     let home = two();
     let before = home.document();
     assert_eq!(
@@ -111,7 +111,7 @@ fn a_rule_that_is_there_already_must_be_forced() {
 }
 
 #[test]
-fn a_rule_of_a_place_is_not_about_operations_or_agents() {
+fn a_location_rule_refuses_op_and_resource_expressions() {
     let refused = |keyword: &str| {
         format!(
             "Error: Keyword '{keyword}' cannot be used in a rule in this command\nError: Errors have occurred, therefore pcs is unable to continue\nexit 1\n"

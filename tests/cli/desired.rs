@@ -33,7 +33,7 @@ fn content(home: &TestDir) -> String {
 }
 
 #[test]
-fn what_is_exported_is_there_already() {
+fn applying_a_fresh_export_changes_nothing() {
     let home = populated();
     for file in ["desired.xml", "desired.json"] {
         home.assert_silent(&[&format!("export {file}")]);
@@ -51,7 +51,7 @@ fn what_is_exported_is_there_already() {
 }
 
 #[test]
-fn another_configuration_becomes_the_same_in_every_part_and_stays_so() {
+fn apply_converges_to_the_exported_configuration_and_is_idempotent() {
     let home = populated();
     let wanted = content(&home);
     for file in ["desired.xml", "desired.json"] {
@@ -93,7 +93,7 @@ fn a_section_that_is_not_named_is_left_alone() {
 }
 
 #[test]
-fn what_the_cluster_writes_itself_is_not_desired() {
+fn cluster_managed_properties_are_excluded_from_the_desired_state() {
     let home = populated();
     let version = r#"<nvpair id="v" name="dc-version" value="9"/>"#;
     let text = home.document();
@@ -108,7 +108,7 @@ fn what_the_cluster_writes_itself_is_not_desired() {
 }
 
 #[test]
-fn slips_are_named_and_change_nothing() {
+fn an_invalid_desired_file_is_reported_and_changes_nothing() {
     let home = populated();
     let before = home.document();
     for (text, error) in [

@@ -61,7 +61,7 @@ fn a_file_that_is_no_document_is_named() {
 }
 
 #[test]
-fn usage_is_shown_for_words_that_make_no_sense() {
+fn usage_is_shown_for_invalid_arguments() {
     let home = TestDir::new();
     assert!(home.pcs("resource create").starts_with("\nUsage: pcs resource create...\n"));
     assert!(home.pcs("nonsense").starts_with("\nUsage: pcs [-f file] [-h] [commands]...\n"));

@@ -35,7 +35,7 @@ fn a_drained_server_is_remembered_by_its_name() {
 }
 
 #[test]
-fn what_cannot_be_is_refused_with_a_sentence_and_changes_nothing() {
+fn an_invalid_director_command_is_refused_and_changes_nothing() {
     let home = TestDir::new();
     let before = home.document();
     for (line, output) in [
@@ -134,7 +134,7 @@ fn servers_are_added_and_removed_by_their_names() {
 }
 
 #[test]
-fn a_server_is_meant_by_its_name_before_its_address() {
+fn a_server_is_matched_by_name_before_address() {
     let home = TestDir::new();
     home.assert_silent(&[
         WEB,
@@ -147,7 +147,7 @@ fn a_server_is_meant_by_its_name_before_its_address() {
 }
 
 #[test]
-fn a_setting_of_no_use_is_in_the_way_of_nothing_else() {
+fn an_unusable_setting_does_not_block_other_changes() {
     let home = TestDir::new();
     home.assert_silent(&[WEB]);
     let output = home.pcs("resource update web interval=0");
@@ -159,7 +159,7 @@ fn a_setting_of_no_use_is_in_the_way_of_nothing_else() {
 }
 
 #[test]
-fn a_mark_can_be_that_of_ipv4_and_that_of_ipv6() {
+fn a_fwmark_can_be_used_once_per_address_family() {
     let home = TestDir::new();
     home.assert_silent(&[
         "director create four fwmark:7 server=10.0.0.11",

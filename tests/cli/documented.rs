@@ -42,7 +42,7 @@ fn commands(page: &str) -> Vec<String> {
 }
 
 #[test]
-fn what_the_pages_say_is_understood() {
+fn commands_in_the_documentation_are_accepted() {
     let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("docs");
     let mut tried = 0;
     for entry in std::fs::read_dir(folder).expect("the pages") {

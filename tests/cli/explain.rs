@@ -41,13 +41,13 @@ Resource: IP, started on ser1
 }
 
 #[test]
-fn a_move_and_a_stop_say_why() {
+fn a_move_and_a_stop_show_their_reason() {
     let home = running();
     home.assert_silent(&["node standby ser1"]);
     assert_eq!(
         home.pcs("resource explain IP --node=ser1"),
         "IP will move (ser1 -> ser2), because: ser1 is in standby
-  To change that: pcs node unstandby ser1
+  To change that: pcs node unstandby ser1  # End the standby
 Resource: IP, started on ser1
   Scores:
     ser1: 100, but it is in standby
@@ -76,7 +76,7 @@ fn a_saved_input_needs_no_cluster_and_json_is_typed() {
 }
 
 #[test]
-fn what_is_not_there_is_named() {
+fn an_unknown_resource_and_conflicting_options_are_reported() {
     let home = running();
     assert_eq!(
         home.pcs("resource explain IPP --hints=always"),

@@ -15,7 +15,7 @@ fn an_outdated_file_does_not_take_newer_changes_back() {
 }
 
 #[test]
-fn users_who_may_talk_to_the_cluster_are_added_and_taken_away() {
+fn uidgid_entries_are_added_and_removed() {
     let home = TestDir::new();
     assert_eq!(home.host("cluster uidgid"), "No uidgids configured\n");
     assert_eq!(home.host("cluster uidgid add uid=ops"), "");
@@ -139,7 +139,7 @@ fn the_other_site_is_shown() {
 }
 
 #[test]
-fn certificates_tokens_and_arbiters_need_what_they_name() {
+fn certificate_token_and_quorum_device_commands_validate_their_arguments() {
     let home = TestDir::new();
     home.write("a.pem", "no certificate");
     assert_eq!(
@@ -175,7 +175,7 @@ fn certificates_tokens_and_arbiters_need_what_they_name() {
 }
 
 #[test]
-fn a_section_and_a_difference_exclude_each_other_whatever_is_waited_for() {
+fn cib_push_refuses_scope_with_diff_against_even_with_wait() {
     let output =
         TestDir::new().pcs("cluster cib-push new.xml scope=resources diff-against=old.xml --wait");
     assert!(output.starts_with("\nUsage: pcs cluster cib-push...\n"), "{output}");

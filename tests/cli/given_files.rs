@@ -33,7 +33,7 @@ fn a_given_file_is_changed_where_it_is() {
 }
 
 #[test]
-fn a_text_that_does_not_fit_leaves_the_old_one() {
+fn a_failed_write_keeps_the_old_file() {
     let home = TestDir::new();
     let before = home.document();
     // A file size limit simulates a full disk.
@@ -82,7 +82,7 @@ fn an_edited_text_that_is_refused_is_kept() {
 }
 
 #[test]
-fn an_output_that_does_not_fit_is_told() {
+fn an_output_write_error_is_reported() {
     let home = TestDir::new();
     let output = home.shell("pcs cluster cib > /dev/full");
     assert!(output.starts_with("Error: the output is not complete: No space left"), "{output}");

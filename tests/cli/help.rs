@@ -210,7 +210,7 @@ fn a_state_is_shown_again_when_it_has_changed() {
 }
 
 #[test]
-fn what_is_shown_can_be_had_as_json() {
+fn show_commands_support_json_output() {
     let home = TestDir::new();
     home.assert_silent(&[
         "resource create A ocf:test:Address ip=10.0.0.1",

@@ -68,7 +68,7 @@ fn a_plan_changes_nothing() {
 }
 
 #[test]
-fn what_is_not_understood_ends_with_a_status() {
+fn an_unrecognized_directive_gives_a_failure_exit_status() {
     let home = TestDir::new();
     home.write("ha.cf", "node ser1 ser2\nfrobnicate 7\n");
     let printed = home.pcs_without_file("import ha.cf");
@@ -84,7 +84,7 @@ fn what_is_not_understood_ends_with_a_status() {
 }
 
 #[test]
-fn settings_of_a_cluster_stay_where_somebody_chose_them_or_resources_run() {
+fn import_keeps_properties_of_a_cluster_with_explicit_settings_or_resources() {
     for chosen in
         ["property set stonith-enabled=true", "resource create own ocf:test:Address ip=10.0.0.1"]
     {
@@ -114,7 +114,7 @@ fn fencing_by_watchdogs_stays_on() {
 }
 
 #[test]
-fn a_file_without_nodes_takes_the_rest() {
+fn import_skips_commands_for_unknown_nodes_and_applies_the_rest() {
     let home = TestDir::new();
     home.write(
         "crm.txt",
@@ -222,7 +222,7 @@ fn configuration(home: &TestDir) -> String {
 }
 
 #[test]
-fn what_crmsh_allows_and_pcs_refuses_is_rewritten() {
+fn crmsh_syntax_that_pcs_refuses_is_rewritten() {
     let text = r#"primitive a ocf:pacemaker:Dummy
 primitive b ocf:pacemaker:Dummy
 primitive c ocf:pacemaker:Dummy

@@ -17,7 +17,8 @@ fn links_lead_to_the_program_and_survive_a_move_when_they_lie_beside_it() {
 
     let here = home.path().join("sbin");
     fs::create_dir(&here).unwrap();
-    fs::copy(crate::program::path(), here.join("systole")).unwrap();
+    let program = fs::read(crate::program::path()).unwrap();
+    exec::files::write_program(&here.join("systole"), program).unwrap();
     let made = Command::new(here.join("systole")).arg("install-links").arg(&here).output().unwrap();
     assert!(made.status.success(), "{made:?}");
     assert_eq!(fs::read_link(here.join("crm_mon")).unwrap(), Path::new("systole"));
@@ -25,7 +26,7 @@ fn links_lead_to_the_program_and_survive_a_move_when_they_lie_beside_it() {
 }
 
 #[test]
-fn a_question_about_a_command_makes_no_directory() {
+fn help_for_an_install_command_creates_no_directory() {
     let home = tempfile::tempdir().unwrap();
     for command in ["install-links", "install-manual"] {
         let answer = systole(home.path(), &[command, "--help"]);

@@ -23,7 +23,7 @@ fn home(state: &str) -> TestDir {
 }
 
 #[test]
-fn an_endless_fail_count_is_the_number_that_programs_read() {
+fn an_infinite_fail_count_is_shown_as_1000000() {
     let home = home("in_ccm=\"true\" crmd=\"online\" join=\"member\"");
     let text = home.tool("crm_mon -1f", &[]);
     assert!(text.contains("    * db: migration-threshold=1000000 fail-count=1000000\n"), "{text}");
@@ -32,7 +32,7 @@ fn an_endless_fail_count_is_the_number_that_programs_read() {
 }
 
 #[test]
-fn what_was_on_a_lost_node_is_not_called_running() {
+fn a_resource_on_a_lost_node_is_not_reported_as_running() {
     let here = home("in_ccm=\"true\" crmd=\"online\" join=\"member\"");
     assert_eq!(here.tool("crm_resource --why -r db", &[]), "Resource db is running\n");
     let lost = home("in_ccm=\"false\" crmd=\"offline\" join=\"down\"");

@@ -25,6 +25,7 @@ mod devices_tags_alerts;
 mod director;
 mod documented;
 mod explain;
+mod explain_remedies;
 mod files;
 mod given_files;
 mod help;

@@ -66,7 +66,7 @@ fn names_that_cannot_be_resolved_need_force() {
 }
 
 #[test]
-fn what_corosync_conf_cannot_hold_is_refused() {
+fn characters_that_corosync_conf_forbids_are_refused() {
     refused(
         "c n{ addr=127.0.0.1 transport knet compression model=a}b a:b=1",
         &[
@@ -130,7 +130,7 @@ fn groups_of_options_come_once_and_where_they_belong() {
 }
 
 #[test]
-fn a_window_needs_what_it_is_of() {
+fn last_man_standing_window_requires_last_man_standing() {
     let home = TestDir::new();
     assert_eq!(
         home.pcs_without_file("cluster setup c n1 addr=127.0.0.1 --corosync_conf=c.conf"),
@@ -196,7 +196,7 @@ fn a_link_over_sctp_works_with_a_warning() {
 }
 
 #[test]
-fn the_command_that_makes_a_configuration_has_no_arbiter() {
+fn exported_setup_commands_omit_the_quorum_device_with_a_warning() {
     let home = TestDir::new();
     let file = "--corosync_conf=new.conf";
     let made = home.pcs_without_file(&format!(

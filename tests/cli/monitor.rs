@@ -72,7 +72,7 @@ fn boxed(line: &str) -> String {
 }
 
 #[test]
-fn what_runs_is_shown_and_what_does_not_is_counted() {
+fn active_resources_are_shown_and_inactive_ones_are_counted() {
     assert_eq!(
         boxed("crm_mon -1D"),
         "\

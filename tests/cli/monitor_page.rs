@@ -59,7 +59,7 @@ fn resources_can_stand_below_their_nodes() {
 }
 
 #[test]
-fn a_page_says_of_itself_what_it_is_told_to() {
+fn html_options_set_the_title_stylesheet_and_cgi_header() {
     let text = page("--html-title=A&B --html-stylesheet=/own.css --html-cgi");
     assert!(text.starts_with("Content-Type: text/html\n\n<!DOCTYPE html>\n"), "{text}");
     assert!(text.contains("<title>A&amp;B</title>\n"), "{text}");

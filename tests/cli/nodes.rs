@@ -34,7 +34,7 @@ fn a_file_without_a_running_cluster_has_a_status_too() {
 }
 
 #[test]
-fn the_status_of_a_file_says_what_a_cluster_could_not_do_with_it() {
+fn the_status_of_a_file_reports_configuration_errors() {
     let home = TestDir::new();
     assert!(!home.pcs("status").contains("Configuration invalid"));
     home.pcs("property set stonith-enabled=true --force");
@@ -91,7 +91,7 @@ fn agents_are_tried_by_hand_only_where_that_makes_sense() {
 }
 
 #[test]
-fn an_agent_run_by_hand_says_how_it_ended() {
+fn a_manually_run_agent_reports_its_result() {
     let home = TestDir::new();
     home.assert_silent(&["resource create A ocf:test:Address ip=10.0.0.1"]);
     home.assert_silent(&["resource create B ocf:test:Address ip=10.0.0.2 clone"]);
@@ -125,7 +125,7 @@ fn an_agent_run_by_hand_says_how_it_ended() {
 }
 
 #[test]
-fn an_agent_run_by_hand_has_the_time_that_the_cluster_would_give_it() {
+fn a_manually_run_agent_uses_the_configured_timeout() {
     let home = TestDir::new();
     home.assert_silent(&["resource create A ocf:test:Address ip=10.0.0.1"]);
     let late = "Operation force-demote for A (ocf:test:Address) could not be executed (Timed Out: \
@@ -141,7 +141,7 @@ fn an_agent_run_by_hand_has_the_time_that_the_cluster_would_give_it() {
 }
 
 #[test]
-fn a_file_has_no_node_of_its_own_whatever_is_waited_for() {
+fn node_commands_with_a_file_require_a_node_name_even_with_wait() {
     let home = TestDir::new();
     for command in ["standby", "unmaintenance"] {
         assert_eq!(

@@ -39,7 +39,7 @@ fn old_names_of_options_do_what_the_new_ones_do() {
 }
 
 #[test]
-fn options_without_a_cluster_are_understood_before_it_is_missed() {
+fn legacy_options_are_accepted_before_the_cluster_connection_fails() {
     let home = home();
     let nowhere = [("CIB_file", ""), ("SYSTOLE_ROOT", "nowhere")];
     for line in [

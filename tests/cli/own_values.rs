@@ -144,7 +144,7 @@ fn of_several_attributes_one_must_be_named() {
 }
 
 #[test]
-fn what_is_cloned_with_numbers_is_found_by_them() {
+fn unique_clone_instances_are_found_by_their_number() {
     let home = home();
     for line in ["crm_resource -r each -W", "crm_resource -r each -B -N ser1"] {
         let said = home.tool(line, &[]);
@@ -179,7 +179,7 @@ fn a_second_ban_takes_the_place_of_the_first_at_once() {
 }
 
 #[test]
-fn a_picture_has_the_parts_and_resources_that_are_asked_for() {
+fn crm_mon_shows_only_the_requested_sections_and_resources() {
     let home = home();
     let tag = "<tags><tag id=\"both\"><obj_ref id=\"user\"/><obj_ref id=\"g2\"/></tag></tags></configuration>";
     let ban =
@@ -207,7 +207,7 @@ fn a_picture_has_the_parts_and_resources_that_are_asked_for() {
 }
 
 #[test]
-fn only_what_can_be_promoted_is_moved_as_promoted() {
+fn the_promoted_option_is_ignored_for_a_resource_that_is_not_promotable() {
     let home = home();
     assert_eq!(
         home.tool("crm_resource -r user -M -N ser1 --promoted", &[]),

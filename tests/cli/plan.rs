@@ -22,7 +22,7 @@ fn running() -> TestDir {
 }
 
 #[test]
-fn a_move_is_foretold_with_its_time_and_reason_and_not_made() {
+fn a_plan_shows_a_move_with_duration_and_reason_without_applying_it() {
     let home = running();
     let before = home.document();
     assert_eq!(
@@ -39,7 +39,7 @@ fn a_move_is_foretold_with_its_time_and_reason_and_not_made() {
 }
 
 #[test]
-fn what_is_so_already_needs_no_plan() {
+fn a_no_op_change_reports_nothing_to_do() {
     let home = running();
     assert_eq!(
         home.pcs("resource enable IP --plan"),
@@ -48,7 +48,7 @@ fn what_is_so_already_needs_no_plan() {
 }
 
 #[test]
-fn a_change_that_moves_nothing_says_so() {
+fn a_plan_reports_that_a_change_moves_nothing() {
     let home = running();
     assert_eq!(
         home.pcs("resource meta IP resource-stickiness=5 --plan"),
@@ -61,7 +61,7 @@ fn a_change_that_moves_nothing_says_so() {
 }
 
 #[test]
-fn a_document_without_nodes_online_says_why_nothing_would_be_done() {
+fn a_plan_without_online_nodes_explains_that_nothing_starts() {
     let home = TestDir::new();
     let text = home.pcs("resource create IP ocf:test:Address ip=10.0.0.1 --plan");
     assert!(
@@ -80,7 +80,7 @@ fn events_can_be_planned_too() {
 }
 
 #[test]
-fn json_has_the_same_in_fields() {
+fn a_plan_is_available_as_json() {
     let home = running();
     let text = home.pcs("resource disable IP --plan --output-format=json");
     let answer: serde_json::Value = serde_json::from_str(&text).expect("JSON");
@@ -97,7 +97,7 @@ fn an_error_is_the_same_with_a_plan() {
 }
 
 #[test]
-fn there_is_no_plan_of_what_changes_nothing_or_not_only_the_configuration() {
+fn plan_is_refused_for_commands_that_are_not_configuration_changes() {
     let home = running();
     for line in ["status", "resource config", "cluster cib", "cluster cib out.xml", "config"] {
         assert_eq!(
@@ -113,7 +113,7 @@ fn there_is_no_plan_of_what_changes_nothing_or_not_only_the_configuration() {
 }
 
 #[test]
-fn what_would_be_written_to_corosync_conf_is_shown_and_not_written() {
+fn a_plan_shows_corosync_conf_changes_without_writing_them() {
     let home = TestDir::new();
     let setup = "cluster setup c n1 addr=10.0.0.1 n2 addr=10.0.0.2 --corosync_conf=new.conf";
     let planned = home.pcs_without_file(&format!("{setup} --plan"));

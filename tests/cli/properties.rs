@@ -27,7 +27,7 @@ fn a_property_of_a_further_set_is_not_at_its_default() {
 }
 
 #[test]
-fn properties_that_slow_the_cluster_down_are_set_without_a_word() {
+fn throttling_properties_are_set_without_a_warning() {
     let home = TestDir::new();
     for (name, value) in
         [("load-threshold", "50%"), ("node-action-limit", "3"), ("transition-delay", "5s")]
@@ -47,7 +47,7 @@ fn a_count_may_have_a_plus_and_no_minus() {
 }
 
 #[test]
-fn a_bad_property_is_refused_with_the_way_out() {
+fn an_invalid_property_is_refused_with_a_hint() {
     let home = TestDir::new();
     assert_eq!(
         home.pcs("property set no-quorum-policy=bad"),
@@ -76,7 +76,7 @@ fn defaults_have_sets_with_rules() {
 }
 
 #[test]
-fn who_has_a_shared_disk_needs_no_time_of_the_watchdog() {
+fn with_a_shared_disk_a_zero_watchdog_timeout_needs_no_force() {
     let home = TestDir::new();
     let set = "property set stonith-watchdog-timeout=0";
     let refused = home.pcs(set);

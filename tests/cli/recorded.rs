@@ -118,6 +118,6 @@ fn all_that_is_configured() {
 }
 
 #[test]
-fn what_is_said_and_written_first() {
+fn the_order_of_messages_and_writes_matches_the_recording() {
     compare("order.txt");
 }

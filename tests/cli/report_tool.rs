@@ -32,7 +32,7 @@ fn a_report_of_this_node_is_a_directory_or_an_archive() {
 }
 
 #[test]
-fn what_can_not_be_reported_is_said() {
+fn invalid_report_requests_are_refused_with_a_reason() {
     let home = TestDir::new();
     for (words, answer) in [
         ("out", "crm_report: from when? --from \"YYYY-M-D H:M:S\" says it\nexit 64\n"),

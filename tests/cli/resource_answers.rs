@@ -12,7 +12,7 @@ fn home() -> TestDir {
 }
 
 #[test]
-fn a_tag_counts_as_what_it_is_on() {
+fn a_tag_is_checked_by_the_kind_of_its_resources() {
     let home = home();
     let device = "<primitive id=\"S\" class=\"stonith\" type=\"fence_x\"/></resources>";
     home.set_cib(&home.document().replace("</resources>", device));
@@ -39,7 +39,7 @@ fn a_tag_counts_as_what_it_is_on() {
 }
 
 #[test]
-fn what_is_no_resource_is_told_apart_from_what_is_not_there() {
+fn a_non_resource_id_is_distinguished_from_a_missing_id() {
     let home = home();
     home.assert_silent(&["tag create T A"]);
     home.pcs("constraint location A prefers ser1");
@@ -60,7 +60,7 @@ fn what_is_no_resource_is_told_apart_from_what_is_not_there() {
 }
 
 #[test]
-fn what_is_wrong_with_a_group_is_told_once() {
+fn a_group_error_is_reported_once() {
     assert_refused(
         &home(),
         &[
@@ -76,7 +76,7 @@ fn what_is_wrong_with_a_group_is_told_once() {
 }
 
 #[test]
-fn a_guest_node_takes_more_than_a_meta_attribute_of_a_group_or_clone() {
+fn remote_node_meta_on_a_group_is_refused_without_force() {
     let text = "Error: this command is not sufficient for creating a guest node, use 'pcs cluster node add-guest', \
                 use --force to override\nError: Errors have occurred, therefore pcs is unable to continue";
     assert_refused(&home(), &[("resource meta G remote-node=x", text)]);
@@ -92,7 +92,7 @@ fn the_only_member_of_a_group_is_shown_once() {
 }
 
 #[test]
-fn the_only_member_of_a_cloned_group_stands_behind_what_the_clone_has() {
+fn ungroup_puts_the_only_member_after_the_clone_attributes() {
     let home = home();
     home.assert_silent(&["resource ungroup H"]);
     let document = home.document();
@@ -109,7 +109,7 @@ fn an_update_leaves_a_list_of_operations() {
 }
 
 #[test]
-fn relocating_on_a_file_says_what_would_come_and_go() {
+fn relocate_on_a_file_prints_its_constraints_without_changing_the_file() {
     let home = TestDir::new();
     home.set_cib(include_str!("searched/state.xml"));
     home.pcs("node unstandby ser2");
@@ -124,7 +124,7 @@ fn relocating_on_a_file_says_what_would_come_and_go() {
 }
 
 #[test]
-fn a_command_without_its_words_is_shown_before_its_options_are_judged() {
+fn missing_arguments_show_usage_before_options_are_validated() {
     let home = home();
     for (line, usage) in [
         ("resource update --full", "\nUsage: pcs resource update..."),
@@ -136,7 +136,7 @@ fn a_command_without_its_words_is_shown_before_its_options_are_judged() {
 }
 
 #[test]
-fn what_is_deprecated_is_told_in_the_order_of_pcs_and_before_what_is_wrong() {
+fn deprecation_warnings_follow_the_pcs_order_and_precede_errors() {
     let said = home().pcs(
         "resource create D ocf:test:Address ip clone notify=true op monitor interval=5 meta a=b",
     );
@@ -147,7 +147,7 @@ fn what_is_deprecated_is_told_in_the_order_of_pcs_and_before_what_is_wrong() {
 }
 
 #[test]
-fn all_that_is_wrong_with_operations_is_told_in_the_order_of_pcs() {
+fn operation_errors_are_reported_in_the_pcs_order() {
     let line = "resource create D ocf:test:Address ip=10.0.0.9 op monitor timeout=x interval=y id=1b on-fail=q \
                 role=r start-delay=1 interval-origin=2 enabled=maybe record-pending=maybe start bogus=1 stop interval=y \
                 stop interval=y";
@@ -177,7 +177,7 @@ fn all_that_is_wrong_with_operations_is_told_in_the_order_of_pcs() {
 }
 
 #[test]
-fn a_level_that_is_no_number_is_not_there_to_be_removed() {
+fn removing_a_non_numeric_level_reports_that_it_does_not_exist() {
     assert_refused(
         &home(),
         &[
@@ -233,7 +233,7 @@ fn a_level_is_for_a_node_whose_name_follows_a_percent_sign_and_needs_a_device() 
 }
 
 #[test]
-fn each_resource_that_is_not_there_to_be_relocated_is_named() {
+fn relocate_reports_each_missing_resource() {
     assert_refused(
         &home(),
         &[(
@@ -257,7 +257,7 @@ fn a_member_that_is_asked_for_is_shown_beside_its_group() {
 }
 
 #[test]
-fn each_resource_that_is_not_there_has_a_warning() {
+fn each_missing_resource_gets_a_warning() {
     assert_eq!(
         home().pcs("resource config Y X"),
         "Warning: Unable to find resource 'X'\nWarning: Unable to find resource 'Y'\nError: No resource found\nexit 1\n"
@@ -265,7 +265,7 @@ fn each_resource_that_is_not_there_has_a_warning() {
 }
 
 #[test]
-fn all_that_is_wrong_with_an_interval_of_failures_is_told() {
+fn all_errors_in_a_failcount_interval_are_reported() {
     assert_refused(
         &home(),
         &[(
@@ -276,7 +276,7 @@ fn all_that_is_wrong_with_an_interval_of_failures_is_told() {
 }
 
 #[test]
-fn an_agent_that_is_not_there_is_told_before_a_wait_that_is_not_possible() {
+fn a_missing_agent_is_reported_before_an_unsupported_wait() {
     let home = home();
     for line in ["resource create N ocf:test:nothing --wait", "stonith create N nothing=1 --wait"] {
         let said = home.pcs(line);
@@ -286,7 +286,7 @@ fn an_agent_that_is_not_there_is_told_before_a_wait_that_is_not_possible() {
 }
 
 #[test]
-fn operations_of_the_wrong_kind_are_refused_before_words_are_missed() {
+fn a_wrong_resource_kind_is_reported_before_missing_arguments() {
     assert_refused(
         &home(),
         &[(
@@ -297,7 +297,7 @@ fn operations_of_the_wrong_kind_are_refused_before_words_are_missed() {
 }
 
 #[test]
-fn each_character_that_an_id_may_not_have_is_told() {
+fn each_invalid_id_character_is_reported() {
     let said = |first: &str, place: &str| {
         format!(
             "Error: invalid device id '1,F', '{first}' is not a valid {place}character for a device id\n"
@@ -316,7 +316,7 @@ fn each_character_that_an_id_may_not_have_is_told() {
 }
 
 #[test]
-fn a_command_whose_options_went_says_where_to_read_of_it() {
+fn a_removed_option_gets_a_hint_to_the_manual() {
     let hint =
         "Hint: Syntax has changed from previous version. See 'man pcs' -> Changes in pcs-0.12.\n";
     for (line, option) in [

@@ -12,7 +12,7 @@ fn home() -> TestDir {
 }
 
 #[test]
-fn what_names_a_clone_goes_when_it_is_taken_apart() {
+fn unclone_removes_references_to_the_clone() {
     let home = home();
     home.assert_silent(&["resource clone IP", "tag create T IP-clone B"]);
     home.pcs("constraint location IP-clone prefers ser1");
@@ -25,7 +25,7 @@ fn what_names_a_clone_goes_when_it_is_taken_apart() {
 }
 
 #[test]
-fn a_clone_takes_no_id_that_something_has() {
+fn a_clone_id_must_be_unused() {
     let home = home();
     home.assert_silent(&["acl role create reader", "acl user create alice reader"]);
     for id in ["alice", "reader", "B"] {
@@ -121,7 +121,7 @@ fn an_option_the_agent_does_not_know_is_refused_when_it_is_taken_away_too() {
 }
 
 #[test]
-fn a_new_fencing_level_has_one_option_and_is_compared_when_all_else_is_right() {
+fn a_new_fencing_level_is_validated_before_the_duplicate_check() {
     let home = home();
     home.pcs("stonith level add 1 ser1 f --force");
     for (line, text) in [
@@ -176,7 +176,7 @@ fn fencing_levels_are_named_by_target_or_device() {
 }
 
 #[test]
-fn a_tag_is_changed_when_all_of_it_makes_sense() {
+fn a_tag_is_changed_only_if_the_whole_request_is_valid() {
     let home = home();
     home.assert_silent(&["tag create T IP"]);
     assert_eq!(
@@ -227,7 +227,7 @@ fn remote_and_guest_nodes_have_names_of_their_own() {
 }
 
 #[test]
-fn an_agent_is_always_asked_and_only_warns_unless_it_is_told_to_judge() {
+fn agent_validation_always_runs_and_only_warns_by_default() {
     let home = TestDir::new();
     let warned = "Warning: Validating resource options using the resource agent itself is enabled by default and produces warnings. In a future version, this might be changed to errors. Specify --agent-validation to switch to the future behavior.
 Warning: Validation result from agent:
@@ -265,7 +265,7 @@ fn an_agent_that_is_gone_takes_force_to_change_its_resource() {
 }
 
 #[test]
-fn an_agent_may_be_asked_for_its_description_as_an_operation() {
+fn meta_data_is_accepted_as_an_operation() {
     let home = TestDir::new();
     home.assert_silent(&[
         "resource create A ocf:test:Address ip=10.0.0.1",

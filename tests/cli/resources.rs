@@ -5,7 +5,7 @@ use crate::home::TestDir;
 const IP: &str = "resource create IP ocf:test:Address ip=10.0.0.1 op monitor interval=30s";
 
 #[test]
-fn a_resource_is_created_with_what_its_agent_advises() {
+fn a_resource_is_created_with_the_default_operations_of_its_agent() {
     let home = TestDir::new();
     home.assert_silent(&[IP]);
     assert_eq!(
@@ -25,7 +25,7 @@ fn a_resource_is_created_with_what_its_agent_advises() {
 }
 
 #[test]
-fn what_is_configured_can_be_typed_again() {
+fn resource_config_can_be_exported_as_commands() {
     let home = TestDir::new();
     home.assert_silent(&[IP]);
     assert_eq!(
@@ -44,7 +44,7 @@ fn what_is_configured_can_be_typed_again() {
 }
 
 #[test]
-fn a_slip_changes_nothing_and_names_the_way_out() {
+fn an_invalid_command_changes_nothing_and_shows_a_remedy() {
     let home = TestDir::new();
     home.assert_silent(&[IP]);
     let before = home.document();
@@ -116,7 +116,7 @@ exit 1
 }
 
 #[test]
-fn groups_and_clones_hold_what_they_were_given() {
+fn groups_and_clones_contain_their_members() {
     let home = TestDir::new();
     home.assert_silent(&[
         IP,
@@ -145,7 +145,7 @@ fn groups_and_clones_hold_what_they_were_given() {
 }
 
 #[test]
-fn what_makes_no_sense_alone_goes_too() {
+fn deleting_a_resource_removes_dependent_constraints_and_tags() {
     let home = TestDir::new();
     home.assert_silent(&[IP, "tag create T IP"]);
     home.pcs("constraint location IP prefers ser1");
@@ -190,7 +190,7 @@ pcs resource utilization IP \\
 }
 
 #[test]
-fn a_ban_says_what_it_does_and_can_be_taken_back() {
+fn a_ban_prints_its_effect_and_can_be_cleared() {
     let home = TestDir::new();
     home.assert_silent(&[IP]);
     assert_eq!(

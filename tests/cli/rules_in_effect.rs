@@ -27,7 +27,7 @@ fn home() -> TestDir {
 }
 
 #[test]
-fn constraints_whose_time_is_over_are_shown_on_demand() {
+fn expired_constraints_are_shown_on_request() {
     let home = home();
     let usual = "Location Constraints:
   resource 'A'
@@ -65,7 +65,7 @@ Colocation Constraints:
 }
 
 #[test]
-fn what_no_command_can_build_is_left_out_of_the_commands_with_a_warning() {
+fn unsupported_constraints_are_omitted_from_commands_with_a_warning() {
     assert_eq!(
         home().pcs("constraint config --output-format=cmd"),
         "pcs -- constraint location resource%A rule \\
@@ -87,7 +87,7 @@ Warning: Lifetime configuration detected in constraint 'with' but not supported 
 }
 
 #[test]
-fn defaults_whose_time_is_over_are_shown_on_demand() {
+fn expired_defaults_are_shown_on_request() {
     let home = home();
     let over = "Meta Attrs (expired): d1
   priority=1

@@ -43,7 +43,7 @@ fn searched_outputs_stay_as_they_are() {
 }
 
 #[test]
-fn monitoring_checks_find_what_they_look_for() {
+fn patterns_of_monitoring_checks_match_the_output() {
     for (line, expression, wanted) in [
         ("crm_mon -1rf", r"Current DC: (\S+)", "ser1"),
         ("crm_mon -1rf", r"Current DC:.* partition (with|WITHOUT) quorum", "with"),

@@ -20,7 +20,7 @@ fn home() -> TestDir {
 }
 
 #[test]
-fn they_are_shown_with_what_they_have_from_elsewhere() {
+fn resources_are_shown_with_inherited_and_referenced_parameters() {
     let home = home();
     let shown = home.pcs("resource config B --output-format=cmd");
     assert!(shown.contains("B ocf:test:Address") && shown.contains("ip=10.0.0.9"), "{shown}");
@@ -29,7 +29,7 @@ fn they_are_shown_with_what_they_have_from_elsewhere() {
 }
 
 #[test]
-fn a_change_counts_for_one_of_them_alone() {
+fn updating_a_shared_parameter_affects_only_one_resource() {
     let home = home();
     home.assert_silent(&["resource update B ip=10.0.0.2", "resource update C ip=10.0.0.3"]);
     for (id, ip) in [("A", "10.0.0.1"), ("B", "10.0.0.2"), ("C", "10.0.0.3")] {

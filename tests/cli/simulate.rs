@@ -66,7 +66,7 @@ fn an_operation_that_is_made_to_fail_is_counted_and_the_run_succeeds() {
 }
 
 #[test]
-fn events_are_told_before_the_moment_and_the_plan() {
+fn injected_events_are_printed_before_the_date_and_the_plan() {
     let text = output_from("-R -u birch -g site -i a_monitor_10000@alder=1", "\nPerforming");
     let mut lines = text.lines().filter(|line| !line.contains("last-failure-"));
     for expected in [
@@ -92,7 +92,7 @@ fn an_event_of_a_resource_that_is_not_there_is_passed_over() {
 }
 
 #[test]
-fn an_event_may_be_about_what_a_bundle_implies_or_a_template_says() {
+fn an_event_can_target_a_bundle_part_or_a_templated_resource() {
     let bundle = r#"<bundle id="box"><docker image="i:1"/></bundle><template id="t" class="ocf" provider="pacemaker" type="Dummy"/><primitive id="b" template="t"/>"#;
     let home = TestDir::new();
     home.set_cib(&STOPPED.replace("</resources>", &format!("{bundle}</resources>")));
@@ -141,7 +141,7 @@ fn stored(words: &str) -> String {
 }
 
 #[test]
-fn a_lost_node_left_without_a_word() {
+fn a_failed_node_is_stored_as_an_unexpected_loss() {
     let state = r#"<node_state id="1" uname="alder" in_ccm="false" crmd="online" join="member" expected="member""#;
     let text = stored("-f alder");
     assert!(text.contains(state), "{text}");
@@ -162,7 +162,7 @@ fn an_injected_failure_is_counted_under_a_valid_id_unless_nothing_was_running() 
 }
 
 #[test]
-fn a_transition_ends_with_what_was_made_to_fail() {
+fn an_injected_failure_ends_the_transition() {
     let text = output_from("-S -F a_monitor_0@alder=7", "Executing Cluster Transition:");
     assert!(text.contains("Pretending action 1 failed with rc=7\n"), "{text}");
     assert!(!text.contains("a               start on alder"), "{text}");
@@ -180,7 +180,7 @@ fn quorum_and_watchdog_are_stored_as_given() {
 }
 
 #[test]
-fn health_is_told_with_every_state() {
+fn node_health_is_shown_with_every_node_state() {
     let home = TestDir::new();
     let sick = r#"<node id="1" uname="alder"><instance_attributes id="i"><nvpair id="s" name="standby" value="true"/><nvpair id="h" name="HEALTH-disk" value="yellow"/></instance_attributes></node>"#;
     let document = STOPPED
@@ -192,7 +192,7 @@ fn health_is_told_with_every_state() {
 }
 
 #[test]
-fn where_nothing_is_configured_that_is_said() {
+fn an_empty_configuration_shows_no_resources() {
     let home = TestDir::new();
     let resource = r#"<primitive id="a" class="ocf" provider="pacemaker" type="Dummy"/>"#;
     home.set_cib(&STOPPED.replace(resource, "").replace(r#"<node id="1" uname="alder"/>"#, ""));
@@ -201,7 +201,7 @@ fn where_nothing_is_configured_that_is_said() {
 }
 
 #[test]
-fn a_clone_that_no_constraint_allows_anywhere_is_stopped_where_it_was_looked_for() {
+fn a_clone_allowed_nowhere_is_listed_as_stopped_on_probed_nodes() {
     let clone = r#"<clone id="k"><primitive id="a" class="ocf" provider="pacemaker" type="Dummy"/></clone>"#;
     let resource = r#"<primitive id="a" class="ocf" provider="pacemaker" type="Dummy"/>"#;
     let document = STOPPED.replace(resource, clone).replace(
@@ -246,7 +246,7 @@ fn times_of_a_document_are_local_unless_they_say_otherwise_and_dates_alone_are_u
 }
 
 #[test]
-fn rules_look_at_the_hours_where_the_time_was_written_and_at_local_ones_otherwise() {
+fn date_specs_use_the_offset_of_the_given_time_or_else_local_time() {
     let hour = |hours: u8, time: &str| {
         let date = format!(
             r#"<date_expression id="d" operation="date_spec"><date_spec id="s" hours="{hours}"/></date_expression>"#
@@ -261,7 +261,7 @@ fn rules_look_at_the_hours_where_the_time_was_written_and_at_local_ones_otherwis
 }
 
 #[test]
-fn what_is_stored_without_a_simulation_is_the_document_with_its_events() {
+fn saving_without_a_simulation_stores_the_input_with_injected_events() {
     let home = stopped();
     home.tool("crm_simulate -x cib.xml -u birch -O out.xml", &[]);
     assert!(home.read("out.xml").contains(r#"uname="birch""#));
@@ -272,7 +272,7 @@ fn what_is_stored_without_a_simulation_is_the_document_with_its_events() {
 }
 
 #[test]
-fn an_operation_that_is_to_fail_makes_a_simulation() {
+fn op_fail_implies_a_simulation() {
     let text = output_from("-F a_start_0@alder=1", "Executing Cluster Transition:");
     assert!(text.contains("Revised Cluster Status:"), "{text}");
     // An unexpected success is reported but does not increase the fail count.
@@ -281,7 +281,7 @@ fn an_operation_that_is_to_fail_makes_a_simulation() {
 }
 
 #[test]
-fn capacities_are_told_among_the_scores_as_they_change() {
+fn capacity_changes_are_shown_with_the_scores() {
     let home = TestDir::new();
     let wants =
         r#"<utilization id="a-u"><nvpair id="a-u-m" name="memory" value="3"/></utilization>"#;
@@ -314,7 +314,7 @@ fn capacities_are_told_among_the_scores_as_they_change() {
 }
 
 #[test]
-fn attributes_are_told_where_there_are_any_but_not_those_of_the_cluster_itself() {
+fn node_attributes_are_shown_if_present_except_internal_ones() {
     let home = stopped();
     assert!(!home.tool("crm_simulate -x cib.xml -A", &[]).contains("Node Attributes"));
     let sets = r#"<instance_attributes id="i"><nvpair id="s" name="standby" value="off"/><nvpair id="c" name="color" value="red"/></instance_attributes>"#;
@@ -328,7 +328,7 @@ fn attributes_are_told_where_there_are_any_but_not_those_of_the_cluster_itself()
 }
 
 #[test]
-fn in_xml_what_is_under_way_is_the_role_and_who_leaves_is_not_expected() {
+fn xml_shows_a_pending_action_as_the_role_and_a_leaving_node_as_not_expected() {
     let home = TestDir::new();
     let pending = r#"<lrm_resource id="a" class="ocf" provider="pacemaker" type="Dummy"><lrm_rsc_op id="a_last_0" operation_key="a_start_0" operation="start" transition-key="3:3:0:u" transition-magic="-1:193;3:3:0:u" call-id="-1" rc-code="193" op-status="-1" interval="0"/></lrm_resource>"#;
     let leaves = r#"<transient_attributes id="1"><instance_attributes id="t"><nvpair id="x" name="shutdown" value="1767225500"/></instance_attributes></transient_attributes><lrm id="1">"#;
@@ -359,7 +359,7 @@ fn each_document_of_a_directory_is_timed_the_last_by_name_first() {
 }
 
 #[test]
-fn an_input_that_is_no_document_is_refused_and_a_live_check_takes_what_other_tools_work_on() {
+fn an_invalid_input_is_refused_and_live_check_honors_cib_file() {
     let home = stopped();
     std::fs::write(home.path("wrong.xml"), "<resources/>").expect("a file");
     let text = home.tool("crm_simulate -x wrong.xml", &[]);
@@ -379,7 +379,7 @@ const NOTIFYING_CLONE: &str = r#"<clone id="m"><meta_attributes id="mm"><nvpair 
 const SINGLE: &str = r#"<primitive id="a" class="ocf" provider="pacemaker" type="Dummy"/>"#;
 
 #[test]
-fn a_stop_that_was_made_to_fail_is_still_told_to_the_others() {
+fn an_injected_stop_failure_still_sends_notifications() {
     let started = r#"<lrm_resource id="a" class="ocf" provider="pacemaker" type="Dummy"><lrm_rsc_op id="a_last_0" operation_key="a_start_0" operation="start" crm_feature_set="3.16.1" transition-key="3:3:0:u" transition-magic="0:0;3:3:0:u" call-id="3" rc-code="0" op-status="0" interval="0" op-digest="f2317cad3d54cec5d7d7aa7d0bf35cf8"/></lrm_resource>"#;
     let state = |id: u8, name: &str| {
         format!(
@@ -405,7 +405,7 @@ fn a_stop_that_was_made_to_fail_is_still_told_to_the_others() {
 }
 
 #[test]
-fn an_instance_is_listed_with_what_is_under_way_even_where_it_does_not_run() {
+fn an_inactive_instance_is_listed_with_its_pending_action() {
     let home = TestDir::new();
     let stopping = r#"<lrm_resources><lrm_resource id="a" class="ocf" provider="pacemaker" type="Dummy"><lrm_rsc_op id="a_last_0" operation_key="a_stop_0" operation="stop" crm_feature_set="3.16.1" transition-key="3:3:0:u" transition-magic="-1:193;3:3:0:u" call-id="-1" rc-code="193" op-status="-1" interval="0"/></lrm_resource></lrm_resources>"#;
     home.set_cib(&STOPPED.replace(SINGLE, NOTIFYING_CLONE).replace("<lrm_resources/>", stopping));
@@ -415,7 +415,7 @@ fn an_instance_is_listed_with_what_is_under_way_even_where_it_does_not_run() {
 }
 
 #[test]
-fn in_xml_a_clone_without_a_wish_of_its_own_has_that_of_its_instances() {
+fn in_xml_a_clone_without_a_target_role_inherits_that_of_its_instances() {
     let wish = r#"<meta_attributes id="aw"><nvpair id="awt" name="target-role" value="Stopped"/></meta_attributes></primitive>"#;
     let clone = format!(r#"<clone id="k">{}{wish}</clone>"#, SINGLE.replace("/>", ">"));
     let home = TestDir::new();

@@ -81,7 +81,7 @@ fn all_unknown_options_of_an_alert_are_named() {
 }
 
 #[test]
-fn booth_is_told_of_its_key_and_given_files_are_replaced() {
+fn booth_setup_configures_the_authfile_and_overwrites_given_files() {
     let home = TestDir::new();
     let files = "--booth-conf b.conf --booth-key b.key";
     let setup = format!("booth setup sites 10.0.0.1 10.0.0.2 arbitrators 10.0.0.3 {files}");
@@ -110,14 +110,14 @@ fn a_lifetime_needs_no_p_in_front() {
 }
 
 #[test]
-fn what_a_failure_leads_to_may_be_typed_in_any_case() {
+fn on_fail_is_case_insensitive() {
     let home = TestDir::new();
     home.pcs("resource create A ocf:test:Address ip=1 op monitor interval=9 on-fail=RESTART");
     assert!(home.document().contains("on-fail=\"restart\""), "{}", home.document());
 }
 
 #[test]
-fn the_heading_of_a_usage_names_what_was_not_understood() {
+fn the_usage_heading_names_the_misused_command() {
     let home = TestDir::new();
     home.write("c.conf", include_str!("recorded/two.conf"));
     for (line, heading) in [

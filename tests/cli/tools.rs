@@ -77,7 +77,7 @@ fn resources_are_located() {
 }
 
 #[test]
-fn the_last_word_of_an_operation_tells_whether_it_is_done() {
+fn list_operations_ends_each_line_with_the_completion_status() {
     let text = running().tool("crm_resource --list-operations -N ser1 -r A", &[]);
     let last: Vec<&str> = text.lines().filter_map(|line| line.split_whitespace().last()).collect();
     assert_eq!(last, ["complete", "pending"], "{text}");
@@ -91,7 +91,7 @@ fn the_last_word_of_an_operation_tells_whether_it_is_done() {
 }
 
 #[test]
-fn an_attribute_that_is_missing_is_no_error_of_another_kind() {
+fn querying_a_missing_attribute_exits_105_unless_a_default_is_given() {
     let home = running();
     for (words, expected) in [
         ("-N ser1 -n master-PP -l reboot -G", "scope=status  name=master-PP value=10\n"),
@@ -157,7 +157,7 @@ fn standby_is_an_attribute_of_a_node() {
 /// `crm_mon` prints an infinite fail count as a number for monitoring tools, whereas
 /// `crm_failcount` prints `INFINITY`.
 #[test]
-fn endless_failures_are_counted_as_a_million() {
+fn an_infinite_fail_count_is_shown_as_a_million() {
     let home = TestDir::new();
     let before = r#"<nvpair id="status-1-master-PP""#;
     let count = r#"<nvpair id="f" name="fail-count-A#start_0" value="INFINITY"/>"#;
@@ -214,7 +214,7 @@ fn the_state_in_xml_has_name_and_id_first_in_a_line() {
 }
 
 #[test]
-fn without_a_cluster_tools_say_so_and_exit_102() {
+fn without_a_cluster_tools_report_it_and_exit_102() {
     let home = TestDir::new();
     let nowhere = [("CIB_file", ""), ("SYSTOLE_ROOT", "/nonexistent")];
     for line in [
@@ -235,7 +235,7 @@ fn without_a_cluster_tools_say_so_and_exit_102() {
 }
 
 #[test]
-fn what_leaves_a_node_in_doubt_or_makes_no_sense_is_not_valid() {
+fn crm_verify_fails_for_an_unclean_node_or_an_invalid_value() {
     let home = running();
     assert_eq!(home.tool("crm_verify -x cib.xml", &[]), "");
     let lost = RUNNING.replace(
@@ -262,7 +262,7 @@ fn what_leaves_a_node_in_doubt_or_makes_no_sense_is_not_valid() {
 }
 
 #[test]
-fn bonds_tell_the_role_they_need_and_a_promoted_place_is_the_one_that_is_left() {
+fn colocations_show_their_required_role_and_a_promotable_clone_can_be_moved() {
     let home = running();
     home.set_cib(&RUNNING.replace(
         "<constraints/>",

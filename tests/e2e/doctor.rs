@@ -24,7 +24,7 @@ fn all_findings(world: &World, command: &str) -> TestResult<Vec<Value>> {
     Ok(all)
 }
 
-fn findings(world: &World, kind: &str) -> TestResult<Vec<Value>> {
+pub(crate) fn findings(world: &World, kind: &str) -> TestResult<Vec<Value>> {
     Ok(all_findings(world, DOCTOR)?.into_iter().filter(|one| one["kind"] == kind).collect())
 }
 
@@ -101,8 +101,41 @@ fn remedies(world: &mut World) -> TestResult {
         Ok(!findings(world, "restart_loop")?.is_empty())
     })?;
     world.run_ok(0, "pcs resource delete web")?;
+    weak_points(world)?;
     capacity(world)?;
     quorum(world)
+}
+
+fn weak_points(world: &World) -> TestResult {
+    world.run_ok(0, "pcs property set no-quorum-policy=ignore")?;
+    cure(world, "unsafe_quorum_policy", &["no-quorum-policy=ignore lets both parts"])?;
+
+    world.run_ok(0, "pcs resource create spare ocf:test:journal --disabled")?;
+    world.run_ok(0, "pcs resource op delete spare monitor")?;
+    cure(world, "resource_unmonitored", &["spare is not monitored"])?;
+
+    world.until_idle(0)?;
+    let agents = "/usr/lib/ocf/resource.d/test";
+    world.run_ok(2, &format!("mount -t tmpfs tmpfs {agents}"))?;
+    let missing = ["ser3 does not have the agent ocf:test:journal", "Install its package on ser3"];
+    world.until_output(0, DOCTOR, &missing)?;
+    world.run_ok(2, &format!("umount {agents}"))?;
+    world.wait("the return of the agent", || Ok(findings(world, "agent_missing")?.is_empty()))?;
+    world.run_ok(0, "pcs resource delete spare")?;
+
+    world.host(1).cut(1)?;
+    world.until_output(0, DOCTOR, &["link 1 of ser2", "is down", "Check its cable"])?;
+    world.host(1).reconnect(1)?;
+    world.wait("the return of the link", || Ok(findings(world, "link_down")?.is_empty()))
+}
+
+/// Checks the delays of the device `power` in a cluster of two nodes, and leaves it without one.
+pub(crate) fn fence_race(world: &World) -> TestResult {
+    cure(world, "fence_race", &["fence each other at once", "Let ser1 win"])?;
+    world.run_ok(0, "pcs stonith update power pcmk_delay_base=5s pcmk_delay_max=5s")?;
+    cure(world, "fence_race", &["both fencings have a delay of 5s"])?;
+    world.run_ok(0, "pcs stonith update power pcmk_delay_base=")?;
+    world.until_idle(0)
 }
 
 fn capacity(world: &World) -> TestResult {

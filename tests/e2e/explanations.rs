@@ -82,7 +82,12 @@ fn moves(world: &World) -> TestResult {
     let cause = r#"first["last_change"]["cause"]["user"], len(report["history"]) > 1"#;
     let cause = json(world, "web", cause)?;
     ensure(cause == "root True", || cause.clone())?;
-    world.run_ok(0, "pcs node unstandby ser3")?;
+    world.until_idle(0)?;
+    world.run_ok(0, "pcs property set transition-delay=5min && pcs node unstandby ser3")?;
+    let reason =
+        json(world, "web", r#"first["actions"][0]["verb"], first["actions"][0]["reason"]"#)?;
+    ensure(reason.starts_with("Move ") && reason.contains("ser3"), || reason.clone())?;
+    world.run_ok(0, "pcs property set transition-delay=0")?;
     world.wait_started_on(0, "web", 2)
 }
 
@@ -152,6 +157,10 @@ fn past_decisions(world: &World) -> TestResult {
         "web --at now --node-down ser3",
         &["A simulation, not a real decision", "ser3 down"],
     )?;
+    let simulated = "pcs resource explain web --at now --node-up ser3";
+    let heading = ["A simulation, not a real decision", "but with ser3 up"];
+    let text = world.expect_output(0, simulated, &heading)?.stdout;
+    ensure(!text.contains(" decided at "), || text.clone())?;
     let decision = json(world, "web --at now", r#"sorted(report["decision"])"#)?;
     ensure(decision == "['file', 'node', 'time']", || decision.clone())
 }
@@ -210,7 +219,17 @@ fn timeout(world: &World) -> TestResult {
     world.expect_output(0, failed, &[time])?;
     let failure =
         json(world, "disk", r#"first["failures"][0]["fail_count"], first["cause"]["kind"]"#)?;
-    ensure(failure == "1000000 failure", || failure.clone())
+    ensure(failure == "1000000 failure", || failure.clone())?;
+    let expiry = r#"[f["expiry_time"] for f in first["failures"] if f["node"] == "ser1"][0]"#;
+    let never = json(world, "disk", expiry)?;
+    ensure(never == "None", || never.clone())?;
+    world.run_ok(0, "pcs resource meta disk failure-timeout=1h")?;
+    let expiry = json(world, "disk", expiry)?;
+    let seconds = format!("echo $(($(date -d '{expiry}' +%s) - $(date -d '{time}' +%s)))");
+    let seconds = world.run_ok(0, &seconds)?.stdout;
+    // The fail count is written just after the result, which may be in the next second.
+    let is_after_timeout = seconds.trim().parse().is_ok_and(|n: u32| (3_600..3_630).contains(&n));
+    ensure(is_after_timeout, || format!("it failed at {time}, which expires at {expiry}"))
 }
 
 fn restart_loop(world: &World) -> TestResult {
@@ -218,6 +237,11 @@ fn restart_loop(world: &World) -> TestResult {
     world.until_idle(0)?;
     world.run_ok(1, "touch /run/sick-cache")?;
     explains(world, "cache-clone", &["is in a restart loop: it has failed ", " times on ser2"])?;
+    world.wait("doctor to name the looping instance", || {
+        let found = crate::doctor::findings(world, "restart_loop")?;
+        let mut messages = found.iter().filter_map(|one| one["message"].as_str());
+        Ok(messages.any(|text| text.contains("cache") && text.contains("ser2")))
+    })?;
     let healthy = r#"[r["verdict"] for r in report["resources"] if r["target"] == "ser1"]"#;
     let healthy = json(world, "cache-clone", healthy)?;
     ensure(healthy.contains("runs on ser1") && !healthy.contains("failed"), || healthy.clone())?;

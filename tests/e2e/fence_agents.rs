@@ -83,6 +83,7 @@ fn coverage(world: &mut World) -> TestResult {
 }
 
 fn failing_device(world: &mut World) -> TestResult {
+    crate::doctor::fence_race(world)?;
     let file = "/usr/sbin/fence_talk";
     world.run_ok(0, &format!("cat >{file} <<'AGENT'\n{LEAKING_AGENT}AGENT\nchmod 755 {file}"))?;
     let options = "pin=seven-four-one pcmk_host_list=ser2 pcmk_monitor_retries=3";

@@ -148,6 +148,12 @@ fn changed_vote(world: &mut World) -> TestResult {
             &[("Expected votes", "4"), ("Total votes", "4"), ("Quorum", "3")],
         )?;
     }
+    world.run_ok(0, "pcs resource create web ocf:heartbeat:Dummy")?;
+    world.until_output(
+        0,
+        "pcs resource explain web --node-down ser1",
+        &["no quorum without ser1"],
+    )?;
     world.until(0, "corosync-quorumtool -l", "two votes of ser1", |output| {
         output.stdout.lines().any(|line| {
             let words: Vec<&str> = line.split_whitespace().collect();

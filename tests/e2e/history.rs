@@ -36,7 +36,16 @@ fn account(world: &mut World) -> TestResult {
     ensure(longest.is_some_and(|line| line.len() < 500), || format!("too long: {longest:?}"))?;
     ensure(logs.contains("WARN node: ser3 is lost"), || logs.clone())?;
     lacks(&logs, &["node::", "NodeId", "Some(", "=[", " node=", "_start_0"])?;
-    json(world)
+    json(world)?;
+    limit(world)
+}
+
+fn limit(world: &World) -> TestResult {
+    world.run_ok(0, "for n in $(seq 52); do pcs node attribute ser1 note$n=x || exit; done")?;
+    world.until_output(0, HISTORY, &["note52=x", " older entries (--from=TIME)"])?;
+    lacks(&world.run_ok(0, HISTORY)?.stdout, &["note2=x"])?;
+    let all = world.expect_output(0, &format!("{HISTORY} --from=2020-01-01"), &["note2=x"])?;
+    lacks(&all.stdout, &["older entr"])
 }
 
 fn causes(world: &World) -> TestResult {
@@ -103,6 +112,8 @@ fn failures(world: &World) -> TestResult {
 }
 
 fn split(world: &World) -> TestResult {
+    let of_ser3 = format!("{HISTORY} ser3 --from=2020-01-01");
+    let joins = world.run_ok(0, &of_ser3)?.stdout.matches("ser3 joined").count();
     (0..2).try_for_each(|link| world.host(2).cut(link))?;
     world.until_output(2, HISTORY, &["ser3 lost contact with ser1"])?;
     world.until_output(0, HISTORY, &["ser3 is lost"])?;
@@ -115,6 +126,10 @@ fn split(world: &World) -> TestResult {
         "root confirmed that ser3 is off, on ser1 with pcs",
     ];
     world.until_output(0, HISTORY, &both)?;
+    let text = world.expect_output(0, &of_ser3, &["root confirmed"])?.stdout;
+    let until_return = text.split("root confirmed").next().unwrap_or_default();
+    let is_right = until_return.matches("ser3 joined").count() == joins;
+    ensure(is_right, || format!("ser3 should not join when it is lost:\n{text}"))?;
     lacks(&world.run_ok(0, &format!("{HISTORY} ser1"))?.stdout, &["ser1 is lost"])
 }
 

@@ -42,6 +42,7 @@ mod migration;
 mod on_disk;
 mod own_agents;
 mod partition;
+mod plans;
 #[path = "../common/program.rs"]
 mod program;
 mod quorum;
@@ -92,6 +93,7 @@ fn stories() -> Vec<TestCase> {
         crashes::TESTS,
         failures::TESTS,
         doctor::TESTS,
+        plans::TESTS,
         fence_agents::TESTS,
         fencing::TESTS,
         half_alive::TESTS,

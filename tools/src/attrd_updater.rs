@@ -284,7 +284,7 @@ mod tests {
     }
 
     #[test]
-    fn values_are_written_as_agents_cut_them() {
+    fn query_output_has_the_format_that_agents_parse() {
         let reply = AttributeReply {
             values: vec![Value { node: "ser1".into(), name: "x".into(), value: "v 1".into() }],
             ..AttributeReply::default()
@@ -298,7 +298,7 @@ mod tests {
     }
 
     #[test]
-    fn an_update_says_which_value_where_and_how_soon() {
+    fn an_update_request_has_the_value_node_and_dampening() {
         let words = options(&["-n", "pingd", "-B", "1000", "-d", "5s", "-N", "ser2", "-p"]);
         let execute = request(&words, Some("update-both"), "pingd").unwrap();
         assert_eq!((execute.verb, execute.value.as_str()), (Verb::Update as i32, "1000"));

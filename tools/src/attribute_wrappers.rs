@@ -320,7 +320,7 @@ mod tests {
     use super::{failcount, master};
 
     #[test]
-    fn what_is_missing_is_said_with_the_usage() {
+    fn a_missing_argument_is_reported_with_the_usage() {
         let words = |words: &[&str]| words.iter().map(|w| (*w).to_owned()).collect::<Vec<_>>();
         for (answer, code) in [
             (failcount(&words(&[])), ExitCode::Usage),

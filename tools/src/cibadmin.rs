@@ -483,7 +483,7 @@ mod tests {
     }
 
     #[test]
-    fn sums_are_those_of_the_established_tool() {
+    fn digests_match_those_of_pacemaker() {
         let sum = run_with(&["-5", "-X", "<parameters/>"]);
         assert_eq!(sum.out, "f2317cad3d54cec5d7d7aa7d0bf35cf8\n");
         assert_eq!(sum.err, "Digest: ");

@@ -144,7 +144,7 @@ mod tests {
     use super::answer;
 
     #[test]
-    fn without_a_command_it_tells_how_it_is_used() {
+    fn without_a_command_cfgtool_shows_its_usage() {
         assert_eq!(answer(&[]).unwrap_err().code, Some(ExitCode::Error));
         let help = answer(&["-h".to_owned()]).unwrap_or_else(|answer| answer);
         assert!(help.out.contains("-s\tDisplays") && help.code.is_none());

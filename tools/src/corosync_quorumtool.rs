@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn the_votes_of_a_node_are_not_changed_behind_the_file() {
+    fn changing_votes_at_runtime_is_refused() {
         let refused = answer(&["-v".to_owned(), "1".to_owned()]).unwrap_err();
         assert!(refused.err.contains("corosync.conf"));
     }

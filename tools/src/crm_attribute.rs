@@ -563,7 +563,7 @@ mod tests {
     }
 
     #[test]
-    fn the_forms_of_agents_mean_what_they_mean_elsewhere() {
+    fn options_select_the_same_section_as_in_pacemaker() {
         for (words, expected) in [
             (&["-n", "a", "-G"][..], Section::Options),
             (&["-N", "ser1", "-n", "a", "-G"], Section::Nodes),

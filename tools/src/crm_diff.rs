@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_missing_or_no_xml_is_said() {
+    fn missing_or_malformed_input_is_an_error() {
         assert_eq!(run_with(&["-O", "<a", "-N", "<a/>"]).code, Some(ExitCode::DataErr));
         assert_eq!(run_with(&["-O", "<a/>"]).code, Some(ExitCode::DataErr));
         assert_eq!(run_with(&["-P"]).code, Some(ExitCode::Usage));

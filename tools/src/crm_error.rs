@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn a_number_means_what_it_means_to_pacemaker() {
+    fn error_codes_have_the_same_text_as_in_pacemaker() {
         assert_eq!(run_with(&["105"]), "No buffer space available\n");
         assert_eq!(run_with(&["-X", "105"]), "No such object\n");
         assert_eq!(run_with(&["-X", "-n", "105"]), "CRM_EX_NOSUCH - No such object\n");

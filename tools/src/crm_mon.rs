@@ -717,7 +717,7 @@ mod tests {
     }
 
     #[test]
-    fn a_screen_reads_as_the_established_one() {
+    fn text_output_matches_that_of_pacemaker() {
         assert_eq!(
             screen(&["-1", "--exclude=all", "--include=nodes,resources"]),
             "Node List:\n  * Online: [ ser1 ser2 ser3 ]\n\nActive Resources:\n  \
@@ -814,7 +814,7 @@ mod tests {
     }
 
     #[test]
-    fn a_process_in_the_background_has_all_options_but_that_one() {
+    fn the_daemonized_process_gets_all_options_except_daemonize() {
         for (given, left) in [
             (
                 &["-d", "-p", "/run/x.pid", "-i", "10", "-h", "/x.html"][..],

@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn who_asks_for_more_hears_of_migration_threshold() {
+    fn verbose_output_reports_a_reached_migration_threshold() {
         let text = r#"<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0" have-quorum="1"><configuration>
             <crm_config><cluster_property_set id="o"><nvpair id="n" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>
             <nodes><node id="1" uname="n1"/></nodes><resources><primitive id="web" class="ocf" provider="heartbeat" type="Dummy">
@@ -282,7 +282,7 @@ mod tests {
 
     /// Legacy option names must take effect even though the configuration has not been upgraded.
     #[test]
-    fn an_old_configuration_is_judged_by_what_it_means() {
+    fn an_old_configuration_is_upgraded_before_it_is_verified() {
         let output = run_with(
             "<cib validate-with=\"pacemaker-1.2\" epoch=\"1\" num_updates=\"0\" admin_epoch=\"0\"><configuration>\
              <crm_config><cluster_property_set id=\"o\"><nvpair id=\"n\" name=\"stonith_enabled\" value=\"false\"/></cluster_property_set></crm_config>\
@@ -292,7 +292,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_printed_with_its_line() {
+    fn an_error_is_printed_with_its_line_number() {
         let document =
             cib::edit::empty().to_xml().replace("<nodes/>", "<nodes><nod id=\"1\"/></nodes>");
         let output = run_with(&document);

@@ -221,7 +221,7 @@ mod tests {
     use super::{SPECS, answer, dc};
 
     #[test]
-    fn the_one_who_decides_is_named_as_scripts_expect() {
+    fn the_dc_is_printed_in_the_format_that_scripts_expect() {
         let options = |words: &[&str]| {
             let words: Vec<String> = words.iter().map(|w| (*w).to_owned()).collect();
             Options::parse(&words, &SPECS).unwrap()
@@ -237,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn a_command_is_needed_and_times_are_times() {
+    fn a_missing_command_or_an_invalid_timeout_is_a_usage_error() {
         assert_eq!(answer(&[]).unwrap_err().code, Some(ExitCode::Usage));
         let words = ["-D".to_owned(), "-t".to_owned(), "soon".to_owned()];
         assert_eq!(answer(&words).unwrap_err().code, Some(ExitCode::Usage));

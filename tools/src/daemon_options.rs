@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn each_cluster_option_is_told_by_one_daemon() {
+    fn each_cluster_option_is_in_the_metadata_of_one_daemon() {
         let told = [&BASED, &CONTROLD, &SCHEDULERD].map(metadata).concat();
         for option in pcs::builtin::options(OptionClass::Cluster) {
             let parameter = format!("<parameter name=\"{}\"", option.name);
@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn a_daemon_that_is_to_work_is_refused() {
+    fn running_a_pacemaker_daemon_directly_is_refused() {
         let refused = answer(&CONTROLD, &[]);
         assert_eq!(refused.code, Some(ExitCode::Usage));
         assert!(refused.err.contains("systole node"));

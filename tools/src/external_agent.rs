@@ -104,7 +104,7 @@ mod tests {
     use super::ExternalAgent;
 
     #[test]
-    fn a_program_hears_of_operations_and_if_asked_of_fencings() {
+    fn an_external_agent_receives_operations_and_optionally_fencings() {
         let of = |fencings, line: &str| {
             let agent =
                 ExternalAgent { program: String::new(), recipient: "me".to_owned(), fencings };

@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn letters_cluster_and_long_names_may_be_short() {
+    fn short_options_can_be_combined_and_long_options_abbreviated() {
         let options = parse(&["-Ql", "word", "--xml-t", "<a/>", "--", "-Q"]).unwrap();
         assert!(options.has("query") && options.has("local"));
         assert_eq!(options.value("xml-text"), Some("<a/>"));

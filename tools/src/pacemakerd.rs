@@ -80,7 +80,7 @@ mod tests {
     use super::answer;
 
     #[test]
-    fn the_first_line_of_the_version_is_what_agents_look_for() {
+    fn the_version_starts_with_the_line_that_agents_parse() {
         for option in ["-$", "--version", "-F"] {
             assert!(
                 answer(&[option.to_owned()]).unwrap_or_else(|a| a).out.starts_with("Pacemaker 3.")

@@ -325,7 +325,7 @@ mod tests {
     use super::{Operation, by_name, cleanup_targets, collective, facts, headline};
 
     #[test]
-    fn an_operation_reads_as_agents_cut_it() {
+    fn an_operation_has_the_format_that_agents_parse() {
         let document = document();
         let operation = document.descendants().find(|e| e.name() == "lrm_rsc_op").unwrap();
         let text = Operation::of(operation, "ser1").text();
@@ -345,7 +345,7 @@ mod tests {
     }
 
     #[test]
-    fn what_belongs_together_is_forgotten_together() {
+    fn cleanup_of_a_group_member_covers_the_whole_group() {
         let document = document();
         let whole = collective(&document, find(&document, "G1").unwrap());
         assert_eq!(whole.id(), Some("G"));

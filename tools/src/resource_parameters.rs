@@ -337,7 +337,7 @@ mod tests {
     }
 
     #[test]
-    fn ids_hold_only_what_ids_may() {
+    fn invalid_id_characters_are_replaced() {
         assert_eq!(pair_id("A-meta", "x#y z"), "A-meta-x_y_z");
     }
 }

@@ -385,7 +385,7 @@ mod tests {
     use ::status::facts;
 
     #[test]
-    fn resources_are_found_where_their_histories_say() {
+    fn resource_locations_come_from_the_operation_history() {
         let status = facts::seen(&document()).status;
         let shown = |id: &str| {
             locations(&status, id)

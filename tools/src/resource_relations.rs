@@ -157,7 +157,7 @@ mod tests {
     use super::{BTreeSet, ConstraintPrinter, Side};
 
     #[test]
-    fn what_binds_a_resource_is_shown_from_both_ends() {
+    fn constraints_are_shown_from_both_resources() {
         let document = document();
         let show = |id: &str| {
             let mut printer = ConstraintPrinter::new(&document, false);
@@ -181,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_holds_now_is_shown() {
+    fn only_constraints_currently_in_effect_are_shown() {
         let mut document = document();
         let constraints = document.at_mut(&["configuration", "constraints"]).unwrap();
         for (id, end) in [("past", "2001-01-01"), ("present", "2999-01-01")] {

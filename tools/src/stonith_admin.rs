@@ -435,7 +435,7 @@ mod tests {
     use super::{answer, list_output};
 
     #[test]
-    fn times_that_are_none_are_refused_before_anything_is_fenced() {
+    fn invalid_times_are_refused_before_fencing() {
         for words in [["--reboot=ser1", "--delay=x"], ["-Fser1", "--timeout=soon"]] {
             let refused = answer(&words.map(str::to_owned)).unwrap_err();
             assert_eq!(refused.code, Some(ExitCode::Usage), "{}", refused.err);

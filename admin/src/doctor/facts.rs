@@ -31,6 +31,7 @@ pub(super) struct Facts {
     pub(super) current: Vec<Problem>,
     /// The `token` from corosync.conf, if it is set.
     pub(super) token_ms: Option<u64>,
+    pub(super) tie_breaker: corosync_conf::TieBreaker,
     /// The recorded operations, oldest first. Only root can read them.
     pub(super) operations: Vec<Operation>,
     pub(super) fencing: FenceFacts,

@@ -1,14 +1,23 @@
 //! Checks that every node can be fenced.
 
+use std::collections::BTreeMap;
+
 use cib::Element;
-use model::Interval;
+use model::{Interval, Score};
 use pengine::FenceDevice;
+use pengine::explain::Explanation;
 use status::fencings::Outcome;
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
-use stonithd::core::Method;
+use stonithd::core::{Method, device};
 
-use super::facts::Facts;
+use super::facts::{Facts, configured_id};
 use crate::fencing::{Forecasts, members};
+
+/// The smallest difference between two delays that decides a fence race.
+const LEAD_MIN_MS: u64 = 1_000;
+
+/// The lead that the remedy for a fence race gives to one node.
+const LEAD_SECS: u64 = 5;
 
 const CREATE_DEVICE: &str = "Create a device: pcs stonith create NAME AGENT OPTION=VALUE... ('pcs \
                              stonith list' shows the agents)";
@@ -120,42 +129,86 @@ fn untested_devices(facts: &Facts, forecasts: &Forecasts<'_>) -> Vec<Problem> {
             None => Remedy::run("Check that it responds", ["stonith_admin", "--query", &device.id]),
         };
         let state = "has not fenced any node lately";
-        device_problem(ProblemKind::FenceDeviceUntested, &device.id, state, remedy)
+        // A backup device is used only if another one fails, so no test fencing reaches it.
+        let severity = if targets.is_empty() { Severity::Notice } else { Severity::Warning };
+        Problem {
+            severity,
+            ..device_problem(ProblemKind::FenceDeviceUntested, &device.id, state, remedy)
+        }
     };
     forecasts.devices().iter().filter(|device| !worked.contains(&&device.id)).map(problem).collect()
 }
 
-/// Checks for a fence race in a two-node cluster in which no device has a delay.
+/// Checks for a fence race in a two-node cluster, in which both nodes are fenced after the same
+/// delay.
 fn race(facts: &Facts, forecasts: &Forecasts<'_>) -> Option<Problem> {
-    let has_delay = |device: &FenceDevice| {
-        let values = ["pcmk_delay_base", "pcmk_delay_max"].map(|name| device.parameters.get(name));
-        values.into_iter().flatten().any(|text| has_nonzero_duration(text))
+    let both: Vec<String> = facts.nodes().map(|node| node.name.clone()).collect();
+    let [first, second] = both.as_slice() else { return None };
+    let devices = |node: &str| -> Vec<&FenceDevice> {
+        let Method::Devices(ids) = forecasts.method(node, &both, true) else { return Vec::new() };
+        forecasts.devices().iter().filter(|device| ids.contains(&device.id)).collect()
     };
-    if facts.nodes().count() != 2
-        || facts.property("priority-fencing-delay").is_some_and(|text| has_nonzero_duration(&text))
-        || forecasts.devices().iter().any(has_delay)
-    {
+    let (of_first, of_second) = (devices(first), devices(second));
+    let first_ms =
+        fixed_delay_ms(&of_first, first)?.saturating_add(priority_delay_ms(facts, first, second));
+    let second_ms =
+        fixed_delay_ms(&of_second, second)?.saturating_add(priority_delay_ms(facts, second, first));
+    if first_ms.abs_diff(second_ms) >= LEAD_MIN_MS {
         return None;
     }
-    let both: Vec<String> = facts.nodes().map(|node| node.name.clone()).collect();
-    let (node, device) =
-        both.iter().find_map(|node| match forecasts.method(node, &both, true) {
-            Method::Devices(ids) => Some((node, ids.into_iter().next()?)),
-            Method::Watchdog | Method::Impossible(_) => None,
-        })?;
-    let message =
-        "two nodes that lose each other fence each other at once: both may be switched off";
-    let delay = format!("pcmk_delay_base={node}:5s");
-    let remedy =
-        Remedy::run(format!("Let {node} win"), ["pcs", "stonith", "update", &device, &delay]);
+    let (node, device) = match of_first.first() {
+        Some(device) => (first, device),
+        None => (second, of_second.first()?),
+    };
+    let mut message =
+        "two nodes that lose each other fence each other at once: both may be switched off"
+            .to_owned();
+    if first_ms > 0 {
+        message.push_str(&format!(" (both fencings have a delay of {})", Interval(first_ms)));
+    }
+    let seconds = device::delay_ms(device, node).0.div_ceil(1_000) + LEAD_SECS;
+    let delay = format!("pcmk_delay_base={node}:{seconds}s");
+    let mut command = vec!["pcs", "stonith", "update", &device.id, &delay];
+    // The maximum would limit the new delay.
+    command.extend(device.parameters.get("pcmk_delay_max").map(|_| "pcmk_delay_max="));
     let problem =
         Problem::new(ProblemKind::FenceRace, Severity::Warning, Subject::Cluster, message);
-    Some(problem.with_remedy(remedy))
+    Some(problem.with_remedy(Remedy::run(format!("Let {node} win"), command)))
 }
 
-/// Returns `true` if `text` is a nonzero duration such as `5s`, or a list that contains one, such
-/// as `ser1:5s;ser2:0s`.
-fn has_nonzero_duration(text: &str) -> bool {
-    let times = text.split([';', ' ']).map(|part| part.rsplit([':', '=']).next().unwrap_or(part));
-    times.filter_map(|time| time.parse().ok()).any(|Interval(ms)| ms > 0)
+/// Returns the time that the fencer and the agents wait before `devices` fence `target`, or `None`
+/// if it is random.
+fn fixed_delay_ms(devices: &[&FenceDevice], target: &str) -> Option<u64> {
+    let delay = |device: &&FenceDevice| {
+        let (least, most) = device::delay_ms(device, target);
+        let of_agent = device.parameters.get("delay").map_or(0, |text| duration_ms(text));
+        (most - least < LEAD_MIN_MS).then_some(least.saturating_add(of_agent))
+    };
+    devices.iter().map(delay).try_fold(0, |sum: u64, ms| Some(sum.saturating_add(ms?)))
+}
+
+/// Returns `priority-fencing-delay` if the resources of `target` have a higher priority than those
+/// of `rival`, and otherwise 0.
+fn priority_delay_ms(facts: &Facts, target: &str, rival: &str) -> u64 {
+    let delay = facts.property("priority-fencing-delay").map_or(0, |text| duration_ms(&text));
+    if delay > 0 && node_priority(facts, target) > node_priority(facts, rival) { delay } else { 0 }
+}
+
+/// Returns the sum of the priorities of a node's resources. A promoted instance counts one more.
+fn node_priority(facts: &Facts, node: &str) -> i64 {
+    let primitives: BTreeMap<&str, &Element> =
+        cib::resources::primitives(&facts.cib).filter_map(|one| Some((one.id()?, one))).collect();
+    let priority = |one: &Explanation| {
+        let element = primitives.get(configured_id(&one.resource))?;
+        let text =
+            status::effective::effective(&facts.cib, element, "meta_attributes", "priority")?;
+        let priority = i64::from(text.parse::<Score>().ok()?.value());
+        (priority != 0).then(|| priority + i64::from(one.role == "Promoted"))
+    };
+    let active = facts.placements.iter().filter(|one| one.active_on.iter().any(|on| on == node));
+    active.filter_map(priority).sum()
+}
+
+fn duration_ms(text: &str) -> u64 {
+    text.parse().map_or(0, |Interval(ms)| ms)
 }

@@ -51,6 +51,7 @@ impl Session {
             is_filtered: self.is_filtered(),
             current: current.problems,
             token_ms: conf.totem.token_ms,
+            tie_breaker: conf.quorum.auto_tie_breaker.clone().unwrap_or_default(),
             now,
             options,
             cib,

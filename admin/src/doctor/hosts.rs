@@ -102,7 +102,8 @@ fn boot(facts: &Facts) -> Option<Problem> {
     if disabled.is_empty() {
         return None;
     }
-    let votes = Votes::of_cluster(&facts.info, |name, _| !disabled.contains(&name));
+    let votes =
+        Votes::of_cluster(&facts.info, &facts.tie_breaker, |name, _| !disabled.contains(&name));
     let names = disabled.join(", ");
     let (severity, message) = if disabled.len() == facts.hosts.len() {
         let text = "no node starts the cluster at boot, so nothing runs after a power failure";

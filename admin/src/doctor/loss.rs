@@ -7,13 +7,12 @@ use crmd::simulation;
 use pengine::explain::{
     Cause, ExplainScope, Explanation, NodeScoreBreakdown, Shortage, explain_into,
 };
+use status::explain_text::action_reason;
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 
 use super::facts::{Facts, configured_id};
 use super::resources::possible_nodes;
 use crate::votes::Votes;
-
-const PROMOTED: &str = "Promoted";
 
 pub(super) fn check(facts: &Facts) -> Vec<Problem> {
     let available = facts.available_nodes();
@@ -22,7 +21,10 @@ pub(super) fn check(facts: &Facts) -> Vec<Problem> {
         return Vec::new();
     }
     let keeps_quorum = |lost: &str| {
-        Votes::of_cluster(&facts.info, |name, is_member| is_member && name != lost).is_quorate()
+        Votes::of_cluster(&facts.info, &facts.tie_breaker, |name, is_member| {
+            is_member && name != lost
+        })
+        .is_quorate()
     };
     let nodes = facts.nodes().filter(|node| available.contains(&node.name.as_str()));
     let nodes = nodes.filter(|node| !node.running.is_empty() && keeps_quorum(&node.name));
@@ -31,7 +33,7 @@ pub(super) fn check(facts: &Facts) -> Vec<Problem> {
 
 /// Returns the configured ids of the resources that have an instance which passes `test`.
 fn with_instance(all: &[Explanation], test: impl Fn(&Explanation) -> bool) -> BTreeSet<&str> {
-    let selected = all.iter().filter(|one| one.target.is_some() && test(one));
+    let selected = all.iter().filter(|one| one.will_run() && test(one));
     selected.map(|one| configured_id(&one.resource)).collect()
 }
 
@@ -57,7 +59,7 @@ fn after_loss(facts: &Facts, node: &str) -> Vec<Problem> {
     let stopped = stopped.filter_map(|id| Some((*id, *by_id.get(id)?)));
     let mut problems: Vec<Problem> =
         stopped.map(|(id, one)| stopped_problem(node, id, one)).collect();
-    let is_promoted = |one: &Explanation| one.next_role == PROMOTED;
+    let is_promoted = Explanation::will_be_promoted;
     let promoted = with_instance(&facts.placements, is_promoted);
     let still_promoted = with_instance(&after, is_promoted);
     for id in promoted.difference(&still_promoted).filter(|id| still_running.contains(*id)) {
@@ -78,6 +80,12 @@ fn problem(kind: ProblemKind, node: &str, id: &str, message: String) -> Problem 
 }
 
 fn stopped_problem(node: &str, id: &str, placement: &Explanation) -> Problem {
+    if placement.target.is_some() {
+        let why = placement.actions.first().and_then(|action| action_reason(action, placement));
+        let why = why.map(|why| format!(": {why}")).unwrap_or_default();
+        let message = format!("if {node} is lost, {id} cannot run{why}");
+        return problem(ProblemKind::NoFailover, node, id, message);
+    }
     let usable = placement.nodes.iter().filter(|one| one.unavailable.is_empty());
     let lacks: Vec<String> = usable.filter_map(lack_of_capacity).collect();
     if lacks.is_empty() {

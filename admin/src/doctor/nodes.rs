@@ -28,7 +28,9 @@ fn next_loss(facts: &Facts) -> Option<Problem> {
         nodes.map(|node| node.name.as_str()).collect()
     };
     let (members, absent) = (names(true), names(false));
-    let without = |lost: &str| Votes::of_cluster(info, |name, member| member && name != lost);
+    let without = |lost: &str| {
+        Votes::of_cluster(info, &facts.tie_breaker, |name, member| member && name != lost)
+    };
     let vital: Vec<&str> = members.iter().copied().filter(|n| !without(n).can_recover()).collect();
     // The check of sbd describes a pair that has only watchdogs.
     let has_sbd =

@@ -106,8 +106,12 @@ pub(super) fn possible_nodes(placement: &Explanation) -> Vec<&str> {
 
 /// Returns `true` if a resource is intentionally not running, for example because it is disabled.
 fn is_unwanted(node: &NodeScoreBreakdown) -> bool {
+    use BuiltIn::{MustStop, NoTicket, Removed, TicketLost, TicketStandby};
     let is_intended = |cause: &Cause| {
-        matches!(cause, Cause::BuiltIn { name: BuiltIn::MustStop | BuiltIn::Removed })
+        matches!(
+            cause,
+            Cause::BuiltIn { name: MustStop | Removed | NoTicket | TicketLost | TicketStandby }
+        )
     };
     node.contributions.iter().any(|part| is_intended(&part.cause))
 }

@@ -18,7 +18,8 @@ const GOOD: &str = r#"<cib have-quorum="1"><configuration><crm_config><cluster_p
     <nvpair id="o1" name="priority-fencing-delay" value="5s"/></cluster_property_set></crm_config>
     <nodes><node id="1" uname="ser1"/><node id="2" uname="ser2"/></nodes><resources>
     <primitive id="power" class="stonith" type="fence_x"><instance_attributes id="p">
-    <nvpair id="p1" name="pcmk_host_list" value="ser1 ser2"/></instance_attributes></primitive>
+    <nvpair id="p1" name="pcmk_host_list" value="ser1 ser2"/>
+    <nvpair id="p2" name="pcmk_delay_base" value="ser1:5s"/></instance_attributes></primitive>
     <primitive id="web" class="ocf" provider="heartbeat" type="Dummy"><operations>
     <op id="m" name="monitor" interval="10s" timeout="5s" on-fail="stop"/></operations>
     </primitive></resources><constraints/></configuration><status>
@@ -47,6 +48,7 @@ fn facts(text: &str) -> Facts {
         is_filtered: false,
         current: Vec::new(),
         token_ms: None,
+        tie_breaker: corosync_conf::TieBreaker::Lowest,
         operations: Vec::new(),
         fencing: FenceFacts::default(),
         asked_ms: (0, 100),
@@ -98,7 +100,12 @@ fn each_fault_of_the_configuration_has_its_kind() {
         (delay, property("stonith-enabled", "false"), &[FencingDisabled][..]),
         (delay, property("maintenance-mode", "true"), &[MaintenanceMode]),
         (delay, property("no-quorum-policy", "ignore"), &[UnsafeQuorumPolicy]),
-        (r#"value="5s"/></cl"#, r#"value="0"/></cl"#.to_owned(), &[FenceRace]),
+        ("ser1:5s", "0".to_owned(), &[FenceRace]),
+        (
+            "<constraints/>",
+            r#"<constraints><rsc_ticket id="k" rsc="web" ticket="site"/></constraints>"#.to_owned(),
+            &[],
+        ),
         ("ser1 ser2", "ser1".to_owned(), &[NodeUnfenceable]),
         ("<constraints/>", ban("power"), &[NodeUnfenceable]),
         ("<constraints/>", ban("web"), &[ResourceConfined]),
@@ -202,4 +209,113 @@ fn a_longer_timeout_keeps_the_other_settings_of_the_operation() {
     let expected = "a monitor of web took 4000 ms, and has 5000 ms at most. Give it more time: pcs \
                     resource update web op monitor interval=10s on-fail=stop timeout=13s";
     assert_eq!(with(4_000), [expected]);
+}
+
+#[test]
+fn a_resource_that_is_ordered_after_a_confined_one_is_lost_with_it() {
+    let rest = r#"<primitive id="first" class="ocf" provider="heartbeat" type="Dummy"/></resources>
+        <constraints><rsc_location id="l" rsc="first" node="ser2" score="-INFINITY"/>
+        <rsc_order id="o1" first="first" then="web"/></constraints>"#;
+    let started = r#"expected="member"><lrm id="1"><lrm_resources>
+        <lrm_resource id="first" class="ocf" provider="heartbeat" type="Dummy"><lrm_rsc_op id="first_last_0"
+        operation="start" call-id="2" rc-code="0" op-status="0" interval="0" transition-key="1:1:0:u"
+        transition-magic="0:0;1:1:0:u"/></lrm_resource></lrm_resources></lrm></node_state>"#;
+    let text = GOOD.replace("</resources><constraints/>", rest);
+    let found = texts(&facts(&text.replacen(r#"expected="member"/>"#, started, 1)));
+    let expected = "if ser1 is lost, web cannot run: the start of first, which must come first";
+    assert!(found.iter().any(|text| text.contains(expected)), "{found:?}");
+}
+
+#[test]
+fn the_timeout_of_a_second_monitor_is_set_by_its_id() {
+    let second = r#"<op id="deep" name="monitor" interval="60s" timeout="3s"/></operations>"#;
+    let with = |interval_ms| {
+        let mut facts = facts(&GOOD.replace("</operations>", second));
+        let (resource, action) = ("web".to_owned(), "monitor".to_owned());
+        let monitor = RecurringOperation {
+            resource,
+            action,
+            interval_ms,
+            longest_ms: 19_000,
+            ..Default::default()
+        };
+        facts.hosts.get_mut("ser2").unwrap().as_mut().unwrap().facts.slow_operations =
+            vec![monitor];
+        examine(&facts).into_iter().flat_map(|one| one.remedy.unwrap().command).collect::<Vec<_>>()
+    };
+    assert_eq!(
+        with(60_000),
+        ["cibadmin", "--modify", "--xml-text", r#"<op id="deep" timeout="58s"/>"#]
+    );
+    assert_eq!(with(10_000)[..3], ["pcs", "resource", "update"]);
+    assert_eq!(with(30_000), [""; 0], "the monitor is no longer configured");
+}
+
+/// Adds a device with these parameters.
+fn with_device(text: &str, id: &str, parameters: &[(&str, &str)]) -> String {
+    let pair = |(name, value): &(&str, &str)| {
+        format!(r#"<nvpair id="{id}-{name}" name="{name}" value="{value}"/>"#)
+    };
+    let pairs: Vec<String> = parameters.iter().map(pair).collect();
+    let device = format!(
+        r#"<primitive id="{id}" class="stonith" type="fence_x"><instance_attributes id="{id}-i">{}</instance_attributes></primitive></resources>"#,
+        pairs.concat()
+    );
+    text.replace("</resources>", &device)
+}
+
+#[test]
+fn an_untested_device_is_a_warning_only_as_a_first_choice() {
+    let severities = |first: &str, second: &str| {
+        let levels = format!(
+            r#"<constraints/><fencing-topology><fencing-level id="l1" target="ser2" index="1" devices="{first}"/>
+            <fencing-level id="l2" target="ser2" index="2" devices="{second}"/></fencing-topology>"#
+        );
+        let text = with_device(GOOD, "spare", &[("pcmk_host_list", "ser2")]);
+        let problems = examine(&facts(&text.replace("<constraints/>", &levels)));
+        problems.iter().map(|one| (one.kind, one.severity)).collect::<Vec<_>>()
+    };
+    assert_eq!(
+        severities("power", "spare"),
+        [(ProblemKind::FenceDeviceUntested, Severity::Notice)]
+    );
+    assert_eq!(
+        severities("spare", "power"),
+        [(ProblemKind::FenceDeviceUntested, Severity::Warning)]
+    );
+}
+
+#[test]
+fn a_fence_race_is_judged_by_the_delay_of_each_target() {
+    let remedy = |text: &str| {
+        let race = examine(&facts(text)).into_iter().find(|one| one.kind == ProblemKind::FenceRace);
+        race.map(|race| race.remedy.unwrap().command[4..].join(" "))
+    };
+    let limited =
+        |base: &str| format!(r#"{base}"/><nvpair id="p3" name="pcmk_delay_max" value="5s"#);
+    for (delay, expected) in [
+        ("5s".to_owned(), Some("pcmk_delay_base=ser1:10s")),
+        ("ser1:5s;ser2:5s".to_owned(), Some("pcmk_delay_base=ser1:10s")),
+        ("ser1:5s;ser2:9s".to_owned(), None),
+        (limited("0"), None),
+        (limited("ser1:5s;ser2:9s"), Some("pcmk_delay_base=ser1:10s pcmk_delay_max=")),
+        (
+            r#"0"/><nvpair id="p3" name="delay" value="10"#.to_owned(),
+            Some("pcmk_delay_base=ser1:5s"),
+        ),
+    ] {
+        assert_eq!(remedy(&GOOD.replace("ser1:5s", &delay)).as_deref(), expected, "{delay}");
+    }
+    let undelayed = GOOD.replace("ser1:5s", "0");
+    let own = [("pcmk_host_list", "ser2"), ("delay", "10")];
+    assert_eq!(remedy(&with_device(&undelayed.replace("ser1 ser2", "ser1"), "other", &own)), None);
+
+    let started = r#"expected="member"><lrm id="1"><lrm_resources>
+        <lrm_resource id="web" class="ocf" provider="heartbeat" type="Dummy"><lrm_rsc_op id="web_last_0"
+        operation="start" call-id="2" rc-code="0" op-status="0" interval="0" transition-key="1:1:0:u"
+        transition-magic="0:0;1:1:0:u"/></lrm_resource></lrm_resources></lrm></node_state>"#;
+    let running = undelayed.replacen(r#"expected="member"/>"#, started, 1);
+    assert!(remedy(&running).is_some(), "priority-fencing-delay needs a priority");
+    let priority = r#"<meta_attributes id="t"><nvpair id="t1" name="priority" value="1"/></meta_attributes><operations>"#;
+    assert_eq!(remedy(&running.replace("<operations>", priority)), None);
 }

@@ -29,12 +29,15 @@ pub(super) fn check(facts: &Facts) -> Vec<Problem> {
         // No timeout is so short that a quicker run could come close to it.
         let limit = (took >= 100).then(|| limit_ms(&facts.cib, id, action, interval_ms))?;
         let percent = if action == "stop" { CLOSE_STOP_PERCENT } else { CLOSE_PERCENT };
-        (took.saturating_mul(100) > limit.saturating_mul(percent)).then(|| {
-            let message = format!("a {action} of {id} took {took} ms, and has {limit} ms at most");
-            let (kind, subject) = (ProblemKind::TimeoutTooShort, Subject::Resource(id.to_owned()));
-            let remedy = longer_timeout(primitive, (id, action, interval_ms), took * 3 / 1_000 + 1);
-            Problem::new(kind, Severity::Warning, subject, message).with_remedy(remedy)
-        })
+        if took.saturating_mul(100) <= limit.saturating_mul(percent) {
+            return None;
+        }
+        let message = format!("a {action} of {id} took {took} ms, and has {limit} ms at most");
+        let (kind, subject) = (ProblemKind::TimeoutTooShort, Subject::Resource(id.to_owned()));
+        let primitive = status::effective::with_template(&facts.cib, primitive);
+        let command = timeout_command(&primitive, (id, action, interval_ms), took * 3 / 1_000 + 1)?;
+        let remedy = Remedy::run("Give it more time", command);
+        Some(Problem::new(kind, Severity::Warning, subject, message).with_remedy(remedy))
     };
     longest_runs(facts).into_iter().filter_map(problem).collect()
 }
@@ -70,18 +73,30 @@ fn recorded_run<'a>(history: &'a Element, entry: &'a Element) -> Option<(Key<'a>
     Some((key, entry.get("exec-time").filter(|_| has_succeeded)?.parse().ok()?))
 }
 
-/// Returns the command that sets a timeout. It replaces the whole operation, so it repeats the
-/// operation's other settings.
-fn longer_timeout(primitive: &Element, (id, action, interval_ms): Key<'_>, seconds: u64) -> Remedy {
+/// Returns the command that sets a timeout, or `None` for a recurring operation that is no longer
+/// configured.
+fn timeout_command(
+    primitive: &Element,
+    (id, action, interval_ms): Key<'_>,
+    seconds: u64,
+) -> Option<Vec<String>> {
     let area = if pcs::resource::is_stonith(primitive) { "stonith" } else { "resource" };
     let mut command = ["pcs", area, "update", id, "op", action].map(str::to_owned).to_vec();
-    let mut operations = primitive.children_named("operations").flat_map(Element::children);
-    let configured = operations.find(|operation| {
+    let operations = primitive.children_named("operations").flat_map(Element::children);
+    let operations: Vec<&Element> =
+        operations.filter(|one| one.get("name") == Some(action)).collect();
+    let configured = operations.iter().find(|operation| {
         let interval = operation.get("interval").and_then(|text| text.parse().ok());
-        operation.get("name") == Some(action)
-            && interval.map_or(0, |Interval(ms)| ms) == interval_ms
+        interval.map_or(0, |Interval(ms)| ms) == interval_ms
     });
     match configured {
+        Some(operation) if !is_replaced_by_update(operation, &operations) => {
+            let change = format!(r#"<op id="{}" timeout="{seconds}s"/>"#, operation.id()?);
+            return Some(
+                ["cibadmin", "--modify", "--xml-text", &change].map(str::to_owned).to_vec(),
+            );
+        }
+        // The update replaces the whole operation, so it repeats the other settings.
         Some(operation) => {
             let level = pcs::nvset::value(operation, "instance_attributes", "OCF_CHECK_LEVEL");
             let kept = operation
@@ -90,8 +105,17 @@ fn longer_timeout(primitive: &Element, (id, action, interval_ms): Key<'_>, secon
             let kept = kept.chain(level.map(|level| ("OCF_CHECK_LEVEL", level)));
             command.extend(kept.map(|(name, value)| format!("{name}={value}")));
         }
+        None if interval_ms > 0 => return None,
         None => command.push(format!("interval={}", Interval(interval_ms))),
     }
     command.push(format!("timeout={seconds}s"));
-    Remedy::run("Give it more time", command)
+    Some(command)
+}
+
+/// Returns `true` if `pcs resource update` can address an operation among those of the same name.
+/// It takes the first one with the given role, and knows only the current names of roles.
+fn is_replaced_by_update(operation: &Element, all: &[&Element]) -> bool {
+    let role = |one: &Element| one.get("role").map(|role| pcs::constraint::role(role).0);
+    let first = all.iter().find(|one| role(one).as_deref() == operation.get("role"));
+    first.is_some_and(|first| first.id() == operation.id())
 }

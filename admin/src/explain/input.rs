@@ -5,13 +5,15 @@ use std::time::Duration;
 use cib::Element;
 use client::{cib_source, saved_inputs};
 use pcs::cluster::protocol::{Request, SavedInput};
+use status::facts::seen;
 use status::time::Time;
 
 use super::decision::Decision;
 use super::report::ExplainReport;
 use super::{ExplainError, ExplainInput, ExplainRequest};
 use crate::hosts::{RemoteHost, node_names};
-use crate::plan::{simulate_node_states, upgrade};
+use crate::plan::{set_quorum, simulate_lost, simulate_online, upgrade};
+use crate::votes::{Votes, tie_breaker};
 use crate::{Error, Progress, Result, Session};
 
 /// The timeout for fetching a saved input, so that an unreachable host does not block the request.
@@ -46,11 +48,39 @@ impl Session {
             }
         };
         let mut document = upgrade(document)?;
-        let is_current = self.is_live() && request.input == ExplainInput::Current;
-        simulate_node_states(&mut document, &request.nodes_up, &[])?;
-        report.problems = self.forecast_loss(&document, &request.nodes_down, is_current)?;
-        simulate_node_states(&mut document, &[], &request.nodes_down)?;
+        if request.simulates_nodes() {
+            self.simulate_nodes(request, &mut document, report)?;
+        }
         Ok(document)
+    }
+
+    /// Applies the requested node states, and notes the obstacles to a recovery in `report`.
+    fn simulate_nodes(
+        &mut self,
+        request: &ExplainRequest,
+        document: &mut Element,
+        report: &mut ExplainReport,
+    ) -> Result {
+        let ExplainRequest { nodes_up, nodes_down, .. } = request;
+        let is_current = self.is_live() && request.input == ExplainInput::Current;
+        simulate_online(document, nodes_up)?;
+        report.problems = self.forecast_loss(document, nodes_down, is_current)?;
+        let stays = |name: &str, is_member: bool| {
+            let is_in = |names: &[String]| names.iter().any(|one| one == name);
+            (is_member || is_in(nodes_up)) && !is_in(nodes_down)
+        };
+        let votes = match is_current {
+            true => Votes::of_cluster(&self.cluster()?.info()?, &tie_breaker(self.host()), stays),
+            false => Votes::of_status(&seen(document).status, stays),
+        };
+        let stall = votes.stall().filter(|stall| !report.problems.contains(stall));
+        report.problems.extend(stall);
+        // Without quorum nothing is recovered anyway, and that is the more useful answer.
+        let is_fenced =
+            |node: &str| !votes.is_quorate() || !report.unfenceable().any(|(name, _)| name == node);
+        simulate_lost(document, nodes_down, is_fenced)?;
+        set_quorum(document, votes);
+        Ok(())
     }
 
     /// Searches all nodes for the newest scheduler input at or before a time, and returns it with

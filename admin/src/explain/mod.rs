@@ -15,8 +15,9 @@ use pengine::excerpt;
 use pengine::explain::{ExplainScope, Explained, explain_into};
 use status::clock;
 use status::clone_verdict::CloneSummary;
+use status::indexed_cib::IndexedCib;
 use status::time::Time;
-use status::verdict::StateSource;
+use status::verdict::{StateSource, Verdicts};
 
 pub use decision::Decision;
 pub use error::ExplainError;
@@ -35,7 +36,7 @@ pub struct ExplainRequest {
     pub input: ExplainInput,
     /// The nodes to treat as online.
     pub nodes_up: Vec<String>,
-    /// The nodes to treat as lost and fenced.
+    /// The nodes to treat as lost, and as fenced if their fencing can succeed.
     pub nodes_down: Vec<String>,
     /// A node that must be in the configuration, because the caller will show only its scores.
     pub node: Option<String>,
@@ -98,6 +99,7 @@ impl Session {
             }
         };
         report.is_filtered = is_live && self.is_filtered();
+        let cib = IndexedCib::new(&document);
         let subjects = match &request.id {
             Some(id) => explained.of(id),
             None => explained.resources.iter().collect(),
@@ -106,7 +108,7 @@ impl Session {
             if subjects.is_empty() {
                 return Err(ExplainError::unknown_resource(id, &document, report.decision).into());
             }
-            report.clone = CloneSummary::of(&subjects, &document);
+            report.clone = CloneSummary::of(&subjects, &cib);
         }
         if let Some(node) = &request.node
             && !subjects.iter().flat_map(|one| &one.nodes).any(|known| known.node == *node)
@@ -114,15 +116,17 @@ impl Session {
             return Err(ExplainError::UnknownNode(node.clone()).into());
         }
         let source = if is_now { StateSource::Now } else { StateSource::Hypothetical };
-        let of = |subject| ResourceReport::new(subject, &explained, &document, source);
+        let verdicts = Verdicts::new(&explained, &cib, source);
+        let of = |subject| ResourceReport::new(subject, verdicts.of(subject), &cib);
         report.resources = subjects.into_iter().map(of).collect();
         let actions = explained.plan.report.actions.iter();
         // Only a fencing has neither a source nor a destination.
         let fencing =
             actions.filter(|action| action.source.is_none() && action.destination.is_none());
         report.fencing = fencing.cloned().collect();
+        report.note_obstacles();
         if let Some(id) = &request.id {
-            report.add_details(&document, is_now);
+            report.add_details(&cib, is_now);
             if is_now && !request.without_runtime {
                 self.add_runtime(&mut report, id, &document)?;
             }

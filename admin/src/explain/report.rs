@@ -3,19 +3,20 @@
 use std::cell::LazyCell;
 
 use cib::Element;
-use pengine::PlannedAction;
-use pengine::explain::{Cause, Explained, Explanation};
+use pengine::explain::{Cause, Explanation};
+use pengine::{ActionCause, PlannedAction};
 use serde::Serialize;
 use status::clock;
 use status::clone_verdict::CloneSummary;
 use status::durations::{Durations, RecurringOperation};
-use status::history_text::{LastOperation, NodeFailures, has_failed};
+use status::history_text::{LastOperation, NodeFailures};
+use status::indexed_cib::IndexedCib;
 use status::last_operation::PendingOperation;
 use status::live::Wait;
-use status::problem::{Problem, Remedy};
-use status::root_cause::RootCause;
+use status::problem::{Problem, ProblemKind, Remedy, Subject};
+use status::root_cause::{RootCause, Verdict};
 use status::time::Time;
-use status::verdict::{self, StateSource};
+use status::verdict;
 
 use super::decision::Decision;
 use crate::history::{self, Entry};
@@ -128,20 +129,65 @@ impl ExplainReport {
         }
     }
 
+    /// Returns the lost nodes whose fencing cannot succeed, each with its problem.
+    pub(super) fn unfenceable(&self) -> impl Iterator<Item = (&str, &Problem)> {
+        self.problems.iter().filter_map(|problem| match (&problem.subject, problem.kind) {
+            (Subject::Node(node), ProblemKind::NodeUnfenceable) => Some((node.as_str(), problem)),
+            _ => None,
+        })
+    }
+
+    /// Replaces the verdicts that promise a recovery which one of the problems prevents.
+    pub(super) fn note_obstacles(&mut self) {
+        let mut resources = std::mem::take(&mut self.resources);
+        for resource in &mut resources {
+            if let Some(verdict) = self.obstacle(resource) {
+                resource.set_verdict(verdict);
+            }
+        }
+        self.resources = resources;
+    }
+
+    fn obstacle(&self, resource: &ResourceReport) -> Option<Verdict> {
+        let Explanation { resource: id, actions, .. } = &resource.explanation;
+        let action = actions.first().filter(|_| resource.explanation.will_run())?;
+        let verdict = |cause, why: &str, problem: &Problem| Verdict {
+            text: format!("{id} cannot {} ({}): {why}", action.verb.to_lowercase(), action.details),
+            cause,
+            depends_on: Vec::new(),
+            remedies: Vec::from_iter(problem.remedy.clone()),
+        };
+        if let Some(stall) = self.problems.iter().find(|one| one.kind == ProblemKind::QuorumLoss) {
+            let why = "the remaining nodes are too few to recover anything";
+            return Some(verdict(RootCause::AwaitsBlockedAction, why, stall));
+        }
+        // These actions follow the recovery of a resource that ran on the lost node.
+        let follows =
+            action.verb == "Promote" || matches!(action.cause, Some(ActionCause::Required(_)));
+        let is_awaited = |lost: &str| match &resource.cause {
+            RootCause::AwaitsFencing { node } => node == lost,
+            _ => follows && self.fencing.iter().any(|fencing| fencing.subject == lost),
+        };
+        let (node, problem) = self.unfenceable().find(|(node, _)| is_awaited(node))?;
+        let why = format!("it waits for the fencing of {node}, which cannot succeed");
+        Some(verdict(RootCause::AwaitsFencing { node: node.to_owned() }, &why, problem))
+    }
+
     /// Adds the operations, failures and constraints that the CIB records for each resource.
-    pub(super) fn add_details(&mut self, document: &Element, is_live: bool) {
+    pub(super) fn add_details(&mut self, cib: &IndexedCib<'_>, is_live: bool) {
+        let document = cib.document;
         let (now, options) = clock::scheduler();
         let status = LazyCell::new(|| pengine::status::read(document, now, &options));
         for resource in &mut self.resources {
             let explanation = &resource.explanation;
             let (id, nodes) = (&explanation.resource, &explanation.active_on);
-            resource.pending = PendingOperation::of(document, id, nodes, is_live.then_some(now));
+            resource.pending = PendingOperation::of(cib, id, nodes, is_live.then_some(now));
             resource.operations = LastOperation::of(id, nodes, document);
             resource.constraints = constraints(explanation);
-            if has_failed(id, document) {
+            if cib.has_failed(id) {
                 resource.failures = NodeFailures::of(explanation, &status, document);
                 if is_live {
-                    resource.note_restart_loop(&status, Time::from_unix_ms(now.0), document);
+                    resource.note_restart_loop(&status, Time::from_unix_ms(now.0), cib);
                 }
             }
         }
@@ -149,16 +195,10 @@ impl ExplainReport {
 }
 
 impl ResourceReport {
-    pub(super) fn new(
-        subject: &Explanation,
-        explained: &Explained<()>,
-        document: &Element,
-        source: StateSource,
-    ) -> Self {
-        let verdict = verdict::of_plan(subject, explained, document, source);
+    pub(super) fn new(subject: &Explanation, verdict: Verdict, cib: &IndexedCib<'_>) -> Self {
         let mut explanation = subject.clone();
         for action in &mut explanation.actions {
-            action.reason = verdict::action_reason(action, subject, document);
+            action.reason = verdict::action_reason(action, subject, cib);
         }
         Self {
             remedy: verdict.first_remedy(),
@@ -187,15 +227,23 @@ impl ResourceReport {
         &mut self,
         status: &pengine::status::Status,
         now: Time,
-        document: &Element,
+        cib: &IndexedCib<'_>,
     ) {
-        let Explanation { resource, target: Some(node), .. } = &self.explanation else { return };
+        let Some(node) = &self.explanation.target else { return };
         if let Some(count) = status::diagnosis::restart_loop(status, self.base_id(), node, now) {
-            let verdict = verdict::restart_loop(resource, node, count, &self.verdict, document);
-            self.remedy = verdict.first_remedy();
-            (self.verdict, self.cause, self.remedies) =
-                (verdict.text, verdict.cause, verdict.remedies);
+            self.set_verdict(verdict::restart_loop(
+                &self.explanation,
+                node,
+                count,
+                &self.verdict,
+                cib,
+            ));
         }
+    }
+
+    fn set_verdict(&mut self, verdict: Verdict) {
+        self.remedy = verdict.first_remedy();
+        (self.verdict, self.cause, self.remedies) = (verdict.text, verdict.cause, verdict.remedies);
     }
 }
 

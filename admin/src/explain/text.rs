@@ -34,7 +34,7 @@ impl ExplainReport {
             }
             lines.push(resource.verdict.clone());
             lines.extend(resource.last_change.iter().filter_map(last_change));
-            lines.extend(remedy_lines(&resource.remedies, resource.remedies.len() > 1));
+            lines.extend(remedy_lines(&resource.remedies));
             if at == 0 {
                 lines
                     .extend(self.waiting.iter().map(|wait| format!("  Waiting: {}", wait.problem)));

@@ -5,11 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use cib::Element;
 use exec::secrets::Secrets;
 use status::clock;
-use status::fencings::{FencerInfo, Fencing};
+use status::fencings::{FencerInfo, Fencing, Outcome};
 use status::live::LiveInfo;
 use stonithd::AgentError;
 use stonithd::core::Forecaster;
 use stonithd::core::device::configured_coverage;
+use stonithd::probe::{Finding, probe};
 
 use crate::{Host, Result, hosts};
 
@@ -20,6 +21,8 @@ pub(crate) struct FenceFacts {
     pub(crate) local_node: String,
     /// The agents' responses on whether a device can fence a node, by device and node.
     pub(crate) checks: BTreeMap<(String, String), Result<bool, AgentError>>,
+    /// The results of probing the devices whose parameters name their targets, by device and node.
+    pub(crate) probes: BTreeMap<(String, String), Finding>,
     /// The fence agents that a node is known to lack, as pairs of node and agent.
     pub(crate) missing_agents: BTreeSet<(String, String)>,
     pub(crate) fencer: Option<FencerInfo>,
@@ -47,7 +50,9 @@ impl FenceFacts {
             return Ok(facts);
         }
         let secrets = Secrets::below(host.paths.secrets_dir());
-        let checks = hosts::run(async {
+        // A device may allow only one login at a time, and a real fencing needs it.
+        let may_probe = info.fencings.iter().all(|one| one.outcome != Outcome::Pending);
+        let responses = hosts::run(async {
             let mut tasks = tokio::task::JoinSet::new();
             for device in forecaster.devices() {
                 let device = device.on(&info.local_node).into_owned();
@@ -58,13 +63,20 @@ impl FenceFacts {
                 }
                 tasks.spawn(async move {
                     let results = stonithd::coverage::can_fence(&device, &targets, &secrets).await;
-                    let keys = targets.into_iter().map(|node| (device.id.clone(), node));
-                    keys.zip(results).collect::<Vec<_>>()
+                    let probes = if may_probe {
+                        probe(&device, &targets, &secrets).await
+                    } else {
+                        BTreeMap::new()
+                    };
+                    (device.id, targets.into_iter().zip(results), probes)
                 });
             }
             tasks.join_all().await
         })?;
-        facts.checks = checks.into_iter().flatten().collect();
+        for (id, checks, probes) in responses {
+            facts.checks.extend(checks.map(|(node, check)| ((id.clone(), node), check)));
+            facts.probes.extend(probes.into_iter().map(|(node, one)| ((id.clone(), node), one)));
+        }
         Ok(facts)
     }
 
@@ -79,6 +91,7 @@ impl FenceFacts {
         });
         let kept: BTreeSet<&String> = kept.map(|device| &device.id).collect();
         self.checks.retain(|(device, _), _| kept.contains(device));
+        self.probes.retain(|(device, _), _| kept.contains(device));
         if let Some(fencer) = &mut self.fencer {
             fencer.distrusted.retain(|one| kept.contains(&one.device));
         }

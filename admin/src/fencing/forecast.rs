@@ -7,8 +7,9 @@ use status::clock;
 use status::fencings::Outcome;
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 use stonithd::AgentError;
-use stonithd::core::device::configured_coverage;
+use stonithd::core::device::{configured_coverage, is_renamed};
 use stonithd::core::{Forecaster, Loss, Method};
+use stonithd::probe::Finding;
 
 use super::facts::FenceFacts;
 use super::remedy::{self, Situation};
@@ -179,6 +180,9 @@ impl<'a> Forecasts<'a> {
             let text = format!("the {task} of the fence device {id} failed on {node}: {reason}");
             return Some((Severity::Warning, text, query));
         }
+        if let Some(doubt) = self.probe_doubt(device, target) {
+            return Some(doubt);
+        }
         let users = others.iter().filter(|member| !device.forbidden_on.contains(*member));
         let mut assumed = None;
         for member in users {
@@ -192,6 +196,52 @@ impl<'a> Forecasts<'a> {
         let list = ["stonith_admin", "--list", target];
         let remedy = Remedy::run("Check it as root", list).on_node(member);
         Some((Severity::Notice, reason, remedy))
+    }
+
+    /// Returns the doubt that follows from the probe of a device, or from the lack of one.
+    fn probe_doubt(
+        &self,
+        device: &FenceDevice,
+        target: &str,
+    ) -> Option<(Severity, String, Remedy)> {
+        let (id, local_node) = (device.id.as_str(), &self.facts.local_node);
+        let doctor = ["pcs", "cluster", "doctor"];
+        let Some(finding) = self.facts.probes.get(&(id.to_owned(), target.to_owned())) else {
+            let is_unchecked = !local_node.is_empty()
+                && configured_coverage(device, target).is_some()
+                && is_renamed(device, target);
+            return is_unchecked.then(|| {
+                let text = format!("its name in the pcmk_host_map of {id} was not checked");
+                let advice = "Check it as root on a node that has the agent, while no fencing runs";
+                (Severity::Notice, text, Remedy::run(advice, doctor))
+            });
+        };
+        let config = ["pcs", "stonith", "config", id];
+        // A host may be unable to reach its own device, or one that it must not use.
+        let is_user = local_node != target && !device.forbidden_on.contains(local_node);
+        Some(match finding {
+            Finding::Passed => return None,
+            Finding::Unlisted { plug } => {
+                let text = format!("the fence device {id} has no target named '{plug}'");
+                let advice = format!("Put the device's name for {target} into pcmk_host_map");
+                (Severity::Warning, text, Remedy::run(advice, config))
+            }
+            Finding::Failed { action, error } => {
+                let text =
+                    format!("'{action}' of the fence device {id} fails on {local_node}: {error}");
+                if is_user {
+                    let advice = "Check the device, its login and its names for the nodes";
+                    (Severity::Warning, text, Remedy::run(advice, config))
+                } else {
+                    (Severity::Notice, text, Remedy::run("Check it on another node", doctor))
+                }
+            }
+            Finding::Inconclusive(reason) => {
+                let text = format!("the fence device {id} could not be checked: {reason}");
+                let query = ["stonith_admin", "--query", id];
+                (Severity::Notice, text, Remedy::run("Test the device", query))
+            }
+        })
     }
 
     /// Returns the failure of the last attempt with devices. A confirmation by an operator shows

@@ -15,7 +15,7 @@ use status::problem::Problem;
 pub(crate) use facts::FenceFacts;
 pub(crate) use forecast::{Forecasts, members};
 
-use crate::votes::Votes;
+use crate::votes::{Votes, tie_breaker};
 use crate::{Result, Session};
 
 impl Session {
@@ -51,7 +51,7 @@ impl Session {
         let (facts, votes) = if is_current {
             let info = self.cluster()?.info()?;
             let facts = FenceFacts::gather(self.host(), &info, cib, &targets)?;
-            (facts, Votes::of_cluster(&info, stays))
+            (facts, Votes::of_cluster(&info, &tie_breaker(self.host()), stays))
         } else {
             (FenceFacts::default(), Votes::of_status(&status, stays))
         };

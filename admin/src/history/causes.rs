@@ -10,6 +10,7 @@ use crmd::core::journal::{
 };
 
 use super::entry::{Cause, Entry};
+use super::scope::Scope;
 
 /// The maximum number of characters of a change or of a plan's reasons in a cause.
 const CAUSE_CHARS_MAX: usize = 100;
@@ -19,7 +20,9 @@ type ActionKey = (String, String, String);
 
 /// The plans of one DC. Entries are identified by their index.
 #[derive(Default)]
-struct Plans {
+struct Plans<'a> {
+    /// The requested resources and their dependencies, if they are known.
+    scope: Option<&'a Scope>,
     /// The possible triggers since the last plan.
     triggers: Vec<usize>,
     /// The last plan and its triggers.
@@ -30,13 +33,14 @@ struct Plans {
 
 /// Sets the causes. If `is_contiguous`, an action that a long plan does not list gets that plan's
 /// cause.
-pub(super) fn assign(entries: &mut [Entry], is_contiguous: bool) {
+pub(super) fn assign(entries: &mut [Entry], is_contiguous: bool, scope: Option<&Scope>) {
     // A DC numbers its events in the order in which it acts, whatever their times are.
     let mut order: Vec<usize> = (0..entries.len()).collect();
     order.sort_by_key(|at| entries[*at].id);
-    let mut by_dc: BTreeMap<u32, Plans> = BTreeMap::new();
+    let mut by_dc: BTreeMap<u32, Plans<'_>> = BTreeMap::new();
     for at in order {
-        let plans = by_dc.entry(entries[at].id.by).or_default();
+        let plans =
+            by_dc.entry(entries[at].id.by).or_insert_with(|| Plans { scope, ..Plans::default() });
         match &entries[at].event {
             Some(JournalEvent::Plan { reasons, actions, .. }) => {
                 plans.add(entries, at, reasons, actions);
@@ -69,7 +73,7 @@ pub(super) fn assign(entries: &mut [Entry], is_contiguous: bool) {
     }
 }
 
-impl Plans {
+impl Plans<'_> {
     fn add(&mut self, entries: &[Entry], plan: usize, reasons: &[String], actions: &[String]) {
         let (previous, mut earlier) = self.last.take().unzip();
         let mut triggers = std::mem::take(&mut self.triggers);
@@ -82,7 +86,7 @@ impl Plans {
             let key = (action.name.to_owned(), action.resource.to_owned(), action.node.to_owned());
             let repeated = self.open.remove(&key).filter(|(by, _)| Some(*by) == previous);
             let cause = repeated.map(|(_, cause)| cause);
-            let cause = cause.or_else(|| choose(entries, plan, &triggers, &key));
+            let cause = cause.or_else(|| choose(entries, plan, &triggers, &key, self.scope));
             self.open.extend(cause.map(|cause| (key, (plan, cause))));
         }
         self.last = Some((plan, triggers));
@@ -93,28 +97,44 @@ impl Plans {
         let (plan, triggers) = self.last.as_ref()?;
         let Some(JournalEvent::Plan { actions, .. }) = &entries[*plan].event else { return None };
         let is_cut = actions.len() > PlannedAction::LISTED_MAX;
-        is_cut.then(|| choose(entries, *plan, triggers, key)).flatten()
+        is_cut.then(|| choose(entries, *plan, triggers, key, self.scope)).flatten()
     }
 }
 
 /// Returns the trigger that is closest to an action, or else the plan's own reasons.
-fn choose(entries: &[Entry], plan: usize, triggers: &[usize], key: &ActionKey) -> Option<Cause> {
+fn choose(
+    entries: &[Entry],
+    plan: usize,
+    triggers: &[usize],
+    key: &ActionKey,
+    scope: Option<&Scope>,
+) -> Option<Cause> {
     let (action, resource, node) = key;
     let triggers = || triggers.iter().map(|at| &entries[*at]);
-    let about = |name: &str| {
-        triggers().rfind(|entry| entry.event.as_ref().is_some_and(|event| event.concerns(name)))
+    let last = |matches: &dyn Fn(&JournalEvent) -> bool| {
+        triggers().rfind(|entry| entry.event.as_ref().is_some_and(matches))
     };
+    let is_about_node = |event: &JournalEvent| match event {
+        // A constraint of another resource can mention the node too.
+        JournalEvent::Changed { subjects, .. } if !subjects.is_empty() => subjects.contains(node),
+        event => event.concerns(node),
+    };
+    let scope = scope.filter(|scope| scope.is_own(resource));
     // A fencing only follows from the event that matters.
     let is_consequence = |entry: &&Entry| matches!(entry.event, Some(JournalEvent::Fenced { .. }));
     let is_stop = matches!(action.as_str(), "stop" | "demote");
     let without_quorum =
         triggers().find(|entry| matches!(entry.event, Some(JournalEvent::TookOver { .. })));
+    let candidates = || triggers().filter(|entry| !is_consequence(entry));
+    // A guess among several events could blame the wrong user.
+    let is_ambiguous =
+        candidates().nth(1).is_some() && candidates().any(|one| one.user().is_some());
     let trigger = without_quorum
         .filter(|_| is_stop)
-        .or_else(|| about(resource))
-        .or_else(|| about(node))
-        .or_else(|| triggers().find(|entry| !is_consequence(entry)))
-        .or_else(|| triggers().next());
+        .or_else(|| last(&|event| event.concerns(resource)))
+        .or_else(|| last(&is_about_node))
+        .or_else(|| last(&|event| scope.is_some_and(|scope| scope.depends_on(event))))
+        .or_else(|| candidates().chain(triggers()).next().filter(|_| !is_ambiguous));
     if let Some(trigger) = trigger {
         return Some(cause_from(trigger, clause(trigger)?));
     }

@@ -74,15 +74,17 @@ impl Session {
     /// that it depends on.
     pub fn history(&mut self, request: &HistoryRequest) -> Result<History> {
         let events = self.read_events(|directory| event_files::read(directory, usize::MAX))?;
-        let mut entries = analyze(events, true);
-        if !request.names.is_empty() {
-            let document = self.last_configuration();
-            for name in &request.names {
-                scope::check_name(name, &document, &entries)?;
-            }
-            entries = Scope::new(&document, &request.names).select(entries, request.is_full);
+        if request.names.is_empty() {
+            return Ok(account(analyze(events, true, None), request));
         }
-        Ok(account(entries, request))
+        let document = self.last_configuration();
+        let scope = Scope::new(&document, &request.names);
+        // The scope of several names does not tell which of them depends on what.
+        let entries = analyze(events, true, (request.names.len() == 1).then_some(&scope));
+        for name in &request.names {
+            scope::check_name(name, &document, &entries)?;
+        }
+        Ok(account(scope.select(entries, request.is_full), request))
     }
 
     /// Returns the few events that explain the present state of a resource, oldest first.
@@ -103,7 +105,7 @@ impl Session {
             true => event_files::read(directory, usize::MAX),
             false => event_files::read_with_triggers(directory, &words),
         })?;
-        let entries = scope.select(analyze(events, is_complete), false);
+        let entries = scope.select(analyze(events, is_complete, Some(&scope)), false);
         inspect(&entries);
         Ok(key_entries(account(entries, &HistoryRequest::default()).entries, &scope))
     }
@@ -114,7 +116,7 @@ impl Session {
         let mut bytes = TAIL_BYTES;
         loop {
             let tail = self.read_events(|directory| event_files::tail(directory, bytes))?;
-            let history = account(analyze(tail.events, true), &request);
+            let history = account(analyze(tail.events, true, None), &request);
             if tail.is_complete || history.omitted.older > 0 {
                 return Ok(history.entries);
             }
@@ -144,13 +146,13 @@ impl Session {
 /// Sorts events by time, and determines the side, importance and cause of each.
 ///
 /// `is_contiguous` is `false` if the events are the result of a search.
-fn analyze(events: Vec<Event>, is_contiguous: bool) -> Vec<Entry> {
+fn analyze(events: Vec<Event>, is_contiguous: bool, scope: Option<&Scope>) -> Vec<Entry> {
     let mut entries: Vec<Entry> = events.into_iter().filter_map(|e| Entry::parse(e.line)).collect();
     // A node appends the events that it missed later, so the files are not in time order.
     entries.sort_by_key(|entry| (entry.time, entry.id.number));
     sides::assign(&mut entries);
     details::mark(&mut entries);
-    causes::assign(&mut entries, is_contiguous);
+    causes::assign(&mut entries, is_contiguous, scope);
     entries
 }
 

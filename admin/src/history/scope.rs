@@ -111,6 +111,16 @@ impl Scope {
         self.own.contains(base_id(resource))
     }
 
+    /// Returns `true` if an event concerns one of the resources or something that they depend on.
+    pub(super) fn depends_on(&self, event: &JournalEvent) -> bool {
+        self.own.iter().chain(&self.related).any(|name| match event {
+            JournalEvent::Changed { subjects, .. } if !subjects.is_empty() => {
+                subjects.contains(name)
+            }
+            event => event.concerns(name),
+        })
+    }
+
     /// Returns words of which each event of a resource's scope contains at least one.
     pub(super) fn search_words(&self) -> Vec<&str> {
         let names = self.own.iter().chain(&self.related).map(String::as_str);

@@ -12,13 +12,17 @@ const DOCUMENT: &str = r#"<cib><configuration><nodes><node id="1" uname="ser1"/>
 
 /// Numbers the events, one second apart, and analyzes them.
 fn analyzed(events: Vec<Value>) -> Vec<Entry> {
+    analyzed_for(events, None)
+}
+
+fn analyzed_for(events: Vec<Value>, scope: Option<&Scope>) -> Vec<Entry> {
     let stored = events.into_iter().zip(1_u64..).map(|(mut event, number)| {
         (event["number"], event["time"]) = (json!(number), json!(number * 1_000));
         event["by"] = event.get("by").cloned().unwrap_or(json!(1));
         event["text"] = event.get("text").cloned().unwrap_or(json!(""));
         Event::read(&event.to_string()).unwrap()
     });
-    analyze(stored.collect(), true)
+    analyze(stored.collect(), true, scope)
 }
 
 fn sentences(entries: Vec<Entry>) -> Vec<String> {
@@ -137,7 +141,7 @@ fn a_restart_loop_is_one_round_with_a_count() {
 }
 
 #[test]
-fn a_resource_has_the_changes_of_its_constraints_its_node_and_its_dependencies() {
+fn resource_history_includes_changes_to_its_constraints_node_and_dependencies() {
     let wanted = ["location constraint here: score=7", "ser1: standby=on", "db: a=1", "ip: a=1"];
     let unwanted = ["ser2: standby=on", "after: a=1", "other: a=1"];
     let changes = wanted.into_iter().chain(unwanted).map(change);
@@ -161,4 +165,20 @@ fn a_long_entry_is_shortened_and_its_json_is_complete() {
     assert_eq!(json["changes"].as_array().unwrap().len(), 10);
     assert_eq!(json["time"], 1_000);
     assert_eq!(json["event_time"], "1970-01-01T00:00:01.000Z");
+}
+
+#[test]
+fn the_stop_of_a_dependent_is_not_blamed_on_an_unrelated_change() {
+    let mut unrelated = change("location constraint l: other on ser1");
+    (unrelated["user"], unrelated["subjects"]) = (json!("bert"), json!(["other", "l"]));
+    let events = vec![
+        unrelated,
+        change("db: target-role=Stopped"),
+        plan("the configuration changed", &["stop web on ser1"]),
+        operation("stop", "web", "ser1", 0),
+    ];
+    let cause = |scope| analyzed_for(events.clone(), scope).remove(3).cause.unwrap();
+    let scope = Scope::new(&cib::parse(DOCUMENT).unwrap(), &["web".to_owned()]);
+    assert_eq!(cause(Some(&scope)).user.as_deref(), Some("anna"));
+    assert_eq!((cause(None).user, &*cause(None).text), (None, "the configuration changed"));
 }

@@ -7,10 +7,11 @@ use crmd::core::graph::TransitionGraph;
 use crmd::simulation;
 use pcs::plan::{self, Baseline, Stage};
 use status::clock;
-use status::problem::Problem;
+use status::problem::{Problem, ProblemKind, Subject};
 
-use super::HostStep;
 use super::fencing::{self, DeviceAccess};
+use super::requested_fencing::RequestedFencing;
+use super::{HostStep, agents, leaving, simulate_lost};
 use crate::{ConfigVersion, Error, Result};
 
 /// The stack size of the second scheduler thread, which is that of a main thread.
@@ -35,6 +36,10 @@ pub struct DryRun {
     problems: Vec<Problem>,
     /// `true` if the nodes of the current step cannot act at all.
     is_stalled: bool,
+    /// The nodes that the current step shuts down.
+    leaving: Vec<String>,
+    /// The fencing that an operator requests in the current step.
+    fencing: Option<RequestedFencing>,
     devices: DeviceAccess,
     has_request: bool,
 }
@@ -92,6 +97,16 @@ impl DryRun {
         self.report(problem);
     }
 
+    pub(super) fn expect_shutdowns(&mut self, nodes: Vec<String>) {
+        self.leaving.extend(nodes);
+    }
+
+    pub(super) fn request_fencing(&mut self, fencing: RequestedFencing) {
+        self.fencing = Some(fencing);
+        // The loss of a node that is already lost changes nothing, but its fencing is still a step.
+        self.step_start = self.step_start.take().or_else(|| self.cib.clone());
+    }
+
     /// Ends the current step, and applies the cluster's actions to the status section of the copy.
     pub(crate) fn simulate(&mut self) -> Result {
         let Some(mut cib) = self.end_step(Teardown::Free)? else { return Ok(()) };
@@ -121,14 +136,40 @@ impl DryRun {
         let (Some(before), Some(after)) = (self.step_start.take(), self.cib.clone()) else {
             return Ok(None);
         };
-        let (before, after) = (upgrade(before)?, upgrade(after)?);
+        let (before, mut after) = (upgrade(before)?, upgrade(after)?);
+        let request = self.fencing.take();
+        let target = request.as_ref().map(|request| request.node.as_str());
         let mut step = compare(&before, &after, teardown);
-        for problem in fencing::review(&mut step, (&before, &after), &self.devices)? {
-            self.report(problem);
+        let scheduled = target.and_then(|node| fencing::scheduled_action(&step.graph, node));
+        let mut problems = fencing::review(&mut step, (&before, &after), &self.devices, target)?;
+        let request = request.filter(|request| {
+            let subject = Subject::Node(request.node.clone());
+            !problems
+                .iter()
+                .any(|one| one.kind == ProblemKind::NodeUnfenceable && one.subject == subject)
+        });
+        if let Some(request) = &request {
+            // The warnings about an unclean node do not apply to one that is fenced.
+            simulate_lost(&mut after, std::slice::from_ref(&request.node), |_| true)?;
+            let fenced = compare(&before, &after, teardown);
+            if scheduled.is_some() {
+                step.warnings = fenced.warnings;
+            } else {
+                step = fenced;
+                step.warnings.extend(request.abandoned(&step, &before));
+            }
         }
         if std::mem::take(&mut self.is_stalled) {
             fencing::block(&mut step, "too few nodes are left", |_| true);
         }
+        if let Some(request) = &request {
+            request.insert_into(&mut step, scheduled.as_deref());
+        }
+        problems.extend(leaving::review(&step, &after, &std::mem::take(&mut self.leaving)));
+        if let DeviceAccess::Cluster(host) = &self.devices {
+            problems.extend(agents::review(&step, host));
+        }
+        problems.into_iter().for_each(|problem| self.report(problem));
         step.warnings.splice(0..0, std::mem::take(&mut self.warnings));
         self.steps.push(step);
         Ok(Some(after))

@@ -8,7 +8,9 @@ use crmd::core::task::Task;
 use model::AgentAction;
 use pcs::plan::Stage;
 use status::facts::seen;
-use status::problem::{Problem, Severity};
+use status::problem::{Problem, ProblemKind, Severity, Subject};
+use stonithd::core::Method;
+use stonithd::core::device::configured_coverage;
 
 use crate::fencing::{FenceFacts, Forecasts, members};
 use crate::{Error, Host, Result};
@@ -28,13 +30,14 @@ pub(crate) enum DeviceAccess {
 /// Returns the obstacles to the fencings in `step`, which turns `before` into `after`.
 ///
 /// The actions that wait for an impossible fencing are marked as blocked and removed from the
-/// step's graph.
+/// step's graph. The node `requested` is checked even if the scheduler does not fence it.
 pub(super) fn review(
     step: &mut Stage,
     (before, after): (&Element, &Element),
     access: &DeviceAccess,
+    requested: Option<&str>,
 ) -> Result<Vec<Problem>> {
-    if !has_fencing(&step.graph) {
+    if requested.is_none() && events(&step.graph).next().is_none() {
         return Ok(Vec::new());
     }
     let graph = TransitionGraph::from_xml(&step.graph).map_err(Error::Simulation)?;
@@ -45,12 +48,15 @@ pub(super) fn review(
         .filter(|action| action.meta("stonith_action") != Some("on"))
         .filter_map(|action| Some((action.node.clone()?, action.id)))
         .collect();
+    let unscheduled = requested.filter(|node| !fencings.contains_key(*node));
+    let targets: Vec<String> =
+        fencings.keys().cloned().chain(unscheduled.map(str::to_owned)).collect();
     let facts = match access {
         DeviceAccess::Hidden => return Ok(Vec::new()),
-        DeviceAccess::Cluster(host) if !fencings.is_empty() => {
-            let (info, targets) = (host.endpoint.connect()?.info()?, fencings.keys().cloned());
+        DeviceAccess::Cluster(host) if !targets.is_empty() => {
+            let info = host.endpoint.connect()?.info()?;
             // Agents run only with parameters that the cluster already uses.
-            let mut facts = FenceFacts::gather(host, &info, before, &Vec::from_iter(targets))?;
+            let mut facts = FenceFacts::gather(host, &info, before, &targets)?;
             facts.forget_changed(before, after);
             facts
         }
@@ -58,7 +64,8 @@ pub(super) fn review(
     };
     let status = seen(after).status;
     let (forecasts, members) = (Forecasts::new(after, &status, &facts), members(&status));
-    let mut problems = Vec::new();
+    let obstacle = |node| request_obstacle(&forecasts, node, &members, status.quorate);
+    let mut problems = Vec::from_iter(unscheduled.and_then(obstacle));
     for (node, fencing) in fencings {
         let Some(problem) = forecasts.problem(&node, &members, status.quorate) else { continue };
         if problem.severity == Severity::Critical {
@@ -73,9 +80,38 @@ pub(super) fn review(
     Ok(problems)
 }
 
-fn has_fencing(graph: &Element) -> bool {
-    let mut events = graph.children().filter_map(|one| one.at(&["action_set", "crm_event"]));
-    events.any(|event| event.get("operation") == Some(Task::Fence.name()))
+/// Returns the obstacle to a fencing that only an operator requests.
+fn request_obstacle(
+    forecasts: &Forecasts<'_>,
+    node: &str,
+    members: &[String],
+    has_quorum: bool,
+) -> Option<Problem> {
+    let covers = |device| configured_coverage(device, node) != Some(false);
+    // The last member runs the agent itself.
+    if members.is_empty() && forecasts.devices().iter().any(covers) {
+        return None;
+    }
+    let Method::Impossible(reason) = forecasts.method(node, members, has_quorum) else {
+        return forecasts.problem(node, members, has_quorum);
+    };
+    let message =
+        format!("fencing {node} would fail, so this plan shows its loss instead: {reason}");
+    let subject = Subject::Node(node.to_owned());
+    Some(Problem::new(ProblemKind::NodeUnfenceable, Severity::Warning, subject, message))
+}
+
+/// Returns the fencings and unfencings in a graph.
+fn events(graph: &Element) -> impl Iterator<Item = &Element> {
+    let events = graph.children().filter_map(|one| one.at(&["action_set", "crm_event"]));
+    events.filter(|event| event.get("operation") == Some(Task::Fence.name()))
+}
+
+/// Returns the action, such as `reboot`, with which a graph fences `node`.
+pub(super) fn scheduled_action(graph: &Element, node: &str) -> Option<String> {
+    let own = events(graph).filter(|event| event.get("on_node") == Some(node));
+    let mut actions = own.filter_map(|one| one.child("attributes")?.get("CRM_meta_stonith_action"));
+    actions.find(|action| *action != "on").map(str::to_owned)
 }
 
 /// Marks the actions on the selected resources and nodes as blocked.

@@ -1,9 +1,12 @@
 //! Plans: the effects that an operation would have, found by a dry run.
 
+mod agents;
 mod dry_run;
 mod fencing;
 mod host_step;
+mod leaving;
 mod nodes;
+mod requested_fencing;
 pub mod text;
 
 use std::fmt;
@@ -16,7 +19,9 @@ use status::problem::Problem;
 pub use dry_run::{DryRun, Teardown, compare, upgrade};
 pub(crate) use fencing::DeviceAccess;
 pub use host_step::{FileChanges, HostStep};
-pub use nodes::{NodeEvent, Nodes, simulate_node_states};
+pub use nodes::{NodeEvent, Nodes};
+pub(crate) use nodes::{set_quorum, simulate_lost, simulate_online};
+pub use requested_fencing::FenceAction;
 
 use crate::{ConfigVersion, Error, Result, Session};
 
@@ -33,7 +38,8 @@ pub struct Plan {
     /// The steps on hosts, such as writing corosync.conf.
     #[serde(skip_serializing_if = "Vec::is_empty", serialize_with = "host_step::serialize")]
     pub hosts: Vec<HostStep>,
-    /// The obstacles to fencings and to quorum. Their texts are among the warnings of the steps.
+    /// The obstacles to fencings, quorum, starts and shutdowns. Their texts are among the warnings
+    /// of the steps.
     pub problems: Vec<Problem>,
 }
 

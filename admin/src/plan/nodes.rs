@@ -9,8 +9,9 @@ use status::facts::seen;
 use status::problem::{Problem, ProblemKind, Severity, Subject};
 use stonithd::core::Method;
 
+use super::requested_fencing::{FenceAction, RequestedFencing};
 use crate::fencing::{FenceFacts, Forecasts, members};
-use crate::votes::Votes;
+use crate::votes::{Votes, tie_breaker};
 use crate::{Error, Result, Session};
 
 /// A change of the membership.
@@ -19,7 +20,7 @@ pub enum NodeEvent {
     /// The nodes stop their resources and leave.
     Stop,
     Start,
-    /// The nodes are fenced, or are lost and must be fenced.
+    /// The nodes are lost and must be fenced.
     Fence,
 }
 
@@ -33,6 +34,18 @@ pub enum Nodes {
 }
 
 impl Session {
+    /// In a dry run, plans the fencing of a node at an operator's request.
+    ///
+    /// # Errors
+    /// Returns [`Error::UnknownNode`] if the node is not in the configuration.
+    pub fn simulate_fencing(&mut self, node: &str, action: FenceAction) -> Result {
+        self.simulate_node_event(NodeEvent::Fence, &Nodes::Named(vec![node.to_owned()]))?;
+        if let Some(dry_run) = self.dry_run() {
+            dry_run.request_fencing(RequestedFencing { node: node.to_owned(), action });
+        }
+        Ok(())
+    }
+
     /// In a dry run, applies a change of the membership to the copy of the CIB.
     ///
     /// # Errors
@@ -52,7 +65,7 @@ impl Session {
         let status = seen(&cib).status;
         let info = if self.is_live() { Some(self.cluster()?.info()?) } else { None };
         let mut votes = match &info {
-            Some(info) => Votes::of_cluster(info, stays),
+            Some(info) => Votes::of_cluster(info, &tie_breaker(self.host()), stays),
             None => Votes::of_status(&status, stays),
         };
         // In a pair, the node that stops hands the tie breaker over.
@@ -78,13 +91,6 @@ impl Session {
                     &rest,
                 ));
             }
-            // The scheduler plans no fencing in these cases, so the step's review would check none.
-            NodeEvent::Fence if !status.fencing || !votes.is_quorate() => {
-                let facts = gather(&names)?;
-                let forecasts = Forecasts::new(&cib, &status, &facts);
-                let refusal = |node: &String| refusal(&forecasts, node, &rest, votes.is_quorate());
-                problems.extend(names.iter().filter(|_| !rest.is_empty()).filter_map(refusal));
-            }
             NodeEvent::Stop | NodeEvent::Start | NodeEvent::Fence => {}
         }
         self.simulate_event(|cib| {
@@ -94,6 +100,9 @@ impl Session {
             set_quorum(cib, votes);
         })?;
         if let Some(dry_run) = self.dry_run() {
+            if event == NodeEvent::Stop {
+                dry_run.expect_shutdowns(names);
+            }
             match votes.stall() {
                 Some(stall) if event == NodeEvent::Fence => dry_run.stall(stall),
                 stall => problems.extend(stall),
@@ -104,24 +113,29 @@ impl Session {
     }
 }
 
-/// Marks the nodes in `up` as online and those in `down` as fenced, and updates the quorum flag.
-///
-/// # Errors
-/// Returns [`Error::UnknownNode`] if a node is not in the configuration.
-pub fn simulate_node_states(cib: &mut Element, up: &[String], down: &[String]) -> Result {
-    if up.is_empty() && down.is_empty() {
-        return Ok(());
-    }
-    for (name, id) in ids_of(cib, up)? {
+/// Marks nodes as online.
+pub(crate) fn simulate_online(cib: &mut Element, nodes: &[String]) -> Result {
+    for (name, id) in ids_of(cib, nodes)? {
         simulation::set_up(simulation::node_state(cib, &name, Some(&id)));
     }
-    for (name, id) in ids_of(cib, down)? {
+    Ok(())
+}
+
+/// Marks nodes as lost, and as fenced if `is_fenced` accepts their name.
+pub(crate) fn simulate_lost(
+    cib: &mut Element,
+    nodes: &[String],
+    is_fenced: impl Fn(&str) -> bool,
+) -> Result {
+    for (name, id) in ids_of(cib, nodes)? {
         let state = simulation::node_state(cib, &name, Some(&id));
-        simulation::set_down(state);
-        state.retain_children(|_| false);
+        if is_fenced(&name) {
+            simulation::set_down(state);
+            state.retain_children(|_| false);
+        } else {
+            apply(NodeEvent::Fence, state);
+        }
     }
-    let votes = Votes::of_status(&seen(cib).status, |_, is_member| is_member);
-    set_quorum(cib, votes);
     Ok(())
 }
 
@@ -149,7 +163,7 @@ fn apply(event: NodeEvent, state: &mut Element) {
     }
 }
 
-fn set_quorum(cib: &mut Element, votes: Votes) {
+pub(crate) fn set_quorum(cib: &mut Element, votes: Votes) {
     cib.set("have-quorum", if votes.is_quorate() { "1" } else { "0" });
 }
 
@@ -181,20 +195,6 @@ fn newly_unfenceable(forecasts: &Forecasts<'_>, all: &[String], rest: &[String])
         Some(Problem::new(ProblemKind::NodeUnfenceable, Severity::Warning, subject, message))
     };
     rest.iter().filter_map(problem).collect()
-}
-
-/// Returns a problem if an operator's request to fence `node` would fail.
-fn refusal(
-    forecasts: &Forecasts<'_>,
-    node: &str,
-    rest: &[String],
-    has_quorum: bool,
-) -> Option<Problem> {
-    let Method::Impossible(reason) = forecasts.method(node, rest, has_quorum) else { return None };
-    let message =
-        format!("fencing {node} would fail, so this plan shows its loss instead: {reason}");
-    let subject = Subject::Node(node.to_owned());
-    Some(Problem::new(ProblemKind::NodeUnfenceable, Severity::Warning, subject, message))
 }
 
 /// Returns the IDs of all configured nodes, by name.

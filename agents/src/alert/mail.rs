@@ -291,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_named() {
+    fn invalid_mail_settings_are_named_in_the_error() {
         let why = |variables: &[(&str, &str)]| send(&failed_monitor(variables)).unwrap_err();
         assert!(why(&[]).contains("recipient add"));
         assert!(why(&[("CRM_alert_recipient", "a b")]).contains("'a b' is not a mail address"));

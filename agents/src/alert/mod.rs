@@ -113,7 +113,7 @@ mod tests {
     }
 
     #[test]
-    fn events_are_told_in_a_sentence() {
+    fn an_event_is_summarized_in_one_sentence() {
         assert_eq!(failed_monitor(&[]).summary(), "monitor of web on ser1 failed: not running");
         let lost =
             [("CRM_alert_kind", "node"), ("CRM_alert_node", "ser2"), ("CRM_alert_desc", "lost")];

@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refusal_is_told_without_the_key_in_the_address() {
+    fn an_http_error_does_not_reveal_the_key_in_the_url() {
         let (done, _) = posted("403 Forbidden");
         let why = done.unwrap_err();
         assert!(why.contains("403") && !why.contains("secret-key"), "{why}");

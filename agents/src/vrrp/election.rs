@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn a_claim_does_not_change_between_two_masters() {
+    fn the_preemption_claim_is_stable_during_a_change_of_master() {
         let delay = Preemption::AfterMs(5_000);
         let mut old = InstanceState { is_promoted: true, ..InstanceState::default() };
         old.demote();

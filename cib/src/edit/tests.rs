@@ -62,7 +62,7 @@ fn xml(text: &str) -> Element {
 }
 
 #[test]
-fn create_puts_new_things_into_a_section_and_refuses_what_is_there() {
+fn create_adds_new_elements_and_refuses_existing_ones() {
     let create =
         |section: &str, text: &str| Request::Create { target: at(section), xml: xml(text) };
     check(
@@ -96,7 +96,7 @@ fn create_puts_new_things_into_a_section_and_refuses_what_is_there() {
 }
 
 #[test]
-fn modify_finds_by_name_and_id_wherever_it_is() {
+fn modify_finds_an_element_by_name_and_id_at_any_depth() {
     let modify = |section: &str, text: &str| Request::Modify {
         target: at(section),
         xml: xml(text),
@@ -166,7 +166,7 @@ fn replace_keeps_the_place_and_refuses_an_older_document() {
 /// This mirrors passing the output of `cibadmin --query` to
 /// `cibadmin --replace --scope configuration`.
 #[test]
-fn of_a_whole_configuration_the_named_section_is_taken() {
+fn only_the_named_section_of_a_full_configuration_is_used() {
     let whole = xml("<cib epoch=\"1\" admin_epoch=\"0\" num_updates=\"0\"><configuration>\
          <crm_config/><nodes/><resources><primitive id=\"P\" type=\"S\"/><primitive id=\"Q\" type=\"S\"/></resources>\
          <constraints><rsc_location id=\"l\"/></constraints></configuration></cib>");
@@ -189,7 +189,7 @@ fn of_a_whole_configuration_the_named_section_is_taken() {
 }
 
 #[test]
-fn delete_takes_the_first_that_fits_and_is_content_when_none_does() {
+fn delete_removes_the_first_match_and_succeeds_without_a_match() {
     let delete =
         |section: &str, text: &str| Request::Delete { target: at(section), xml: Some(xml(text)) };
     let gone = Ok(("delete /resources/group[@id='g']/primitive[@id='A']", "0.6.0"));
@@ -231,7 +231,7 @@ fn erase_bump_and_patch_raise_the_version() {
 }
 
 #[test]
-fn a_change_that_the_schema_lacks_brings_a_newer_one() {
+fn a_change_that_needs_a_newer_schema_upgrades_the_schema() {
     let old = xml(
         "<cib validate-with=\"pacemaker-3.3\" epoch=\"5\" num_updates=\"3\" admin_epoch=\"0\"><configuration>\
          <crm_config/><nodes/><resources><primitive id=\"P\" class=\"ocf\" provider=\"heartbeat\" type=\"Dummy\">\

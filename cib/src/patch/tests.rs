@@ -69,7 +69,7 @@ fn changes_come_in_the_order_and_form_of_crm_diff() {
 }
 
 #[test]
-fn a_changed_attribute_is_told_with_the_result() {
+fn a_modify_change_includes_the_resulting_element() {
     let patch = diff_unversioned(
         &wrap("<node id=\"1\" uname=\"n1\"/>"),
         &wrap("<node id=\"1\" x=\"y\" type=\"member\"/>"),
@@ -95,7 +95,7 @@ fn a_patch_is_refused_on_any_other_version() {
 }
 
 #[test]
-fn a_signed_patch_leads_to_the_signed_document_or_nowhere() {
+fn a_signed_patch_is_refused_if_the_result_has_another_digest() {
     let (old, new) = (wrap("<a/><c/>"), wrap("<b/><c/>"));
     let mut patch = diff(&old, &new);
     sign(&mut patch, &new);
@@ -105,7 +105,7 @@ fn a_signed_patch_leads_to_the_signed_document_or_nowhere() {
 }
 
 #[test]
-fn what_is_no_patch_is_refused_in_a_sentence() {
+fn a_malformed_patch_is_refused() {
     let old = wrap("<a/>");
     for text in [
         "<cib/>",
@@ -126,13 +126,13 @@ fn what_is_no_patch_is_refused_in_a_sentence() {
 }
 
 #[test]
-fn equal_documents_differ_in_nothing() {
+fn equal_documents_give_an_empty_patch() {
     assert!(is_empty(&diff(&wrap("<a/>"), &wrap("<a/>"))));
     assert!(!is_empty(&diff(&wrap("<a/>"), &wrap(""))));
 }
 
 #[test]
-fn ten_thousand_resources_turned_around_take_no_square_of_time() {
+fn reversing_ten_thousand_resources_does_not_take_quadratic_time() {
     let list = |ids: &mut dyn Iterator<Item = u32>| -> Element {
         let mut resources = Element::new("resources");
         for id in ids {

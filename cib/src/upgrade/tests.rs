@@ -96,7 +96,7 @@ fn old_cluster_options_get_their_new_names_and_places() {
 }
 
 #[test]
-fn what_was_a_default_already_stays() {
+fn existing_resource_defaults_survive_the_upgrade() {
     let old = configuration(
         "pacemaker-1.2",
         r#"<crm_config><cluster_property_set id="s"><nvpair id="a" name="default-resource-stickiness" value="5"/><nvpair id="b" name="is-managed-default" value="true"/></cluster_property_set></crm_config>
@@ -146,7 +146,7 @@ fn check_primitive(old: &str, expected: &str) {
 }
 
 #[test]
-fn options_of_operations_leave_the_parameters_of_agents() {
+fn operation_options_move_from_instance_to_meta_attributes() {
     for name in [
         "timeout",
         "start-delay",
@@ -190,7 +190,7 @@ fn operations_that_share_parameters_share_the_options_in_them() {
 }
 
 #[test]
-fn what_a_start_requires_is_required_by_the_resource() {
+fn requires_moves_from_the_start_operation_to_the_resource() {
     let operation = |action: &str, attribute: &str, inside: &str| {
         format!(
             r#"<operations><op id="o" name="{action}" interval="0"{attribute}>{inside}</op></operations>"#
@@ -325,7 +325,7 @@ fn masters_of_bundles_are_their_promoted_instances() {
 }
 
 #[test]
-fn a_schema_is_raised_only_for_what_it_lacks() {
+fn the_schema_is_upgraded_only_for_features_that_it_lacks() {
     let alert = r#"<alerts><alert id="a" path="/bin/x"/></alerts>"#;
     let demote = r#"<resources><primitive id="r" class="ocf" provider="heartbeat" type="Dummy"><operations><op id="o" name="monitor" interval="9" on-fail="demote"/></operations></primitive></resources>"#;
     for (schema, sections, raised) in [
@@ -350,7 +350,7 @@ fn a_schema_is_raised_only_for_what_it_lacks() {
 
 /// The expected result comes from `cibadmin --upgrade` of Pacemaker 2.1.5.
 #[test]
-fn a_document_of_2013_becomes_one_of_today() {
+fn a_pacemaker_1_2_document_is_upgraded_to_the_current_schema() {
     let old = parse(
             r#"<cib validate-with="pacemaker-1.2" epoch="5" num_updates="3" admin_epoch="0"><configuration>
 <crm_config><cluster_property_set id="cs"><nvpair id="cn" name="default-resource-stickiness" value="100"/><nvpair id="cn2" name="default-action-timeout" value="20"/><nvpair id="c6" name="no_quorum_policy" value="stop"/><nvpair id="c7" name="notification-agent" value="x"/></cluster_property_set></crm_config>
@@ -388,7 +388,7 @@ fn a_document_of_2013_becomes_one_of_today() {
 }
 
 #[test]
-fn only_the_former_layers_below_pacemaker_are_dropped() {
+fn only_obsolete_cluster_infrastructure_values_are_dropped() {
     for (value, stays) in [
         ("heartbeat", false),
         ("openais", false),
@@ -406,7 +406,7 @@ fn only_the_former_layers_below_pacemaker_are_dropped() {
 
 /// The expected result does not come from Pacemaker, because no current version reads this schema.
 #[test]
-fn a_configuration_of_heartbeat_2_keeps_all_that_it_says() {
+fn a_heartbeat_2_configuration_is_upgraded_without_loss() {
     let old = r#"<cib SCHEMA epoch="5" num_updates="3" admin_epoch="0" have_quorum="true" generated="true"><configuration>
 <crm_config><cluster_property_set id="cs"><attributes><nvpair id="c1" name="no_quorum_policy" value="stop"/></attributes></cluster_property_set></crm_config>
 <nodes><node id="1" uname="n1" type="normal"/></nodes>

@@ -322,7 +322,7 @@ mod tests {
     }
 
     #[test]
-    fn fencing_without_a_device_keeps_everything_down() {
+    fn fencing_without_a_device_is_reported_as_disabling_startup() {
         let first = "Resource start-up disabled since no STONITH resources have been defined";
         let document = parse("<cib><configuration><resources/></configuration></cib>").unwrap();
         assert_eq!(sense(&document)[0].text, first);
@@ -331,7 +331,7 @@ mod tests {
     }
 
     #[test]
-    fn slips_in_options_and_operations_are_told() {
+    fn invalid_options_and_operations_are_reported() {
         check(
             "<nvpair id=\"s\" name=\"stonith-enabled\" value=\"false\"/>\
              <nvpair id=\"m\" name=\"maintenance-mode\" value=\"maybe\"/>",
@@ -365,7 +365,7 @@ mod tests {
     }
 
     #[test]
-    fn a_time_that_is_read_otherwise_than_written_is_told() {
+    fn an_ambiguous_interval_gets_a_warning() {
         check(
             NO_FENCING,
             "<primitive id=\"p\"><operations><op id=\"o1\" name=\"monitor\" interval=\"5m30s\" timeout=\"20 Seconds\"/></operations></primitive>",

@@ -35,7 +35,7 @@ fn a_good_document_has_no_findings() {
 }
 
 #[test]
-fn what_is_wrong_is_told_with_line_and_way_out() {
+fn a_schema_error_has_a_line_number_and_a_suggestion() {
     check_change(
         "type=\"Dummy\"",
         "typo=\"Dummy\"",
@@ -86,7 +86,7 @@ fn what_is_wrong_is_told_with_line_and_way_out() {
 }
 
 #[test]
-fn a_document_that_wants_no_validation_gets_none() {
+fn validate_with_none_skips_schema_validation() {
     let text = GOOD.replace("pacemaker-3.9", "none").replace("<resources>", "<resources><banana/>");
     assert_eq!(errors(&parse(&text).unwrap()), []);
     assert_eq!(check(&parse(&text).unwrap()).len(), 1);
@@ -109,7 +109,7 @@ fn control_characters_are_refused_whatever_the_schema() {
 }
 
 #[test]
-fn something_else_than_a_cib_is_refused() {
+fn a_root_element_other_than_cib_is_refused() {
     assert_eq!(
         errors(&parse("<diff/>").unwrap())[0].text,
         "the configuration is a <diff>, not a <cib>"

@@ -122,7 +122,7 @@ fn file(section: &str, line: &str) -> String {
 }
 
 #[test]
-fn every_documented_value_of_every_documented_key_is_taken_without_a_word() {
+fn every_documented_key_and_value_is_accepted_without_a_warning() {
     for (section, key, values) in DOCUMENTED {
         for value in values.split('|') {
             let line = format!("{key}: {value}");
@@ -136,7 +136,7 @@ fn every_documented_value_of_every_documented_key_is_taken_without_a_word() {
 }
 
 #[test]
-fn a_wrong_value_of_a_key_without_effect_keeps_no_node_from_starting() {
+fn an_invalid_value_of_an_ignored_key_is_accepted() {
     for (section, line) in [
         ("totem", "secauth: perhaps"),
         ("totem", "hold: long"),

@@ -40,7 +40,7 @@ fn a_usual_file_is_read_with_its_defaults() {
 }
 
 #[test]
-fn votes_that_no_sum_can_hold_are_refused() {
+fn a_vote_count_that_could_overflow_is_refused() {
     let many = node(1).replace("nodeid: 1", "nodeid: 1\nquorum_votes: 4294967295");
     let error = load(file("", &(many + &node(2)), ""), "corosync.conf").unwrap_err().to_string();
     assert!(error.contains("quorum_votes is '4294967295', but must be"), "{error}");
@@ -56,7 +56,7 @@ fn the_token_of_the_file_wins_and_its_coefficient_counts_only_when_given() {
 }
 
 #[test]
-fn ports_are_those_of_the_interfaces_else_counted_from_5405() {
+fn link_ports_come_from_the_interfaces_or_count_up_from_5405() {
     let conf = read(&file(
         "interface {\nlinknumber: 0\nmcastport: 6000\n}\ninterface {\nlinknumber: 2\nmcastport: \
          7000\n}\n",
@@ -91,7 +91,7 @@ fn this_machine_is_found_by_name_short_name_long_name_or_address() {
 }
 
 #[test]
-fn a_slip_of_the_pen_is_refused_and_a_strange_word_is_kept() {
+fn a_misspelled_key_is_refused_and_an_unknown_key_is_kept() {
     refused(
         &file("tokn: 1000\n", &node(1), ""),
         "corosync.conf:4: unknown key 'tokn' in section 'totem'; did you mean 'token'?",
@@ -128,7 +128,7 @@ fn a_token_that_cannot_work_is_replaced_with_a_warning() {
 }
 
 #[test]
-fn wrong_values_are_refused_with_what_is_right() {
+fn an_invalid_value_is_refused_with_the_allowed_values() {
     refused(
         &file("token: abc\n", &node(1), ""),
         "corosync.conf:4: token is 'abc', but must be a whole number from 0 to 4294967295",
@@ -154,7 +154,7 @@ fn wrong_values_are_refused_with_what_is_right() {
 }
 
 #[test]
-fn nodes_that_clash_or_lack_something_are_refused() {
+fn duplicate_or_incomplete_nodes_are_refused() {
     refused(
         &file("", &(node(1) + &node(1)), ""),
         "corosync.conf:12: nodeid 1 is also that of the node at line 6; make them differ",
@@ -206,7 +206,7 @@ fn the_quorum_section_is_read_and_its_contradictions_are_named() {
 }
 
 #[test]
-fn sections_of_one_name_are_one_and_letter_case_does_not_matter() {
+fn repeated_sections_are_merged_and_keys_are_case_insensitive() {
     let conf = read(
         "Totem {\nVersion: 2\ntoken: 1000\n}\ntotem {\nTOKEN: 2000\ntransport: UDPU\n}\n\
          nodelist {\nnode {\nring0_addr: 10.0.0.1\nnodeid: 1\n}\n}\n\
@@ -220,7 +220,7 @@ fn sections_of_one_name_are_one_and_letter_case_does_not_matter() {
 }
 
 #[test]
-fn nodes_without_a_number_have_that_of_their_address_where_corosync_gives_it() {
+fn a_missing_nodeid_is_derived_from_the_address_as_in_corosync() {
     let nodes = "node {\nring0_addr: 192.168.1.1\n}\nnode {\nring0_addr: 192.168.1.2\n}\n";
     let ids = |totem: &str| read(&file(totem, nodes, "")).nodes.into_keys().collect::<Vec<_>>();
     assert_eq!(ids("transport: udpu\n"), [NodeId(0xc0a8_0101), NodeId(0xc0a8_0102)]);
@@ -242,7 +242,7 @@ fn the_family_of_addresses_has_the_default_of_its_transport() {
 }
 
 #[test]
-fn what_corosync_1_left_at_the_top_is_warned_of_once() {
+fn an_obsolete_corosync_1_top_level_key_gets_one_warning() {
     let conf = read(&("compatibility: whitetank\n".to_owned() + &file("", &node(1), "")));
     let [warning] = &conf.warnings[..] else { panic!("{:?}", conf.warnings) };
     assert_eq!(warning.text, "'compatibility' has no effect; remove the line");
@@ -269,7 +269,7 @@ fn a_file_without_a_provider_for_votes_is_warned_of() {
 }
 
 #[test]
-fn the_digest_moves_with_what_nodes_must_agree_on_and_with_nothing_else() {
+fn the_digest_covers_only_settings_that_all_nodes_must_share() {
     let one = read(&file("", &node(1), ""));
     assert_eq!(one.digest(), read(&file("# a note\ntoken: 5000\n", &node(1), "")).digest());
     assert_ne!(one.digest(), read(&file("", &(node(1) + &node(2)), "")).digest());

@@ -218,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn a_failed_monitor_leaves_the_last_good_one_and_a_failed_start_stands_twice() {
+    fn a_failed_monitor_keeps_the_last_success_and_a_failed_start_has_two_entries() {
         let mut history = resource();
         for (action, interval, rc, call) in
             [("start", 0, 0, 1), ("monitor", 10_000, 0, 2), ("monitor", 10_000, 7, 2)]
@@ -259,7 +259,7 @@ mod tests {
     }
 
     #[test]
-    fn an_older_result_told_again_changes_nothing() {
+    fn an_outdated_result_is_ignored() {
         let mut history = resource();
         merge_record(&mut history, &record("web", "start", 0, 0, 4), "ser1", None, false);
         merge_record(&mut history, &record("web", "stop", 0, 0, 3), "ser1", None, false);
@@ -267,7 +267,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stop_under_way_leaves_the_entry_that_says_where_the_resource_is() {
+    fn a_pending_stop_does_not_replace_the_start_entry() {
         let mut history = resource();
         merge_record(&mut history, &record("web", "start", 0, 0, 4), "ser1", None, false);
         let mut stop = record("web", "stop", 0, 193, -1);

@@ -320,7 +320,7 @@ mod tests {
     }
 
     #[test]
-    fn a_late_operation_is_told_once_in_its_time() {
+    fn an_overdue_operation_is_reported_once_after_its_deadline() {
         let mut operations = Operations::default();
         let (early, late, never) =
             (key(1, "a", "start", 0), key(1, "b", "start", 0), key(1, "c", "start", 0));

@@ -13,7 +13,7 @@ pub use text::list_within;
 pub const CONFIGURATION_CHANGED: &str = "the configuration changed";
 
 /// The reason of a plan that only takes up the work of the previous one.
-pub(super) const CONTINUED: &str = "the previous plan was interrupted";
+pub const CONTINUED: &str = "the previous plan was interrupted";
 
 /// The client of the change with which a node offers its existing cib.xml to a new cluster.
 pub const TAKE_OVER_CLIENT: &str = "take-over";

@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_that_is_named_twice_has_no_number_yet() {
+    fn a_node_that_is_listed_twice_has_no_id_yet() {
         let config = cib::parse(
             r#"<cib><configuration><nodes><node id="ser1" uname="ser1"/><node id="1" uname="ser1"/>
             <node id="2" uname="ser2"/><node id="r" uname="ser2" type="remote"/></nodes></configuration></cib>"#,

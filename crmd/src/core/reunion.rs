@@ -308,7 +308,7 @@ mod tests {
     }
 
     #[test]
-    fn no_resource_loses_what_it_depends_on() {
+    fn a_reunion_does_not_separate_a_resource_from_its_dependencies() {
         assert_eq!(stops(&[("fs", [1, 5]), ("db", [0, 5])], true), ["fs on 0"]);
         assert_eq!(stops(&[("fs", [1, 5]), ("db", [0, 5])], false), ["db on 1", "fs on 1"]);
         assert_eq!(stops(&[("fs", [1, 0]), ("ip", [0, 5])], true), [""; 0]);

@@ -451,7 +451,7 @@ mod tests {
     }
 
     #[test]
-    fn an_action_that_stands_before_its_input_begins_in_the_next_pass() {
+    fn an_action_listed_before_its_input_starts_in_the_next_pass() {
         let mut runner = runner();
         let mut pass = || {
             let mut begun = Vec::new();
@@ -466,7 +466,7 @@ mod tests {
     }
 
     #[test]
-    fn a_failure_holds_back_what_waits_for_it() {
+    fn a_failed_action_blocks_its_dependents() {
         let mut runner = runner();
         begin(&mut runner, &Limits::default());
         runner.fail(ActionId(1));
@@ -513,7 +513,7 @@ mod tests {
     }
 
     #[test]
-    fn a_notification_after_an_operation_under_way_is_owed_until_it_has_ended() {
+    fn a_post_notification_stays_pending_until_its_operation_ends() {
         let mut runner = notifying();
         runner.abort(super::ABORT_ALL, "an attribute changed");
         assert!(!runner.has_pending_notifications(|_| true), "nothing has begun");

@@ -50,7 +50,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_name_is_kept_and_only_those_of_the_controller_are_no_action_of_an_agent() {
+    fn task_names_round_trip_and_controller_tasks_are_not_agent_actions() {
         for name in ["cancel", "delete", "lrm_delete", "clear_failcount", "do_shutdown", "stonith"]
         {
             assert!(!matches!(Task::from(name), Task::Agent(_)), "{name}");

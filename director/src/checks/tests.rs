@@ -115,7 +115,7 @@ async fn an_encrypted_site_is_asked_for_by_its_name() {
 }
 
 #[tokio::test]
-async fn a_server_that_says_nothing_is_not_well() {
+async fn a_silent_server_fails_the_check_with_a_timeout() {
     let silent = server(true, "").await;
     let answer = run_check("smtp", silent, &[("timeout", "50ms")]).await;
     assert_eq!(answer, Err("no answer within 50 ms".into()));
@@ -130,7 +130,7 @@ async fn a_mail_server_greets() {
 }
 
 #[tokio::test]
-async fn a_name_server_knows_the_name_or_says_so() {
+async fn a_dns_check_fails_for_an_unknown_name() {
     let socket = UdpSocket::bind((HERE, 0)).await.unwrap();
     let port = socket.local_addr().unwrap().port();
     tokio::spawn(async move {
@@ -151,7 +151,7 @@ async fn a_name_server_knows_the_name_or_says_so() {
 }
 
 #[tokio::test]
-async fn a_command_gets_the_server_and_tells_by_its_exit_status() {
+async fn a_command_check_gets_the_server_address_and_uses_the_exit_status() {
     assert_eq!(run_check("command:test %h:%p = 127.0.0.1:99", 99, &[]).await, Ok(()));
     let why = run_check("command:echo broken; exit 3", 99, &[]).await.unwrap_err();
     assert!(why.contains("3 and says: broken"), "{why}");
@@ -179,7 +179,7 @@ async fn a_program_gets_its_words_unchanged_and_runs_as_its_user() {
 }
 
 #[tokio::test]
-async fn an_echo_comes_back_where_this_user_may_send_one() {
+async fn a_ping_check_succeeds_or_reports_missing_permission() {
     match run_check("ping", 1, &[]).await {
         Ok(()) => {}
         Err(why) => assert!(why.contains("not permitted"), "{why}"),
@@ -187,7 +187,7 @@ async fn an_echo_comes_back_where_this_user_may_send_one() {
 }
 
 #[tokio::test]
-async fn servers_that_are_asked_together_are_told_apart() {
+async fn concurrent_connects_report_one_result_per_server() {
     let (open, shut) = (server(false, "").await, closed_port().await);
     let addresses = [open, shut, open].map(|port| SocketAddr::new(HERE, port));
     let mut answers = Vec::new();

@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn the_kernels_own_balancer_is_taken_where_it_can_do_what_is_asked() {
+    fn the_balancer_is_chosen_from_the_options_and_ipvs_support() {
         let rules = ("backend", "nftables");
         for (options, has_ipvs, balancer) in [
             (&[][..], true, Balancer::Nftables),
@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_balancer_cannot_do_is_refused_with_the_way_out() {
+    fn an_option_that_the_balancer_lacks_is_refused_with_a_remedy() {
         let (direct, tunnel) = (("forward", "dr"), ("forward", "tun"));
         for (options, has_ipvs, text) in [
             (

@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_check_is_refused_with_the_ones_there_are() {
+    fn an_invalid_check_is_refused_with_a_hint() {
         for text in ["", "telnet", "tcp:80", "dns:", "dns:a..b", "http:/a b", "command: "] {
             assert!(Check::parse(text).is_err(), "{text}");
         }

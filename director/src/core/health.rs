@@ -284,20 +284,20 @@ mod tests {
     }
 
     #[test]
-    fn a_server_that_was_well_is_asked_again_before_it_is_down() {
+    fn a_healthy_server_is_retried_before_it_is_marked_down() {
         let (asked, changes) = simulate(&[true, false, false, false, false]);
         assert_eq!(asked, [0, 1000, 1110, 1220, 2220]);
         assert_eq!(changes, [(0, true), (1220, false)]);
     }
 
     #[test]
-    fn one_good_answer_forgives_failures() {
+    fn one_success_resets_the_failure_count() {
         let (_, changes) = simulate(&[true, false, false, true, false, false, true]);
         assert_eq!(changes, [(0, true)]);
     }
 
     #[test]
-    fn a_server_that_is_down_at_first_is_down_at_once_and_returns_slowly() {
+    fn a_failed_first_check_marks_a_server_down_and_recovery_takes_several_checks() {
         let (asked, changes) = simulate(&[false, true, false, true, true, true]);
         assert_eq!(asked, [0, 1000, 2000, 3000, 4000, 5000]);
         // The reason changes whenever the server starts or stops responding.
@@ -324,7 +324,7 @@ mod tests {
     }
 
     #[test]
-    fn other_settings_keep_what_is_known_and_late_answers_are_ignored() {
+    fn reconfiguration_keeps_known_health_and_ignores_late_results() {
         let mut monitor = Monitor::new(TIMING);
         let mut out = Vec::new();
         monitor.watch(Monotonic(0), TIMING, BTreeSet::from([probe(1), probe(2)]));
@@ -355,7 +355,7 @@ mod tests {
     }
 
     #[test]
-    fn a_check_can_change_the_weight_of_a_server_that_is_well() {
+    fn a_check_can_change_the_weight_of_a_healthy_server() {
         let mut monitor = Monitor::new(TIMING);
         monitor.watch(Monotonic(0), TIMING, BTreeSet::from([probe(1)]));
         let mut weights = Vec::new();

@@ -232,7 +232,7 @@ mod tests {
     }
 
     #[test]
-    fn a_change_touches_only_what_differs() {
+    fn a_change_updates_only_services_and_servers_that_differ() {
         let both = services(&[], &[(1, 1), (2, 1)]);
         assert_eq!(steps(&both, &both), []);
         let drained = services(&[], &[(1, 1), (2, 0)]);
@@ -250,7 +250,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mark_and_its_clients_are_of_one_kind() {
+    fn a_fwmark_service_is_created_per_address_family() {
         let marked = services(
             &[
                 ("virtual", "fwmark:7"),

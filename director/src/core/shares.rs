@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[test]
-    fn turns_are_as_many_as_the_weights_and_apart() {
+    fn round_robin_turns_follow_the_weights_and_are_interleaved() {
         let order = |weights: &[u32]| -> Vec<u8> {
             let last = |p: ServerAddress| {
                 if let std::net::IpAddr::V4(ip) = p.ip { ip.octets()[3] } else { 0 }
@@ -94,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn the_least_loaded_get_what_comes() {
+    fn new_connections_go_to_the_least_loaded_servers() {
         let least = |open: &[u64], coming| -> Vec<u32> {
             least(&servers(&[1, 1, 2, 0]), &servers(open), coming).into_values().collect()
         };

@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn addresses_say_how_they_are_written() {
+    fn address_errors_show_the_expected_format() {
         assert_eq!(host("fd00::1"), Ok(("fd00::1".parse().unwrap(), None)));
         assert_eq!(host("[fd00::1]:8"), Ok(("fd00::1".parse().unwrap(), Some(8))));
         assert!(host("web1").unwrap_err().contains("10.0.0.11"));

@@ -150,7 +150,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn attributes_are_taken_apart_as_they_were_put_together() {
+    fn netlink_attributes_survive_a_round_trip() {
         let inner = [attribute(1, &[2, 0]), attribute(6, b"wlc\0")];
         let all = bytes(&[nested(1, &inner), attribute(3, &[7])]);
         let outer = attributes(&all).unwrap();

@@ -308,7 +308,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_kernel_is_told_is_what_it_tells() {
+    fn ipvs_services_and_targets_survive_a_netlink_round_trip() {
         for (key, netmask) in [
             (ServiceKey::Address(6, "10.0.0.100:80".parse().unwrap()), 0xffff_ff00),
             (ServiceKey::Address(132, "[fd00::1]:80".parse().unwrap()), 64),

@@ -311,7 +311,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_without_weight_keeps_its_regular_clients_only() {
+    fn a_server_with_zero_weight_keeps_only_persistent_clients() {
         let persistent = [("persistence", "60"), ("granularity", "255.255.255.0")];
         let script = rules(&persistent, &[(1, 0), (2, 1)]).script("ip t", None);
         let known = "add rule ip t v_tcp_10.0.0.100_80 ip saddr & 255.255.255.0 @c_";

@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn a_large_file_makes_room_once_and_only_so_many_are_kept() {
+    fn a_large_log_is_rotated_once_and_old_files_are_limited() {
         let root = tempfile::tempdir().unwrap();
         let path = root.path().join("pacemaker.log");
         let mut logs = [0, 1].map(|_| LogFile::new(path.clone(), FileOptions::RUNTIME));
@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_written_is_an_error_and_no_end() {
+    fn a_write_error_is_returned_and_logging_recovers() {
         let mut full = LogFile::new("/dev/full".into(), FileOptions::RUNTIME);
         full.write(Level::INFO, b"lost\n").unwrap_err();
         let root = tempfile::tempdir().unwrap();

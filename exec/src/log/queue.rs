@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn who_logs_waits_for_nothing_and_lines_that_were_lost_are_counted() {
+    fn logging_never_blocks_and_dropped_lines_are_counted() {
         let ((go, going), (written, read)) = (mpsc::channel(), mpsc::channel());
         let (begun, beginning) = mpsc::channel();
         let queue = Queue::to("test", Gate { begun, go: going, written }).unwrap();

@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn a_constraint_names_the_clone_and_not_what_is_in_it() {
+    fn a_constraint_on_a_clone_member_is_rewritten_to_name_the_clone() {
         let objects = [
             "ms m st meta notify=true",
             "clone c g",

@@ -163,7 +163,7 @@ mod tests {
     use super::{Purpose, purpose, service};
 
     #[test]
-    fn what_only_looks_is_a_check() {
+    fn a_read_only_command_is_classified_as_a_check() {
         for command in [
             "killall -0 haproxy",
             "/usr/bin/killall -0 nginx",
@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn what_starts_or_ends_a_service_names_it() {
+    fn a_command_that_starts_or_stops_a_service_is_classified_with_its_name() {
         let keeps = |name: &str| Purpose::RestartsService(name.to_owned());
         for (command, wanted) in [
             ("pidof nginx || systemctl restart nginx", keeps("nginx")),

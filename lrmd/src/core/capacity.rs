@@ -59,7 +59,7 @@ mod tests {
     }
 
     #[test]
-    fn the_limit_is_that_of_the_node_then_of_the_cluster_then_two_for_each_core() {
+    fn the_job_limit_falls_back_from_node_to_cluster_to_two_per_core() {
         for (own, cluster, wanted) in [
             (None, None, 16),
             (None, Some(5), 5),
@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn a_load_above_the_threshold_lets_fewer_run_but_never_only_one() {
+    fn high_load_lowers_the_job_limit_but_not_below_two() {
         let mut capacity = Capacity::new(8, None);
         capacity.set_policy(&policy(None, Some(80)));
         for (load, wanted) in [(0, 16), (80, 16), (100, 12), (160, 8), (320, 4), (5_000, 2)] {

@@ -64,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_usual_duration_follows_what_lasts_and_not_one_slow_run() {
+    fn the_typical_duration_follows_a_trend_but_not_one_outlier() {
         let mut pace = RunStats::default();
         (0..9).for_each(|at| pace.record_run(WallTime(at), 3));
         assert_eq!(pace.usual_ms(), 3);

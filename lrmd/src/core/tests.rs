@@ -168,7 +168,7 @@ fn start(resource: &str) -> Operation {
 }
 
 #[test]
-fn a_start_runs_and_is_told_once() {
+fn a_start_runs_and_is_reported_once() {
     let mut world = World::new();
     world.execute(start("a"));
     let token = world.one_spawn();
@@ -225,7 +225,7 @@ fn hanging_monitors_do_not_keep_a_stop_from_running() {
 }
 
 #[test]
-fn a_late_operation_is_killed_and_told_as_timed_out() {
+fn an_overdue_operation_is_killed_and_reported_as_timed_out() {
     let mut world = World::new();
     world.execute(start("a"));
     let token = world.one_spawn();
@@ -241,7 +241,7 @@ fn a_late_operation_is_killed_and_told_as_timed_out() {
 }
 
 #[test]
-fn what_no_signal_reaches_is_given_up_and_blocks_nothing() {
+fn an_unkillable_process_is_abandoned_and_blocks_nothing() {
     let mut world = World::new();
     world.execute(start("a"));
     let token = world.one_spawn();
@@ -293,7 +293,7 @@ fn repetitions_are_spread_over_half_an_interval() {
 }
 
 #[test]
-fn a_recurring_result_is_told_when_it_changes() {
+fn a_recurring_result_is_reported_only_when_it_changes() {
     let mut world = World::new();
     world.done(op("a", "monitor", 1_000, "2:1:0:a"), 0);
     assert_eq!(world.results().len(), 1);
@@ -308,7 +308,7 @@ fn a_recurring_result_is_told_when_it_changes() {
 }
 
 #[test]
-fn a_new_result_is_of_a_later_second_also_at_once_and_after_the_clock_was_set_back() {
+fn result_timestamps_increase_even_if_the_clock_goes_back() {
     let mut world = World::new();
     world.done(op("a", "monitor", 200, "2:1:0:a"), 0);
     let mut seconds = vec![world.results()[0].1.last_rc_change.secs()];
@@ -323,7 +323,7 @@ fn a_new_result_is_of_a_later_second_also_at_once_and_after_the_clock_was_set_ba
 }
 
 #[test]
-fn a_repeated_failure_is_told_each_time_where_wanted() {
+fn repeat_failures_reports_every_failed_run() {
     let mut world = World::new();
     world.executor.settings.repeat_failures = true;
     world.done(op("a", "monitor", 1_000, "2:1:0:a"), 7);
@@ -336,7 +336,7 @@ fn a_repeated_failure_is_told_each_time_where_wanted() {
 }
 
 #[test]
-fn a_cancelled_operation_says_so_and_is_silent() {
+fn a_cancelled_operation_is_reported_and_does_not_run_again() {
     let mut world = World::new();
     world.done(op("a", "monitor", 1_000, "2:1:0:a"), 0);
     world.out.clear();
@@ -362,7 +362,7 @@ fn cancelling_a_run_in_flight_kills_it() {
 }
 
 #[test]
-fn cancelling_what_nobody_knows_is_answered() {
+fn cancelling_an_unknown_operation_is_acknowledged() {
     let mut world = World::new();
     world.cancel("a", "monitor", 1_000, "9:2:0:x");
     let (_, record) = world.results().remove(0);
@@ -390,7 +390,7 @@ fn a_stop_ends_monitoring_at_once() {
 }
 
 #[test]
-fn a_repeated_operation_that_only_its_agent_knows_takes_turns_with_the_monitor() {
+fn a_custom_recurring_operation_alternates_with_the_monitor() {
     let mut world = World::new();
     world.done(start("a"), 0);
     world.done(op("a", "monitor", 1_000, "2:1:0:a"), 0);
@@ -416,7 +416,7 @@ fn the_same_key_in_flight_is_adopted() {
 }
 
 #[test]
-fn the_same_key_already_done_is_told_again_and_not_repeated() {
+fn a_duplicate_of_a_completed_operation_is_reported_again_but_not_rerun() {
     let mut world = World::new();
     world.done(start("a"), 0);
     world.done(op("a", "monitor", 1_000, "2:1:0:a"), 0);
@@ -434,7 +434,7 @@ fn the_same_key_already_done_is_told_again_and_not_repeated() {
 }
 
 #[test]
-fn results_are_told_to_each_new_node_daemon_until_acknowledged() {
+fn results_are_resent_to_each_new_node_daemon_until_acknowledged() {
     let mut world = World::new();
     world.done(start("a"), 0);
     world.done(start("b"), 0);
@@ -450,7 +450,7 @@ fn results_are_told_to_each_new_node_daemon_until_acknowledged() {
 }
 
 #[test]
-fn a_join_reads_out_results_and_what_is_in_flight() {
+fn a_join_returns_completed_and_pending_operations() {
     let mut world = World::new();
     world.done(op("a", "monitor", 0, "1:0:7:x"), 7);
     world.done(start("a"), 0);
@@ -512,7 +512,7 @@ fn after_a_join_older_commands_start_nothing() {
 }
 
 #[test]
-fn without_quorum_only_what_makes_things_safer_runs() {
+fn without_quorum_a_stop_runs_but_a_start_does_not() {
     let mut world = World::new();
     world.done(start("a"), 0);
     world.command(ExecutorCommand::Quorate { quorate: false });
@@ -555,7 +555,7 @@ fn a_demotion_and_a_stop_use_the_parameters_of_the_start() {
 }
 
 #[test]
-fn a_start_in_flight_of_a_former_life_is_taken_up_and_not_repeated() {
+fn a_start_in_flight_is_adopted_after_an_executor_restart() {
     let mut world = World::new();
     let operation = Arc::new(start("a"));
     world.at = 5_000;
@@ -576,7 +576,7 @@ fn a_start_in_flight_of_a_former_life_is_taken_up_and_not_repeated() {
 }
 
 #[test]
-fn what_ended_well_while_the_executor_was_away_longer_than_its_timeout_is_no_timeout() {
+fn an_operation_that_succeeded_during_a_long_executor_outage_is_not_a_timeout() {
     let mut world = World::new();
     let operation = Arc::new(start("a"));
     world.at = 500_000;
@@ -593,7 +593,7 @@ fn what_ended_well_while_the_executor_was_away_longer_than_its_timeout_is_no_tim
 }
 
 #[test]
-fn executor_without_a_node_daemon_stop_what_they_run_in_reverse_order_where_told_to() {
+fn without_a_node_daemon_the_policy_stops_resources_in_reverse_order() {
     let mut world = World::new();
     world.command(stop_without_daemon(Some(3_000)));
     world.done(start("address"), 0);
@@ -635,7 +635,7 @@ fn an_executor_that_gives_way_for_some_resources_keeps_the_others() {
 }
 
 #[test]
-fn executor_whose_log_is_void_stop_everything_before_they_answer_the_winner() {
+fn after_a_discarded_log_the_executor_stops_everything_before_it_rejoins() {
     let mut world = World::new();
     world.done(start("address"), 0);
     world.done(start("web"), 0);
@@ -690,7 +690,7 @@ fn a_node_daemon_that_comes_back_in_time_finds_everything_running() {
 }
 
 #[test]
-fn what_was_given_up_while_no_node_daemon_was_there_holds_up_nothing_after_that() {
+fn an_operation_abandoned_without_a_node_daemon_does_not_block_later_ones() {
     let mut world = World::with_processes(1);
     world.command(stop_without_daemon(Some(1_000)));
     world.execute(start("a"));
@@ -728,7 +728,7 @@ fn an_operation_is_taken_out_of_the_queue_unless_it_has_begun() {
 }
 
 #[test]
-fn a_queue_that_grows_without_end_is_cut_off_with_an_answer() {
+fn a_full_queue_refuses_further_operations() {
     let mut world = World::new();
     for n in 0..=QUEUE_MAX + 1 {
         world.execute(op("a", "notify", 0, &format!("{n}:1:0:x")));

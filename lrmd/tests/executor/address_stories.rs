@@ -12,7 +12,7 @@ pub(crate) fn all() -> Vec<TestCase> {
     stories![
         root: an_address_fails_on_a_link_without_carrier_unless_that_is_accepted,
         root: the_same_address_on_another_interface_is_left_alone,
-        root: a_stop_puts_back_on_the_loopback_only_what_the_start_took,
+        root: a_stop_restores_the_loopback_address_only_if_the_start_removed_it,
         root: an_address_without_a_record_is_stopped_on_a_link_that_is_down,
     ]
 }
@@ -85,8 +85,8 @@ fn the_same_address_on_another_interface_is_left_alone() {
     assert_eq!(run(daemon, "start", &[("ip", "10.9.9.101"), ("nic", "lan7")]).rc, 5);
 }
 
-fn a_stop_puts_back_on_the_loopback_only_what_the_start_took() {
-    let name = "a_stop_puts_back_on_the_loopback_only_what_the_start_took";
+fn a_stop_restores_the_loopback_address_only_if_the_start_removed_it() {
+    let name = "a_stop_restores_the_loopback_address_only_if_the_start_removed_it";
     let Some(node) = node_in_own_network(name) else { return };
     let daemon = &mut node.daemon();
     let lvs = [("ip", "10.9.9.100"), ("nic", "lan0:web"), ("lvs_support", "true")];

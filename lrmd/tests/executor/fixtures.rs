@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ffi::OsString;
-use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitCode, Stdio};
 use std::time::{Duration, Instant};
@@ -88,8 +87,8 @@ impl Node {
     fn script(&self, file: &Path, script: &str) {
         std::fs::create_dir_all(file.parent().unwrap()).unwrap();
         let directory = self.directory.path().display();
-        std::fs::write(file, format!("#!/bin/sh\nDIR={directory}\n{script}\n")).unwrap();
-        std::fs::set_permissions(file, PermissionsExt::from_mode(0o755)).unwrap();
+        exec::files::write_program(file, format!("#!/bin/sh\nDIR={directory}\n{script}\n"))
+            .unwrap();
     }
 
     /// Returns the lines that the agents wrote to `$DIR/journal`.

@@ -10,14 +10,14 @@ use crate::stories::{JOURNAL_AGENT, TestCase, is_running, nothing, stories, wait
 pub(crate) fn all() -> Vec<TestCase> {
     stories![
         nothing: a_start_in_flight_survives_kill_minus_9_of_the_executor,
-        nothing: a_start_that_ended_while_the_executor_was_dead_is_told,
+        nothing: a_start_that_ended_while_the_executor_was_down_is_reported,
         nothing: a_start_handed_over_but_not_begun_is_run_once,
-        nothing: what_was_acknowledged_leaves_nothing_behind,
+        nothing: acknowledged_results_leave_no_state_files,
         nothing: a_deadline_holds_also_while_the_executor_is_dead,
         nothing: a_stop_after_kill_minus_9_uses_the_parameters_of_the_start,
         nothing: a_killed_runner_is_an_error_and_its_agent_dies,
-        nothing: a_runner_outlives_the_process_that_forked_it_and_another_forks_the_next,
-        nothing: the_process_that_forks_runners_ends_when_none_is_needed_and_comes_back,
+        nothing: a_runner_survives_its_forker_and_a_new_forker_takes_over,
+        nothing: the_forker_exits_when_idle_and_restarts_on_demand,
         nothing: an_agent_inherits_no_file_and_no_signal_mask,
     ]
 }
@@ -44,7 +44,7 @@ fn a_start_in_flight_survives_kill_minus_9_of_the_executor() {
     assert_eq!(node.journal(), ["start v", "started v"], "run once, and to its end");
 }
 
-fn a_start_that_ended_while_the_executor_was_dead_is_told() {
+fn a_start_that_ended_while_the_executor_was_down_is_reported() {
     let mut node = Node::new();
     node.agent("Keeper", JOURNAL_AGENT);
     let mut daemon = node.daemon();
@@ -81,7 +81,7 @@ fn a_start_handed_over_but_not_begun_is_run_once() {
     assert_eq!(node.journal(), ["start ", "started "]);
 }
 
-fn what_was_acknowledged_leaves_nothing_behind() {
+fn acknowledged_results_leave_no_state_files() {
     let mut node = Node::new();
     node.agent("Keeper", JOURNAL_AGENT);
     let mut daemon = node.daemon();
@@ -160,7 +160,7 @@ fn begin_a_long_start(node: &Node, daemon: &mut Daemon) -> String {
     status.lines().find_map(|line| line.strip_prefix("PPid:\t")).unwrap().to_owned()
 }
 
-fn a_runner_outlives_the_process_that_forked_it_and_another_forks_the_next() {
+fn a_runner_survives_its_forker_and_a_new_forker_takes_over() {
     // The forker is either killed or frozen.
     for signal in ["-KILL", "-STOP"] {
         let node = Node::new();
@@ -175,7 +175,7 @@ fn a_runner_outlives_the_process_that_forked_it_and_another_forks_the_next() {
     }
 }
 
-fn the_process_that_forks_runners_ends_when_none_is_needed_and_comes_back() {
+fn the_forker_exits_when_idle_and_restarts_on_demand() {
     let node = Node::new();
     let mut daemon = node.daemon();
     let forker = begin_a_long_start(&node, &mut daemon);

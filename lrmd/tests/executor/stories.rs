@@ -25,10 +25,10 @@ pub(crate) use stories;
 pub(crate) fn all() -> Vec<TestCase> {
     stories![
         nothing: an_agent_gets_its_environment_and_gives_its_reason,
-        nothing: a_value_that_is_kept_out_of_the_document_reaches_the_agent,
+        nothing: a_stashed_secret_reaches_the_agent,
         nothing: a_hanging_start_is_killed_at_its_deadline,
         nothing: an_init_script_is_run_with_status_for_monitor,
-        nothing: what_is_not_installed_says_so,
+        nothing: a_missing_agent_or_interpreter_is_reported_as_not_installed,
         nothing: the_newest_daemon_wins,
         nothing: results_wait_for_a_daemon,
         nothing: an_address_in_its_place_is_monitored_without_its_agent,
@@ -41,7 +41,7 @@ pub(crate) fn all() -> Vec<TestCase> {
         resource_agents: our_agents_take_the_parameters_of_the_installed_ones,
         nothing: our_dummy_runs_where_none_is_installed,
         root: our_ipaddr2_runs_where_none_is_installed,
-        root: our_ipaddr2_tells_the_neighbours,
+        root: the_built_in_ipaddr2_sends_gratuitous_arp,
         root: our_ipaddr2_does_ipv6,
     ]
 }
@@ -99,7 +99,7 @@ fn an_agent_gets_its_environment_and_gives_its_reason() {
     }
 }
 
-fn a_value_that_is_kept_out_of_the_document_reaches_the_agent() {
+fn a_stashed_secret_reaches_the_agent() {
     let node = Node::new();
     node.agent("Keeper", JOURNAL_AGENT);
     let with_mark = |resource: &str, action: &str| {
@@ -156,7 +156,7 @@ fn an_init_script_is_run_with_status_for_monitor() {
     }
 }
 
-fn what_is_not_installed_says_so() {
+fn a_missing_agent_or_interpreter_is_reported_as_not_installed() {
     let node = Node::new();
     node.agent("Broken", "");
     let broken = node.path("ocf/resource.d/test/Broken");
@@ -395,7 +395,7 @@ fn an_address_comes_and_goes(node: &Node, ip: &str, shown: &str) {
     assert!(!there());
 }
 
-fn our_ipaddr2_tells_the_neighbours() {
+fn the_built_in_ipaddr2_sends_gratuitous_arp() {
     use std::os::fd::AsRawFd as _;
 
     use nix::sys::socket::{
@@ -404,7 +404,7 @@ fn our_ipaddr2_tells_the_neighbours() {
     use nix::sys::time::{TimeVal, TimeValLike as _};
 
     if std::env::var_os("SYSTOLE_INSIDE").is_none() {
-        return in_own_network("our_ipaddr2_tells_the_neighbours");
+        return in_own_network("the_built_in_ipaddr2_sends_gratuitous_arp");
     }
     let ears =
         socket(AddressFamily::Packet, SockType::Raw, SockFlag::SOCK_CLOEXEC, SockProtocol::EthAll)

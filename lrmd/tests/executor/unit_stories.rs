@@ -11,9 +11,9 @@ use crate::systemd::{Start, Systemd};
 pub(crate) fn all() -> Vec<TestCase> {
     stories![
         dbus: a_unit_is_started_watched_and_stopped,
-        dbus: a_unit_that_does_not_start_says_why,
+        dbus: a_failed_unit_start_reports_its_reason,
         dbus: a_missing_or_masked_unit_is_stopped_and_starts_once_it_is_there,
-        dbus: a_start_that_outlives_the_executor_is_asked_for_once,
+        dbus: a_unit_start_is_not_repeated_after_an_executor_restart,
         dbus: a_start_that_takes_too_long_is_given_up_and_can_be_stopped,
         dbus: a_monitor_waits_for_a_unit_that_is_starting,
         dbus: a_monitor_waits_for_a_bus_that_is_away,
@@ -71,7 +71,7 @@ fn a_unit_is_started_watched_and_stopped() {
     }
 }
 
-fn a_unit_that_does_not_start_says_why() {
+fn a_failed_unit_start_reports_its_reason() {
     let node = Node::new();
     let systemd = Systemd::new(&node.path(""));
     let mut daemon = node.daemon();
@@ -115,7 +115,7 @@ fn a_missing_or_masked_unit_is_stopped_and_starts_once_it_is_there() {
     assert_eq!(run(&mut daemon, "systemd:nope", "start").rc, 0);
 }
 
-fn a_start_that_outlives_the_executor_is_asked_for_once() {
+fn a_unit_start_is_not_repeated_after_an_executor_restart() {
     let mut node = Node::new();
     let systemd = Systemd::new(&node.path(""));
     systemd.unit("web.service", Start::StaysPending);

@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn the_order_of_members_does_not_count_but_their_duty_does() {
+    fn conf_state_equality_ignores_order_but_not_roles() {
         assert!(conf_state_eq(&joint(&[1, 2, 3], &[4]), &joint(&[3, 1, 2], &[4])));
         assert!(!conf_state_eq(&joint(&[1, 2], &[]), &joint(&[1], &[2])));
         assert!(!conf_state_eq(&joint(&[1, 2], &[]), &joint(&[1, 2, 3], &[])));
@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn the_older_format_says_the_same_in_the_newer_one() {
+    fn a_v1_conf_change_converts_to_an_equivalent_v2_change() {
         let old = ConfChange {
             change_type: ConfChangeType::RemoveNode.into(),
             node_id: 7,

@@ -177,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn whole_networks_are_chosen_whole() {
+    fn a_fully_connected_network_is_chosen_completely() {
         assert_eq!(best(&candidates(1, &[]), 1), [1]);
         assert_eq!(best(&candidates(4, &[]), 3), [1, 2, 3, 4]);
         assert_eq!(best(&candidates(32, &[]), 7).len(), 32);
@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn votes_beat_heads_and_an_old_view_beats_low_numbers() {
+    fn votes_outrank_node_count_and_an_existing_view_outranks_low_ids() {
         let mut all = candidates(4, &[(1, 3), (1, 4), (2, 3), (2, 4)]);
         assert_eq!(best(&all, 3), [3, 4]);
         all.connect(NodeId(2), NodeId(3));
@@ -205,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_that_somebody_lost_loses_against_one_that_nobody_lost() {
+    fn a_suspected_node_loses_against_an_unsuspected_one() {
         let mut all = candidates(3, &[(1, 3)]);
         all.doubted.insert(NodeId(1));
         assert_eq!(best(&all, 2), [2, 3]);

@@ -465,7 +465,7 @@ mod tests {
     }
 
     #[test]
-    fn no_cut_and_no_noise_makes_the_reader_fall_over() {
+    fn truncated_or_corrupted_heartbeats_do_not_panic_the_decoder() {
         let whole = bytes(&heartbeat(5));
         for end in 0..whole.len() {
             assert_eq!(Heartbeat::decode(&whole[..end]), Err(DecodeError::Truncated));

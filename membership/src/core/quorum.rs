@@ -262,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn who_is_told_that_waiting_is_over_need_not_wait() {
+    fn a_satisfied_wait_for_all_gives_one_node_of_a_pair_quorum() {
         let rules = VoteRules { two_node: true, wait_for_all: true, ..Default::default() };
         let mut votes = Votes::new(2, rules);
         votes.history.wait_for_all_satisfied = true;
@@ -284,7 +284,7 @@ mod tests {
     }
 
     #[test]
-    fn wait_for_all_holds_a_majority_back_until_everybody_was_there() {
+    fn wait_for_all_withholds_quorum_until_all_nodes_were_seen() {
         let rules = VoteRules { wait_for_all: true, ..Default::default() };
         let mut votes = Votes::new(3, rules);
         let early = votes.view([1, 2]);
@@ -300,7 +300,7 @@ mod tests {
     }
 
     #[test]
-    fn a_newcomer_takes_over_what_a_quorate_member_knows() {
+    fn a_new_member_adopts_the_vote_state_of_a_quorate_member() {
         let rules = VoteRules { wait_for_all: true, ..Default::default() };
         let nodelist: BTreeMap<_, _> = (1..=8).map(|id| (NodeId(id), 1)).collect();
         let mut history = VoteHistory::new(8);
@@ -342,7 +342,7 @@ mod tests {
     }
 
     #[test]
-    fn a_newcomer_in_the_winning_half_agrees_with_those_who_were_there() {
+    fn a_new_member_adopts_the_tie_breaker_state_of_existing_members() {
         let rules = VoteRules { auto_tie_breaker: Some(TieBreaker::Lowest), ..Default::default() };
         let mut history = VoteHistory::new(4);
         let old =

@@ -96,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_that_is_missing_short_or_open_to_all_is_refused_with_the_way_out() {
+    fn a_missing_short_or_world_readable_key_is_refused_with_a_remedy() {
         let dir = std::env::temp_dir().join(format!("authkey-{}", std::process::id()));
         fs::create_dir_all(&dir).unwrap();
         let path = dir.join("authkey");

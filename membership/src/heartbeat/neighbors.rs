@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn only_unanswered_questions_for_peers_are_withdrawn() {
+    fn only_unresolved_neighbor_entries_of_peers_are_withdrawn() {
         let mut neighbors = Neighbors::watch().unwrap();
         let peer = Ipv4Addr::new(192, 0, 2, 1);
         let mut is_withdrawn = |address: Ipv4Addr, state: NeighbourState| {

@@ -37,7 +37,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_second_is_enough_only_with_real_time_on_bare_metal() {
+    fn the_default_token_is_one_second_only_with_real_time_on_bare_metal() {
         assert_eq!(default_token_ms(true, false), 1_000);
         assert_eq!(default_token_ms(true, true), 3_000);
         assert_eq!(default_token_ms(false, false), 3_000);

@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn a_port_in_use_is_told_with_its_place_and_the_way_out() {
+    fn a_port_in_use_is_reported_with_its_config_line_and_a_remedy() {
         let conf = conf("127.0.0.1");
         let _first = open_first(&conf).unwrap();
         let text = open_first(&conf).unwrap_err().to_string();
@@ -221,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_of_another_machine_is_told_with_its_place_and_the_way_out() {
+    fn a_non_local_address_is_reported_with_its_config_line_and_a_remedy() {
         let text = open_first(&conf("192.0.2.77")).unwrap_err().to_string();
         assert_eq!(
             text,
@@ -261,14 +261,14 @@ mod tests {
     }
 
     #[test]
-    fn a_name_without_an_address_is_told() {
+    fn an_unresolvable_name_is_reported() {
         let (_, failed) = resolve(&conf("no-such-host.invalid"));
         let [error] = &failed[..] else { panic!("{failed:?}") };
         assert!(error.to_string().contains("is 'no-such-host.invalid', which has no address"));
     }
 
     #[test]
-    fn the_family_of_a_name_is_the_one_the_file_wants() {
+    fn name_resolution_follows_the_configured_ip_version() {
         let v4: SocketAddr = "10.0.0.1:5405".parse().unwrap();
         let v6: SocketAddr = "[fd00::1]:5405".parse().unwrap();
         for (wanted, found, expect) in [

@@ -131,7 +131,7 @@ fn three_threads_form_a_view_and_one_leaves_in_order() {
 }
 
 #[test]
-fn a_thread_that_ends_without_a_word_is_lost_after_the_token() {
+fn a_thread_that_ends_without_leaving_is_lost_after_the_token() {
     let conf = conf(2, port(1), 1000);
     let one = start(&conf, 1, 1, 1);
     let two = start(&conf, 2, 1, 1);
@@ -187,7 +187,7 @@ fn a_controller_that_takes_long_to_begin_keeps_its_node_in_the_group() {
 }
 
 #[test]
-fn another_key_is_told_by_name_and_a_new_key_brings_them_together() {
+fn a_key_mismatch_is_reported_and_reloading_the_key_fixes_it() {
     let conf = conf(2, port(3), 3000);
     let one = start(&conf, 1, 1, 1);
     let two = start(&conf, 2, 1, 2);
@@ -203,7 +203,7 @@ fn another_key_is_told_by_name_and_a_new_key_brings_them_together() {
 }
 
 #[test]
-fn a_second_link_that_has_no_interface_is_told_and_the_first_carries_on() {
+fn a_second_link_without_an_interface_is_reported_and_the_first_still_works() {
     let mut document = conf(2, port(4), 3000).document;
     for node in document.section_mut("nodelist").sections_mut("node") {
         let id = node.get("nodeid").unwrap().to_owned();

@@ -142,7 +142,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_mark_secrets_but_not_their_places() {
+    fn secret_parameters_are_masked_by_name_but_key_paths_are_not() {
         for name in
             "passwd Password community secret_key pass api_token token api-key db_pwd".split(' ')
         {

@@ -264,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn alerts_hear_what_they_select_and_recipients_can_be_left_out() {
+    fn alerts_receive_only_the_events_that_they_select() {
         let node = AlertEvent::Node { id: NodeId(2), name: "ser2".into(), is_member: false };
         assert_eq!(told(&node), ["all/one /a 5000"]);
         let load = |name: &str| AlertEvent::Attribute {
@@ -278,7 +278,7 @@ mod tests {
     }
 
     #[test]
-    fn of_what_all_know_one_member_sends_a_mail() {
+    fn only_one_member_sends_mail_for_a_cluster_wide_event() {
         let config = cib::parse(&CONFIG.replace("path='/a'", "path='systole:mail'")).unwrap();
         let lost = AlertEvent::Node { id: NodeId(2), name: "ser2".into(), is_member: false };
         let count = |is_first| calls(&config, &lost, is_first, WallTime(0)).len();

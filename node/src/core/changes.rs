@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn the_access_lists_of_the_document_that_is_met_decide() {
+    fn a_change_is_checked_against_the_acls_of_the_current_document() {
         let acls = "<acls><acl_target id=\"ann\"><role id=\"w\"/></acl_target>\
                     <acl_group id=\"ops\"><role id=\"w\"/></acl_group><acl_role id=\"w\">\
                     <acl_permission id=\"p\" kind=\"write\" xpath=\"//resources\"/></acl_role></acls>";
@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_xml_or_no_action_is_refused() {
+    fn invalid_xml_and_unknown_actions_are_refused() {
         let head = empty_document();
         assert_eq!(apply_change(&head, &create("banana", "")).unwrap_err().code, ExitCode::DataErr);
         let odd = Change { action: "frobnicate".into(), ..Change::default() };

@@ -120,7 +120,7 @@ mod tests {
     use model::NodeId;
 
     #[test]
-    fn a_wish_is_granted_once() {
+    fn applying_a_required_entry_is_idempotent() {
         let mut document = crate::core::store::empty_document();
         let property = RequiredEntry::Property { name: "cluster-name".into(), value: "c".into() };
         let node = RequiredEntry::Node { id: NodeId(1), name: "ser1".into() };
@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_of_another_cluster_gets_the_number_that_it_has_in_this_one() {
+    fn a_node_from_an_imported_configuration_gets_its_current_id() {
         let mut document = cib::parse(
             r#"<cib><configuration><nodes>
                 <node id="ser1" uname="SER1"><instance_attributes id="ser1-a"/></node>
@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn a_planted_configuration_keeps_its_nodes_and_takes_what_was_set_meanwhile() {
+    fn a_restored_configuration_keeps_its_nodes_and_merges_interim_settings() {
         let mut document = crate::core::store::empty_document();
         apply_update(
             &mut document,
@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_document_nobody_has_changed_is_replaced_by_a_restored_one() {
+    fn a_restore_replaces_only_an_unmodified_document() {
         let seed = cib::parse(
             r#"<cib epoch="7" admin_epoch="0" num_updates="0" validate-with="pacemaker-3.9"><configuration><resources><primitive id="A"/></resources></configuration></cib>"#,
         )

@@ -202,7 +202,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_last_word_counts_although_the_clock_of_who_decided_before_is_ahead() {
+    fn the_latest_decision_wins_despite_clock_skew() {
         let subject = Subject { node: None, name: "maintenance-mode".to_owned() };
         let decision = |value: &str, at| {
             let (subject, value) = (subject.clone(), Some(value.to_owned()));

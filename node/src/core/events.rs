@@ -255,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_that_was_away_hears_what_it_missed() {
+    fn a_returning_node_receives_the_events_that_it_missed() {
         let mut cluster = Cluster::new(3);
         let dc = cluster.dc();
         let away = cluster.follower();

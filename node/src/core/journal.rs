@@ -207,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn an_event_is_taken_once_and_the_oldest_ones_go() {
+    fn the_journal_drops_duplicates_and_evicts_the_oldest_events() {
         let mut journal = Journal::default();
         assert!(
             journal.insert(event(1, 5))

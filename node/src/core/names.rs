@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_without_a_name_is_called_what_the_configuration_calls_it_else_by_its_host() {
+    fn an_unnamed_node_uses_its_configured_name_or_its_host_name() {
         assert_eq!(names(&list(), ""), ["host1", "host2", "10.0.0.3"]);
         let known = "<nodes><node id=\"1\" uname=\"ser1\"/><node id=\"3\" uname=\"ser3\"/></nodes>";
         assert_eq!(names(&list(), known), ["ser1", "host2", "ser3"]);
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_that_is_read_again_makes_nobody_nameless() {
+    fn reloading_the_nodelist_keeps_known_host_names() {
         let mut known = list();
         let mut again = list();
         again.unnamed.insert(NodeId(1), None);

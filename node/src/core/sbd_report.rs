@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_that_stood_still_is_vouched_for_as_soon_as_it_has_heard_the_others_again() {
+    fn a_paused_node_is_current_again_once_it_hears_its_peers() {
         let is_current =
             |silence, awake_ms| is_current(7, silence, Duration::from_millis(awake_ms));
         assert!(is_current(silence(100, 100), 60_000));
@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_lives_on_while_a_dead_member_has_not_had_its_token() {
+    fn a_node_stays_current_until_the_token_of_a_dead_member_expires() {
         let raised = Silence { token_ms: 10_000, ..silence(100, 6_000) };
         assert!(is_current(7, raised, Duration::from_secs(60)));
         assert!(is_current(7, raised, Duration::from_secs(1)), "it stood still for a moment");
@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_is_vouched_for_while_it_has_quorum_and_is_no_half_of_a_pair() {
+    fn a_node_is_healthy_only_with_quorum_and_outside_a_split_pair() {
         let view = |quorate| View { quorate, ..View::default() };
         let is_whole =
             |view: &View, split| state(view, NodeId(1), split, &[]) == ClusterState::Healthy;

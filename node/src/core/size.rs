@@ -81,7 +81,7 @@ mod tests {
     }
 
     #[test]
-    fn a_document_is_counted_when_the_changes_since_could_have_made_it_too_large() {
+    fn the_size_is_recomputed_only_when_the_estimate_exceeds_the_limit() {
         let small = document(10);
         let quarter = CONFIGURATION_BYTES_MAX / 4;
         assert_eq!(admit(3 * quarter, &small, &small, quarter).unwrap(), 4 * quarter);

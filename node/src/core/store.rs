@@ -477,7 +477,7 @@ mod tests {
     }
 
     #[test]
-    fn a_log_begins_with_what_it_began_with_in_the_first_version() {
+    fn the_initial_document_is_the_same_as_in_the_first_version() {
         let first = "<cib crm_feature_set=\"3.20.5\" validate-with=\"pacemaker-4.0\" epoch=\"0\" \
             num_updates=\"0\" admin_epoch=\"0\"><configuration><crm_config/><nodes/><resources/>\
             <constraints/></configuration></cib>";
@@ -502,7 +502,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refused_proposal_takes_only_what_was_made_on_it_along() {
+    fn a_refused_proposal_discards_only_the_proposals_based_on_it() {
         let mut leader = Store::default();
         let first = propose(&mut leader, "first");
         let refused = propose(&mut leader, "refused");
@@ -518,7 +518,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_proposed_and_never_came_costs_one_change_only() {
+    fn a_lost_proposal_invalidates_only_one_later_change() {
         let mut leader = Store::default();
         propose(&mut leader, "lost");
         let on_lost = propose(&mut leader, "on-lost");
@@ -545,7 +545,7 @@ mod tests {
     }
 
     #[test]
-    fn a_replica_that_holds_something_else_stops_and_is_as_before() {
+    fn a_diverged_replica_fails_and_keeps_its_state() {
         let mut leader = Store::default();
         let change = propose(&mut leader, "a");
         let rot = Arc::new(with_property(&empty_document(), "rot"));
@@ -560,7 +560,7 @@ mod tests {
     }
 
     #[test]
-    fn entries_and_snapshots_of_the_level_before_are_understood_and_kept_to() {
+    fn entries_and_snapshots_of_the_previous_format_level_are_supported() {
         let earlier = || Store::of(empty_document(), BTreeMap::new(), TREE_DIGESTS - 1);
         let mut leader = earlier();
         let changes = ["a", "b"].map(|name| propose(&mut leader, name));
@@ -585,7 +585,7 @@ mod tests {
     }
 
     #[test]
-    fn a_patch_that_leads_astray_gives_way_to_the_whole_document() {
+    fn the_whole_document_fallback_patch_yields_the_target_document() {
         let store = Store::default();
         let document = with_property(store.committed(), "a");
         let patch = cib::patch::diff(store.committed(), &document);

@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn the_dc_and_all_that_follow_it_go_on_while_a_large_change_is_worked_on() {
+    fn a_large_change_does_not_disturb_leadership() {
         let mut cluster = Cluster::new(3);
         let dc = cluster.dc();
         let leadership = cluster.core(dc).leadership();
@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_asked_again_while_it_is_worked_on_is_done_once() {
+    fn a_request_resent_during_processing_is_applied_once() {
         let mut cluster = Cluster::new(3);
         let (dc, follower) = (cluster.dc(), cluster.follower());
         cluster.change(dc, &property("large", AT_ONCE_BYTES));
@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn who_hears_that_a_large_change_is_done_finds_it_done_here() {
+    fn a_large_change_is_applied_locally_before_it_is_acknowledged() {
         let mut cluster = Cluster::new(3);
         let follower = cluster.follower();
         cluster.job_ms = 3 * TOKEN_MS;
@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_tells_a_node_of_entries_that_it_has_not_received() {
+    fn a_response_reveals_that_the_local_log_is_behind() {
         let mut cluster = Cluster::new(3);
         let (dc, follower) = (cluster.dc(), cluster.follower());
         let applied = cluster.core(follower).consensus.applied_index() + 1;
@@ -233,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn a_large_change_comes_to_nothing_when_the_dc_changes_before_it_is_made() {
+    fn a_large_change_is_dropped_if_the_dc_changes_during_processing() {
         let mut cluster = Cluster::new(3);
         let old = cluster.dc();
         cluster.job_ms = 3 * TOKEN_MS;

@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn the_newest_configuration_of_all_members_becomes_the_first() {
+    fn the_newest_configuration_of_all_members_is_adopted() {
         let old = configuration(40, "old");
         let new = configuration(57, "new");
         let mut cluster = Cluster::found(3, &[(1, &old), (3, &new)]);
@@ -140,8 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn a_newer_one_that_cannot_be_used_is_not_waited_for_and_equal_ones_do_not_wait_for_each_other()
-    {
+    fn an_invalid_newer_offer_is_skipped_and_equal_offers_do_not_deadlock() {
         let good = configuration(40, "good");
         let mut bad = configuration(57, "bad");
         bad.child_or_insert("configuration").push(Element::new("wishes"));

@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn a_decision_without_quorum_overrides_nothing_that_the_others_changed_meanwhile() {
+    fn a_decision_without_quorum_does_not_override_a_concurrent_change() {
         let (mut cluster, alone, others) = cut_off();
         cluster.act(alone, standby(&format!("n{alone}"), Some("on")));
         let written =

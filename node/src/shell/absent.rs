@@ -83,7 +83,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_port_that_is_open_answers_and_one_that_is_not_does_not() {
+    async fn only_an_open_port_is_reachable() {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let port = listener.local_addr().unwrap().port();
         let place = || vec![Destination { addr: "127.0.0.1".to_owned(), port }];

@@ -144,7 +144,7 @@ mod tests {
     use super::format_time;
 
     #[test]
-    fn times_are_written_with_the_letters_of_date() {
+    fn times_are_formatted_with_the_specifiers_of_date() {
         let at: jiff::Timestamp = "2026-01-02T03:04:05.123456789Z".parse().unwrap();
         let at = at.to_zoned(jiff::tz::TimeZone::UTC);
         for (format, text) in [

@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mark_beside_a_log_is_void() {
+    fn a_bootstrap_mark_is_ignored_if_a_log_exists() {
         let directory = tempfile::tempdir().unwrap();
         let mark = directory.path().join("birth");
         fs::write(&mark, "").unwrap();

@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_that_was_cut_off_costs_no_other_and_no_event_is_there_twice() {
+    fn a_truncated_line_is_skipped_and_events_are_not_duplicated() {
         let directory = tempfile::tempdir().unwrap();
         let at = |number| event(number, 3).line;
         let mut files = EventWriter::new(directory.path().to_owned());

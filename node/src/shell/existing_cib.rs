@@ -253,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn a_damaged_one_gives_way_to_the_latest_copy_and_is_kept() {
+    fn a_damaged_cib_is_kept_and_the_latest_backup_is_used() {
         let torn = &PACEMAKERS[..90];
         let older = PACEMAKERS.replace("40", "38");
         let newer = PACEMAKERS.replace("40", "39");
@@ -276,7 +276,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_and_an_empty_configuration_are_no_offers() {
+    fn a_missing_or_empty_configuration_is_not_offered() {
         let empty = crate::core::store::empty_document().to_xml();
         for files in [&[][..], &[("cib.xml", empty.as_str())]] {
             let found = examine(directory(files).path(), false);
@@ -285,7 +285,7 @@ mod tests {
     }
 
     #[test]
-    fn an_empty_file_is_told_and_the_latest_copy_used() {
+    fn an_empty_file_is_reported_and_the_latest_backup_is_used() {
         let found = examine(directory(&[("cib.xml", "")]).path(), false);
         assert!(found.offer.is_none());
         assert_eq!(found.remarks, ["cib.xml is empty, and there is no copy that can be read"]);
@@ -298,7 +298,7 @@ mod tests {
     }
 
     #[test]
-    fn with_a_log_only_what_was_edited_is_kept_and_told() {
+    fn with_a_log_only_a_manually_edited_cib_is_kept_and_reported() {
         let document = cib::parse(PACEMAKERS).unwrap();
         let signature = cib::digest::v1(&document);
         let written = directory(&[("cib.xml", &document.to_xml()), ("cib.xml.sig", &signature)]);

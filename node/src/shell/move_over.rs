@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn attributes_are_for_their_node_and_their_boot() {
+    fn saved_attributes_apply_only_to_their_node_and_boot() {
         let directory = tempfile::tempdir().unwrap();
         let file = prepared(directory.path(), 500);
         let count = |node, booted| {

@@ -533,7 +533,7 @@ mod tests {
     }
 
     #[test]
-    fn what_nobody_waits_for_goes_with_what_is_urgent_or_after_a_pause() {
+    fn non_urgent_messages_are_sent_with_an_urgent_one_or_after_a_delay() {
         let began = Instant::now();
         let at = |ms| began + Duration::from_millis(ms);
         let mut buffer = SendBuffer::new(began);
@@ -563,7 +563,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_connection_carries_nothing_that_was_sent_before_the_loop_knew_of_it() {
+    async fn messages_sent_before_a_connection_is_announced_are_dropped() {
         let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
         let (peer, addresses) = (NodeId(2), vec![listener.local_addr().unwrap()]);
         let (_receiver, mut received) = start(2, vec![listener]);

@@ -152,7 +152,7 @@ mod tests {
     const OTHER: u32 = u32::MAX - 7;
 
     #[test]
-    fn only_root_and_the_clusters_user_may_ask_for_others() {
+    fn only_root_and_the_cluster_user_may_act_as_another_user() {
         let document = document(true);
         let user = |peer: LocalUser, claim: &str| peer.caller(claims(claim), &document).user;
         assert_eq!(user(peer(0, "root"), "reader"), "reader");
@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn lists_bind_those_who_are_not_above_them() {
+    fn acls_restrict_unprivileged_users() {
         let document = document(true);
         let as_user = |name: &str| Caller { user: name.to_owned(), ..Caller::default() };
         let (root, reader, operator, stranger) =
@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn without_lists_whoever_is_let_in_may_do_everything() {
+    fn without_acls_every_admitted_user_has_full_access() {
         let document = document(false);
         let stranger = Caller { user: "stranger".to_owned(), ..Caller::default() };
         assert_eq!(readable(&stranger, &document).unwrap(), None);

@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_is_told_after_the_document_that_shows_it() {
+    fn a_response_is_sent_after_its_document_is_published() {
         let (mut publisher, published) = Publisher::new(parts("1"));
         let mut lines = published.journal.subscribe();
         let (reply, mut answer) = oneshot::channel();
@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn a_document_for_which_nobody_waits_is_shown_now_and_then() {
+    fn a_document_without_waiters_is_published_periodically() {
         let (mut publisher, published) = Publisher::new(parts("1"));
         let at = Duration::from_millis;
         assert!(

@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_file_that_cannot_be_read_is_told() {
+    async fn an_unreadable_file_is_reported() {
         let mut rereads = Rereads::new(PathBuf::from("/nonexistent/corosync.conf"));
         rereads.begin(ReloadOrigin { all: true, reply: None });
         let reread = rereads.next().await.unwrap();

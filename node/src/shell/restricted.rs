@@ -395,7 +395,7 @@ mod tests {
     }
 
     #[test]
-    fn warnings_and_attributes_lose_what_is_hidden() {
+    fn warnings_and_attributes_omit_hidden_objects() {
         let [document, readable] = documents();
         let waits = ["stop of db", "stop of web"].map(status::live::Wait::untyped);
         let mut info = LiveInfo::default();

@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn the_others_know_of_a_watchdog_as_soon_as_a_new_life_of_the_node_daemon_is_a_member() {
+    fn a_watchdog_is_announced_as_soon_as_a_restarted_node_daemon_is_a_member() {
         let root = tempfile::tempdir().expect("a directory");
         let (paths, conf) = host(&root);
         let mut cluster = Cluster::with(3, FENCED, &[]);

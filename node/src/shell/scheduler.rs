@@ -244,7 +244,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn an_scheduler_that_hangs_is_ended_and_another_one_asked_next_time() {
+    async fn a_hung_scheduler_is_killed_and_replaced() {
         let mut scheduler = scheduler("exec sleep 1000".to_owned());
         scheduler.plan_timeout = |_| Duration::from_millis(20);
         let failure = scheduler.plan("<cib/>", 0).await.unwrap_err();
@@ -253,7 +253,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn an_scheduler_that_dies_is_asked_once_more_before_the_input_is_blamed() {
+    async fn a_crashed_scheduler_is_retried_once() {
         let lives = std::env::temp_dir().join(format!("systole-lives-{}", std::process::id()));
         // The script reads the whole request before it exits.
         let script = format!("echo >> '{}'; head -c 20 > /dev/null; exit 1", lives.display());

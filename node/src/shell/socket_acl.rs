@@ -89,7 +89,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_and_numbers_are_guests_and_strangers_are_not() {
+    fn uidgid_files_accept_names_and_numbers_and_skip_unknown_users() {
         let directory = tempfile::tempdir().unwrap();
         let file = |name: &str, text: &str| {
             std::fs::write(directory.path().join(name), text).unwrap();
@@ -101,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn the_kernel_takes_the_list() {
+    fn the_kernel_accepts_the_socket_acl() {
         let directory = tempfile::tempdir().unwrap();
         let socket = directory.path().join("socket");
         let _listener = UnixListener::bind(&socket).unwrap();

@@ -134,7 +134,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn standby_is_set_where_it_stands_already_and_made_where_it_does_not() {
+    fn standby_updates_an_existing_attribute_or_creates_one() {
         let empty = crate::core::store::empty_document();
         let made = with_standby(&empty, "2", "ser2", "on");
         let pair = made.find_id("nodes-2-standby").unwrap();

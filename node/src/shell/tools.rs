@@ -425,7 +425,7 @@ impl Cluster for Tools {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn histories_that_nobody_asked_for_are_left_out_and_nothing_else() {
+    fn only_unrequested_resource_histories_are_omitted() {
         let text = "<cib><configuration><resources><primitive id=\"A\"/></resources></configuration><status>\
             <node_state id=\"1\"><transient_attributes id=\"1\"/><lrm id=\"1\"><lrm_resources>\
             <lrm_resource id=\"A\"/><lrm_resource id=\"A:0\"/><lrm_resource id=\"AB\"/><lrm_resource id=\"B:1\"/>\

@@ -1,16 +1,15 @@
 //! The option `--plan` of the commands that fence nodes or clean up resources.
 
-use admin::plan::{NodeEvent, Nodes};
+use admin::plan::FenceAction;
 
 use crate::context::{Cli, Context, Failure};
 
 pub(crate) fn fence(context: &mut Context, words: &[String]) -> Cli {
-    let [_] = words else {
+    let [node] = words else {
         return Err(Failure::Usage { area: "stonith", command: "fence" });
     };
-    context.call(|session| {
-        session.simulate_node_event(NodeEvent::Fence, &Nodes::Named(words.to_vec()))
-    })
+    let action = if context.has("--off") { FenceAction::Off } else { FenceAction::Reboot };
+    context.call(|session| session.simulate_fencing(node, action))
 }
 
 /// Predicts the effect of clearing failures or, with `refresh`, the whole operation history.

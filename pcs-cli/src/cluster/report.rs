@@ -340,7 +340,7 @@ mod tests {
     }
 
     #[test]
-    fn only_lines_of_the_time_are_kept() {
+    fn only_log_lines_within_the_time_span_are_kept() {
         let at = |text: &str| text.parse::<Timestamp>().unwrap();
         let span = Span { from: at("2026-01-02T00:00:00Z"), to: at("2026-01-03T00:00:00Z") };
         let log = "2026-01-01T10:00:00Z INFO a\n2026-01-02T10:00:00.5Z INFO b\n  more\n2026-01-04T10:00:00Z c\n";

@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn nodes_links_and_options_each_go_to_their_place() {
+    fn setup_arguments_are_parsed_into_nodes_links_and_options() {
         let setup = read(
             "c n1 addr=10.0.0.1 addr=10.1.0.1 n2 transport knet link_mode=active link \
              link_priority=1 link linknumber=1 crypto hash=sha1 cipher=aes128 totem token=1000 \

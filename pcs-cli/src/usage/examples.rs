@@ -170,7 +170,7 @@ mod tests {
     use super::ROWS;
 
     #[test]
-    fn each_example_is_one_of_its_command() {
+    fn each_example_starts_with_its_command() {
         for (area, command, _, examples) in ROWS {
             assert!(
                 crate::usage::commands().any(|row| row.0 == *area && row.1 == *command),

@@ -293,7 +293,7 @@ mod tests {
     }
 
     #[test]
-    fn a_usage_begins_as_that_of_pcs_and_has_our_options_behind() {
+    fn usage_text_matches_pcs_and_appends_extra_options() {
         let text = of("constraint", "location add");
         let wanted = "\nUsage: pcs constraint [constraints]...\n    location add <id> <resource> <node> [score=<score>]\n            [resource-discovery=<option>]\n            [--force]\n        ";
         assert!(text.starts_with(wanted), "{text}");

@@ -293,7 +293,7 @@ mod tests {
     }
 
     #[test]
-    fn the_view_has_the_words_of_commands() {
+    fn the_view_uses_the_option_names_of_the_command_line() {
         let view = view(&file());
         assert_eq!(view.crypto_options["cipher"], "aes256");
         assert_eq!(view.links_options["1"]["link_priority"], "3");
@@ -322,7 +322,7 @@ mod tests {
     }
 
     #[test]
-    fn a_tie_breaker_ends_the_rule_for_two() {
+    fn auto_tie_breaker_disables_two_node() {
         let two_node = |document: &Document| {
             document.section("quorum").unwrap().get("two_node").map(str::to_owned)
         };

@@ -405,7 +405,7 @@ mod tests {
     }
 
     #[test]
-    fn an_arbiter_comes_with_what_it_needs_and_takes_the_place_of_a_tie_breaker() {
+    fn a_quorum_device_gets_its_defaults_and_replaces_the_tie_breaker() {
         let mut document = Document::parse(PAIR, "corosync.conf").unwrap();
         let mut request = net(&["algorithm=ffsplit", "host=q"]);
         request.heuristics = Some(pairs(&["exec_a=/bin/a", "mode=on"]));
@@ -438,7 +438,7 @@ mod tests {
     }
 
     #[test]
-    fn what_an_arbiter_lacks_and_what_it_cannot_be_told_is_named() {
+    fn missing_and_invalid_quorum_device_options_are_reported() {
         assert_eq!(
             texts(&net(&[])),
             ["Error: required quorum device model options 'algorithm', 'host' are missing"]

@@ -305,7 +305,7 @@ mod tests {
     }
 
     #[test]
-    fn a_third_node_ends_the_rule_for_two_and_its_removal_brings_it_back() {
+    fn adding_a_third_node_disables_two_node_and_removing_it_enables_it() {
         let mut document = pair();
         add_node(&mut document, &node("n3", &["10.0.0.3"]), &mut Vec::new()).unwrap();
         let three = conf(&document);
@@ -336,7 +336,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_that_is_there_or_has_an_address_too_few_is_refused() {
+    fn a_duplicate_node_or_a_missing_address_is_refused() {
         let mut reports = Vec::new();
         assert!(add_node(&mut pair(), &node("a", &["10.0.0.2"]), &mut reports).is_err());
         assert_eq!(

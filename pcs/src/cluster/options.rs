@@ -316,7 +316,7 @@ mod tests {
     }
 
     #[test]
-    fn unknown_options_and_wrong_values_are_named_with_what_is_allowed() {
+    fn unknown_options_and_invalid_values_are_reported_with_the_allowed_ones() {
         assert_eq!(
             texts(QUORUM, &[("bogus", "1"), ("wait_for_all", "maybe")], false),
             [
@@ -337,13 +337,13 @@ mod tests {
     }
 
     #[test]
-    fn an_empty_value_is_for_taking_away_only() {
+    fn an_empty_value_is_allowed_only_to_remove_an_option() {
         assert_eq!(texts(TOTEM, &[("token", "")], true), [""; 0]);
         assert_eq!(texts(TOTEM, &[("token", "")], false).len(), 1);
     }
 
     #[test]
-    fn every_name_finds_its_way_to_the_file_and_back() {
+    fn option_names_round_trip_through_corosync_conf_keys() {
         for group in
             [TOTEM, KNET_TRANSPORT, UDP_TRANSPORT, COMPRESSION, CRYPTO, KNET_LINK, UDP_LINK, QUORUM]
         {

@@ -341,7 +341,7 @@ mod tests {
     }
 
     #[test]
-    fn every_mistake_is_told_as_pcs_tells_it() {
+    fn sbd_validation_errors_match_those_of_pcs() {
         let mut request = SbdRequest::default();
         request.watchdogs.entry(Some("n8")).replace("/dev/a".to_owned());
         *request.disks.entry(Some("n1")) =
@@ -367,7 +367,7 @@ mod tests {
     }
 
     #[test]
-    fn a_host_that_cannot_be_guarded_says_why() {
+    fn an_unusable_watchdog_or_disk_is_reported_per_host() {
         let device =
             |path: &str, exist| DiskState { path: path.into(), exist, block_device: false };
         let state = SbdState {

@@ -235,7 +235,7 @@ mod tests {
     }
 
     #[test]
-    fn three_nodes_or_a_tie_breaker_need_no_rule_for_two() {
+    fn auto_tie_breaker_omits_two_node_at_setup() {
         let mut setup = two_nodes();
         setup.quorum = pairs(&[("auto_tie_breaker", "1")]);
         let document = corosync_conf(&setup, false, &mut Vec::new()).unwrap();
@@ -243,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn addresses_must_be_there_be_as_many_and_be_different() {
+    fn node_addresses_must_be_present_equal_in_number_and_unique() {
         let mut setup = two_nodes();
         setup.nodes[0].addresses.push("10.0.0.2".into());
         setup.nodes[1].addresses[0] = String::new();
@@ -263,7 +263,7 @@ mod tests {
     }
 
     #[test]
-    fn options_of_a_link_that_nobody_has_are_refused() {
+    fn options_for_a_nonexistent_link_are_refused() {
         let mut setup = two_nodes();
         setup.links = vec![pairs(&[]), pairs(&[("link_priority", "3")])];
         assert_eq!(

@@ -276,7 +276,7 @@ pub fn remove(env: &mut Environment<'_>, ids: &[String]) -> Outcome {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn to_avoid_is_to_prefer_the_other_way_round() {
+    fn avoids_negates_the_score() {
         for (score, negated) in [("INFINITY", "-INFINITY"), ("-5", "5"), ("+7", "-7")] {
             assert_eq!(super::negated(score), negated);
         }

@@ -168,7 +168,7 @@ mod tests {
         transition-magic="0:0;1:1:0:u"/></lrm_resource></lrm_resources></lrm></node_state></status></cib>"#;
 
     #[test]
-    fn what_sticks_elsewhere_is_found_moved_and_freed_again() {
+    fn relocate_finds_preferred_nodes_and_adds_and_clears_constraints() {
         let cib = cib::parse(STUCK).unwrap();
         let options = pengine::Options::default();
         let found = preferences(&cib, &[], WallTime(0), &options);

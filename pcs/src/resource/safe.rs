@@ -81,7 +81,7 @@ mod tests {
     }
 
     #[test]
-    fn what_stops_with_it_is_affected_and_what_moves_only_strictly() {
+    fn stopped_dependents_are_affected_and_moved_ones_only_in_strict_mode() {
         let text = CLUSTER
             .replace("DB", &running("db"))
             .replace("WEB", &running("web"))

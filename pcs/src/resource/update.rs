@@ -516,7 +516,7 @@ mod tests {
         type="director"/></resources></configuration></cib>"#;
 
     #[test]
-    fn an_agent_is_asked_once_where_no_parameter_changes() {
+    fn an_agent_validates_once_if_no_parameter_changes() {
         let changed = vec![("scheduler".to_owned(), "sed".to_owned())];
         for (parameters, times) in [(Vec::new(), 1), (changed, 2)] {
             let host = Host { is_installed: false, asked: 0.into() };
@@ -528,7 +528,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_host_lacks_does_not_make_a_resource_misconfigured() {
+    fn a_missing_host_dependency_does_not_count_as_misconfiguration() {
         let parameters = vec![("scheduler".to_owned(), "sed".to_owned())];
         let request = Request { id: "web".to_owned(), parameters, ..Request::default() };
         for is_installed in [false, true] {

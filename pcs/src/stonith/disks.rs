@@ -90,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    fn what_says_nothing_or_two_things_is_refused() {
+    fn an_empty_or_contradictory_disk_change_is_refused() {
         for words in ["", "/dev/a", "set", "add", "set /dev/a add /dev/b", "add /dev/a add /dev/b"]
         {
             assert_eq!(change(words), None, "{words}");

@@ -93,7 +93,7 @@ impl Host {
 }
 
 #[tokio::test]
-async fn the_right_password_gives_a_token_and_a_wrong_one_an_empty_and_late_answer() {
+async fn a_correct_password_gives_a_token_and_a_wrong_one_a_delayed_empty_response() {
     let host = Host::new();
     let token = host.token().await;
     assert_eq!(host.ask(None, &token, "check_auth", "").await.0, 200);
@@ -104,7 +104,7 @@ async fn the_right_password_gives_a_token_and_a_wrong_one_an_empty_and_late_answ
 }
 
 #[tokio::test]
-async fn without_a_token_nothing_is_told_and_nothing_is_done() {
+async fn requests_without_a_valid_token_are_unauthorized() {
     let host = Host::new();
     for request in pcs::cluster::protocol::Request::ALL {
         if *request != pcs::cluster::protocol::Request::Auth {
@@ -129,7 +129,7 @@ async fn the_password_is_set_by_root_of_this_host_only() {
 }
 
 #[tokio::test]
-async fn files_make_a_member_and_destroy_unmakes_it() {
+async fn uploading_files_configures_a_node_and_destroy_removes_them() {
     let host = Host::new();
     let token = host.token().await;
     let state = |body: String| serde_json::from_str::<HostState>(&body).unwrap();
@@ -194,7 +194,7 @@ async fn known_hosts_are_kept_and_forgotten() {
 }
 
 #[tokio::test]
-async fn a_bad_request_is_told_apart_from_a_failure_of_the_host() {
+async fn a_bad_request_is_distinguished_from_a_server_error() {
     let host = Host::new();
     assert_eq!(host.ask(Some(0), "", "set_corosync_conf", "corosync_conf=totem").await.0, 400);
     let (status, text) = host.ask(Some(0), "", "cluster_status_plaintext", "").await;
@@ -209,7 +209,7 @@ async fn a_bad_request_is_told_apart_from_a_failure_of_the_host() {
 }
 
 #[tokio::test]
-async fn clients_that_are_not_ours_get_the_forms_they_read() {
+async fn third_party_clients_get_compatible_responses() {
     let host = Host::new();
     let (_, status) = host.ask_as_other("status", "version=2").await;
     assert!(status.contains(r#""node":{"corosync":false,"pacemaker":false}"#), "{status}");

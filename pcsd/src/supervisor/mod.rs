@@ -354,7 +354,6 @@ async fn sleep_until(deadline: Option<Instant>) {
 
 #[cfg(test)]
 mod tests {
-    use std::os::unix::fs::PermissionsExt;
     use std::time::Duration;
 
     use super::*;
@@ -369,8 +368,7 @@ mod tests {
         fn new(script: &str) -> Self {
             let root = tempfile::tempdir().unwrap();
             let program = root.path().join("daemon");
-            std::fs::write(&program, format!("#!/bin/sh\n{script}\n")).unwrap();
-            std::fs::set_permissions(&program, std::fs::Permissions::from_mode(0o755)).unwrap();
+            exec::files::write_program(&program, format!("#!/bin/sh\n{script}\n")).unwrap();
             let paths = Paths::under(Some(root.path().into()));
             Self { root, paths }
         }
@@ -399,7 +397,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_daemon_that_dies_at_once_is_told_with_its_last_words_and_leaves_nothing() {
+    async fn an_immediate_exit_is_reported_with_its_output_and_leaves_nothing_running() {
         let host = Host::new("[ $1 = node ] || exec sleep 100\necho the disk is full >&2\nexit 3");
         let supervisor = host.launch();
         let reason = supervisor.start().await.unwrap_err();

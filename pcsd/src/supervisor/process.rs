@@ -228,7 +228,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_daemon_that_has_ended_is_not_taken_over_although_nobody_has_collected_it() {
+    fn a_zombie_daemon_is_not_adopted() {
         use rustix::process::{WaitId, WaitIdOptions, waitid};
 
         let root = tempfile::tempdir().unwrap();
@@ -247,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn last_words_are_those_of_this_run() {
+    fn the_last_log_line_comes_from_the_current_run() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("log");
         std::fs::write(&path, "old\n").unwrap();

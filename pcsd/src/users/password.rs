@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cut_off_hash_lets_nobody_in() {
+    fn a_truncated_hash_is_refused_as_malformed() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("password");
         let text = r#"{"algorithm":"pbkdf2-hmac-sha512","iterations":1,"salt":"","hash":""}"#;

@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn without_a_file_the_group_may_all_but_read_keys() {
+    fn by_default_haclient_has_all_rights_except_full() {
         let none = Path::new("/nowhere/at/all");
         let usual = [Right::Read, Right::Write, Right::Grant];
         assert_eq!(rights(none, &caller("ann", &["haclient"])), usual);

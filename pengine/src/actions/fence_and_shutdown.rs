@@ -60,6 +60,8 @@ pub(crate) fn all(planned: &mut Planned) {
             "YOUR RESOURCES ARE NOW LIKELY COMPROMISED (enable fencing to prevent this)"
         } else if !cluster.quorate {
             "Cannot fence unclean nodes until quorum is attained or no-quorum-policy is set to ignore"
+        } else if !managed && cluster.has_fencing_device {
+            "An unclean node is not fenced while no resource is managed"
         } else {
             "An unclean node can't be fenced: no fencing device is configured"
         };

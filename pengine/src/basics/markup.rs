@@ -136,7 +136,7 @@ mod tests {
     use super::Digits;
 
     #[test]
-    fn digits_are_what_a_number_is_written_with() {
+    fn digits_match_the_decimal_form_of_a_number() {
         for number in [0, 7, 10, 4096, u64::MAX] {
             assert_eq!(Digits::of(number).text(), number.to_string());
         }

@@ -54,7 +54,7 @@ mod tests {
     use super::{Context, collect};
 
     #[test]
-    fn higher_scores_win_and_what_is_set_stays() {
+    fn higher_scores_win_and_existing_values_are_kept() {
         let element = cib::parse(
             "<x><m><nvpair name='a' value='1'/><nvpair name='b' value='1'/></m>\
              <m score='5'><nvpair name='a' value='2'/></m></x>",

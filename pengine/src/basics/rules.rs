@@ -384,13 +384,13 @@ mod tests {
     }
 
     #[test]
-    fn a_rule_of_nothing_holds_unless_one_thing_must() {
+    fn an_empty_and_rule_is_true_and_an_empty_or_rule_is_false() {
         check("<rule/>", &[], true);
         check("<rule boolean-op='or'/>", &[], false);
     }
 
     #[test]
-    fn or_needs_one_and_needs_all() {
+    fn or_needs_one_true_expression_and_and_needs_all() {
         let body = "<expression attribute='a' operation='defined'/><expression attribute='b' operation='defined'/>";
         check(&format!("<rule boolean-op='or'>{body}</rule>"), &[("a", "1")], true);
         check(&format!("<rule boolean-op='and'>{body}</rule>"), &[("a", "1")], false);
@@ -415,7 +415,7 @@ mod tests {
     }
 
     #[test]
-    fn dates_say_when_they_change() {
+    fn a_date_expression_reports_its_next_change() {
         let rule = cib::parse(
             "<rule><date_expression operation='in_range' start='2005-01-01' end='2005-02-01'/></rule>",
         )

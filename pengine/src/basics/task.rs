@@ -275,7 +275,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_operation_that_only_its_agent_knows_has_one_task_which_is_ordered_by_name() {
+    fn a_custom_recurring_operation_has_one_task_that_sorts_by_name() {
         let recurring = |name| of_operation(name, 1000).unwrap();
         let (verify, backup) = (recurring("verify"), recurring("backup"));
         assert_eq!((verify.name(), backup.name()), ("verify", "backup"));

@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_is_new_in_a_document_is_read() {
+    fn only_changed_histories_are_read_again() {
         let node = |name: &str, histories: &[&str]| {
             let mut all = Element::new("lrm_resources");
             histories.iter().for_each(|id| all.push(history(id)));

@@ -114,7 +114,7 @@ mod tests {
     use super::{HistoryKind, read};
 
     #[test]
-    fn only_what_went_well_is_quiet() {
+    fn only_a_successful_history_is_quiet() {
         let entry = |task: &str, interval: u32, call: u32, rc: u32, expected: u32| {
             format!(
                 "<lrm_rsc_op id=\"w_{task}_{interval}\" operation=\"{task}\" interval=\"{interval}\" call-id=\"{call}\" \

@@ -90,10 +90,12 @@ impl Placing {
             }
         }
         let own = self.needs(rsc);
-        let need = if any { need } else { own };
+        let required = if any { &need } else { &own };
+        // Room for a primitive alone would leave the resources that must run with it stopped.
+        let demand = if self.cluster[rsc].is_primitive() { &need } else { required };
         for node in candidates {
-            if !self.has_capacity(node, &need) {
-                self.record.note_demand(rsc, &need);
+            if !self.has_capacity(node, required) {
+                self.record.note_demand(rsc, demand);
                 self.scores.add(rsc, node, model::Score::MINUS_INFINITY, Cause::Capacity);
             }
         }

@@ -448,7 +448,7 @@ mod tests {
     }
 
     #[test]
-    fn as_many_replicas_as_can_be_promoted() {
+    fn replicas_default_to_the_promoted_maximum() {
         let recipe = recipe("<bundle id='b'><docker image='i' masters='3'/></bundle>");
         assert_eq!(recipe.replicas, 3);
         assert!(recipe.clone_element().is_none(), "nothing runs inside");

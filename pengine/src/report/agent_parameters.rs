@@ -69,7 +69,7 @@ mod tests {
     }
 
     #[test]
-    fn an_action_that_no_plan_has_is_told_what_the_cluster_would_tell_it() {
+    fn an_unplanned_action_gets_the_same_parameters_as_a_planned_one() {
         let start = attributes("web", "ser2", ("start", 0)).unwrap();
         for (name, value) in [
             ("port", "80"),
@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_document_does_not_know_has_no_parameters() {
+    fn an_unknown_resource_node_or_action_has_no_parameters() {
         assert_eq!(attributes("mail", "ser1", ("start", 0)), None);
         assert_eq!(attributes("web", "ser9", ("start", 0)), None);
         assert_eq!(attributes("web", "ser1", ("dance", 0)), None);

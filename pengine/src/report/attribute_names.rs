@@ -57,7 +57,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_attribute_matters_where_something_reads_it() {
+    fn an_attribute_affects_the_plan_only_if_it_is_referenced() {
         let names = |constraint: &str| {
             let text = format!(
                 "<cib><configuration><constraints>{constraint}</constraints></configuration></cib>"

@@ -192,6 +192,28 @@ pub struct Explanation {
     pub inactive_rules: Vec<InactiveRule>,
 }
 
+impl Explanation {
+    /// Returns `true` if the resource is to be active once the plan has been executed.
+    ///
+    /// A `target` is not enough: a resource keeps it if an order or a lack of quorum stops the
+    /// resource or blocks its start.
+    pub fn will_run(&self) -> bool {
+        let prevents = |action: &PlannedAction| {
+            action.verb == "Stop" || (action.verb == "Start" && action.blocked)
+        };
+        let stays_stopped = self.active_on.is_empty() && self.actions.is_empty();
+        self.target.is_some() && !stays_stopped && !self.actions.iter().any(prevents)
+    }
+
+    /// Returns `true` if the resource is to be promoted once the plan has been executed.
+    pub fn will_be_promoted(&self) -> bool {
+        let prevents = |action: &PlannedAction| action.verb == "Promote" && action.blocked;
+        self.will_run()
+            && self.next_role == Role::Promoted.text()
+            && !self.actions.iter().any(prevents)
+    }
+}
+
 /// A line of the scores listing, with the breakdown of its score.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Listed {
@@ -242,8 +264,8 @@ pub enum ExplainScope<'a> {
     Actions,
     /// One resource, including its descendants and instances.
     Resource(&'a str),
-    /// One resource, plus all primitives without an assigned node, because the resource may depend
-    /// on them.
+    /// One resource, plus all primitives that will not run or have scheduled actions, because the
+    /// resource may depend on them.
     ResourceAndStopped(&'a str),
 }
 
@@ -352,6 +374,8 @@ impl<'a> Explainer<'a> {
         match about {
             ExplainScope::ResourceAndStopped(id) => {
                 self.ordered.planned.home(rsc).is_none()
+                    || cluster[rsc].running_on.is_empty()
+                    || self.is_selected(rsc, ExplainScope::Actions)
                     || self.is_selected(rsc, ExplainScope::Resource(id))
             }
             ExplainScope::Everything => true,

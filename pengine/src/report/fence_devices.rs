@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn priority_decides_the_order_and_a_disabled_device_is_none() {
+    fn devices_are_sorted_by_priority_and_disabled_ones_are_omitted() {
         let device = |id: &str, meta: &str| {
             format!(
                 "<primitive id='{id}' class='stonith' type='fence_x'><meta_attributes id='{id}-m'>{meta}\

@@ -233,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn parameters_are_told_apart_as_the_history_says() {
+    fn parameters_are_classified_by_the_operation_history() {
         assert_eq!(
             shown("a", &[]),
             "start_0 all: fake=1 passwd=x state=/s open: fake=1 state=/s fixed: state=/s"
@@ -253,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_there_has_no_digests() {
+    fn an_unknown_resource_or_node_has_no_digests() {
         let cib = cib::parse(CIB).unwrap();
         let ask = |target| read(&cib, WallTime::from_secs(0), &Options::default(), target, &[]);
         assert_eq!(ask(("r", "c")), None);

@@ -140,7 +140,7 @@ mod tests {
     use super::ActionMeta;
 
     #[test]
-    fn what_is_said_of_the_action_goes_before_and_leaves_the_operation_as_it_is() {
+    fn action_meta_overrides_operation_meta_without_modifying_it() {
         let shared = Arc::new([("timeout".to_owned(), "20s".to_owned())].into());
         let mut meta = ActionMeta { of_operation: Arc::clone(&shared), own: Vec::new() };
         meta.insert_missing("timeout", "1s");

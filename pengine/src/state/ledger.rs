@@ -301,7 +301,7 @@ mod tests {
     use model::Score;
 
     #[test]
-    fn the_same_way_to_a_score_is_kept_once() {
+    fn identical_score_derivations_are_stored_once() {
         let mut ledger = Ledger::new();
         let stickiness = ledger.cause(Cause::Stickiness);
         let start = ledger.cause(Cause::Start);

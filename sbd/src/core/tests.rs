@@ -80,7 +80,7 @@ fn one_disk_of_two_is_enough_and_two_of_three() {
 }
 
 #[test]
-fn a_node_without_its_disk_lives_while_its_cluster_is_whole() {
+fn a_node_without_its_disk_survives_while_the_cluster_is_healthy() {
     let mut fixture = Fixture::new(1);
     fixture.read(0);
     assert_eq!(fixture.cluster(ClusterState::Healthy), [Effect::Rely(true)]);
@@ -93,7 +93,7 @@ fn a_node_without_its_disk_lives_while_its_cluster_is_whole() {
 }
 
 #[test]
-fn without_disks_only_a_node_that_was_in_the_cluster_ends_with_it() {
+fn without_disks_only_a_node_that_has_joined_resets_on_cluster_loss() {
     let mut fixture = Fixture::new(0);
     assert_eq!(fixture.handle(Event::Tick), [arm(false)]);
     fixture.cluster(lost());
@@ -125,7 +125,7 @@ fn messages_are_obeyed_at_once() {
 }
 
 #[test]
-fn the_daemon_ends_only_when_nobody_relies_on_it() {
+fn the_daemon_exits_only_if_the_cluster_does_not_rely_on_it() {
     let exit = || Event::MessageReceived { message: Message::Exit, sender: "ser1".to_owned() };
     let stops = |out: &[Effect]| matches!(out.last(), Some(Effect::Stop { .. }));
     for (end, disks) in [(Event::Terminate, 1), (exit(), 1), (Event::Terminate, 0), (exit(), 0)] {
@@ -160,7 +160,7 @@ fn a_disk_with_other_timeouts_counts_as_lost() {
 }
 
 #[test]
-fn a_daemon_that_is_started_again_feeds_nothing_before_its_cluster_is_whole() {
+fn a_restarted_daemon_feeds_the_watchdog_only_once_the_cluster_is_healthy() {
     let resumed = || {
         let guard = Guard::new(0, 5, ACTION, Some(Monotonic(1_000)));
         Fixture { guard, now: 1_000 }

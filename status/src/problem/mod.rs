@@ -91,6 +91,20 @@ impl Problem {
     pub fn with_remedy(self, remedy: Remedy) -> Self {
         Self { remedy: Some(remedy), ..self }
     }
+
+    /// Describes a node that cannot leave, because the stop of `stuck` has failed there.
+    pub fn leave_blocked(node: &str, stuck: &[String]) -> Self {
+        let message =
+            format!("{node} cannot leave: {} could not be stopped there", stuck.join(", "));
+        let cleanup = ["pcs", "resource", "cleanup"].into_iter();
+        let remedy = Remedy::run(
+            "Give the node up with 'pcs cluster kill' there, or fix the cause and retry the stop",
+            cleanup.chain(stuck.first().map(String::as_str)),
+        );
+        let subject = Subject::Node(node.to_owned());
+        Self::new(ProblemKind::LeaveBlocked, Severity::Critical, subject, message)
+            .with_remedy(remedy)
+    }
 }
 
 impl Remedy {

@@ -3,7 +3,7 @@
 use model::WallTime;
 use pengine::explain::explain;
 
-use super::{StateSource, Verdict};
+use super::{Dependencies, IndexedCib, StateSource, Verdict};
 
 /// Returns a CIB with three nodes. A group `g` of `a`, `b` and `c` is colocated with `partner`,
 /// which may only run on `n3`.
@@ -38,7 +38,7 @@ fn verdict(id: &str, changes: &[(&str, &str)], source: StateSource) -> Verdict {
     let document = document(changes);
     let all = explain(&document, WallTime(0), &pengine::Options::default()).resources;
     let subject = all.iter().find(|one| one.resource == id).unwrap();
-    super::of(subject, &all, &document, source)
+    super::of(subject, &Dependencies::of(&all), &IndexedCib::new(&document), source)
 }
 
 fn judged(id: &str, changes: &[(&str, &str)]) -> String {
@@ -50,7 +50,7 @@ fn judged(id: &str, changes: &[(&str, &str)]) -> String {
 }
 
 #[test]
-fn the_root_is_named_with_the_command_that_helps() {
+fn the_root_cause_is_named_with_its_remedy() {
     let node = "it may only run on n3, and n3 is in standby: pcs node unstandby n3";
     assert_eq!(judged("partner", &[]), format!("partner is stopped: {node}"));
     let told = judged("c", &[]);
@@ -83,7 +83,7 @@ fn a_rule_that_keeps_a_resource_where_it_works_is_not_to_be_deleted() {
 }
 
 #[test]
-fn too_few_nodes_are_told_as_they_are_or_would_be() {
+fn missing_quorum_is_reported_for_the_actual_or_simulated_state() {
     let away = |number: u8| {
         let state = |rest: &str| format!(r#"<node_state id="{number}" uname="n{number}" {rest}/>"#);
         let here = state(r#"in_ccm="true" crmd="online" join="member" expected="member""#);
@@ -109,7 +109,7 @@ fn too_few_nodes_are_told_as_they_are_or_would_be() {
 }
 
 #[test]
-fn who_is_disabled_is_named_also_when_it_is_the_group() {
+fn a_disabled_group_is_named_as_the_cause_for_its_member() {
     let meta = r#"<meta_attributes id="gm"><nvpair id="t" name="target-role" value="Stopped"/></meta_attributes>"#;
     assert_eq!(
         judged("b", &[(r#"<meta_attributes id="gm"/>"#, meta)]),
@@ -118,7 +118,7 @@ fn who_is_disabled_is_named_also_when_it_is_the_group() {
 }
 
 #[test]
-fn what_only_a_node_that_is_away_could_run_waits_for_it() {
+fn resources_restricted_to_an_absent_node_are_listed_as_waiting() {
     let here = r#"<node_state id="3" uname="n3" in_ccm="true" crmd="online" join="member" expected="member"/>"#;
     let away = r#"<node_state id="3" uname="n3" in_ccm="false" crmd="offline" join="down" expected="down"/>"#;
     let waiting = |changes: &[(&str, &str)]| super::waiting_for_absent_nodes(&document(changes));
@@ -128,7 +128,7 @@ fn what_only_a_node_that_is_away_could_run_waits_for_it() {
 }
 
 #[test]
-fn a_failure_where_it_could_run_outweighs_a_node_that_is_away() {
+fn a_failure_on_an_allowed_node_takes_priority_over_an_offline_node() {
     let here = r#"<node_state id="1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member"/>"#;
     let failed = r#"<node_state id="1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member">
         <transient_attributes id="1"><instance_attributes id="s1"><nvpair id="f" name="fail-count-partner#start_0" value="INFINITY"/>
@@ -146,7 +146,7 @@ fn a_failure_where_it_could_run_outweighs_a_node_that_is_away() {
 }
 
 #[test]
-fn who_must_start_first_and_does_not_is_named() {
+fn a_stopped_order_dependency_is_named_as_the_cause() {
     let colocation = r#"<rsc_colocation id="col" rsc="g" with-rsc="partner" score="INFINITY"/>"#;
     let order = r#"<rsc_order id="o" first="partner" then="a"/>"#;
     assert_eq!(
@@ -157,7 +157,7 @@ fn who_must_start_first_and_does_not_is_named() {
 }
 
 #[test]
-fn a_standby_until_the_next_boot_ends_otherwise_than_one_for_ever() {
+fn a_transient_standby_has_a_different_remedy_than_a_permanent_one() {
     let here = r#"<node_state id="3" uname="n3" in_ccm="true" crmd="online" join="member" expected="member"/>"#;
     let standby = r#"<node_state id="3" uname="n3" in_ccm="true" crmd="online" join="member" expected="member">
         <transient_attributes id="3"><instance_attributes id="s3"><nvpair id="sb" name="standby" value="on"/>
@@ -169,7 +169,7 @@ fn a_standby_until_the_next_boot_ends_otherwise_than_one_for_ever() {
 }
 
 #[test]
-fn who_must_be_allowed_to_run_says_so() {
+fn an_asymmetric_cluster_without_a_location_is_named_as_the_cause() {
     let option = r#"<nvpair id="s" name="stonith-enabled" value="false"/>"#;
     let closed = format!(r#"{option}<nvpair id="sc" name="symmetric-cluster" value="false"/>"#);
     assert_eq!(
@@ -183,7 +183,7 @@ fn who_must_be_allowed_to_run_says_so() {
 }
 
 #[test]
-fn maintenance_is_ended_where_it_was_begun() {
+fn the_maintenance_remedy_targets_the_level_that_set_it() {
     let option = r#"<nvpair id="s" name="stonith-enabled" value="false"/>"#;
     let whole = format!(r#"{option}<nvpair id="mm" name="maintenance-mode" value="true"/>"#);
     let told = judged("a", &[(option, &whole)]);
@@ -194,7 +194,7 @@ fn maintenance_is_ended_where_it_was_begun() {
 }
 
 #[test]
-fn nothing_is_promised_before_a_fencing() {
+fn a_resource_that_waits_for_fencing_is_reported_as_waiting() {
     let started = r#"<node_state id="1" uname="n1" in_ccm="false" crmd="offline" join="down" expected="member">
         <lrm id="1"><lrm_resources><lrm_resource id="partner" class="ocf" provider="heartbeat" type="Dummy">
         <lrm_rsc_op id="x" operation="start" operation_key="partner_start_0" call-id="4" rc-code="0" op-status="0"
@@ -214,7 +214,7 @@ fn nothing_is_promised_before_a_fencing() {
 }
 
 #[test]
-fn what_is_to_be_done_is_said_first() {
+fn a_planned_action_is_reported_first() {
     let told =
         judged("partner", &[(r#"name="standby" value="on""#, r#"name="standby" value="off""#)]);
     assert!(told.starts_with("partner will start (n3)"), "{told}");
@@ -230,6 +230,21 @@ fn a_remedy_suits_a_fence_device_and_a_default() {
         format!(r#"<resources><primitive id="f" class="stonith" type="x">{meta}</primitive>"#);
     let changes = [("<resources>", device.as_str())];
     let disabled = verdict("f", &changes, StateSource::Now);
-    let adapted = crate::remedies::adapt_to_devices(disabled, &document(&changes));
+    let adapted =
+        crate::remedies::adapt_to_devices(disabled, &IndexedCib::new(&document(&changes)));
     assert_eq!(adapted.first_remedy().unwrap(), "pcs stonith enable f");
+}
+
+#[test]
+fn a_restart_loop_gets_no_threshold_if_no_other_node_is_left() {
+    let first_remedy = |changes: &[(&str, &str)]| {
+        let document = document(&[&[(r#"value="on""#, r#"value="off""#)], changes].concat());
+        let all = explain(&document, WallTime(0), &pengine::Options::default()).resources;
+        super::restart_loop(&all[0], "n3", 5, "", &IndexedCib::new(&document))
+            .first_remedy()
+            .unwrap()
+    };
+    assert_eq!(first_remedy(&[]), "pcs resource disable partner");
+    let allowed = (r#"node="n1" score="-INFINITY""#, r#"node="n1" score="0""#);
+    assert_eq!(first_remedy(&[allowed]), "pcs resource meta partner migration-threshold=3");
 }

@@ -178,9 +178,36 @@ pub(super) fn falls_back_to_status(device: &FenceDevice, traits: &AgentTraits) -
 /// Returns `true` if the target appears in the output of `list`. If `pcmk_host_map` assigns several
 /// plugs, such as `2,3`, all of them must appear.
 pub(super) fn is_listed(device: &FenceDevice, listed: &BTreeSet<String>, target: &str) -> bool {
+    has_plug(listed, &plug(device, target))
+}
+
+pub(crate) fn has_plug(listed: &BTreeSet<String>, plug: &str) -> bool {
     let has = |plug: &str| listed.iter().any(|name| name.eq_ignore_ascii_case(plug));
-    let plug = plug(device, target);
-    has(&plug) || plug.split(',').all(has)
+    has(plug) || plug.split(',').all(has)
+}
+
+/// Returns the name that the agent receives for a target, or `None` if it receives none.
+pub(crate) fn passed_plug(
+    device: &FenceDevice,
+    traits: &AgentTraits,
+    target: &str,
+) -> Option<String> {
+    let own = get(device, "pcmk_host_argument");
+    let is_plug = |name: &str| HOST_ARGUMENTS.contains(&name) || own == Some(name);
+    let parameters = agent_parameters(device, traits, "status", Some(target)).ok()?;
+    parameters.into_iter().rfind(|(name, _)| is_plug(name)).map(|(_, value)| value)
+}
+
+/// Returns `true` if the agent offers `action`, and no parameter turns it into one that switches.
+pub(crate) fn can_read_with(device: &FenceDevice, traits: &AgentTraits, action: &str) -> bool {
+    let actual = agent_action(device, traits, action).to_ascii_lowercase();
+    traits.actions.contains(action)
+        && ["monitor", "list", "list-status", "status"].contains(&&*actual)
+}
+
+/// Returns `true` if `pcmk_host_map` gives the target another name.
+pub fn is_renamed(device: &FenceDevice, target: &str) -> bool {
+    plug(device, target) != target
 }
 
 /// Returns `true` if `pcmk_host_list` or `pcmk_host_map` contains the target.
@@ -297,7 +324,7 @@ pub(super) fn action_limit(device: &FenceDevice) -> Option<usize> {
 
 /// Returns the minimum and maximum delay before a device fences `target`. A random delay in this
 /// range keeps two nodes from fencing each other at the same moment.
-pub(super) fn delay_ms(device: &FenceDevice, target: &str) -> (u64, u64) {
+pub fn delay_ms(device: &FenceDevice, target: &str) -> (u64, u64) {
     let base = get(device, "pcmk_delay_base");
     let own = lookup(base, target).and_then(|text| parse_duration_ms(&text));
     let base = own.or_else(|| base.and_then(parse_duration_ms)).unwrap_or(0);
@@ -438,7 +465,7 @@ mod tests {
         <action name="status"/><action name="list"/></actions></resource-agent>"#;
 
     #[test]
-    fn metadata_says_what_an_agent_can_do() {
+    fn agent_traits_are_read_from_metadata() {
         let traits = AgentTraits::read(METADATA).unwrap();
         assert_eq!(traits.host_argument.as_deref(), Some("plug"));
         assert!(traits.unfences && traits.on_target && traits.actions.contains("list"));
@@ -446,7 +473,7 @@ mod tests {
     }
 
     #[test]
-    fn parameters_say_which_nodes_a_device_can_act_on() {
+    fn parameters_select_the_targets_of_a_device() {
         let traits = AgentTraits::read(METADATA).unwrap();
         for (parameters, check) in [
             (&[][..], HostCheck::DynamicList),

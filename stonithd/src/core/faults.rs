@@ -57,7 +57,7 @@ mod tests {
     use super::faults;
 
     #[test]
-    fn a_parameter_without_a_meaning_is_named_with_what_it_must_be() {
+    fn an_invalid_parameter_is_reported_with_its_expected_format() {
         for (name, good, bad) in [
             ("pcmk_host_check", &["none", "static-list"][..], &["static", "None"][..]),
             (

@@ -266,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_that_has_promised_nothing_in_this_boot_is_never_off() {
+    fn a_node_without_a_watchdog_guarantee_for_this_boot_never_counts_as_off() {
         let mut all = after_loss(None);
         all.set_logged_guarantees(Vec::new());
         assert_eq!(off_after(&all), None);
@@ -279,7 +279,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_is_guarded_in_the_life_in_which_it_says_so() {
+    fn a_watchdog_guarantee_applies_only_to_its_incarnation() {
         let mut all = after_loss(None);
         assert_eq!(all.unguarded().count(), 3);
         assert!(
@@ -298,7 +298,7 @@ mod tests {
     }
 
     #[test]
-    fn a_promise_of_an_earlier_version_holds_for_the_life_in_which_it_was_made() {
+    fn a_guarantee_from_an_earlier_version_applies_to_the_current_incarnation() {
         let mut all = SelfFencing::default();
         assert!(all.record_announcement(guard(LOST, 0)));
         let mut members = view(&[1, 2, 3], true);
@@ -313,7 +313,7 @@ mod tests {
     }
 
     #[test]
-    fn a_host_that_was_installed_anew_counts_the_lives_of_its_node_daemon_anew() {
+    fn a_reinstalled_host_restarts_its_incarnation_counter() {
         let mut all = after_loss(None);
         assert!(all.record_announcement(guard(LOST, 9)));
         let anew = WatchdogGuarantee { boot: BootId(2), ..guard(LOST, 1) };
@@ -326,7 +326,7 @@ mod tests {
     }
 
     #[test]
-    fn who_starts_after_the_loss_waits_the_whole_time_from_its_own_quorum() {
+    fn a_node_started_after_the_loss_waits_the_full_timeout_from_quorum() {
         let mut all = SelfFencing::default();
         all.configure(None);
         all.set_logged_guarantees(vec![guard(LOST, 1)]);
@@ -338,7 +338,7 @@ mod tests {
     }
 
     #[test]
-    fn the_time_begins_anew_with_quorum() {
+    fn the_watchdog_timeout_restarts_when_quorum_returns() {
         let mut all = after_loss(None);
         // The lost node may have been in a quorate partition in the meantime.
         all.view_changed(Monotonic(15_000), &view(&[1, 2], true), &view(&[1], false));

@@ -11,7 +11,7 @@ fn order(seed: u64, steps: u64) -> RunOptions {
 }
 
 #[test]
-fn some_clusters_are_safe_under_faults_and_whole_after_them() {
+fn random_clusters_stay_safe_under_faults_and_recover() {
     let mut counts = Counts::default();
     for seed in 1..=40 {
         let report = run(order(seed, 400));
@@ -48,7 +48,7 @@ fn is_noticed(removed: Protection) -> bool {
 }
 
 #[test]
-fn late_commands_let_in_by_the_executor_is_noticed() {
+fn an_executor_that_accepts_stale_commands_is_detected() {
     assert!(is_noticed(Protection::Authority));
 }
 

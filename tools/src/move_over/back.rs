@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_probe_has_set_stays_and_a_rebooted_node_gets_nothing() {
+    fn attributes_set_by_a_probe_are_kept_and_a_rebooted_node_gets_none() {
         let saved = node(&[("master-db", "10"), ("link", "up")], &["db", "power"]);
         assert_eq!(
             lost_attributes(&saved, &node(&[("master-db", "5")], &["db"])),

@@ -112,7 +112,7 @@ fn dampening_shows_the_last_of_several_values_once() {
 }
 
 #[test]
-fn what_several_nodes_notice_within_the_dampening_is_shown_at_once() {
+fn changes_of_several_nodes_within_the_dampening_are_published_together() {
     let mut a = Attributes::new(NodeId(1), 0);
     for (at, node) in [(0, 1), (2000, 2)] {
         let lost = SetAttribute { dampening_ms: Some(5000), ..set(node, "pingd", Some("0")) };
@@ -125,7 +125,7 @@ fn what_several_nodes_notice_within_the_dampening_is_shown_at_once() {
 }
 
 #[test]
-fn a_private_value_is_told_to_members_but_not_to_the_controller() {
+fn a_private_value_is_sent_to_members_but_not_to_the_controller() {
     let mut a = Attributes::new(NodeId(1), 0);
     let effects =
         step(&mut a, 0, Event::Set(SetAttribute { private: true, ..set(1, "p", Some("1")) }));
@@ -149,7 +149,7 @@ fn values_count_up_to_infinity() {
 }
 
 #[test]
-fn a_value_of_a_boot_that_others_saw_first_is_not_lost() {
+fn a_value_that_arrives_before_the_view_of_its_boot_is_kept() {
     let mut a = Attributes::new(NodeId(1), 0);
     let mut b = Attributes::new(NodeId(2), 0);
     let old = view(&[(1, 10, 1), (2, 20, 1), (3, 30, 1)]);

@@ -105,7 +105,7 @@ mod tests {
     use crate::core::testing::record;
 
     #[test]
-    fn after_every_kind_of_change_they_are_those_of_the_whole_section() {
+    fn incremental_updates_match_a_full_scan_of_the_status_section() {
         let (one, two) = (NodeId(1), NodeId(2));
         let named = |node, name: &str| StatusChange::Node {
             node,

@@ -121,7 +121,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nothing_starts_on_a_node_while_another_record_of_it_is_on_its_way() {
+    fn nothing_starts_on_a_node_while_a_new_record_for_it_is_uncommitted() {
         let (node, boot, view) = (NodeId(1), BootId(7), View::default());
         let record = |state| NodeRecord::new(node, boot, state);
         let (active, clean) = (record(RecordState::Active), record(RecordState::Clean));

@@ -121,7 +121,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_missed_change_has_the_whole_section_asked_for_until_it_is_there() {
+    fn a_missed_update_triggers_snapshot_requests_until_one_arrives() {
         let node = NodeId(1);
         let forget =
             |sequence| StatusUpdate { sequence, change: StatusChange::ForgetNode { node } };
@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_pending_follows_every_change() {
+    fn pending_operations_follow_every_status_change() {
         let with = |operation: &str| {
             let xml = format!(
                 r#"<status><node_state id="1" uname="ser1"><lrm id="1"><lrm_resources><lrm_resource id="web">

@@ -74,7 +74,7 @@ fn a_lost_node_was_expected_to_stay_and_one_that_left_was_not() {
 }
 
 #[test]
-fn the_executor_own_list_replaces_the_history_but_not_the_failure_it_forgot() {
+fn the_executor_history_replaces_the_stored_one_but_keeps_the_last_failure() {
     let told = |records| StatusChange::History {
         node: NodeId(1),
         boot: BootId(7),
@@ -108,7 +108,7 @@ fn an_attribute_taken_away_is_gone() {
 }
 
 #[test]
-fn a_section_survives_its_way_to_another_member() {
+fn a_status_section_survives_a_round_trip() {
     let status = after(&[
         member(1, "ser1"),
         StatusChange::Operation {
@@ -122,7 +122,7 @@ fn a_section_survives_its_way_to_another_member() {
 }
 
 #[test]
-fn each_resource_has_one_history_in_the_order_of_ids_also_in_a_section_that_had_another_one() {
+fn resource_histories_stay_unique_and_sorted_by_id() {
     let operation = |name: &str, action: &str, call: i64| StatusChange::Operation {
         node: NodeId(1),
         record: record(name, action, 0, 0, call),
@@ -147,7 +147,7 @@ fn each_resource_has_one_history_in_the_order_of_ids_also_in_a_section_that_had_
 }
 
 #[test]
-fn the_cancellation_of_an_unknown_monitor_leaves_no_history_without_an_agent() {
+fn cancelling_an_unknown_monitor_creates_no_history_entry() {
     let mut cancelled = record("web", "monitor", 10_000, 0, -1);
     cancelled.status = model::ExecStatus::Cancelled;
     cancelled.agent.class.clear();

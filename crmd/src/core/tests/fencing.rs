@@ -12,7 +12,7 @@ use crate::core::testing::{
 use crate::core::waiting::Waiting;
 
 #[test]
-fn a_fencing_that_fails_is_said_and_tried_again_after_a_growing_pause() {
+fn a_failed_fencing_is_reported_and_retried_with_backoff() {
     let mut world = World::formed();
     world.set_view(&[1, 3], true);
     world.effects.clear();
@@ -59,7 +59,7 @@ fn stonith(verb: &str) -> String {
 }
 
 #[test]
-fn a_node_that_was_switched_on_is_not_taken_for_one_that_is_off() {
+fn an_unfencing_result_does_not_count_as_a_fencing() {
     let mut world = World::formed();
     world.graphs.push_back(graph(&stonith("on")));
     world.handle(Event::Replan { reason: "test".into() });
@@ -81,7 +81,7 @@ fn a_node_that_was_switched_on_is_not_taken_for_one_that_is_off() {
 }
 
 #[test]
-fn a_node_that_was_switched_on_has_its_storage_in_that_boot_only() {
+fn an_unfencing_is_valid_for_one_boot_only() {
     let mut world = World::formed();
     for boot in [2, 22] {
         world.graphs.push_back(graph(&stonith("on")));
@@ -151,7 +151,7 @@ fn fencing() -> World {
 }
 
 #[test]
-fn a_boot_that_was_seen_is_meant_though_the_log_has_only_the_one_before() {
+fn fencing_targets_the_observed_boot_even_if_the_log_has_an_older_one() {
     let mut world = World::formed();
     world.log = false; // nothing is written down about the new boot
     world.boots.insert(NodeId(2), BootId(22));
@@ -165,7 +165,7 @@ fn a_boot_that_was_seen_is_meant_though_the_log_has_only_the_one_before() {
 }
 
 #[test]
-fn a_node_whose_record_is_newer_than_the_view_is_fenced_and_not_taken_for_started_again() {
+fn a_record_newer_than_the_view_does_not_count_as_a_reboot() {
     let mut world = World::formed();
     let (node, boot) = (NodeId(2), BootId(22));
     world.records.insert(node, NodeRecord::new(node, boot, RecordState::Active));
@@ -278,7 +278,7 @@ fn with_fencing_a_silent_member_is_not_taken_for_one_that_runs_nothing() {
 }
 
 #[test]
-fn a_silent_member_is_not_let_go_with_what_it_runs() {
+fn an_unresponsive_member_cannot_leave_before_its_resources_stop() {
     let mut world = World::formed();
     let text = with_nodes(crate::core::testing::CONFIG);
     world.handle(Event::Config(std::sync::Arc::new(cib::parse(&text).unwrap())));
@@ -309,7 +309,7 @@ fn with_fencing(world: &mut World) {
 }
 
 #[test]
-fn the_scheduler_fences_who_is_lost_and_nobody_who_left_or_is_confirmed_off() {
+fn a_lost_node_is_fenced_unless_it_left_cleanly_or_is_confirmed_off() {
     let mut world = World::formed();
     with_fencing(&mut world);
     world.histories.insert(NodeId(2), vec![record("web", "start", 0, 0, 1)]);
@@ -334,7 +334,7 @@ fn the_scheduler_fences_who_is_lost_and_nobody_who_left_or_is_confirmed_off() {
 }
 
 #[test]
-fn the_scheduler_sees_a_start_under_way_and_plans_it_again_where_it_is() {
+fn a_pending_start_is_replanned_on_the_same_node() {
     let mut world = World::formed();
     with_fencing(&mut world);
     for node in 1..=3 {
@@ -354,7 +354,7 @@ fn the_scheduler_sees_a_start_under_way_and_plans_it_again_where_it_is() {
 }
 
 #[test]
-fn a_device_that_calls_a_member_off_is_doubted() {
+fn a_fenced_node_that_is_still_a_member_is_reported() {
     let mut world = World::formed();
     let (node, boot) = (NodeId(2), Some(BootId(2)));
     world.handle(Event::Fenced { node, boot, proof: "the agent says so".into() });

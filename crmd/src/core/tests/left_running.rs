@@ -69,7 +69,7 @@ fn a_failed_stop_counts_as_running_and_a_good_one_does_not() {
 }
 
 #[test]
-fn a_dc_that_has_only_the_log_knows_what_was_left_running() {
+fn a_new_dc_learns_left_running_resources_from_the_log() {
     let mut world = World::new();
     world.records = running(true).records;
     configure(&mut world, WEB, true, false);
@@ -82,7 +82,7 @@ fn a_dc_that_has_only_the_log_knows_what_was_left_running() {
 }
 
 #[test]
-fn only_a_probe_or_a_new_boot_ends_the_entry() {
+fn only_a_probe_or_a_reboot_clears_a_left_running_entry() {
     let left = |world: &World| world.records[&NodeId(3)].left_running.len();
     let back = |world: &mut World| {
         world.histories.insert(NodeId(3), Vec::new());
@@ -138,7 +138,7 @@ fn no_instance_is_promoted_while_one_was_left_promoted() {
 }
 
 #[test]
-fn a_removed_node_still_holds_what_it_left_running() {
+fn a_resource_left_running_on_a_removed_node_is_not_started_elsewhere() {
     let mut world = running(true);
     let mut config = cib::Element::clone(world.controller.config.document().unwrap());
     let nodes = config.at_mut(&["configuration", "nodes"]).unwrap();
@@ -176,7 +176,7 @@ fn a_promotion_waits_for_a_delayed_probe_of_an_instance_that_was_left_promoted()
 }
 
 #[test]
-fn a_lost_node_is_fenced_although_its_wish_to_leave_arrives() {
+fn a_lost_node_is_fenced_even_if_its_leave_request_arrives() {
     let mut world = World::new();
     configure(&mut world, WEB, true, false);
     world.histories.insert(NodeId(3), vec![record("web", "start", 0, 0, 1)]);

@@ -38,7 +38,7 @@ fn the_first_plan_waits_for_the_nodelist_and_no_longer_than_dc_deadtime() {
 }
 
 #[test]
-fn a_member_that_does_not_answer_is_pending_and_holds_nobody_up() {
+fn an_unresponsive_member_is_pending_and_does_not_block_planning() {
     let mut world = World::formed();
     world.histories.remove(&NodeId(3));
     world.lead(2);
@@ -77,7 +77,7 @@ fn nothing_is_started_on_a_boot_before_the_log_has_its_record() {
 }
 
 #[test]
-fn the_plan_after_a_loss_is_made_at_once_and_the_old_one_goes_no_further() {
+fn a_node_loss_aborts_the_plan_and_replans_immediately() {
     let mut world = World::formed();
     world.graphs.push_back(graph(
         &[operation(1, "stop", 1, 0, &[]), operation(2, "start", 2, 0, &[1])].concat(),
@@ -95,7 +95,7 @@ fn the_plan_after_a_loss_is_made_at_once_and_the_old_one_goes_no_further() {
 }
 
 #[test]
-fn a_new_dc_takes_over_what_is_under_way() {
+fn a_new_dc_adopts_pending_operations() {
     let mut world = World::formed();
     let mut under_way = record("web", "start", 0, 193, 3);
     under_way.status = ExecStatus::Pending;
@@ -114,7 +114,7 @@ fn a_new_dc_takes_over_what_is_under_way() {
 }
 
 #[test]
-fn nobody_waits_for_a_monitor_that_a_stop_has_ended() {
+fn a_monitor_cancelled_by_a_stop_is_not_awaited() {
     let mut world = World::formed();
     let mut hangs = record("web", "monitor", 10_000, 193, 3);
     hangs.status = ExecStatus::Pending;
@@ -132,7 +132,7 @@ fn nobody_waits_for_a_monitor_that_a_stop_has_ended() {
 }
 
 #[test]
-fn a_new_dc_counts_a_failure_that_nobody_heard_but_no_old_one() {
+fn a_new_dc_counts_an_unreported_failure_only_once() {
     let mut world = World::formed();
     let failed = record("web", "monitor", 10_000, 7, 3);
     world.histories.insert(NodeId(2), vec![failed]);
@@ -174,7 +174,7 @@ fn a_node_leaves_only_after_the_log_says_that_it_runs_nothing() {
 }
 
 #[test]
-fn what_a_node_said_last_does_not_overtake_the_record_that_it_is_off() {
+fn a_late_message_from_a_fenced_node_does_not_override_its_fenced_record() {
     let mut world = World::formed();
     let (node, boot) = (NodeId(2), Some(BootId(2)));
     world.log = false;
@@ -190,7 +190,7 @@ fn what_a_node_said_last_does_not_overtake_the_record_that_it_is_off() {
 }
 
 #[test]
-fn the_last_watchdog_that_a_node_has_told_counts() {
+fn the_most_recent_watchdog_announcement_of_a_node_counts() {
     let mut world = World::formed();
     // A reinstalled host restarts the incarnation counter of its node daemon.
     for life in [9, 1] {
@@ -237,8 +237,7 @@ fn a_node_that_was_removed_is_forgotten_once_it_certainly_runs_nothing() {
 }
 
 #[test]
-fn a_node_that_is_added_or_removed_has_a_state_for_the_scheduler_while_the_configuration_names_it()
-{
+fn an_added_or_removed_node_has_a_node_state_while_it_is_configured() {
     let list = |nodes: &[u32]| {
         Event::Nodelist(
             nodes.iter().map(|n| (NodeId(*n), format!("ser{n}").as_str().into())).collect(),
@@ -301,7 +300,7 @@ fn a_coordinator_that_is_to_ignore_quorum_acts_as_if_it_had_one() {
 }
 
 #[test]
-fn without_quorum_a_coordinator_stops_and_starts_nothing() {
+fn without_quorum_a_coordinator_runs_stops_but_no_starts() {
     let mut world = World::formed();
     world.set_view(&[1], false);
     world.graphs.push_back(graph(
@@ -338,7 +337,7 @@ fn a_lost_command_is_sent_again_and_one_that_arrived_is_not() {
 }
 
 #[test]
-fn a_follower_keeps_its_copy_and_asks_when_it_missed_something() {
+fn a_follower_requests_a_snapshot_after_a_missed_update() {
     let mut dc = World::formed();
     let mut follower = Controller::new(Identity {
         me: NodeId(2),
@@ -370,7 +369,7 @@ fn a_follower_keeps_its_copy_and_asks_when_it_missed_something() {
 }
 
 #[test]
-fn a_command_refused_for_a_number_used_up_is_sent_under_a_higher_one() {
+fn a_command_with_a_stale_sequence_number_is_resent_with_a_higher_one() {
     let mut world = World::formed();
     world.graphs.push_back(graph(&operation(1, "stop", 2, 0, &[])));
     world.handle(Event::Replan { reason: "test".into() });
@@ -387,7 +386,7 @@ fn a_command_refused_for_a_number_used_up_is_sent_under_a_higher_one() {
 }
 
 #[test]
-fn without_quorum_executors_are_asked_in_the_name_of_whom_they_obeyed_last() {
+fn without_quorum_commands_use_the_last_authority_of_the_executor() {
     let mut world = World::formed();
     world.set_view(&[1, 2], false);
     world.handle(Event::TakeOver {
@@ -411,8 +410,7 @@ fn without_quorum_executors_are_asked_in_the_name_of_whom_they_obeyed_last() {
 }
 
 #[test]
-fn an_executor_that_obeys_somebody_else_gets_nothing_but_the_question_and_the_others_do_not_suffer()
-{
+fn an_executor_under_another_authority_gets_only_joins_and_blocks_no_others() {
     let mut world = World::formed();
     let history = world.histories.remove(&NodeId(2)).unwrap();
     world.graphs.push_back(graph(&operation(1, "stop", 2, 0, &[])));
@@ -513,7 +511,7 @@ fn all_leave_together_and_the_dc_last() {
 }
 
 #[test]
-fn executors_that_know_of_no_quorum_yet_are_tried_again_after_a_while() {
+fn a_start_refused_for_lack_of_quorum_is_retried_after_a_delay() {
     let mut world = World::formed();
     world.graphs.push_back(graph(&operation(1, "start", 2, 0, &[])));
     world.handle(Event::Replan { reason: "test".into() });
@@ -537,7 +535,7 @@ fn executors_that_know_of_no_quorum_yet_are_tried_again_after_a_while() {
 }
 
 #[test]
-fn a_node_that_stays_after_all_may_run_resources_again() {
+fn a_node_that_withdraws_its_leave_request_may_run_resources_again() {
     let mut world = World::formed();
     world.graphs.push_back(graph(&cluster_event(1, "do_shutdown", 2)));
     world.handle(Event::LeaveAsked { node: NodeId(2) });
@@ -548,7 +546,7 @@ fn a_node_that_stays_after_all_may_run_resources_again() {
 }
 
 #[test]
-fn nothing_is_started_on_a_node_that_the_log_is_about_to_call_clean() {
+fn nothing_starts_on_a_node_while_its_clean_record_is_uncommitted() {
     let mut world = World::formed();
     world.graphs.push_back(graph(&cluster_event(1, "do_shutdown", 2)));
     world.log = false;
@@ -596,7 +594,7 @@ fn after_a_standstill(stopping: bool) -> World {
 }
 
 #[test]
-fn a_copy_on_its_way_out_of_a_node_that_was_away_does_not_cost_the_one_that_serves() {
+fn a_stopping_duplicate_on_a_returning_node_does_not_stop_the_active_copy() {
     let mut world = after_a_standstill(true);
     assert_eq!(planned(&world), ["probe web on ser1"]);
     let entry = |world: &World| world.entry("web_last_0").and_then(|e| e.get("call-id")).is_some();
@@ -613,14 +611,14 @@ fn a_copy_on_its_way_out_of_a_node_that_was_away_does_not_cost_the_one_that_serv
 }
 
 #[test]
-fn a_copy_that_nobody_stops_is_one_too_many() {
+fn a_duplicate_without_a_pending_stop_is_stopped_on_both_nodes() {
     let stops = planned(&after_a_standstill(false));
     assert!(stops.iter().any(|action| action.starts_with("stop web on ser2")), "{stops:?}");
     assert!(stops.iter().any(|action| action.starts_with("stop web on ser3")), "{stops:?}");
 }
 
 #[test]
-fn a_node_lost_on_its_way_out_is_a_lost_node() {
+fn a_node_lost_while_leaving_counts_as_lost() {
     let mut world = World::formed();
     world.graphs.push_back(graph(&operation(1, "stop", 2, 0, &[])));
     world.handle(Event::LeaveAsked { node: NodeId(2) });
@@ -631,7 +629,7 @@ fn a_node_lost_on_its_way_out_is_a_lost_node() {
 }
 
 #[test]
-fn a_leader_that_has_its_quorum_back_begins_anew_under_higher_numbers() {
+fn a_leader_that_regains_quorum_rejoins_executors_with_higher_sequence_numbers() {
     let mut world = World::formed();
     let asked = world.plan_requests.len();
     world.set_view(&[1], false);

@@ -98,7 +98,7 @@ fn a_failed_monitor_is_counted_once_and_planned_for() {
 }
 
 #[test]
-fn a_repeated_operation_that_only_its_agent_knows_is_carried_out_beside_the_monitor() {
+fn a_custom_recurring_operation_runs_alongside_the_monitor() {
     let mut world = World::formed();
     let both = [operation(1, "monitor", 2, 10_000, &[]), operation(2, "backup", 2, 3_600_000, &[])];
     world.graphs.push_back(graph(&both.concat()));
@@ -119,7 +119,7 @@ fn a_repeated_operation_that_only_its_agent_knows_is_carried_out_beside_the_moni
 }
 
 #[test]
-fn a_failed_start_counts_for_ever_and_what_waits_for_it_does_not_begin() {
+fn a_failed_start_sets_an_infinite_fail_count_and_blocks_its_dependents() {
     let mut world = World::formed();
     world.graphs.push_back(graph(
         &[operation(1, "start", 2, 0, &[]), operation(2, "monitor", 2, 10_000, &[1])].concat(),
@@ -134,7 +134,7 @@ fn a_failed_start_counts_for_ever_and_what_waits_for_it_does_not_begin() {
 }
 
 #[test]
-fn a_probe_that_finds_something_counts_nothing_but_makes_another_plan() {
+fn a_probe_that_finds_an_active_resource_replans_without_a_fail_count() {
     let mut world = World::formed();
     world.graphs.push_back(graph(&operation(1, "monitor", 2, 0, &[])));
     world.handle(Event::Replan { reason: "test".into() });
@@ -169,7 +169,7 @@ fn a_start_under_way_is_taken_over_by_the_next_plan_and_not_repeated() {
 }
 
 #[test]
-fn a_start_under_way_that_is_to_be_undone_first_does_not_stand_for_the_start_after_that() {
+fn a_pending_start_does_not_satisfy_the_start_of_a_later_restart() {
     let mut world = World::formed();
     world.graphs.push_back(graph(&operation(1, "start", 2, 0, &[])));
     world.handle(Event::Replan { reason: "first".into() });
@@ -212,7 +212,7 @@ fn a_result_that_comes_while_the_scheduler_is_at_work_counts_for_its_plan() {
 }
 
 #[test]
-fn when_the_scheduler_fails_nothing_happens_until_something_changes_or_time_has_passed() {
+fn a_failed_scheduler_run_is_retried_after_a_change_or_a_delay() {
     let mut world = World::formed();
     world.scheduler = false;
     world.handle(Event::Replan { reason: "test".into() });
@@ -259,7 +259,7 @@ fn when_the_scheduler_fails_nothing_happens_until_something_changes_or_time_has_
 }
 
 #[test]
-fn many_changes_cost_few_plans_and_steady_ones_cannot_stop_everything() {
+fn frequent_changes_are_batched_and_do_not_starve_plans() {
     let mut world = World::formed();
     let asked = world.plan_requests.len();
     for n in 0..1_000 {
@@ -342,7 +342,7 @@ fn cleanup_forgets_failures_and_history_so_that_the_resource_is_probed() {
 }
 
 #[test]
-fn the_configuration_is_told_what_it_lacks_once() {
+fn missing_configuration_entries_are_requested_once() {
     let mut world = World::new();
     world.set_view(&[1, 2, 3], true);
     world.lead(1);
@@ -363,7 +363,7 @@ fn the_configuration_is_told_what_it_lacks_once() {
 }
 
 #[test]
-fn what_expires_is_looked_at_again() {
+fn the_recheck_timer_triggers_a_new_plan() {
     let mut world = World::formed();
     let asked = world.plan_requests.len();
     world.advance(15 * 60_000);
@@ -415,7 +415,7 @@ fn the_journal_says_why() {
 }
 
 #[test]
-fn the_journal_names_what_changes_something_first() {
+fn the_journal_lists_state_changing_actions_first() {
     let mut world = World::formed();
     let parts = [
         operation(1, "monitor", 2, 10_000, &[3]),
@@ -432,7 +432,7 @@ fn the_journal_names_what_changes_something_first() {
 }
 
 #[test]
-fn an_operation_without_a_result_is_asked_after_and_goes_on() {
+fn an_overdue_operation_is_queried_and_kept_if_still_pending() {
     let mut world = World::formed();
     world.graphs.push_back(graph(
         &[operation(1, "start", 2, 0, &[]), operation(2, "monitor", 2, 10_000, &[1])].concat(),
@@ -465,7 +465,7 @@ fn a_monitor_whose_resource_is_stopped_is_not_waited_for() {
 }
 
 #[test]
-fn a_failure_that_a_human_claims_counts_and_leaves_the_start_in_the_history() {
+fn a_simulated_failure_is_counted_and_keeps_the_start_in_the_history() {
     let mut world = World::formed();
     world.histories.insert(NodeId(2), vec![record("web", "start", 0, 0, 1)]);
     world.handle(Event::Reconnected { node: NodeId(2) });
@@ -659,7 +659,7 @@ fn nothing_starts_during_a_stop_that_the_plan_does_not_contain() {
 }
 
 #[test]
-fn an_unfencing_that_waits_in_a_circle_goes_first() {
+fn an_unfencing_in_a_dependency_cycle_runs_first() {
     let mut world = World::formed();
     let after_stop =
         r#"<inputs><trigger><rsc_op id="3" operation="x" operation_key="x"/></trigger></inputs>"#;

@@ -29,7 +29,7 @@ fn an_attribute_changes(world: &mut World, value: &str) {
 }
 
 #[test]
-fn instances_hear_of_a_start_whose_plan_was_broken_off_before_another_plan_is_made() {
+fn post_start_notifications_of_an_aborted_plan_are_sent_before_replanning() {
     let mut world = World::formed();
     let notify = |id, node| as_post_notification(&operation(id, "notify", node, 0, &[1]));
     let promote = operation(4, "promote", 2, 0, &[2, 3]);
@@ -80,7 +80,7 @@ fn an_agent_without_notifications_makes_no_plan_fail() {
 }
 
 #[test]
-fn nothing_is_planned_on_a_promotion_that_has_not_ended_unless_its_node_is_lost() {
+fn planning_waits_for_a_pending_promotion_unless_its_node_is_lost() {
     for lost in [false, true] {
         let mut world = World::formed();
         begin(&mut world, &[operation(1, "promote", 2, 0, &[])]);
@@ -110,7 +110,7 @@ fn a_node_that_does_not_answer_holds_up_no_plan() {
 }
 
 #[test]
-fn a_start_that_is_not_wanted_any_more_is_taken_out_of_the_queue() {
+fn an_obsolete_queued_start_is_cancelled() {
     let mut world = World::formed();
     begin(&mut world, &[operation(1, "start", 2, 0, &[])]);
     let start = world.one();
@@ -130,7 +130,7 @@ fn a_start_that_is_not_wanted_any_more_is_taken_out_of_the_queue() {
 }
 
 #[test]
-fn a_start_is_not_sent_again_because_its_resource_has_something_else_to_do() {
+fn a_pending_start_is_not_resent_when_a_new_plan_adds_an_action() {
     let mut world = World::formed();
     let start = |id| operation(id, "start", 2, 0, &[]);
     begin(&mut world, &[start(1)]);
@@ -144,7 +144,7 @@ fn a_start_is_not_sent_again_because_its_resource_has_something_else_to_do() {
 }
 
 #[test]
-fn what_fails_as_soon_as_it_is_recovered_is_recovered_once_a_second() {
+fn a_resource_that_keeps_failing_is_recovered_once_per_second() {
     let mut world = World::formed();
     begin(&mut world, &[operation(1, "monitor", 2, 10_000, &[])]);
     let monitor = world.one();
@@ -163,7 +163,7 @@ fn what_fails_as_soon_as_it_is_recovered_is_recovered_once_a_second() {
 }
 
 #[test]
-fn a_node_that_does_not_decide_tells_what_takes_long_too() {
+fn a_node_other_than_the_dc_also_reports_slow_operations() {
     let mut world = World::formed();
     begin(&mut world, &[operation(1, "start", 2, 0, &[])]);
     world.advance(12_000);
@@ -180,7 +180,7 @@ fn a_node_that_does_not_decide_tells_what_takes_long_too() {
 }
 
 #[test]
-fn actions_that_wait_for_each_other_keep_nothing_else_from_being_done_and_are_named() {
+fn a_dependency_cycle_is_reported_and_does_not_block_other_actions() {
     let mut world = World::formed();
     let circle = |id, task, after| operation(id, task, 2, 0, &[after]);
     let rest = operation(3, "start", 1, 0, &[]);

@@ -38,7 +38,7 @@ fn a_server_can_be_checked_at_another_port() {
 }
 
 #[test]
-fn only_an_answer_with_a_text_can_be_expected_to_contain_something() {
+fn expect_and_virtualhost_are_passed_to_an_http_check() {
     let settings =
         parse(&[("check", "http:/a"), ("expect", "o[k]"), ("virtualhost", "example.org")]).unwrap();
     let probe = settings.probe(&settings.virtuals[0], &settings.servers[0]);
@@ -84,7 +84,7 @@ fn mistakes_are_named_with_their_parameter() {
 }
 
 #[test]
-fn what_is_of_no_use_is_refused_only_when_it_is_set() {
+fn an_unusable_value_is_refused_only_when_it_is_being_set() {
     for (name, value, said) in [
         ("sorry", "[fd00::1]:80", "IPv4 and IPv6"),
         ("interval", "0", "longer than 0"),
@@ -100,7 +100,7 @@ fn what_is_of_no_use_is_refused_only_when_it_is_set() {
 }
 
 #[test]
-fn a_mark_has_no_port_so_its_servers_are_pinged_or_have_one() {
+fn fwmark_servers_are_pinged_unless_they_have_a_port() {
     let mark = ("virtual", "fwmark:7");
     let settings = parse(&[mark]).unwrap();
     assert_eq!(settings.probe(&settings.virtuals[0], &settings.servers[0]).check, Check::Ping);

@@ -50,7 +50,7 @@ fn servers_keep_requirements_that_differ() {
 }
 
 #[test]
-fn words_behind_a_value_are_used_or_reported() {
+fn extra_words_after_a_value_are_used_or_reported() {
     let options = "quorum_up \"/bin/up a\" daemon\ninhibit_on_failure off\nlb_algo rr one\nlb_kind TUN type gre\n";
     let (words, remarks) =
         director(&(options.to_owned() + &server(1, "weight 2 two;TCP_CHECK {;retry 1 three;}")));

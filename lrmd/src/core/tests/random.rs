@@ -40,7 +40,7 @@ impl Watcher {
 }
 
 #[test]
-fn whatever_happens_nothing_runs_twice_at_once_and_every_result_is_told() {
+fn random_events_never_run_an_operation_twice_or_lose_a_result() {
     for seed in 0..300 {
         let mut rng = fastrand::Rng::with_seed(seed);
         let mut world = World::with_processes(3);

@@ -392,7 +392,7 @@ fn random_run(seed: u64, nodes: u32) {
 }
 
 #[test]
-fn whatever_happens_views_agree_and_become_whole_again() {
+fn views_agree_and_converge_after_random_faults() {
     let runs: u64 =
         std::env::var("GROUP_SEEDS").ok().and_then(|runs| runs.parse().ok()).unwrap_or(10);
     for seed in 0..runs {

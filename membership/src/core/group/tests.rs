@@ -39,7 +39,7 @@ fn nodes_that_start_together_form_one_view_in_milliseconds() {
 }
 
 #[test]
-fn a_node_that_finds_nobody_is_alone_after_a_token() {
+fn a_node_without_peers_forms_its_own_view_after_one_token() {
     let mut net = Net::new(3, 1, VoteRules::default(), 1);
     net.start(2, false);
     net.run(999);
@@ -181,7 +181,7 @@ fn a_host_that_boots_takes_no_member_away_from_another() {
 }
 
 #[test]
-fn the_other_of_a_pair_is_seen_out_between_its_boots() {
+fn a_rebooted_peer_of_a_pair_leaves_the_view_before_it_rejoins() {
     let mut net = two();
     net.crash(2);
     net.run(300);
@@ -192,7 +192,7 @@ fn the_other_of_a_pair_is_seen_out_between_its_boots() {
 }
 
 #[test]
-fn who_leaves_in_order_is_out_at_once_and_knows_it() {
+fn a_clean_leave_removes_the_node_immediately_and_is_confirmed() {
     let mut net = three();
     net.handle_event(3, Event::LeaveRequested);
     net.run(20);
@@ -210,7 +210,7 @@ fn who_leaves_in_order_is_out_at_once_and_knows_it() {
 }
 
 #[test]
-fn when_all_leave_nobody_changes_the_view() {
+fn the_view_does_not_change_when_all_nodes_leave() {
     let mut net = three();
     for id in 1..=3 {
         net.handle_event(id, Event::LeaveRequested);
@@ -277,7 +277,7 @@ fn one_survivor_that_notices_later_does_not_leave_the_other_alone() {
 }
 
 #[test]
-fn a_paused_node_accuses_nobody_and_learns_that_it_was_given_up() {
+fn a_paused_node_suspects_no_peer_and_learns_of_its_eviction() {
     let mut net = three();
     net.pause(1, 5_000);
     net.run(4_900);
@@ -414,7 +414,7 @@ fn a_pair_waits_for_both_once_and_then_each_goes_on_alone() {
 }
 
 #[test]
-fn who_need_not_wait_frees_the_others_of_its_view() {
+fn one_member_that_satisfies_wait_for_all_releases_the_whole_view() {
     let rules = VoteRules { wait_for_all: true, ..VoteRules::default() };
     let mut net = Net::new(3, 1, rules, 4);
     net.start(1, false);
@@ -453,7 +453,7 @@ fn the_last_man_stands_after_its_window() {
 }
 
 #[test]
-fn an_orderly_leave_lowers_what_is_expected_where_that_is_allowed() {
+fn allow_downscale_lowers_expected_votes_after_a_clean_leave() {
     let rules =
         VoteRules { allow_downscale: true, expected_votes: Some(3), ..VoteRules::default() };
     let mut net = formed(Net::new(5, 1, rules, 9));
@@ -539,7 +539,7 @@ fn a_node_that_was_removed_while_it_was_away_learns_it_and_serves_nothing() {
 }
 
 #[test]
-fn nodes_without_a_name_in_the_file_are_called_what_they_call_themselves() {
+fn unnamed_nodes_use_the_names_that_they_announce() {
     let mut net = Net::new(2, 1, VoteRules::default(), 3);
     for (id, node) in &mut net.conf.nodes {
         (node.name, node.named) = (format!("10.0.0.{id}").into(), false);
@@ -564,7 +564,7 @@ fn nodes_without_a_name_in_the_file_are_called_what_they_call_themselves() {
 }
 
 #[test]
-fn another_corosync_conf_on_a_peer_is_told_once() {
+fn a_different_corosync_conf_on_a_peer_is_reported_once() {
     let mut net = three();
     let mut conf = net.conf.clone();
     conf.digest = 99;
@@ -583,7 +583,7 @@ fn another_corosync_conf_on_a_peer_is_told_once() {
 }
 
 #[test]
-fn who_does_not_hear_this_node_is_told_with_the_cause() {
+fn a_peer_that_cannot_hear_this_node_is_reported_with_the_cause() {
     let mut net = three();
     net.cut_one_way(1, 3);
     net.cut_one_way(2, 3);
@@ -600,7 +600,7 @@ fn who_does_not_hear_this_node_is_told_with_the_cause() {
 }
 
 #[test]
-fn of_two_keys_the_one_that_nobody_else_has_is_wrong() {
+fn a_key_mismatch_is_blamed_on_the_node_with_the_minority_key() {
     let told = |net: &mut Net, id: u32, from: u32| {
         let (address, why) = (format!("10.0.0.{from}"), Unreadable::WrongKey);
         net.handle_event(id, Event::Unreadable { address, claims: Some(NodeId(from)), why });
@@ -628,7 +628,7 @@ fn of_two_keys_the_one_that_nobody_else_has_is_wrong() {
 }
 
 #[test]
-fn two_machines_with_one_number_are_told() {
+fn a_duplicate_node_id_is_reported() {
     let mut net = three();
     let mut heartbeat = net.host(1).group.build_heartbeat(Monotonic(0));
     heartbeat.boot = model::BootId(5);
@@ -645,7 +645,7 @@ fn two_machines_with_one_number_are_told() {
 }
 
 #[test]
-fn a_peer_that_keeps_getting_lost_must_prove_itself_longer_each_time() {
+fn a_flapping_peer_is_readmitted_with_growing_backoff() {
     let mut net = Net::new(2, 1, VoteRules::default(), 3);
     net.start_all();
     net.run(2_000);
@@ -686,7 +686,7 @@ fn waits_after_cuts(net: &mut Net) -> Vec<u64> {
 }
 
 #[test]
-fn halves_that_both_serve_are_one_again_at_once_however_often_they_were_cut() {
+fn partitions_that_both_run_resources_merge_without_backoff() {
     let mut pair = two();
     let waits = waits_after_cuts(&mut pair);
     assert!(waits.iter().all(|wait| *wait <= 300), "{waits:?}");

@@ -53,7 +53,7 @@ fn write_log(dir: &Path, entries: u64) -> Vec<u64> {
 }
 
 #[test]
-fn what_was_appended_is_read_back() {
+fn appended_entries_are_read_back() {
     let dir = scratch();
     write_log(dir.path(), 3);
     let (mut store, recovered) = open(dir.path());
@@ -96,7 +96,7 @@ fn a_write_torn_at_any_byte_loses_only_itself() {
 }
 
 #[test]
-fn damage_to_what_was_synced_is_an_error_that_names_file_and_offset() {
+fn corruption_of_synced_data_is_an_error_that_names_file_and_offset() {
     let dir = scratch();
     let ends = write_log(dir.path(), 3);
     let path = file_of(dir.path());
@@ -202,7 +202,7 @@ fn a_second_owner_is_refused() {
 }
 
 #[test]
-fn a_change_of_nothing_is_refused() {
+fn an_append_without_a_base_record_is_refused() {
     let dir = scratch();
     let (mut store, _) = open(dir.path());
     assert!(matches!(store.append(&[entry(2)], true), Err(AppendError::NoBase { .. })));
@@ -233,7 +233,7 @@ fn a_refused_write_keeps_nothing_and_the_log_goes_on_once_it_is_opened_again() {
 }
 
 #[test]
-fn nothing_is_written_behind_a_batch_that_was_refused() {
+fn appends_fail_after_an_earlier_failed_write() {
     let dir = scratch();
     write_log(dir.path(), 1);
     let (mut store, _) = open(dir.path());

@@ -177,7 +177,7 @@ fn chance_a_pair_loses_no_acknowledged_write_over_leaves_and_returns() {
 }
 
 #[test]
-fn chance_unmarked_births_and_wiped_disks_come_to_one_cluster() {
+fn chance_unmarked_bootstraps_and_wiped_disks_converge_to_one_cluster() {
     let plan = Plan {
         nodes: 3,
         steps: STEPS,
@@ -186,7 +186,7 @@ fn chance_unmarked_births_and_wiped_disks_come_to_one_cluster() {
         wipes: true,
         marked: false,
     };
-    many("chance_unmarked_births_and_wiped_disks_come_to_one_cluster", plan);
+    many("chance_unmarked_bootstraps_and_wiped_disks_converge_to_one_cluster", plan);
 }
 
 #[test]

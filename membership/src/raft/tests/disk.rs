@@ -85,7 +85,7 @@ impl Alone {
 }
 
 #[test]
-fn what_was_committed_is_there_after_a_restart_with_and_without_a_snapshot() {
+fn committed_entries_survive_a_restart_with_and_without_a_snapshot() {
     let dir = tempfile::tempdir_in("/dev/shm").or_else(|_| tempfile::tempdir()).expect("a place");
     let write = |number: u64| format!("write {number}").into_bytes();
     let mut expected = Vec::new();

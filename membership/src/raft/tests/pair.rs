@@ -195,7 +195,7 @@ fn the_only_voter_restarts_and_meets_the_outdated_node(world: &mut World) {
 type Scenario = (Rule, fn(&mut World), &'static str);
 
 #[test]
-fn each_rule_of_the_log_is_missed_where_it_is_removed() {
+fn removing_any_log_rule_causes_a_violation() {
     const LOST: &str = "without acknowledged writes";
     let stories: [Scenario; 10] = [
         (Rule::Sessions, an_old_greeting_arrives, LOST),

@@ -138,7 +138,7 @@ fn the_only_voter_starts_again_alone(model: &mut Model) -> Result<(), String> {
 type Scenario = (Rule, fn(&mut Model) -> Result<(), String>, &'static str);
 
 #[test]
-fn each_rule_of_the_dc_is_missed_where_it_is_removed() {
+fn removing_any_dc_rule_causes_a_violation() {
     const TWICE: &str = "runs on both nodes";
     let stories: [Scenario; 7] = [
         (Rule::NoneUnapplied, a_leaver_changes_its_mind, TWICE),

@@ -39,7 +39,7 @@ fn objection(world: &World, index: usize, id: RequestId) -> Option<(NodeId, Obje
 }
 
 #[test]
-fn who_lacks_what_another_one_has_does_not_go_on() {
+fn recovery_is_refused_if_another_survivor_has_newer_entries() {
     let (mut world, write) = two_of_five(7);
     let refused = recover(&mut world, 3);
     world.run(200);
@@ -56,7 +56,7 @@ fn who_lacks_what_another_one_has_does_not_go_on() {
 }
 
 #[test]
-fn of_several_who_are_asked_at_once_one_goes_on() {
+fn only_one_of_several_concurrent_recoveries_proceeds() {
     for seed in 1..=40 {
         let (mut world, _) = two_of_five(seed);
         let is_calm = seed % 4 == 0;
@@ -84,7 +84,7 @@ fn of_several_who_are_asked_at_once_one_goes_on() {
 }
 
 #[test]
-fn who_is_here_and_says_nothing_is_named() {
+fn recovery_names_a_member_that_does_not_respond() {
     let (mut world, _) = two_of_five(7);
     world.handle_event(
         3,
@@ -102,7 +102,7 @@ fn who_is_here_and_says_nothing_is_named() {
 }
 
 #[test]
-fn who_came_back_without_its_log_counts_as_lost() {
+fn a_node_that_returns_without_its_log_counts_as_lost() {
     let mut world = World::new(7, 3, true);
     world.until_whole(3_000).expect("a new cluster forms");
     let write = world.write(0);

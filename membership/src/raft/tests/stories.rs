@@ -14,7 +14,7 @@ fn whole(count: u32) -> World {
 }
 
 #[test]
-fn a_marked_cluster_is_born_and_elects_its_first_node() {
+fn a_marked_cluster_bootstraps_and_elects_its_first_node() {
     let world = whole(3);
     assert_eq!(world.leader(), Some(0));
     assert!(world.nodes.iter().all(|node| !node.marked));
@@ -38,7 +38,7 @@ fn a_log_is_unwritten_until_there_was_a_leader_with_something_to_write() {
 }
 
 #[test]
-fn unmarked_empty_stores_are_born_once_the_whole_nodelist_is_here() {
+fn unmarked_empty_stores_bootstrap_once_all_nodes_are_present() {
     let mut world = World::new(3, 3, false);
     world.crash(2);
     world.run(2_000);
@@ -49,7 +49,7 @@ fn unmarked_empty_stores_are_born_once_the_whole_nodelist_is_here() {
 }
 
 #[test]
-fn a_node_that_starts_again_during_the_birth_keeps_no_cluster_from_forming() {
+fn a_restart_during_bootstrap_does_not_prevent_cluster_formation() {
     let mut hard = 0;
     for seed in 1..=5_000 {
         // The difficult case is rare, so keep trying seeds until it has occurred.
@@ -187,7 +187,7 @@ fn two_halves_that_went_alone_become_one_and_the_newer_document_wins() {
 }
 
 #[test]
-fn a_node_that_was_not_met_since_its_start_is_not_gone_without() {
+fn a_node_does_not_go_alone_before_it_has_seen_its_peer() {
     let mut world = whole(2);
     world.faults.alone = Alone::Unlicensed;
     world.crash(0);
@@ -297,7 +297,7 @@ fn voters_are_removed_and_taken_in_again() {
 }
 
 #[test]
-fn who_left_the_nodelist_has_no_vote_once_it_is_gone() {
+fn a_node_removed_from_the_nodelist_loses_its_vote_once_it_is_down() {
     let mut world = whole(4);
     let wish: std::collections::BTreeSet<NodeId> = [NodeId(1), NodeId(2), NodeId(3)].into();
     for index in 0..3 {
@@ -312,7 +312,7 @@ fn who_left_the_nodelist_has_no_vote_once_it_is_gone() {
 }
 
 #[test]
-fn a_leaver_takes_its_vote_along_where_the_others_were_no_quorum_otherwise() {
+fn a_leaving_voter_is_removed_if_the_others_would_lose_quorum() {
     let mut world = whole(4);
     let id = world.request();
     world.handle_event(0, Event::Leave { id, node: NodeId(4) });
@@ -335,7 +335,7 @@ fn a_leaver_takes_its_vote_along_where_the_others_were_no_quorum_otherwise() {
 }
 
 #[test]
-fn a_wiped_voter_does_not_vote_by_name() {
+fn a_wiped_voter_does_not_vote_until_it_is_added_again() {
     let mut world = whole(3);
     let write = world.write(0);
     world.run(200);
@@ -421,7 +421,7 @@ fn where_all_disks_are_slow_the_leader_stays() {
 }
 
 #[test]
-fn a_large_entry_may_take_a_disk_its_time_and_the_leader_stays() {
+fn a_slow_write_of_a_large_entry_does_not_change_the_leader() {
     let mut world = whole(3);
     let core = world.nodes[0].core.as_mut().expect("it runs");
     let seq = core.seq + 1;
@@ -437,7 +437,7 @@ fn a_large_entry_may_take_a_disk_its_time_and_the_leader_stays() {
 }
 
 #[test]
-fn a_large_state_may_take_its_time_and_so_may_what_is_written_after_it() {
+fn slow_writes_after_a_large_snapshot_do_not_change_the_leader() {
     let mut world = whole(3);
     let core = world.nodes[0].core.as_mut().expect("it runs");
     core.note_large_write(12 << 20);
@@ -482,7 +482,7 @@ fn the_leader_stays_while_its_followers_wait_for_their_disks() {
 }
 
 #[test]
-fn a_disk_is_not_blamed_where_this_process_stood_still() {
+fn a_process_pause_is_not_reported_as_a_slow_disk() {
     let mut world = whole(3);
     let core = world.nodes[0].core.as_mut().expect("it runs");
     let seq = core.seq + 1;
@@ -497,7 +497,7 @@ fn a_disk_is_not_blamed_where_this_process_stood_still() {
 }
 
 #[test]
-fn a_failed_write_ends_this_nodes_part_and_the_others_go_on() {
+fn a_failed_write_stops_the_local_log_and_the_others_elect_a_leader() {
     let mut world = whole(3);
     world.handle_event(
         0,
@@ -514,7 +514,7 @@ fn a_failed_write_ends_this_nodes_part_and_the_others_go_on() {
 }
 
 #[test]
-fn damaged_bytes_from_a_peer_are_told_and_harm_nothing() {
+fn a_corrupt_peer_message_is_reported_and_ignored() {
     let mut world = whole(3);
     world.handle_event(0, Event::Step { from: NodeId(2), bytes: vec![0xff; 40] });
     assert!(world.nodes[0].warnings[0].contains("node 2"));
@@ -537,7 +537,7 @@ fn a_late_leader_acts_only_after_a_quorum_confirmed_it() {
 }
 
 #[test]
-fn who_says_nothing_for_two_tokens_and_is_in_the_view_is_only_late() {
+fn a_leader_tolerates_two_tokens_of_silence_from_members_of_the_view() {
     let mut world = whole(3);
     let (leader, authority) = (0, world.core(0).authority());
     world.cut.extend([(1, 2), (1, 3), (2, 1), (3, 1)]);
@@ -607,7 +607,7 @@ fn a_pair_that_is_whole_again_has_its_licence_again() {
 }
 
 #[test]
-fn nobody_goes_alone_over_a_vote_that_may_have_been_given_elsewhere() {
+fn a_node_does_not_go_alone_if_the_voter_set_is_uncertain() {
     let mut world = whole(3);
     world.handle_event(0, Event::DesiredNodes([NodeId(1), NodeId(2)].into()));
     for change in [VoterChange::Remove(NodeId(3)), VoterChange::AddLearner(NodeId(3))] {
@@ -630,7 +630,7 @@ fn nobody_goes_alone_over_a_vote_that_may_have_been_given_elsewhere() {
 }
 
 #[test]
-fn going_alone_is_nothing_until_it_is_on_disk() {
+fn going_alone_takes_effect_only_after_it_is_persisted() {
     let mut world = whole(2);
     world.crash(0);
     world.run(20);
@@ -652,7 +652,7 @@ fn going_alone_is_nothing_until_it_is_on_disk() {
 }
 
 #[test]
-fn what_a_condemned_node_says_is_void_until_its_fencing_has_a_result() {
+fn messages_from_a_node_being_fenced_are_ignored_until_the_fencing_ends() {
     let mut world = whole(2);
     world.cut_off(0);
     world.run(100);
@@ -701,7 +701,7 @@ fn a_node_daemon_that_restarts_as_leader_is_replaced_without_raft_s_timeout() {
 }
 
 #[test]
-fn a_sole_voter_shows_all_it_has_as_soon_as_it_starts() {
+fn a_sole_voter_applies_its_whole_log_at_startup() {
     let mut world = whole(2);
     let id = world.request();
     world.handle_event(0, Event::Leave { id, node: NodeId(2) });
@@ -717,7 +717,7 @@ fn a_sole_voter_shows_all_it_has_as_soon_as_it_starts() {
 }
 
 #[test]
-fn a_sole_voter_that_forgot_that_it_is_one_is_told_by_its_peer_and_does_not_give_way() {
+fn a_peer_reminds_a_restarted_node_that_it_is_the_sole_voter() {
     let mut world = whole(2);
     let leader = world.leader().unwrap();
     let (other, write) = (1 - leader, world.write(leader));

@@ -246,14 +246,9 @@ fn no_quorum(policy: &str) -> Problem {
 
 /// Describes a leaving node. `stuck` has the resources whose stop has failed there.
 fn leaving(node: &str, stuck: &[String]) -> Problem {
-    let Some(first) = stuck.first() else {
-        let message = format!("{node} is leaving; its resources are being stopped");
-        return notice(node_warning(ProblemKind::NodeLeaving, node, message));
-    };
-    let message = format!("{node} cannot leave: {} could not be stopped there", stuck.join(", "));
-    let remedy = Remedy::run(
-        "Give the node up with 'pcs cluster kill' there, or fix the cause and retry the stop",
-        ["pcs", "resource", "cleanup", first],
-    );
-    critical(node_warning(ProblemKind::LeaveBlocked, node, message)).with_remedy(remedy)
+    if !stuck.is_empty() {
+        return Problem::leave_blocked(node, stuck);
+    }
+    let message = format!("{node} is leaving; its resources are being stopped");
+    notice(node_warning(ProblemKind::NodeLeaving, node, message))
 }

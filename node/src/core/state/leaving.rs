@@ -278,7 +278,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_were_all_asked_leave_one_by_one_when_somebody_else_was_not() {
+    fn nodes_leave_one_by_one_if_a_cluster_shutdown_misses_a_node() {
         let [me, other] = [NodeId(1), NodeId(2)];
         let mut leaving = Leaving::default();
         leaving.shutdown_for_tool(Monotonic(0), ToolId(1), true);
@@ -297,7 +297,7 @@ mod tests {
     }
 
     #[test]
-    fn a_drained_node_for_which_the_log_had_no_time_is_not_drained_again() {
+    fn a_drained_node_with_a_deferred_leave_is_not_drained_again() {
         let node = NodeId(2);
         let mut leaving = Leaving::default();
         assert!(leaving.add_request(node, false) && !leaving.drain(node));

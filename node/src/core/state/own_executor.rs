@@ -157,7 +157,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_authority_of_the_void_log_is_dropped_although_the_winner_has_asked_to_join() {
+    fn a_stale_authority_is_dropped_even_after_the_winner_requests_a_join() {
         let term = |term| Authority { generation: Generation(2), term: Term(term), sequence: 0 };
         let (mut executor, winner) = (OwnExecutor::default(), NodeId(1));
         executor.join(term(3), winner);

@@ -201,7 +201,7 @@ mod tests {
     use crate::core::message::Change;
 
     #[test]
-    fn a_new_dc_is_asked_again_only_what_changes_nothing() {
+    fn only_read_only_requests_are_resent_to_a_new_dc() {
         let mut requests = PendingRequests::new(0);
         let change = Ask::Change(Change::default());
         requests.forward(ToolId(1), change, None);

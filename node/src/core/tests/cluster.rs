@@ -20,14 +20,14 @@ fn has(cluster: &Cluster, at: NodeId, name: &str) -> bool {
 }
 
 #[test]
-fn a_cluster_forms_and_starts_what_it_is_given() {
+fn a_cluster_forms_and_starts_its_resources() {
     let cluster = Cluster::with(3, UNFENCED, &["a", "b"]);
     assert_eq!(cluster.active_nodes("a").len(), 1);
     assert_eq!(cluster.active_nodes("b").len(), 1);
 }
 
 #[test]
-fn every_executor_hears_how_much_it_may_do_at_once() {
+fn every_executor_receives_the_job_limit_and_load_threshold() {
     let limits = [("node-action-limit", "3"), ("load-threshold", "50%")];
     let cluster = Cluster::with(3, &limits, &[]);
     for node in 1..=3 {
@@ -149,7 +149,7 @@ fn the_winner_of_a_reunion_learns_that_the_loser_has_served_even_if_its_link_com
 }
 
 #[test]
-fn a_node_that_stood_still_stops_what_the_other_one_has_taken_over() {
+fn a_paused_node_stops_resources_that_its_peer_has_taken_over() {
     let mut cluster = Cluster::with(2, UNFENCED, &["a", "b"]);
     let (paused, other) = (cluster.active_nodes("a")[0], cluster.active_nodes("b")[0]);
     cluster.held.extend([(paused, other), (other, paused)]);
@@ -202,7 +202,7 @@ fn a_start_saves_no_older_configuration_again() {
 }
 
 #[test]
-fn a_sole_voter_that_boots_alone_waits_for_nobody_and_serves() {
+fn a_sole_voter_that_boots_alone_starts_resources_without_waiting() {
     let mut cluster = Cluster::with(2, UNFENCED, &["a"]);
     let (stays, goes) = (cluster.dc(), cluster.follower());
     cluster.act(goes, Action::Leave { all: false });
@@ -229,7 +229,7 @@ fn a_sole_voter_that_boots_alone_waits_for_nobody_and_serves() {
 }
 
 #[test]
-fn one_of_a_pair_that_went_down_together_waits_and_says_so_once() {
+fn after_an_outage_of_both_nodes_the_first_waits_and_warns_once() {
     let mut cluster = Cluster::with(2, UNFENCED, &["a"]);
     let both = [NodeId(1), NodeId(2)];
     for half in both {
@@ -265,7 +265,7 @@ fn a_survivor_of_a_pair_waits_until_the_other_node_is_confirmed_off() {
 }
 
 #[test]
-fn a_change_whose_question_was_lost_with_the_link_is_asked_again() {
+fn a_change_request_lost_with_the_link_is_resent() {
     let mut cluster = Cluster::with(3, UNFENCED, &[]);
     let (dc, at) = (cluster.dc(), cluster.follower());
     cluster.held.insert((at, dc));
@@ -277,7 +277,7 @@ fn a_change_whose_question_was_lost_with_the_link_is_asked_again() {
 }
 
 #[test]
-fn a_change_whose_answer_was_lost_with_the_link_is_answered_again_and_done_once() {
+fn a_lost_response_is_resent_and_the_change_is_applied_once() {
     let mut cluster = Cluster::with(3, UNFENCED, &[]);
     let (dc, at) = (cluster.dc(), cluster.follower());
     let epoch =
@@ -297,7 +297,7 @@ fn a_change_whose_answer_was_lost_with_the_link_is_answered_again_and_done_once(
 }
 
 #[test]
-fn the_word_of_new_executor_is_repeated_when_the_link_comes_back_before_the_dc_is_known() {
+fn an_executor_restart_is_announced_again_after_a_reconnect() {
     let mut cluster = Cluster::with(3, UNFENCED, &["a"]);
     let (dc, at) = (cluster.dc(), cluster.follower());
     cluster.held.insert((at, dc));
@@ -319,7 +319,7 @@ fn the_word_of_new_executor_is_repeated_when_the_link_comes_back_before_the_dc_i
 }
 
 #[test]
-fn an_answer_to_a_former_life_is_not_taken_for_one_to_this() {
+fn a_response_to_a_previous_incarnation_is_ignored() {
     let mut cluster = Cluster::with(3, UNFENCED, &[]);
     let (dc, at) = (cluster.dc(), cluster.follower());
     cluster.held.insert((dc, at));
@@ -342,7 +342,7 @@ fn an_answer_to_a_former_life_is_not_taken_for_one_to_this() {
 }
 
 #[test]
-fn a_lost_dc_leaves_no_question_unanswered() {
+fn every_request_gets_a_response_when_the_dc_is_lost() {
     let mut cluster = Cluster::with(3, UNFENCED, &[]);
     let (dc, at) = (cluster.dc(), cluster.follower());
     cluster.held.insert((at, dc));
@@ -359,7 +359,7 @@ fn a_lost_dc_leaves_no_question_unanswered() {
 }
 
 #[test]
-fn who_does_not_decide_any_more_does_not_say_that_nothing_is_under_way() {
+fn a_former_dc_does_not_report_the_cluster_as_idle() {
     let mut cluster = Cluster::with(3, UNFENCED, &["a"]);
     let dc = cluster.dc();
     let _change = cluster.change(dc, &property("x"));
@@ -376,7 +376,7 @@ fn who_does_not_decide_any_more_does_not_say_that_nothing_is_under_way() {
 }
 
 #[test]
-fn no_number_of_votes_and_no_operator_makes_up_for_missing_voters_of_three() {
+fn expected_votes_cannot_replace_missing_voters_in_a_cluster_of_three() {
     let mut cluster = Cluster::with(3, UNFENCED, &["a"]);
     let (alone, dc) = (cluster.follower(), cluster.dc());
     for votes in [1, 5] {
@@ -444,7 +444,7 @@ fn a_dc_that_stood_still_does_nothing_before_a_quorum_has_confirmed_it() {
 }
 
 #[test]
-fn a_dc_that_was_late_and_still_leads_does_not_begin_anew() {
+fn a_delayed_dc_that_still_leads_does_not_rejoin_executors() {
     let mut cluster = Cluster::with(3, UNFENCED, &["a"]);
     let (dc, other) = (cluster.dc(), cluster.follower());
     let asked = cluster.host(other).executor.highest;
@@ -457,7 +457,7 @@ fn a_dc_that_was_late_and_still_leads_does_not_begin_anew() {
 }
 
 #[test]
-fn a_dc_that_was_late_and_leads_no_more_acts_on_nothing_that_it_missed() {
+fn a_delayed_dc_that_lost_leadership_does_not_act_on_missed_events() {
     let mut cluster = Cluster::with(3, FENCED, &["a"]);
     let dc = cluster.dc();
     let others: Vec<NodeId> = cluster.hosts.keys().copied().filter(|id| *id != dc).collect();
@@ -485,7 +485,7 @@ fn a_dc_that_was_late_and_leads_no_more_acts_on_nothing_that_it_missed() {
 }
 
 #[test]
-fn a_side_that_is_to_ignore_quorum_starts_what_the_others_ran() {
+fn no_quorum_policy_ignore_starts_the_resources_of_lost_nodes() {
     let ignore = [("stonith-enabled", "false"), ("no-quorum-policy", "ignore")];
     let mut cluster = Cluster::with(3, &ignore, &["a", "b", "c"]);
     let survivor = cluster.follower();
@@ -558,7 +558,7 @@ fn a_dc_hears_all_attributes_before_the_history_it_asked_for() {
 }
 
 #[test]
-fn what_a_node_daemon_writes_is_newer_than_what_its_former_lives_wrote() {
+fn attribute_writes_supersede_those_of_previous_incarnations() {
     let mut cluster = Cluster::with(2, UNFENCED, &["a"]);
     let (dc, at) = (cluster.dc(), cluster.follower());
     for value in ["1", "2", "3"] {
@@ -576,7 +576,7 @@ fn what_a_node_daemon_writes_is_newer_than_what_its_former_lives_wrote() {
 }
 
 #[test]
-fn a_node_whose_log_has_ended_hears_the_dc_and_is_heard() {
+fn a_node_with_a_failed_log_still_communicates_with_the_dc() {
     let mut cluster = Cluster::with(3, UNFENCED, &["a", "b", "c"]);
     let (dc, at) = (cluster.dc(), cluster.follower());
     cluster.input(at, Input::PersistFailed { seq: 1, error: "no space left".to_owned() });
@@ -607,7 +607,7 @@ fn a_node_whose_log_has_ended_hears_the_dc_and_is_heard() {
 }
 
 #[test]
-fn one_of_a_pair_whose_log_has_ended_goes_so_that_the_other_can_go_on() {
+fn a_node_of_a_pair_with_a_failed_log_leaves_so_that_its_peer_can_continue() {
     for dc_fails in [false, true] {
         let mut cluster = Cluster::with(2, UNFENCED, &["a", "b"]);
         let (sick, well) = match (cluster.dc(), cluster.follower()) {
@@ -630,7 +630,7 @@ fn one_of_a_pair_whose_log_has_ended_goes_so_that_the_other_can_go_on() {
 }
 
 #[test]
-fn where_no_log_is_well_nobody_goes_and_everything_goes_on() {
+fn no_node_leaves_if_the_logs_of_all_nodes_have_failed() {
     let mut cluster = Cluster::with(2, UNFENCED, &["a", "b"]);
     let all: Vec<NodeId> = cluster.hosts.keys().copied().collect();
     for node in &all {
@@ -650,7 +650,7 @@ fn where_no_log_is_well_nobody_goes_and_everything_goes_on() {
 }
 
 #[test]
-fn a_node_whose_log_has_ended_stops_everything_when_it_is_cut_off() {
+fn a_node_with_a_failed_log_stops_its_resources_when_it_is_cut_off() {
     let mut cluster = Cluster::with(3, UNFENCED, &["a", "b", "c"]);
     let (first_dc, sick) = (cluster.dc(), cluster.follower());
     cluster.input(sick, Input::PersistFailed { seq: 1, error: "no space left".to_owned() });

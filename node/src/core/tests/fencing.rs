@@ -22,7 +22,7 @@ fn power_off_active_node(
 }
 
 #[test]
-fn what_ran_on_a_lost_node_starts_elsewhere_when_that_is_fenced() {
+fn resources_of_a_lost_node_start_elsewhere_after_fencing() {
     for nodes in [2, 3, 16] {
         let mut cluster = Cluster::with(nodes, FENCED, &["a"]);
         assert_eq!(cluster.fenced, [""; 0]);
@@ -68,7 +68,7 @@ fn nothing_starts_elsewhere_while_a_fence_device_fails_and_it_is_tried_again() {
 }
 
 #[test]
-fn an_operator_can_say_that_a_lost_node_is_off_and_not_that_a_member_is() {
+fn an_operator_can_confirm_a_lost_node_as_off_but_not_a_member() {
     for nodes in [2, 3] {
         let mut cluster = Cluster::with(nodes, FENCED, &["a"]);
         cluster.devices_work = false;
@@ -186,7 +186,7 @@ fn a_node_whose_resource_was_repaired_is_not_fenced_later() {
 }
 
 #[test]
-fn who_was_confirmed_off_on_the_other_side_is_fenced_when_it_is_lost() {
+fn a_node_confirmed_off_in_another_partition_still_needs_fencing_when_lost() {
     let mut cluster = Cluster::with(3, FENCED, &["a"]);
     cluster.devices_work = false;
     let all = [1, 2, 3].map(NodeId);
@@ -212,7 +212,7 @@ fn who_was_confirmed_off_on_the_other_side_is_fenced_when_it_is_lost() {
 }
 
 #[test]
-fn what_ran_on_a_node_without_its_storage_is_not_restarted_elsewhere() {
+fn resources_moved_from_a_storage_fenced_node_are_not_restarted() {
     let mut cluster = Cluster::with(3, FENCED, &["a"]);
     let dc = cluster.dc();
     let change = "<configuration><resources><primitive id=\"device\"><meta_attributes id=\"m\">\
@@ -248,7 +248,7 @@ fn recover(lost: &[&str]) -> Action {
 }
 
 #[test]
-fn an_operator_hears_that_a_node_goes_on_alone_when_its_disk_has_that() {
+fn going_alone_is_confirmed_to_the_operator_only_after_it_is_persisted() {
     for (nodes, action) in [(2, Action::Unblock), (3, recover(&["n2", "n3"]))] {
         let mut cluster = Cluster::with(nodes, FENCED, &["a"]);
         cluster.devices_work = false;
@@ -268,7 +268,7 @@ fn an_operator_hears_that_a_node_goes_on_alone_when_its_disk_has_that() {
 }
 
 #[test]
-fn what_an_operator_says_is_off_is_not_waited_for() {
+fn a_node_confirmed_off_by_an_operator_is_not_awaited() {
     let mut cluster = Cluster::with(2, FENCED, &["a"]);
     cluster.devices_work = false;
     let left = NodeId(1);
@@ -287,7 +287,7 @@ fn what_an_operator_says_is_off_is_not_waited_for() {
 }
 
 #[test]
-fn who_is_left_and_has_older_changes_names_the_node_to_go_on_with() {
+fn recovery_on_an_outdated_survivor_names_the_newer_survivor() {
     let mut cluster = Cluster::with(4, FENCED, &["a"]);
     let [newer, older] = [1, 2].map(NodeId);
     // The last change does not reach the second node.
@@ -316,7 +316,7 @@ fn who_is_left_and_has_older_changes_names_the_node_to_go_on_with() {
 }
 
 #[test]
-fn what_is_left_of_three_goes_on_when_an_operator_gives_the_others_up() {
+fn the_last_of_three_nodes_continues_after_an_operator_recovery() {
     let mut cluster = Cluster::with(3, FENCED, &["a"]);
     let [left, other, third] = [1, 2, 3].map(NodeId);
     for node in [other, third] {
@@ -416,7 +416,7 @@ fn register_watchdog(cluster: &mut Cluster, node: NodeId) {
 }
 
 #[test]
-fn the_log_keeps_what_a_node_of_an_earlier_version_promises() {
+fn the_log_records_a_watchdog_guarantee_from_an_earlier_version() {
     let mut cluster = Cluster::with(3, FENCED, &["a"]);
     let (dc, from) = (cluster.dc(), cluster.follower());
     let (boot, life) = (cluster.host(from).boot, Incarnation::default());

@@ -12,7 +12,7 @@ fn stopped(cluster: &Cluster, resource: &str) -> bool {
 }
 
 #[test]
-fn a_node_may_stop_what_it_runs_although_the_log_has_no_quorum() {
+fn a_node_can_leave_while_the_log_has_no_quorum() {
     let mut cluster = Cluster::with(2, FENCED, &["a"]);
     cluster.devices_work = false;
     let survivor = cluster.active_nodes("a")[0];
@@ -41,7 +41,7 @@ fn a_node_that_was_started_alone_in_a_new_cluster_can_be_stopped() {
 }
 
 #[test]
-fn who_has_counted_itself_out_leaves_in_order_when_there_is_a_dc_again() {
+fn a_node_that_began_leaving_alone_leaves_cleanly_once_a_dc_exists() {
     let mut cluster = Cluster::with(3, UNFENCED, &["a", "b", "c"]);
     let all: Vec<NodeId> = cluster.hosts.keys().copied().collect();
     let leaver = cluster.follower();
@@ -94,7 +94,7 @@ fn a_node_daemon_that_starts_again_while_its_node_leaves_stays_also_under_anothe
 }
 
 #[test]
-fn a_dc_leaves_when_who_has_just_come_back_can_go_on_alone() {
+fn a_dc_leaves_only_once_a_returning_peer_can_continue_alone() {
     let mut cluster = Cluster::with(2, UNFENCED, &["a"]);
     let (stays, goes) = (cluster.follower(), cluster.dc());
     cluster.act(stays, Action::Leave { all: false });
@@ -139,7 +139,7 @@ fn the_node_that_stays_holds_the_tie_breaker_until_the_other_one_is_back() {
 }
 
 #[test]
-fn who_were_all_asked_to_leave_do_not_wait_for_ever_for_one_that_was_not() {
+fn a_cluster_shutdown_does_not_wait_forever_for_a_node_that_was_not_asked() {
     let mut cluster = Cluster::with(3, UNFENCED, &["a"]);
     let all: Vec<NodeId> = cluster.hosts.keys().copied().collect();
     let forgotten = cluster.follower();
@@ -159,7 +159,7 @@ fn who_were_all_asked_to_leave_do_not_wait_for_ever_for_one_that_was_not() {
 }
 
 #[test]
-fn all_who_are_asked_leave_together_and_the_voters_stay() {
+fn a_cluster_shutdown_stops_all_nodes_and_keeps_the_voters() {
     let mut cluster = Cluster::with(3, UNFENCED, &["a", "b"]);
     let all: Vec<NodeId> = cluster.hosts.keys().copied().collect();
     for node in &all {
@@ -188,7 +188,7 @@ fn a_dc_whose_first_successor_cannot_lead_leaves_all_the_same() {
 }
 
 #[test]
-fn what_cannot_be_stopped_holds_a_leaving_node_for_a_while_and_is_named() {
+fn an_unstoppable_resource_delays_a_leave_until_shutdown_escalation() {
     let escalation = [UNFENCED, &[("shutdown-escalation", "60s")]].concat();
     let mut cluster = Cluster::with(3, &escalation, &["a", "b", "c"]);
     let all: Vec<NodeId> = cluster.hosts.keys().copied().collect();

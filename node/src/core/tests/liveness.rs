@@ -34,7 +34,7 @@ fn first_fencing(cluster: &mut Cluster) -> Vec<String> {
 }
 
 #[test]
-fn a_hung_executor_is_restarted_and_nobody_is_fenced() {
+fn a_hung_executor_is_restarted_without_fencing() {
     let mut cluster = formed(3, FENCED);
     let node = cluster.follower();
     cluster.host(node).executor_hangs = true;
@@ -58,7 +58,7 @@ fn a_node_whose_executor_does_not_return_is_fenced() {
 }
 
 #[test]
-fn without_fencing_its_resources_are_reported_as_unknown_and_stay() {
+fn without_fencing_resources_of_a_hung_executor_are_unknown_and_do_not_move() {
     let mut cluster = formed(3, UNFENCED);
     let (node, homes) = (cluster.follower(), ["a", "b", "c"].map(|id| cluster.active_nodes(id)));
     cluster.host(node).executor_hangs = true;

@@ -120,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_an_agent_says_it_can_is_asked_of_it() {
+    fn only_advertised_actions_are_tested() {
         let actions = |more: &str| {
             let text = format!(
                 "<resource-agent name='Web'><actions><action name='start'/>{more}</actions></resource-agent>"
@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_missing_in_the_metadata_is_named() {
+    fn missing_metadata_elements_are_reported() {
         let text = "<resource-agent name='Other'><parameters><parameter name='port'/></parameters>
             <actions><action name='start' timeout='5'/><action name='stop'/><action name='promote'/>
             <action name='monitor' timeout='5'/></actions></resource-agent>";

@@ -79,7 +79,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_innermost_return_is_named_with_what_came_before_it() {
+    fn the_innermost_return_is_reported_with_the_preceding_line() {
         let trace = "\
 +/x/Web:50: case start in
 +/x/Web:51: start

@@ -28,12 +28,12 @@ fn the_executor_is_started_before_the_node_daemon() {
 }
 
 #[test]
-fn a_start_of_what_runs_is_answered_at_once() {
+fn starting_running_daemons_succeeds_immediately() {
     assert_eq!(step(&mut started(), 10, Event::Start), [Effect::StartDone(Ok(()))]);
 }
 
 #[test]
-fn a_dead_node_daemon_is_restarted_in_the_same_moment_and_the_executor_stay() {
+fn a_dead_node_daemon_restarts_immediately_and_the_executor_keeps_running() {
     let mut core = started();
     let effects = step(&mut core, 1000, died(Daemon::Daemon));
     assert_eq!(effects, [Effect::Spawn(Daemon::Daemon)]);
@@ -41,7 +41,7 @@ fn a_dead_node_daemon_is_restarted_in_the_same_moment_and_the_executor_stay() {
 }
 
 #[test]
-fn only_repeated_deaths_are_answered_later_and_later() {
+fn only_repeated_crashes_cause_a_restart_backoff() {
     let mut core = started();
     for _ in 0..IMMEDIATE_RESTARTS_MAX {
         assert_eq!(step(&mut core, 1000, died(Daemon::Daemon)), [Effect::Spawn(Daemon::Daemon)]);
@@ -58,7 +58,7 @@ fn only_repeated_deaths_are_answered_later_and_later() {
 }
 
 #[test]
-fn a_first_start_that_fails_says_why_and_leaves_nothing_running() {
+fn a_failed_first_start_reports_its_reason_and_leaves_nothing_running() {
     let mut core = Core::new();
     step(&mut core, 0, Event::Start);
     step(&mut core, 1, Event::Ready(Daemon::Executor));
@@ -73,7 +73,7 @@ fn a_first_start_that_fails_says_why_and_leaves_nothing_running() {
 }
 
 #[test]
-fn a_start_while_the_failed_one_still_ends_begins_afterwards() {
+fn a_start_waits_for_the_cleanup_of_a_failed_start() {
     let mut core = Core::new();
     step(&mut core, 0, Event::Start);
     step(&mut core, 1, died(Daemon::Daemon));
@@ -83,7 +83,7 @@ fn a_start_while_the_failed_one_still_ends_begins_afterwards() {
 }
 
 #[test]
-fn a_silent_death_is_told_with_the_last_line_of_the_log() {
+fn an_unexplained_exit_is_reported_with_the_last_log_line() {
     let mut core = Core::new();
     step(&mut core, 0, Event::Start);
     let words = Some("panicked at x".to_owned());
@@ -107,14 +107,14 @@ fn a_stop_lets_the_node_daemon_leave_before_the_executor_ends() {
 }
 
 #[test]
-fn executor_that_dies_while_the_node_daemon_leaves_come_back_to_stop_what_runs() {
+fn an_executor_that_dies_during_a_leave_is_restarted() {
     let mut core = started();
     step(&mut core, 100, Event::Stop { all: false, force: false });
     assert_eq!(step(&mut core, 200, died(Daemon::Executor)), [Effect::Spawn(Daemon::Executor)]);
 }
 
 #[test]
-fn a_node_daemon_that_cannot_be_asked_is_told_by_signal_and_at_last_killed() {
+fn an_unreachable_node_daemon_gets_sigterm_and_then_sigkill() {
     let mut core = started();
     step(&mut core, 0, Event::Stop { all: false, force: false });
     let effects = step(&mut core, 10, Event::LeaveAnswered(Err("no answer".into())));
@@ -142,7 +142,7 @@ fn an_adopted_node_daemon_that_announced_its_end_is_not_brought_back() {
 }
 
 #[test]
-fn after_its_own_restart_it_brings_back_only_what_is_gone() {
+fn a_restarted_supervisor_spawns_only_missing_daemons() {
     let mut core = Core::new();
     step(&mut core, 0, Event::Adopted(Daemon::Executor));
     let mut out = Vec::new();
@@ -151,7 +151,7 @@ fn after_its_own_restart_it_brings_back_only_what_is_gone() {
 }
 
 #[test]
-fn a_fatal_end_is_not_answered_with_a_restart() {
+fn a_fatal_exit_does_not_trigger_a_restart() {
     let mut core = started();
     step(&mut core, 10, Event::Failed(Daemon::Daemon, "the log's disk failed".into()));
     assert_eq!(step(&mut core, 11, Event::Ended(Daemon::Daemon, ProcessExit::Code(100), None)), []);

@@ -43,7 +43,7 @@ fn used_up(document: &Element) -> u32 {
 }
 
 #[test]
-fn only_orders_that_contradict_each_other_have_too_many_consequences() {
+fn only_contradictory_orders_exhaust_the_propagation_limit() {
     assert_eq!(used_up(&clones(|then, first| then == first + 1)), 0);
     assert!(used_up(&clones(|_, _| true)) > 0);
 }

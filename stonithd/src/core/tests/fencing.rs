@@ -8,7 +8,7 @@ use crate::core::{Action, ClientId, Event, Request, State, Target, WatchdogGuara
 const ONE: &[(&str, &str)] = &[("f", "pcmk_host_list=n1 n2 n3")];
 
 #[test]
-fn a_device_that_acts_is_a_proof_for_all_members() {
+fn a_successful_fencing_counts_on_all_members() {
     let mut world = TestCluster::new(3, &config(ONE, ""));
     world.view(&[NodeId(1), NodeId(2)]);
     world.fence(1, request(3, Action::Reboot, true));
@@ -48,7 +48,7 @@ fn a_member_that_is_lost_while_it_acts_is_replaced() {
 }
 
 #[test]
-fn what_gets_lost_with_a_link_is_said_again_and_done_once() {
+fn messages_lost_with_a_link_are_resent_and_the_device_runs_once() {
     let mut world = TestCluster::new(3, &config(ONE, ""));
     world.send_event(NodeId(2), Event::Active(vec!["f".to_owned()]));
     world.takes_ms = 500;
@@ -65,7 +65,7 @@ fn what_gets_lost_with_a_link_is_said_again_and_done_once() {
 }
 
 #[test]
-fn who_coordinated_is_lost_and_the_others_hear_that_it_came_to_nothing() {
+fn the_loss_of_the_coordinator_fails_the_fencing_on_other_members() {
     let mut world = TestCluster::new(3, &config(ONE, ""));
     world.takes_ms = 10_000;
     world.fence(1, request(3, Action::Off, true));
@@ -75,7 +75,7 @@ fn who_coordinated_is_lost_and_the_others_hear_that_it_came_to_nothing() {
 }
 
 #[test]
-fn without_a_device_for_the_target_the_reason_says_so() {
+fn a_missing_device_for_the_target_is_given_as_the_reason() {
     for (devices, words) in [
         (&[][..], "there is no fence device"),
         (&[("f", "pcmk_host_list=n1")], "no device can fence n2: it is not among the targets of f"),
@@ -153,7 +153,7 @@ fn a_device_waits_its_delay_once_and_an_operator_may_do_without() {
 }
 
 #[test]
-fn an_operator_ends_what_no_device_can() {
+fn an_operator_confirmation_completes_a_fencing_that_devices_cannot() {
     let mut world = TestCluster::new(2, &config(ONE, ""));
     world.answer = |_| Err("no power there".to_owned());
     world.view(&[NodeId(1)]);
@@ -232,7 +232,7 @@ fn a_target_that_has_started_again_need_not_be_fenced() {
 }
 
 #[test]
-fn who_is_to_fence_itself_has_another_member_do_it() {
+fn a_node_delegates_its_own_fencing_to_another_member() {
     let mut world = TestCluster::new(2, &config(ONE, ""));
     world.fence(1, request(1, Action::Reboot, false));
     world.run(1_000);

@@ -192,7 +192,7 @@ fn another_member_completes_a_reboot_whose_coordinator_is_lost() {
 }
 
 #[test]
-fn a_node_that_connects_before_it_is_a_member_hears_of_the_end_of_a_fencing() {
+fn a_node_that_connects_before_joining_receives_the_fencing_result() {
     let mut world = TestCluster::new(3, &config(ANY, ""));
     members(&mut world, &[1]);
     world.takes_ms = 1_000;

@@ -19,7 +19,7 @@ fn held() -> TestCluster {
 }
 
 #[test]
-fn who_waits_for_an_operator_and_is_lost_is_fenced() {
+fn a_target_held_by_the_limit_is_fenced_once_it_is_lost() {
     let mut world = held();
     world.view(&[1, 2, 4].map(NodeId));
     world.run(1_000);
@@ -34,7 +34,7 @@ fn who_waits_for_an_operator_and_is_lost_is_fenced() {
 }
 
 #[test]
-fn who_waits_for_an_operator_and_is_not_to_be_fenced_any_more_is_left_alone() {
+fn a_held_fencing_is_cancelled_when_it_is_no_longer_needed() {
     let mut world = held();
     // The resource agent is fixed and the failure is cleaned up.
     world.send_event(NodeId(1), Event::Wanted([].into()));

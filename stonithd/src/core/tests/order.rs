@@ -12,7 +12,7 @@ fn members(world: &mut TestCluster, members: &[u32]) {
 }
 
 #[test]
-fn a_node_that_is_fenced_is_not_switched_on_by_what_was_begun_before() {
+fn an_earlier_unfencing_does_not_switch_on_a_fenced_node() {
     for old in [None, Some(NodeId(2))] {
         let mut world = TestCluster::new(3, &config(ANY, ""));
         world.old.extend(old);
@@ -50,7 +50,7 @@ fn a_node_that_is_fenced_is_not_switched_on_by_what_was_begun_before() {
 }
 
 #[test]
-fn a_node_that_is_cut_off_gives_nobody_storage_back() {
+fn an_isolated_node_does_not_unfence_any_node() {
     for coordinator in [1, 3] {
         let mut world = TestCluster::new(3, &config(ANY, ""));
         world.unfence(true);
@@ -71,7 +71,7 @@ fn a_node_that_is_cut_off_gives_nobody_storage_back() {
 }
 
 #[test]
-fn who_is_to_fence_itself_finds_somebody_who_hears_it() {
+fn a_node_delegates_its_own_fencing_to_a_reachable_member() {
     for is_lost in [false, true] {
         let mut world = TestCluster::new(3, &config(ANY, ""));
         world.cut_off = [NodeId(2)].into();
@@ -144,7 +144,7 @@ fn a_device_may_take_its_time_once_it_has_begun() {
 }
 
 #[test]
-fn a_member_of_an_older_version_is_given_up_when_it_says_nothing() {
+fn a_silent_member_of_an_older_version_times_out() {
     let mut world = TestCluster::new(3, &config(ANY, ""));
     world.old = [NodeId(2)].into();
     world.send_event(NodeId(2), Event::Active(vec!["f".to_owned()]));
@@ -157,7 +157,7 @@ fn a_member_of_an_older_version_is_given_up_when_it_says_nothing() {
 }
 
 #[test]
-fn what_is_needless_never_cuts_the_power_later() {
+fn a_confirmation_cancels_a_delayed_fencing() {
     for at in [1, 2] {
         let devices = [("f", "pcmk_host_check=none|pcmk_delay_base=30s")];
         let mut world = TestCluster::new(3, &config(&devices, ""));
@@ -179,7 +179,7 @@ fn what_is_needless_never_cuts_the_power_later() {
 }
 
 #[test]
-fn a_coordinator_that_starts_again_has_nobody_act_later() {
+fn a_coordinator_restart_cancels_its_delayed_fencing() {
     let devices = [("f", "pcmk_host_check=none|pcmk_delay_base=30s")];
     let mut world = TestCluster::new(3, &config(&devices, ""));
     world.send_event(NodeId(2), Event::Active(vec!["f".to_owned()]));
@@ -233,7 +233,7 @@ fn a_device_that_fails_after_its_work_is_not_used_again() {
 }
 
 #[test]
-fn a_device_that_cannot_list_its_nodes_says_why_and_is_asked_again() {
+fn a_failed_list_action_is_reported_and_retried() {
     let mut world = TestCluster::new(2, &config(&[("f", "ip=x")], ""));
     world.answer = |_| Err("login denied".to_owned());
     world.run(500);
@@ -253,7 +253,7 @@ fn a_device_that_cannot_list_its_nodes_says_why_and_is_asked_again() {
 }
 
 #[test]
-fn an_agent_that_did_not_describe_itself_is_asked_again() {
+fn a_failed_metadata_request_is_retried() {
     let mut world = TestCluster::new(2, &config(ANY, ""));
     for node in [1, 2] {
         let (agent, traits) = ("fence_x".to_owned(), Err("no metadata".to_owned()));
@@ -269,7 +269,7 @@ fn an_agent_that_did_not_describe_itself_is_asked_again() {
 }
 
 #[test]
-fn who_wants_a_node_off_is_not_told_that_it_is_when_it_was_rebooted() {
+fn a_reboot_does_not_satisfy_an_off_request() {
     for (action, is_done) in [(Action::Off, false), (Action::Reboot, true)] {
         let mut world = TestCluster::new(3, &config(ANY, ""));
         world.fence(1, request(3, Action::Reboot, true));
@@ -282,7 +282,7 @@ fn who_wants_a_node_off_is_not_told_that_it_is_when_it_was_rebooted() {
 }
 
 #[test]
-fn an_operator_lets_a_fencing_go_on_that_another_member_holds() {
+fn an_operator_releases_a_fencing_held_by_another_member() {
     let mut world = TestCluster::new(3, &config(ANY, ""));
     world.fence(1, request(2, Action::Reboot, true));
     world.run(1_000);

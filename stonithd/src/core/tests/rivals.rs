@@ -42,7 +42,7 @@ fn of_two_members_that_fence_the_same_node_one_does_it() {
 }
 
 #[test]
-fn who_let_another_member_go_first_goes_on_when_that_fails() {
+fn a_coordinator_that_yielded_resumes_when_its_rival_fails() {
     let mut world = two_coordinators(0);
     world.answer = |_| Err("no route".to_owned());
     heal(&mut world);
@@ -71,7 +71,7 @@ fn a_pair_that_meets_again_before_a_device_has_begun_lives_on() {
 }
 
 #[test]
-fn what_the_cluster_wants_no_more_is_done_only_if_an_operator_wants_it() {
+fn an_obsolete_fencing_continues_only_if_an_operator_requested_it() {
     for (operator, used) in [(None, 0), (Some(1), 1), (Some(3), 1)] {
         let mut world = TestCluster::new(4, &config(SLOW, ""));
         world.fence(2, request(4, Action::Reboot, true));
@@ -126,7 +126,7 @@ fn a_member_that_another_side_has_confirmed_off_is_not_off() {
 }
 
 #[test]
-fn a_member_that_is_cut_off_fences_nobody_later() {
+fn an_isolated_member_cancels_its_delayed_fencing() {
     let mut world = TestCluster::new(4, &config(SLOW, ""));
     world.view(&[1, 2, 3].map(NodeId));
     world.fence(1, request(4, Action::Reboot, true));

@@ -33,7 +33,7 @@ fn a_device_whose_target_goes_on_answering_has_failed_and_the_next_one_is_used()
 }
 
 #[test]
-fn without_another_device_the_reason_names_the_one_that_was_wrong() {
+fn the_failure_reason_names_devices_with_a_false_confirmation() {
     let mut world = world("");
     world.wrong.insert("b".to_owned());
     let client = Some(ClientId(1));
@@ -46,7 +46,7 @@ fn without_another_device_the_reason_names_the_one_that_was_wrong() {
 }
 
 #[test]
-fn a_device_that_was_wrong_strikes_another_host_only_once() {
+fn a_device_with_a_false_confirmation_is_not_retried_automatically() {
     let devices = [("a", "pcmk_host_check=none")];
     let mut world = TestCluster::new(3, &config(&devices, ""));
     world.wrong = ["a".to_owned()].into();
@@ -77,7 +77,7 @@ fn a_device_that_was_wrong_strikes_another_host_only_once() {
 }
 
 #[test]
-fn people_can_try_a_device_that_was_wrong_or_say_that_it_is_right() {
+fn an_operator_can_retry_or_clear_a_device_with_a_false_confirmation() {
     for forgets in [false, true] {
         let mut world = world("");
         world.wrong.insert("b".to_owned());
@@ -119,7 +119,7 @@ fn nothing_waits_for_a_lost_node_or_a_host_outside_the_cluster() {
 }
 
 #[test]
-fn who_loses_its_storage_may_stay_a_member() {
+fn a_storage_fenced_node_may_stay_a_member() {
     for by_agent in [true, false] {
         let mut world = world("");
         world.cuts_storage = true;
@@ -148,7 +148,7 @@ fn who_loses_its_storage_may_stay_a_member() {
 }
 
 #[test]
-fn a_node_that_is_alone_and_fences_itself_in_vain_knows_it() {
+fn an_isolated_node_detects_that_its_self_fencing_failed() {
     let mut world = world("");
     world.wrong.insert("b".to_owned());
     world.view(&[NodeId(1)]);

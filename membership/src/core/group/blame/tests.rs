@@ -69,20 +69,20 @@ fn outage(inbound: bool, outbound: bool) -> impl Fn(&mut Net, u32, &[u32]) {
 }
 
 #[test]
-fn a_cable_that_is_out_for_about_a_token_costs_no_other_node_its_place() {
+fn a_link_outage_of_about_one_token_evicts_no_healthy_node() {
     assert_eq!(failing_seed(outage(true, true)), None);
     Safeguard::disable_only(Some(Safeguard::IsolatedNodeAbstains));
     assert!((0..120).any(|seed| harms_a_bystander(seed, outage(true, true))));
 }
 
 #[test]
-fn loss_in_one_direction_costs_no_other_node_its_place() {
+fn one_way_packet_loss_evicts_no_healthy_node() {
     assert_eq!(failing_seed(outage(true, false)), None);
     assert_eq!(failing_seed(outage(false, true)), None);
 }
 
 #[test]
-fn a_node_that_stays_deaf_costs_no_other_node_its_place() {
+fn a_node_that_receives_nothing_evicts_no_healthy_node() {
     let deaf = |net: &mut Net, faulty, healthy: &[u32]| {
         for peer in healthy {
             net.cut_one_way(*peer, faulty);
@@ -94,7 +94,7 @@ fn a_node_that_stays_deaf_costs_no_other_node_its_place() {
 }
 
 #[test]
-fn a_lossy_cable_costs_no_other_node_its_place() {
+fn a_lossy_link_evicts_no_healthy_node() {
     let lossy = |net: &mut Net, faulty, healthy: &[u32]| {
         for _ in 0..200 {
             net.heal();
@@ -112,7 +112,7 @@ fn a_lossy_cable_costs_no_other_node_its_place() {
 }
 
 #[test]
-fn a_pause_of_about_a_token_costs_no_other_node_its_place() {
+fn a_pause_of_about_one_token_evicts_no_healthy_node() {
     let pause = |net: &mut Net, faulty, _: &[u32]| {
         let ms = 880 + net.random_below(140);
         net.pause(faulty, ms);

@@ -1,0 +1,131 @@
+//! A CIB with lookup tables, for callers that ask about every resource.
+
+use std::cell::OnceCell;
+use std::collections::BTreeMap;
+
+use cib::Element;
+use model::Score;
+
+use crate::remedies::{base_id, value};
+
+/// Values by resource ID, each with the name of its node.
+type ByResource<'a, T> = BTreeMap<&'a str, Vec<(&'a str, T)>>;
+
+/// A CIB with lookup tables. Each table is built on its first use.
+#[derive(Debug)]
+pub struct IndexedCib<'a> {
+    pub document: &'a Element,
+    elements: OnceCell<BTreeMap<&'a str, &'a Element>>,
+    histories: OnceCell<ByResource<'a, &'a Element>>,
+    fail_counts: OnceCell<ByResource<'a, i64>>,
+    standby_until_reboot: OnceCell<Vec<&'a str>>,
+}
+
+impl<'a> IndexedCib<'a> {
+    pub fn new(document: &'a Element) -> Self {
+        Self {
+            document,
+            elements: OnceCell::new(),
+            histories: OnceCell::new(),
+            fail_counts: OnceCell::new(),
+            standby_until_reboot: OnceCell::new(),
+        }
+    }
+
+    /// Returns the configured resource or constraint with this ID.
+    pub(crate) fn element(&self, id: &str) -> Option<&'a Element> {
+        let build = || {
+            let mut all = BTreeMap::new();
+            let section = |name| self.document.at(&["configuration", name]);
+            let sections = ["resources", "constraints"].into_iter().filter_map(section);
+            let mut open: Vec<&Element> = sections.flat_map(Element::children).collect();
+            while let Some(element) = open.pop() {
+                all.extend(element.id().map(|id| (id, element)));
+                open.extend(cib::resources::members(element));
+            }
+            all
+        };
+        self.elements.get_or_init(build).get(id).copied()
+    }
+
+    /// Returns the value of a cluster property.
+    pub(crate) fn property(&self, name: &str) -> Option<&'a str> {
+        value(self.document.at(&["configuration", "crm_config"])?, name)
+    }
+
+    /// Returns `true` if resources run only where a location constraint allows it.
+    pub(crate) fn is_opt_in(&self) -> bool {
+        self.property("symmetric-cluster").and_then(model::read_boolean) == Some(false)
+    }
+
+    /// Returns the name and the status entry of each node.
+    pub(crate) fn node_states(&self) -> impl Iterator<Item = (&'a str, &'a Element)> + use<'a> {
+        let states = self.document.child("status").into_iter().flat_map(Element::children);
+        states.filter_map(|state| Some((state.get("uname")?, state)))
+    }
+
+    pub(crate) fn is_in_standby_until_reboot(&self, node: &str) -> bool {
+        let is_on = |state: &Element| {
+            let standby = state.child("transient_attributes").and_then(|all| value(all, "standby"));
+            standby.is_some_and(model::is_true)
+        };
+        let build =
+            || self.node_states().filter(|(_, state)| is_on(state)).map(|(name, _)| name).collect();
+        self.standby_until_reboot.get_or_init(build).contains(&node)
+    }
+
+    /// Returns the recorded operations of a resource on a node.
+    pub(crate) fn operations(&self, id: &str, node: &str) -> Vec<&'a Element> {
+        let build = || {
+            let mut all = ByResource::new();
+            for (node, state) in self.node_states() {
+                let list = state.at(&["lrm", "lrm_resources"]);
+                for history in list.into_iter().flat_map(Element::children) {
+                    all.entry(history.id().unwrap_or_default()).or_default().push((node, history));
+                }
+            }
+            all
+        };
+        let own = of_resource(self.histories.get_or_init(build), id).filter(|(on, _)| *on == node);
+        own.flat_map(|(_, history)| history.children_named("lrm_rsc_op")).collect()
+    }
+
+    /// Returns the node and the value of each fail count attribute of a resource.
+    fn fail_counts(&self, id: &str) -> impl Iterator<Item = (&'a str, i64)> {
+        let read = |pair: &'a Element| {
+            let resource = pair.get("name")?.strip_prefix("fail-count-")?.split('#').next()?;
+            let count: Score = pair.get("value")?.parse().ok()?;
+            Some((resource, i64::from(count.value())))
+        };
+        let build = || {
+            let mut all = ByResource::new();
+            for (node, state) in self.node_states() {
+                let sets = state.children_named("transient_attributes").flat_map(Element::children);
+                for (resource, count) in sets.flat_map(Element::children).filter_map(read) {
+                    all.entry(resource).or_default().push((node, count));
+                }
+            }
+            all
+        };
+        of_resource(self.fail_counts.get_or_init(build), id)
+    }
+
+    /// Returns `true` if any node has a fail count for the resource.
+    pub fn has_failed(&self, id: &str) -> bool {
+        self.fail_counts(id).any(|(_, count)| count > 0)
+    }
+
+    /// Returns the sum of a resource's fail counts on a node.
+    pub(crate) fn fail_count(&self, id: &str, node: &str) -> i64 {
+        self.fail_counts(id).filter(|(on, _)| *on == node).map(|(_, count)| count).sum()
+    }
+}
+
+/// Returns the values of a resource. The records of a clone instance may omit its number.
+fn of_resource<'a, T: Copy>(
+    all: &ByResource<'a, T>,
+    id: &str,
+) -> impl Iterator<Item = (&'a str, T)> {
+    let shared = all.get(base_id(id)).filter(|_| base_id(id) != id);
+    all.get(id).into_iter().chain(shared).flatten().copied()
+}
