@@ -144,11 +144,15 @@ fn untested_devices(facts: &Facts, forecasts: &Forecasts<'_>) -> Vec<Problem> {
 fn race(facts: &Facts, forecasts: &Forecasts<'_>) -> Option<Problem> {
     let both: Vec<String> = facts.nodes().map(|node| node.name.clone()).collect();
     let [first, second] = both.as_slice() else { return None };
-    let devices = |node: &str| -> Vec<&FenceDevice> {
-        let Method::Devices(ids) = forecasts.method(node, &both, true) else { return Vec::new() };
-        forecasts.devices().iter().filter(|device| ids.contains(&device.id)).collect()
+    let devices = |node: &str| match forecasts.method(node, &both, true) {
+        Method::Devices(ids) => {
+            Some(forecasts.devices().iter().filter(|device| ids.contains(&device.id)).collect())
+        }
+        Method::Watchdog => Some(Vec::new()),
+        // A node that cannot be fenced wins every race.
+        Method::Impossible(_) => None,
     };
-    let (of_first, of_second) = (devices(first), devices(second));
+    let (of_first, of_second): (Vec<_>, Vec<_>) = (devices(first)?, devices(second)?);
     let first_ms =
         fixed_delay_ms(&of_first, first)?.saturating_add(priority_delay_ms(facts, first, second));
     let second_ms =
