@@ -53,6 +53,7 @@ pub mod director;
 pub mod doctor;
 mod error;
 pub mod explain;
+mod fenced;
 pub mod fencing;
 pub mod history;
 mod host;

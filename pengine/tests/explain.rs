@@ -1,4 +1,5 @@
-//! Tests that explanations match the scores listing and name the right causes.
+//! Tests that explanations of resource placement match the `--show-scores` output and name the
+//! right causes.
 
 #![allow(clippy::unwrap_used, reason = "helpers of tests")]
 
@@ -156,8 +157,8 @@ fn ids(input: &Element) -> std::collections::BTreeSet<&str> {
     input.descendants().filter_map(Element::id).collect()
 }
 
-/// For every case in the corpus, each total equals the score that `crm_simulate -s` prints, and
-/// each contribution names a CIB id or a documented cause.
+/// Checks for every CIB in `shared/scheduler/cases` that each explained total equals the score that
+/// `crm_simulate -s` prints, and that each contribution names a CIB id or a documented cause.
 #[test]
 fn sums_are_the_scores_of_the_listing_in_every_case_of_the_corpus() {
     let cases =
@@ -199,11 +200,18 @@ fn sums_are_the_scores_of_the_listing_in_every_case_of_the_corpus() {
             let of_all = explained.resources.iter().filter(|one| match about {
                 ExplainScope::Resource(id) => explained.of(id).contains(one),
                 ExplainScope::ResourceAndStopped(id) => {
-                    !one.will_run() || !one.actions.is_empty() || explained.of(id).contains(one)
+                    // The scope also has the instances of some clones.
+                    let is_instance = !one.inside.is_empty()
+                        && some.resources.iter().any(|other| other.resource == one.resource);
+                    !one.will_run()
+                        || !one.actions.is_empty()
+                        || explained.of(id).contains(one)
+                        || is_instance
                 }
                 _ => !one.actions.is_empty(),
             });
-            // Prerequisites are searched only for the resources that were requested.
+            // Compare without `prerequisites`, which is filled only for resources that were
+            // requested by id.
             let bare = |one: &pengine::explain::Explanation| pengine::explain::Explanation {
                 prerequisites: Vec::new(),
                 ..one.clone()

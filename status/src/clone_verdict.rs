@@ -14,6 +14,7 @@ use crate::explain_text::{action_reason, against, cause, inaction_reason, why_un
 use crate::indexed_cib::IndexedCib;
 use crate::last_operation::describe_failures;
 use crate::problem::Remedy;
+use crate::promotion::MissingPromotion;
 use crate::remedies::{self, is_failure};
 use crate::root_cause::remedy_lines;
 
@@ -41,10 +42,10 @@ pub struct MissingInstance {
 pub struct PromotionSummary {
     /// The nodes whose instances are to be promoted.
     pub promoted: Vec<String>,
-    /// The best node whose instance is not to be promoted.
+    /// The node with the highest promotion score among those whose instance is not to be promoted.
     pub runner_up: Option<String>,
     pub text: String,
-    /// The ways to promote the runner-up.
+    /// Suggested commands or steps that would promote the instance on `runner_up`.
     pub remedies: Vec<Remedy>,
 }
 
@@ -92,7 +93,8 @@ impl CloneSummary {
 }
 
 impl MissingInstance {
-    /// `reached` is the value of `clone-max`, if the clone has that many instances.
+    /// Explains why the node in `account` has no instance of `clone`. `reached` is the value of
+    /// `clone-max`, if the clone already has that many instances.
     fn of(
         account: &NodeScoreBreakdown,
         clone: &str,
@@ -117,7 +119,8 @@ impl MissingInstance {
                 remedies: Vec::new(),
             };
         }
-        // Raising `clone-max` does not help if a constraint, a failure or node health bans the node.
+        // Look for a ban by a constraint, a failure or node health first, because raising
+        // `clone-max` would not help then.
         let is_ban = |cause: &Cause| is_failure(cause) || !matches!(cause, Cause::BuiltIn { .. });
         let ban = explanations.iter().find_map(|one| {
             let there = one.nodes.iter().find(|there| there.node == node)?;
@@ -162,7 +165,7 @@ fn worst<'a>(explanations: &[&'a Explanation], node: &str) -> Option<&'a NodeSco
     accounts.filter(|account| account.score.is_some()).min_by_key(|account| account.score)
 }
 
-/// An instance that has a node, as a candidate for promotion.
+/// A clone instance that is assigned to a node, and so is a candidate for promotion.
 struct Candidate<'a> {
     node: &'a str,
     promotion: &'a Promotion,
@@ -189,27 +192,28 @@ fn promotion(
         })
         .collect();
     ranked.sort_by_key(|one| (!one.is_chosen, std::cmp::Reverse(one.promotion.score)));
-    // All members of a cloned group share one promotion score.
+    // Keep one candidate per node, because all members of a cloned group share one promotion score.
     ranked.dedup_by_key(|one| one.node);
     let (chosen, others): (Vec<_>, Vec<_>) = ranked.into_iter().partition(|one| one.is_chosen);
     let (last, best) = (chosen.last(), others.first());
     let with_score = |one: &Candidate<'_>| format!("{} with {}", one.node, one.promotion.score);
     let names = chosen.iter().map(with_score).collect::<Vec<_>>().join(", ");
-    let text = match (last, best) {
-        (None, None) => return None,
-        (None, Some(Candidate { node, promotion, .. })) => {
-            let why = promotion.contributions.iter().min_by_key(|part| part.score);
-            let why = why.map_or_else(String::new, |part| format!(" ({})", cause(&part.cause)));
-            format!("None is promoted: the best, {node}, has {}{why}", promotion.score)
+    let (text, remedies) = match (last, best) {
+        (None, _) => {
+            let MissingPromotion { reason, remedies, .. } =
+                MissingPromotion::of(explanations, cib)?;
+            (format!("None is promoted: {reason}"), remedies)
         }
-        (Some(_), None) => format!("Promoted: {names}"),
-        (Some(last), Some(best)) => format!("Promoted: {names}{}", margin(last, best)),
+        (Some(_), None) => (format!("Promoted: {names}"), Vec::new()),
+        (Some(last), Some(best)) => {
+            (format!("Promoted: {names}{}", margin(last, best)), to_promote(clone, best, last, cib))
+        }
     };
     Some(PromotionSummary {
         promoted: chosen.iter().map(|one| one.node.to_owned()).collect(),
         runner_up: best.map(|one| one.node.to_owned()),
         text,
-        remedies: best.map(|best| to_promote(clone, best, last, cib)).unwrap_or_default(),
+        remedies,
     })
 }
 
@@ -232,11 +236,11 @@ fn margin(winner: &Candidate<'_>, loser: &Candidate<'_>) -> String {
     }
 }
 
-/// Returns the ways to promote `best` in place of `winner`.
+/// Returns suggested commands or steps that would promote `best` in place of `winner`.
 fn to_promote(
     clone: &str,
     best: &Candidate<'_>,
-    winner: Option<&Candidate<'_>>,
+    winner: &Candidate<'_>,
     cib: &IndexedCib<'_>,
 ) -> Vec<Remedy> {
     let node = best.node;
@@ -254,7 +258,6 @@ fn to_promote(
             _ => remedies::for_cause(&part.cause, clone, node, cib),
         };
     }
-    let Some(winner) = winner else { return Vec::new() };
     match winner.promotion.contributions.iter().find(|part| part.score == Score::INFINITY) {
         Some(part) => remedies::for_cause(&part.cause, clone, winner.node, cib),
         None => vec![Remedy::run(
@@ -279,11 +282,11 @@ mod tests {
             })
             .collect();
         let state = |number: u32| {
-            let wish = [0, 10, 100, 5][number as usize];
+            let score = [0, 10, 100, 5][number as usize];
             format!(
                 r#"<node_state id="{number}" uname="n{number}" in_ccm="true" crmd="online" join="member" expected="member">
                 <transient_attributes id="{number}"><instance_attributes id="s{number}">
-                <nvpair id="w{number}" name="master-db" value="{wish}"/></instance_attributes></transient_attributes>
+                <nvpair id="w{number}" name="master-db" value="{score}"/></instance_attributes></transient_attributes>
                 <lrm id="{number}"><lrm_resources><lrm_resource id="db" class="ocf" provider="pacemaker" type="Stateful">
                 <lrm_rsc_op id="db_last_0" operation="start" operation_key="db_start_0" call-id="4" rc-code="0"
                 op-status="0" interval="0" transition-key="1:1:0:u" transition-magic="0:0;1:1:0:u"/></lrm_resource></lrm_resources></lrm>

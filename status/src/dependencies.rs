@@ -1,4 +1,4 @@
-//! Follows the state of a resource to the resources that cause it.
+//! Traces why a resource is stopped or moves back to the other resources that cause it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,20 +9,28 @@ use pengine::{ActionCause, PlannedAction};
 use crate::explain_text::partner;
 use crate::remedies::base_id;
 
-/// The first resource that will not run, and the first that moves, for each name by which a
-/// constraint can refer to it.
+/// An index of the resources that will not run and of those that move. Each name that a constraint
+/// can use, such as a group's ID, maps to the first such resource that it covers.
 #[derive(Debug, Default)]
 pub(crate) struct Dependencies<'a> {
     stopped: BTreeMap<&'a str, &'a Explanation>,
     moving: BTreeMap<&'a str, &'a Explanation>,
+    /// The primitives in each clone or bundle.
+    instances: BTreeMap<&'a str, Vec<&'a Explanation>>,
 }
 
 impl<'a> Dependencies<'a> {
     pub(crate) fn of(all: &'a [Explanation]) -> Self {
         let mut found = Self::default();
-        // A resource without a node is closer to the root cause than one that waits.
+        // Index resources that have no node first, so that they take precedence. They are closer to
+        // the root cause than a resource that has a node but waits.
         let (placed, unplaced): (Vec<_>, Vec<_>) = all.iter().partition(|one| one.target.is_some());
         for one in unplaced.into_iter().chain(placed) {
+            if one.promotion.is_some() || one.resource.contains(':') {
+                for name in &one.inside {
+                    found.instances.entry(name).or_default().push(one);
+                }
+            }
             let table = match one.will_run() {
                 false => &mut found.stopped,
                 true if departure(one).is_some() => &mut found.moving,
@@ -36,12 +44,18 @@ impl<'a> Dependencies<'a> {
         found
     }
 
-    /// Returns the chain of resources that block this one. The last element is the root cause.
+    /// Returns the scheduler's explanations for the instances of a clone or bundle.
+    pub(crate) fn instances(&self, clone: &str) -> &[&'a Explanation] {
+        self.instances.get(clone).map_or(&[], Vec::as_slice)
+    }
+
+    /// Returns the chain of resources that keep `subject` from running. The last element is the
+    /// root cause.
     pub(crate) fn blocking_chain(&self, subject: &Explanation) -> Vec<&'a Explanation> {
         chain(subject, |one| self.stopped.get(depends_on(one)?).copied())
     }
 
-    /// Returns the resource whose move makes this one move, through any number of others.
+    /// Returns the resource whose move makes `subject` move, directly or through other resources.
     pub(crate) fn leader(&self, subject: &Explanation) -> Option<&'a Explanation> {
         let next = |one: &Explanation| {
             let from = departure(one).filter(|from| from.unavailable.is_empty())?;

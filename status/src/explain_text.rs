@@ -20,11 +20,11 @@ pub fn lines(
     node: Option<&str>,
 ) -> Vec<String> {
     let mut lines = vec![heading(explanation, pending)];
-    let told: Vec<&NodeScoreBreakdown> =
+    let shown: Vec<&NodeScoreBreakdown> =
         explanation.nodes.iter().filter(|a| node.is_none_or(|node| a.node == node)).collect();
     lines.push("  Scores:".to_owned());
     let promoting = explanation.promotion.iter().flat_map(|promotion| &promotion.contributions);
-    let width = told
+    let width = shown
         .iter()
         .flat_map(|account| &account.contributions)
         .chain(promoting)
@@ -32,7 +32,7 @@ pub fn lines(
         .max()
         .unwrap_or(0);
     let (candidates, others): (Vec<_>, Vec<_>) =
-        told.into_iter().partition(|account| account.score.is_some());
+        shown.into_iter().partition(|account| account.score.is_some());
     for account in candidates {
         lines.push(format!("    {}", account_line(account)));
         for contribution in &account.contributions {
@@ -219,8 +219,8 @@ pub(crate) fn partner(cause: &Cause) -> Option<&str> {
     }
 }
 
-/// Returns the group member or container that prevents this resource from running on every
-/// candidate node.
+/// Returns the group member or container that rules out every candidate node for this resource, if
+/// there is one.
 fn needed(explanation: &Explanation) -> Option<&str> {
     let candidates = explanation.nodes.iter().filter(|account| account.score.is_some());
     let mut needed = candidates.map(|account| {
@@ -297,7 +297,12 @@ pub fn inaction_reason(why: &InactionReason, explanation: &Explanation) -> Strin
 fn action_cause(cause: &ActionCause) -> String {
     let name = |action: &OtherAction| match &action.resource {
         Some(resource) => format!("the {} of {resource}", action.task),
-        None => format!("the action {}", action.task),
+        None => match action.task.split_once(':') {
+            Some(("clone-one-or-more", order)) => {
+                format!("the minimum of clone instances (clone-min) for order constraint {order}")
+            }
+            _ => format!("the action {}", action.task),
+        },
     };
     match cause {
         ActionCause::Unrunnable(first) => {
@@ -330,11 +335,11 @@ fn no_node_reason(nodes: &[NodeScoreBreakdown]) -> String {
     let reasons: Vec<String> = match reasons.as_slice() {
         [(why, names)] if names.len() > 1 => vec![format!("each of them {why}")],
         several => {
-            let told = |(why, names): &(String, Vec<&str>)| match names.as_slice() {
+            let describe = |(why, names): &(String, Vec<&str>)| match names.as_slice() {
                 [name] => format!("{name} {why}"),
                 names => format!("each of {} {why}", names.join(", ")),
             };
-            several.iter().map(told).collect()
+            several.iter().map(describe).collect()
         }
     };
     format!("no node can run it: {}", reasons.join("; "))
@@ -359,7 +364,8 @@ fn worst(account: &NodeScoreBreakdown) -> Option<&Contribution> {
 /// Returns the reason for a planned action, or `None` if there is no specific one. Uses the
 /// scheduler's reason if there is one, and otherwise derives a reason from the scores.
 pub fn action_reason(action: &PlannedAction, explanation: &Explanation) -> Option<String> {
-    // `NodeAvailability` is the scheduler's fallback and carries no information.
+    // Use the scheduler's cause unless it is `NodeAvailability`, a fallback that carries no
+    // information.
     if let Some(cause) = action.cause.as_ref().filter(|one| **one != ActionCause::NodeAvailability)
     {
         return Some(action_cause(cause));
@@ -403,8 +409,8 @@ pub fn action_reason(action: &PlannedAction, explanation: &Explanation) -> Optio
     Some(format!("{target} has {}{why}, {current} has {score}{penalty}", winner.score))
 }
 
-/// Describes why a clone instance cannot stay on its node. The other nodes are of no interest,
-/// because they usually have instances of their own.
+/// Describes why a clone instance cannot stay on its node. Other nodes are not mentioned, because
+/// they usually have instances of their own.
 fn leaving_instance(explanation: &Explanation) -> Option<String> {
     let node = explanation.active_on.first().filter(|_| explanation.resource.contains(':'))?;
     let account = explanation.nodes.iter().find(|account| account.node == *node)?;
@@ -451,20 +457,20 @@ mod tests {
             operation="start" operation_key="b_start_0" call-id="2" rc-code="0" op-status="0" interval="0"
             transition-key="1:1:0:u" transition-magic="0:0;1:1:0:u"/></lrm_resource></lrm_resources></lrm></node_state>
             <node_state id="2" uname="n2" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>"#;
-        let told = |meta: &str| {
+        let lines_with = |meta: &str| {
             let input = cib::parse(&text.replace("META", meta)).unwrap();
-            let told = explain(&input, WallTime(0), &pengine::Options::default());
-            let mut member = told.resources[1].clone();
+            let lines_with = explain(&input, WallTime(0), &pengine::Options::default());
+            let mut member = lines_with.resources[1].clone();
             for action in &mut member.actions {
-                action.reason = super::action_reason(action, &told.resources[1]);
+                action.reason = super::action_reason(action, &lines_with.resources[1]);
             }
             super::lines(&member, None, None).join("\n")
         };
-        let free = told("");
+        let free = lines_with("");
         assert!(free.contains("as no other node can take it while a is where it is"), "{free}");
         let disabled = r#"<meta_attributes id="m"><nvpair id="t" name="target-role" value="Stopped"/>
             </meta_attributes>"#;
-        let stopped = told(disabled);
+        let stopped = lines_with(disabled);
         assert!(
             stopped.contains("Stop (n1), because: it needs a, which will not run"),
             "{stopped}"
@@ -484,9 +490,9 @@ mod tests {
             <node_state id="2" uname="b" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>"#,
         )
         .unwrap();
-        let told = explain(&input, WallTime(0), &pengine::Options::default());
+        let explained = explain(&input, WallTime(0), &pengine::Options::default());
         assert_eq!(
-            super::lines(&told.resources[0], None, None).join("\n"),
+            super::lines(&explained.resources[0], None, None).join("\n"),
             "Resource: r, stopped
   Scores:
     b: INFINITY

@@ -8,7 +8,7 @@ use model::Score;
 
 use crate::remedies::{base_id, value};
 
-/// Values by resource ID, each with the name of its node.
+/// A map from a resource ID to pairs of a node name and a value.
 type ByResource<'a, T> = BTreeMap<&'a str, Vec<(&'a str, T)>>;
 
 /// A CIB with lookup tables. Each table is built on its first use.
@@ -19,6 +19,10 @@ pub struct IndexedCib<'a> {
     histories: OnceCell<ByResource<'a, &'a Element>>,
     fail_counts: OnceCell<ByResource<'a, i64>>,
     standby_until_reboot: OnceCell<Vec<&'a str>>,
+    orders: OnceCell<BTreeMap<&'a str, Vec<&'a Element>>>,
+    /// The absent nodes that were fenced. The CIB does not distinguish them from nodes that were
+    /// stopped.
+    pub(crate) fenced: Vec<String>,
 }
 
 impl<'a> IndexedCib<'a> {
@@ -29,7 +33,27 @@ impl<'a> IndexedCib<'a> {
             histories: OnceCell::new(),
             fail_counts: OnceCell::new(),
             standby_until_reboot: OnceCell::new(),
+            orders: OnceCell::new(),
+            fenced: Vec::new(),
         }
+    }
+
+    /// Adds the names of the absent nodes that the fencer has confirmed off.
+    pub fn with_fenced(self, fenced: Vec<String>) -> Self {
+        Self { fenced, ..self }
+    }
+
+    /// Returns the order constraints whose `then` is this resource.
+    pub(crate) fn orders_before(&self, id: &str) -> &[&'a Element] {
+        let build = || {
+            let mut all: BTreeMap<&str, Vec<&Element>> = BTreeMap::new();
+            let section = self.document.at(&["configuration", "constraints"]);
+            for order in section.into_iter().flat_map(|all| all.children_named("rsc_order")) {
+                all.entry(order.get("then").unwrap_or_default()).or_default().push(order);
+            }
+            all
+        };
+        self.orders.get_or_init(build).get(id).map_or(&[], Vec::as_slice)
     }
 
     /// Returns the configured resource or constraint with this ID.
@@ -121,7 +145,8 @@ impl<'a> IndexedCib<'a> {
     }
 }
 
-/// Returns the values of a resource. The records of a clone instance may omit its number.
+/// Returns the entries of `all` for the resource `id`. For a clone instance, includes those stored
+/// without the instance number.
 fn of_resource<'a, T: Copy>(
     all: &ByResource<'a, T>,
     id: &str,

@@ -28,7 +28,8 @@ pub struct LiveInfo {
     pub view: u64,
     /// `true` if this partition has quorum.
     pub quorate: bool,
-    /// The DC, or the coordinator if this partition has no quorum.
+    /// The name of the DC. In a partition without quorum, this is the node that stops and demotes
+    /// resources in place of a DC.
     pub dc: Option<String>,
     /// `true` if the node in `dc` leads the replicated log.
     pub dc_has_log: bool,
@@ -38,12 +39,12 @@ pub struct LiveInfo {
     pub log: LiveLog,
     /// `true` if a transition is in progress. Always `false` on nodes other than the DC.
     pub busy: bool,
-    /// The text of each entry of `waits`, for earlier versions.
+    /// The entries of `waits` as plain text, for older versions that do not read that field.
     pub waiting: Vec<String>,
     /// The conditions that the controller is waiting for. See [`Self::all_waits`].
     #[serde(default)]
     pub waits: Vec<Wait>,
-    /// The text of each entry of `problems`, for earlier versions.
+    /// The entries of `problems` as plain text, for older versions that do not read that field.
     pub warnings: Vec<String>,
     /// The problems that the members of this partition report. See [`Self::all_problems`].
     #[serde(default)]
@@ -59,7 +60,8 @@ pub struct LiveInfo {
     /// The fencing history, oldest first.
     #[serde(default)]
     pub fencings: Vec<Fencing>,
-    /// The state that decides how nodes can be fenced. `None` from older versions.
+    /// The fencer's runtime state that affects how nodes can be fenced. Older versions do not send
+    /// it.
     #[serde(default)]
     pub fencer: Option<FencerInfo>,
     /// `true` if this node's executor is connected.
@@ -72,10 +74,16 @@ pub struct LiveInfo {
 }
 
 impl LiveInfo {
-    /// Returns the problems that the node daemons report. The warnings of an earlier version get
-    /// the kind [`ProblemKind::Other`].
+    /// Returns the names of the absent nodes that are confirmed off.
+    pub fn fenced_nodes(&self) -> Vec<String> {
+        self.nodes.iter().filter(|node| node.is_fenced).map(|node| node.name.clone()).collect()
+    }
+
+    /// Returns the problems that the node daemons report. Plain-text warnings from an older version
+    /// get the kind [`ProblemKind::Other`].
     ///
-    /// Each message names the nodes that it is about, so it needs no prefix of reporters.
+    /// Each message names the nodes that it is about, so it need not be prefixed with the reporting
+    /// nodes.
     pub fn all_problems(&self) -> Vec<Problem> {
         if !self.problems.is_empty() {
             return self.problems.clone();
@@ -91,8 +99,8 @@ impl LiveInfo {
         self.warnings.iter().map(wrap).collect()
     }
 
-    /// Returns the conditions that the controller is waiting for. Those of an earlier version get
-    /// the kind [`ProblemKind::Other`].
+    /// Returns the conditions that the controller is waiting for. Plain-text entries from an older
+    /// version get the kind [`ProblemKind::Other`].
     pub fn all_waits(&self) -> Vec<Wait> {
         if !self.waits.is_empty() {
             return self.waits.clone();
@@ -122,7 +130,7 @@ fn untyped(text: &str) -> Problem {
     Problem::new(ProblemKind::Other, Severity::Warning, Subject::Cluster, text)
 }
 
-/// A condition that holds back the controller.
+/// A condition that the controller is waiting for before it can proceed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Wait {
     /// The condition. Its `time` is the beginning of the wait.
@@ -133,12 +141,13 @@ pub struct Wait {
 }
 
 impl Wait {
-    /// Wraps the sentence of an earlier version.
+    /// Creates an entry from the plain-text description that an older version sends.
     pub fn untyped(text: &str) -> Self {
         Self { problem: untyped(text), end_time: None }
     }
 
-    /// Formats the DC's waits for another node. Earlier versions read only the attribute `text`.
+    /// Serializes the conditions that the DC is waiting for, to send them to another node. Older
+    /// versions read only the attribute `text`.
     pub fn list_to_xml(waits: &[Self]) -> String {
         let mut all = cib::Element::new("waiting");
         for wait in waits {
@@ -174,6 +183,10 @@ pub struct LiveNode {
     /// For an absent node, `true` if its pcsd responds. `None` if that has not been checked.
     #[serde(default)]
     pub pcsd: Option<bool>,
+    /// `true` if the node is absent, and a fencing has confirmed it off since it last booted, as
+    /// far as the cluster knows.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_fenced: bool,
 }
 
 /// The replicated log, as one node sees it.
@@ -183,7 +196,8 @@ pub struct LiveLog {
     pub leader: Option<String>,
     /// The raft term.
     pub term: u64,
-    /// The generation of the log, which increases when the voters are changed by force.
+    /// A counter that increases whenever the set of raft voters is changed by force, without a
+    /// majority.
     pub generation: u64,
     /// The names of the raft voters.
     pub voters: Vec<String>,
@@ -204,9 +218,9 @@ pub enum ObstacleKind {
     NotAdmitted,
     /// This node was removed from the cluster.
     Removed,
-    /// Too many voters are absent.
+    /// Too many raft voters are absent to form a majority.
     VotersMissing,
-    /// Voters are absent, and only they can have the newest configuration.
+    /// Some raft voters are absent, and only they can have the newest configuration.
     ConfigurationMissing,
     /// A DC is being elected.
     Election,
@@ -214,7 +228,7 @@ pub enum ObstacleKind {
     Fencing,
     /// This node's log has stopped. A problem of the kind [`ProblemKind::LogStopped`] has the reason.
     Stopped,
-    /// A kind of a later version.
+    /// A reason that a newer version has sent and that this version does not know.
     #[serde(other)]
     Other,
 }

@@ -1,4 +1,5 @@
-//! The verdicts and remedies for resources that a meta attribute stops or leaves alone.
+//! Explains resources that a meta attribute keeps stopped or unmanaged, and suggests commands that
+//! change that.
 
 use cib::Element;
 use pengine::explain::{Explanation, NodeScoreBreakdown, Unavailable};
@@ -13,12 +14,14 @@ struct Setting<'a> {
     owner: &'a str,
     name: &'a str,
     pair: &'a str,
-    /// `true` if the attribute is in the owner's first set, the only one that `pcs` edits.
+    /// `true` if the attribute is in the first `meta_attributes` set of its resource, the only one
+    /// that `pcs` edits.
     is_in_first_set: bool,
 }
 
 impl<'a> Setting<'a> {
-    /// Finds the nearest attribute `name` that has a matching value.
+    /// Finds the meta attribute `name` with a matching value, on the resource or else on its
+    /// nearest ancestor that has one.
     fn find(
         explanation: &Explanation,
         name: &'a str,
@@ -36,7 +39,8 @@ impl<'a> Setting<'a> {
         })
     }
 
-    /// Returns the remedy that runs `command`, or deletes the attribute if `pcs` would miss it.
+    /// Suggests running the `pcs` command `command` to undo this setting. If the attribute is in a
+    /// set that `pcs` does not edit, suggests deleting it with `crm_resource` instead.
     fn undo(&self, advice: &str, command: &[&str]) -> Remedy {
         let Self { owner, name, pair, .. } = *self;
         if self.is_in_first_set {
@@ -47,12 +51,13 @@ impl<'a> Setting<'a> {
     }
 }
 
-/// Returns the verdict for a resource whose `target-role` is `Stopped`.
+/// Explains that a resource is stopped by `target-role=Stopped`, and suggests how to enable it.
 pub(crate) fn disabled(explanation: &Explanation, cib: &IndexedCib<'_>) -> Verdict {
     const ADVICE: &str = "Let it start";
     let id = base_id(&explanation.resource);
     let is_stopped = |role: &str| role.eq_ignore_ascii_case("stopped");
     let Some(setting) = Setting::find(explanation, "target-role", is_stopped, cib) else {
+        // The value comes from the defaults or a template, so suggest overriding it.
         // `pcs resource enable` only removes the resource's own attribute.
         let top = family(explanation).last().unwrap_or(id);
         let remedy = Remedy::run(ADVICE, ["pcs", "resource", "meta", top, "target-role=Started"]);
@@ -66,7 +71,18 @@ pub(crate) fn disabled(explanation: &Explanation, cib: &IndexedCib<'_>) -> Verdi
     Verdict::new(RootCause::Disabled { by: by.to_owned() }, text).with_remedies([remedy])
 }
 
-/// Returns the verdict for a resource with `is-managed=false`.
+/// Returns the command that ends `target-role=Unpromoted` for an instance of `clone`.
+pub(crate) fn allow_promotion(instance: &Explanation, clone: &str, cib: &IndexedCib<'_>) -> Remedy {
+    const ADVICE: &str = "Allow a promotion";
+    let is_unpromoted =
+        |role: &str| ["unpromoted", "slave"].iter().any(|name| role.eq_ignore_ascii_case(name));
+    match Setting::find(instance, "target-role", is_unpromoted, cib) {
+        Some(setting) => setting.undo(ADVICE, &["pcs", "resource", "enable", setting.owner]),
+        None => Remedy::run(ADVICE, ["pcs", "resource", "meta", clone, "target-role=Started"]),
+    }
+}
+
+/// Explains that a resource has `is-managed=false`, and suggests how to manage it again.
 pub(crate) fn unmanaged(explanation: &Explanation, cib: &IndexedCib<'_>) -> Verdict {
     const ADVICE: &str = "Manage it again";
     let id = configured_id(explanation, cib);

@@ -1,4 +1,4 @@
-//! The commands that remove the causes of a resource's scores.
+//! Suggests commands that remove whatever keeps a resource off a node.
 
 use cib::Element;
 use model::Score;
@@ -41,7 +41,8 @@ pub(crate) fn family(explanation: &Explanation) -> impl Iterator<Item = &str> {
     std::iter::once(&explanation.resource).chain(&explanation.inside).map(|id| base_id(id))
 }
 
-/// Returns the id by which commands know a resource. For a part of a bundle, it is the bundle's.
+/// Returns the ID that commands accept for a resource. For an implicit part of a bundle, this is
+/// the bundle's ID.
 pub(crate) fn configured_id<'a>(explanation: &'a Explanation, cib: &IndexedCib<'_>) -> &'a str {
     family(explanation).find(|id| cib.element(id).is_some()).unwrap_or(&explanation.resource)
 }
@@ -56,7 +57,8 @@ pub(crate) fn cleanup(id: &str) -> Remedy {
     Remedy::run(advice, ["pcs", "resource", "cleanup", base_id(id)])
 }
 
-/// Rewrites the `pcs resource` commands that name a fence device, because they refuse devices.
+/// Rewrites suggested `pcs resource` commands that name a fence device, because `pcs resource`
+/// refuses fence devices.
 pub(crate) fn adapt_to_devices(mut verdict: Verdict, cib: &IndexedCib<'_>) -> Verdict {
     let is_device =
         |id: &str| cib.element(id).is_some_and(|one| one.get("class") == Some("stonith"));
@@ -90,7 +92,8 @@ pub(crate) fn for_node(why: Unavailable, node: &str, cib: &IndexedCib<'_>) -> Op
     })
 }
 
-/// Returns the remedies for a contribution to the score of resource `id` on `node`.
+/// Returns suggested commands that remove `cause`, which contributes to the score of resource `id`
+/// on `node`.
 pub(crate) fn for_cause(cause: &Cause, id: &str, node: &str, cib: &IndexedCib<'_>) -> Vec<Remedy> {
     match cause {
         Cause::Location { constraint, condition, .. } => {
@@ -104,7 +107,7 @@ pub(crate) fn for_cause(cause: &Cause, id: &str, node: &str, cib: &IndexedCib<'_
     }
 }
 
-/// Returns `true` if a contribution comes from a failed operation.
+/// Returns `true` if a score contribution comes from a failed operation.
 pub(crate) fn is_failure(cause: &Cause) -> bool {
     use BuiltIn::{FailedStop, FatalError, HardError, OnFailMigrate, OnFailStop};
     matches!(
@@ -116,8 +119,9 @@ pub(crate) fn is_failure(cause: &Cause) -> bool {
     )
 }
 
-/// Returns the remedies for the available node that the fewest causes exclude. A node that a
-/// colocation excludes comes last, because the colocation is usually needed.
+/// Suggests how to allow a resource on a node from which it is excluded. Picks the available node
+/// with the fewest negative score contributions. A node that a colocation excludes comes last,
+/// because the colocation is usually needed.
 pub(crate) fn for_exclusion(explanation: &Explanation, cib: &IndexedCib<'_>) -> Vec<Remedy> {
     let of_node = |account: &NodeScoreBreakdown| {
         let negative = account.contributions.iter().filter(|part| part.score < Score::ZERO);
@@ -132,8 +136,9 @@ pub(crate) fn for_exclusion(explanation: &Explanation, cib: &IndexedCib<'_>) -> 
     excluded.filter_map(of_node).min_by_key(|(causes, _)| *causes).unwrap_or_default().1
 }
 
-/// Returns the strongest location constraint that favours the assigned node over `rival`, or else over
-/// any available node, with the node whose score it changes.
+/// Returns the strongest location constraint that favours a resource's assigned node over `rival`,
+/// or over any available node if `rival` is `None`. Also returns the node whose score the
+/// constraint changes.
 pub(crate) fn deciding_location<'a>(
     explanation: &'a Explanation,
     rival: Option<&str>,
@@ -155,7 +160,8 @@ pub(crate) fn deciding_location<'a>(
             found.extend(favouring.map(|part| (account.node.as_str(), part)));
         }
     }
-    // A preference for the node says more than a ban elsewhere.
+    // Rank a preference for the assigned node above a ban from another node, because it explains
+    // more.
     found.into_iter().min_by_key(|(_, part)| (part.score < Score::ZERO, -part.score.value().abs()))
 }
 
@@ -166,7 +172,7 @@ fn is_shared(constraint: &Element, cib: &IndexedCib<'_>) -> bool {
     !resource.is_some_and(cib::resources::is_resource)
 }
 
-fn is_negative(constraint: &Element) -> bool {
+pub(crate) fn is_negative(constraint: &Element) -> bool {
     let scores = std::iter::once(constraint).chain(constraint.children());
     let mut scores = scores.filter_map(|one| one.get("score")?.parse::<Score>().ok());
     scores.any(|score| score < Score::ZERO)
@@ -213,7 +219,7 @@ fn for_colocation(constraint: &str, id: &str, with: &str, cib: &IndexedCib<'_>) 
     vec![explain, delete(constraint, Some(&condition), cib)]
 }
 
-/// Returns the ways to end a restart loop on `node`.
+/// Returns suggested commands for a resource that keeps failing and being restarted on `node`.
 pub(crate) fn for_restart_loop(
     explanation: &Explanation,
     node: &str,
@@ -262,7 +268,8 @@ fn for_location(constraint: &str, rule: Option<&Condition>, cib: &IndexedCib<'_>
     {
         return vec![Remedy::run("Undo the move or ban", ["pcs", "resource", "clear", resource])];
     }
-    // A rule usually keeps a resource off unsuitable nodes, so its removal is the last choice.
+    // Suggest deleting the constraint last, because a rule usually keeps a resource off unsuitable
+    // nodes.
     let mut remedies = Vec::new();
     if let Some(rule) = rule {
         let wait = |at: i64| format!("Wait until {}, when the rule ends", clock::local(at * 1_000));

@@ -26,7 +26,7 @@ pub enum RootCause {
     Location {
         constraints: Vec<String>,
     },
-    /// The cluster is about to act, for the reason that the action gives.
+    /// The cluster is about to act on the resource. The planned action carries the reason.
     Planned,
     /// An operation of the resource is running.
     OperationRunning,
@@ -40,6 +40,20 @@ pub enum RootCause {
     },
     /// An action that must come first cannot run.
     AwaitsBlockedAction,
+    /// The clone, which the resource needs or belongs to, has no promoted instance.
+    NotPromoted {
+        clone: String,
+        obstacle: PromotionObstacle,
+    },
+    /// An order constraint needs more instances of a clone than can run.
+    CloneMin {
+        clone: String,
+        constraint: String,
+        needed: usize,
+        available: usize,
+    },
+    /// ACLs hide settings from this user that may decide the resource's state.
+    Hidden,
     /// The partition has no quorum, and the absent nodes may have it.
     NoQuorum {
         absent: Vec<String>,
@@ -85,12 +99,31 @@ pub enum RootCause {
     Removed,
 }
 
+/// The reason why no instance of a clone is promoted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum PromotionObstacle {
+    /// The agent has set no promotion score, or a negative one.
+    NoScore,
+    /// A location or colocation constraint prevents the promotion.
+    Constraint,
+    Ticket,
+    TargetRole,
+    /// `promoted-max` is 0.
+    PromotedMax,
+    /// The clone is unmanaged or in maintenance.
+    Unmanaged,
+    /// The score allows a promotion, but an action that must come first cannot run.
+    Blocked,
+    Other,
+}
+
 impl Verdict {
     pub(crate) fn new(cause: RootCause, text: impl Into<String>) -> Self {
         Self { text: text.into(), cause, depends_on: Vec::new(), remedies: Vec::new() }
     }
 
-    /// Appends the remedies that the verdict does not have yet.
+    /// Appends the given remedies, skipping duplicates.
     pub(crate) fn with_remedies(mut self, remedies: impl IntoIterator<Item = Remedy>) -> Self {
         for remedy in remedies {
             if !self.remedies.contains(&remedy) {
@@ -107,7 +140,7 @@ impl Verdict {
     }
 }
 
-/// Formats remedies as indented lines. A comment gives the advice for each command.
+/// Formats suggested commands as indented lines, each followed by its advice as a shell comment.
 pub fn remedy_lines(remedies: &[Remedy]) -> Vec<String> {
     let line = |(at, remedy): (usize, &Remedy)| {
         let title = if at == 0 { "To change that" } else { "Or" };

@@ -19,9 +19,10 @@ use crate::last_operation::{PendingOperation, describe_failures, join_names};
 use crate::no_node::{is_displaced_by_failure, is_excluded_by_failures, no_node};
 use crate::order_cycle::{self, OrderGraph};
 use crate::problem::Remedy;
+use crate::promotion::MissingPromotion;
 use crate::remedies::{self, base_id};
 use crate::root_cause::{RootCause, Verdict};
-use crate::{explain_text, meta_verdict};
+use crate::{explain_text, meta_verdict, needed_clone};
 
 /// The kind of cluster state that a CIB describes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,7 +33,7 @@ pub enum StateSource {
     Hypothetical,
 }
 
-/// The source of the verdicts for one scheduler plan.
+/// Derives the root cause of each resource's state from the result of one scheduler run.
 #[derive(Debug)]
 pub struct Verdicts<'a> {
     cib: &'a IndexedCib<'a>,
@@ -43,8 +44,8 @@ pub struct Verdicts<'a> {
 }
 
 impl<'a> Verdicts<'a> {
-    /// `explained` must include all resources that will not run or that move, because others may
-    /// depend on them.
+    /// Indexes the result of a scheduler run. `explained` must include all resources that will not
+    /// run or that move, because others may depend on them.
     pub fn new<Graph>(
         explained: &'a Explained<Graph>,
         cib: &'a IndexedCib<'a>,
@@ -59,7 +60,7 @@ impl<'a> Verdicts<'a> {
         }
     }
 
-    /// Returns the verdict for a resource.
+    /// Returns the root cause of a resource's state, with suggested remedies.
     pub fn of(&self, subject: &Explanation) -> Verdict {
         let build = || OrderGraph::of_plan(self.cib.document, self.actions);
         let verdict = order_cycle::verdict(subject, || self.orders.get_or_init(build))
@@ -68,8 +69,8 @@ impl<'a> Verdicts<'a> {
     }
 }
 
-/// Returns the verdict for a resource that has failed `count` times on `node` and is restarted there
-/// each time. `state` is its verdict without that knowledge.
+/// Explains a resource that has failed `count` times on `node` and is restarted there each time.
+/// `state` describes its current state and is appended to the text.
 pub fn restart_loop(
     subject: &Explanation,
     node: &str,
@@ -88,7 +89,7 @@ pub fn restart_loop(
 /// dependencies. The keys are the names of those nodes.
 pub fn waiting_for_absent_nodes(document: &Element) -> BTreeMap<String, Vec<String>> {
     let (now, options) = crate::clock::scheduler();
-    // The empty ID matches no resource, so resources that keep running are not explained.
+    // Explain only the stopped resources, by passing an empty ID that matches no other resource.
     let about = ExplainScope::ResourceAndStopped("");
     let all = pengine::explain::explain_into(document, now, &options, about, ()).resources;
     let mut found: BTreeMap<String, Vec<String>> = BTreeMap::new();
@@ -109,7 +110,7 @@ pub fn waiting_for_absent_nodes(document: &Element) -> BTreeMap<String, Vec<Stri
     found
 }
 
-/// Returns the verdict for a resource that is in no ordering cycle.
+/// Returns the root cause of the state of a resource that is in no ordering cycle.
 fn of(
     subject: &Explanation,
     dependencies: &Dependencies<'_>,
@@ -125,17 +126,26 @@ fn of(
     if let Some(verdict) = without_quorum(subject, cib, source) {
         return verdict;
     }
-    let chain = dependencies.blocking_chain(subject);
+    let mut chain = dependencies.blocking_chain(subject);
+    // If a resource in the chain of dependencies waits for a clone, end the chain at that resource.
+    // The clone as a whole is the cause, not one of its stopped instances.
+    let needed = std::iter::once(subject)
+        .chain(chain.iter().copied())
+        .enumerate()
+        .find_map(|(at, one)| Some((at, needed_clone::verdict(one, dependencies, cib)?)));
+    chain.truncate(needed.as_ref().map_or(usize::MAX, |(at, _)| *at));
     if let Some(action) = subject.actions.first()
         && subject.target.is_some()
         && chain.is_empty()
+        && needed.is_none()
     {
         return planned(subject, action, dependencies, cib);
     }
     if subject.will_run() && subject.still == Some(InactionReason::InPlace) {
-        return in_place(subject, cib);
+        return unpromoted(subject, dependencies, cib).unwrap_or_else(|| in_place(subject, cib));
     }
-    let verdict = reason(chain.last().copied().unwrap_or(subject), cib);
+    let root = chain.last().copied().unwrap_or(subject);
+    let verdict = needed.map_or_else(|| reason(root, cib), |(_, verdict)| verdict);
     let names: Vec<&str> = chain.iter().map(|one| one.resource.as_str()).collect();
     let dependency = match (chain.last(), names.as_slice()) {
         (Some(root), [between @ .., name]) => {
@@ -179,7 +189,7 @@ fn is_recovery(action: &PlannedAction) -> bool {
     action.verb == "Recover"
 }
 
-/// Returns the verdict for a resource that has a node and is about to change.
+/// Explains a resource that has an assigned node and a planned action.
 fn planned(
     subject: &Explanation,
     action: &PlannedAction,
@@ -212,7 +222,8 @@ fn planned(
     if is_recovery(action) {
         return Verdict::new(RootCause::Failure, text);
     }
-    // A resource that follows another one stays if that one does.
+    // If this resource only follows another one, explain the move of that other resource. Keeping
+    // that one in place also keeps this one.
     let leader = dependencies.leader(subject).unwrap_or(subject);
     match departure(leader) {
         Some(from) => moving(text, leader, from, cib),
@@ -220,7 +231,7 @@ fn planned(
     }
 }
 
-/// Returns the verdict for a resource that leaves the node `from`, with the ways to keep it there.
+/// Explains why a resource leaves the node `from`, and suggests how to keep it there.
 fn moving(
     text: String,
     subject: &Explanation,
@@ -252,7 +263,8 @@ fn awaited(action: &Prerequisite, cib: &IndexedCib<'_>) -> String {
     format!("the {task} of {resource} on {node}{period}")
 }
 
-/// Returns a verdict whose root cause is one contribution to the score on `node`.
+/// Builds an explanation whose root cause is `cause`, one contribution to the resource's score on
+/// `node`.
 fn by_score(
     text: String,
     cause: &Cause,
@@ -271,8 +283,8 @@ fn by_score(
     Verdict::new(root, text).with_remedies(remedies::for_cause(cause, &subject.resource, node, cib))
 }
 
-/// Like [`by_score`], for a healthy resource. A constraint that it or others need is not offered
-/// for removal.
+/// Like [`by_score`], but for a healthy resource. Does not suggest removing a constraint that this
+/// resource or others need.
 fn by_preference(
     text: String,
     part: &Contribution,
@@ -287,11 +299,25 @@ fn by_preference(
     verdict
 }
 
+/// Explains why a running instance's clone has no promoted instance. Returns `None` if it has one,
+/// or if that is intended.
+fn unpromoted(
+    subject: &Explanation,
+    dependencies: &Dependencies<'_>,
+    cib: &IndexedCib<'_>,
+) -> Option<Verdict> {
+    let clone = subject.promotion.as_ref().and(subject.inside.last())?;
+    let missing = MissingPromotion::of(dependencies.instances(clone), cib)?;
+    let lead = format!("{} runs on {}, but ", subject.resource, subject.active_on.join(", "));
+    (!missing.is_intended()).then(|| missing.into_verdict(&lead))
+}
+
 fn in_place(subject: &Explanation, cib: &IndexedCib<'_>) -> Verdict {
     let id = &subject.resource;
     let text = format!("{id} runs on {}, where it should be", subject.active_on.join(", "));
     let mut verdict = match remedies::deciding_location(subject, None) {
-        // The summary of a clone gives the reasons for the placement of its instances.
+        // Give no reason for a clone instance, because the clone's summary explains the placement
+        // of all instances.
         _ if base_id(id) != id => Verdict::new(RootCause::InPlace, text),
         _ if is_displaced_by_failure(subject) => {
             Verdict::new(RootCause::Failure, text).with_remedies([remedies::cleanup(id)])
@@ -323,7 +349,7 @@ fn state(subject: &Explanation) -> String {
     }
 }
 
-/// Returns a verdict if the resource is blocked by a lack of quorum.
+/// Explains a resource that is blocked by a lack of quorum. Returns `None` for other resources.
 fn without_quorum(
     subject: &Explanation,
     cib: &IndexedCib<'_>,
@@ -358,23 +384,35 @@ fn without_quorum(
         let text = format!("{id} {state}: {here} {has} no quorum without {away}");
         return Some(Verdict::new(RootCause::NoQuorum { absent: owned() }, text));
     }
+    let (fenced, others): (Vec<&str>, Vec<&str>) =
+        absent.iter().partition(|name| cib.fenced.iter().any(|node| node == *name));
     let (stopped, lost): (Vec<&str>, Vec<&str>) =
-        absent.iter().partition(|name| was_stopped(cib, name));
-    let were = if stopped.len() == 1 { "was" } else { "were" };
-    if lost.is_empty() {
-        let text = format!("{id} {state}: there is no quorum, because {away} {were} stopped");
+        others.iter().partition(|name| was_stopped(cib, name));
+    let were = |nodes: &[&str], verb: &str| {
+        format!("{} {} {verb}", join_names(nodes), if nodes.len() == 1 { "was" } else { "were" })
+    };
+    if lost.is_empty() && fenced.is_empty() {
+        let text =
+            format!("{id} {state}: there is no quorum, because {}", were(&absent, "stopped"));
         let verdict = Verdict::new(RootCause::NodesStopped { nodes: owned() }, text);
         return Some(verdict.with_remedies([start(&stopped)]));
     }
-    let mut text = format!("{id} does not run on {here} without a quorum; ");
+    let (mut parts, mut remedies) = (Vec::new(), Vec::new());
     if !stopped.is_empty() {
-        text.push_str(&format!("{} {were} stopped; ", join_names(&stopped)));
+        parts.push(were(&stopped, "stopped"));
+        remedies.push(start(&stopped));
     }
-    text.push_str(&format!("it may run on {}: ask there", join_names(&lost)));
-    let remedies = (!stopped.is_empty()).then(|| start(&stopped)).into_iter();
-    let repair = Remedy::manual("If no other node answers, start them or repair the network");
-    let verdict = Verdict::new(RootCause::NoQuorum { absent: owned() }, text);
-    Some(verdict.with_remedies(remedies.chain([repair])))
+    if !fenced.is_empty() {
+        parts.push(were(&fenced, "fenced and did not return yet"));
+        let names = join_names(&fenced);
+        remedies.push(Remedy::manual(format!("Boot {names}, and start the cluster there")));
+    }
+    if !lost.is_empty() {
+        parts.push(format!("it may run on {}: ask there", join_names(&lost)));
+        remedies.push(Remedy::manual("If no other node answers, start them or repair the network"));
+    }
+    let text = format!("{id} does not run on {here} without a quorum; {}", parts.join("; "));
+    Some(Verdict::new(RootCause::NoQuorum { absent: owned() }, text).with_remedies(remedies))
 }
 
 fn is_away(account: &NodeScoreBreakdown) -> bool {

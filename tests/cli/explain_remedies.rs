@@ -51,7 +51,7 @@ fn assert_says(home: &TestDir, arguments: &str, wanted: &[&str], unwanted: &[&st
     assert!(!unwanted.iter().any(|part| text.contains(part)), "{text}");
 }
 
-/// Runs the first remedy for a resource.
+/// Runs the command that `pcs resource explain` suggests as the remedy for a resource.
 #[track_caller]
 fn apply_remedy(home: &TestDir, id: &str) {
     let text = home.pcs(&format!("resource explain {id} --output-format=json"));
@@ -103,8 +103,8 @@ fn a_colocation_leads_to_the_cause_of_the_partner() {
     );
     let with_promoted = A_WITH_B.replace("score", r#"with-rsc-role="Promoted" score"#);
     let home = cluster(NO_FENCING, &promotable, &with_promoted, &[]);
-    let wanted = ["that: pcs resource explain B", "only if A and B work on different nodes"];
-    assert_says(&home, "A", &wanted, &[]);
+    let wanted = ["B has no promoted instance", "that: Check the service and its replication"];
+    assert_says(&home, "A", &wanted, &["delete near"]);
 }
 
 #[test]
@@ -149,4 +149,48 @@ fn the_remedy_for_a_part_of_a_bundle_names_the_bundle() {
     let home = cluster(NO_FENCING, bundle, "", &[]);
     apply_remedy(&home, "box");
     assert_says(&home, "box", &["box-docker-0 will start"], &[]);
+}
+
+#[test]
+fn an_order_that_needs_more_instances_names_clone_min() {
+    let clone = format!(
+        r#"<clone id="C"><meta_attributes id="m"><nvpair id="m1" name="clone-min" value="2"/>
+        <nvpair id="m2" name="clone-max" value="1"/></meta_attributes>{}</clone>"#,
+        primitive("B", "")
+    );
+    let group = format!(r#"<group id="G">{}{}</group>"#, primitive("A", ""), primitive("Z", ""));
+    let order = r#"<rsc_order id="o" first="C" then="G"/>"#;
+    let home = cluster(NO_FENCING, &(clone + &group), order, &["B"]);
+    let wanted = ["needs 2 instances of C (clone-min=2), and only 1 can run", "clone-max is 1"];
+    assert_says(&home, "A", &wanted, &["clone-one-or-more"]);
+    assert_says(&home, "Z", &wanted, &["clone-one-or-more"]);
+    assert_says(&home, "A --output-format=json", &[r#""kind": "clone_min""#], &[]);
+    apply_remedy(&home, "A");
+    assert_says(&home, "A", &["A will start"], &[]);
+}
+
+#[test]
+fn a_missing_promotion_is_the_cause_and_not_a_stopped_instance() {
+    let resources = |role: &str| {
+        format!(
+            r#"<clone id="C"><meta_attributes id="m"><nvpair id="m1" name="promotable" value="true"/>
+            <nvpair id="m2" name="target-role" value="{role}"/></meta_attributes>{}</clone>{}"#,
+            primitive("B", ""),
+            primitive("A", "")
+        )
+    };
+    let with = r#"<rsc_colocation id="c" rsc="A" with-rsc="C" with-rsc-role="Promoted" score="INFINITY"/>"#;
+    let after =
+        r#"<rsc_order id="o" first="C" first-action="promote" then="A" then-action="start"/>"#;
+    for constraint in [with, after] {
+        let constraints = location("l", "C", "n3", "-INFINITY") + constraint;
+        let home = cluster(NO_FENCING, &resources("Started"), &constraints, &["B"]);
+        let wanted =
+            ["C has no promoted instance: its agent has set no promotion score on n1 and n2"];
+        assert_says(&home, "A", &wanted, &["B:2"]);
+        let home = cluster(NO_FENCING, &resources("Unpromoted"), &constraints, &["B"]);
+        assert_says(&home, "A", &["its target-role is Unpromoted"], &[]);
+        apply_remedy(&home, "A");
+        assert_says(&home, "A", &wanted, &[]);
+    }
 }

@@ -1,4 +1,5 @@
-//! Tests that `pcs resource explain` reaches the cause, and that its remedies work.
+//! Tests that `pcs resource explain` names the root cause of a problem, and that the commands it
+//! suggests fix it.
 
 use crate::world::{TestResult, World, ensure, fail_test};
 
@@ -23,12 +24,13 @@ stop) rm -f $state ;;
 monitor) [ -e $state ] || exit 7; [ ! -e /run/sick-$OCF_RESOURCE_INSTANCE ] || exit 1 ;;
 esac"#;
 
-/// Waits until the explanation of `id` contains all needles.
+/// Waits until the output of `pcs resource explain` for `id` contains all `needles`.
 fn explains(world: &World, id: &str, needles: &[&str]) -> TestResult {
     world.until_output(0, &format!("pcs resource explain {id}"), needles)
 }
 
-/// Returns the value of a Python expression on `report`, the JSON of an explanation.
+/// Evaluates a Python expression in which `report` is the JSON output of `pcs resource explain`,
+/// and returns its value.
 fn json(world: &World, arguments: &str, expression: &str) -> TestResult<String> {
     let line = format!(
         "pcs resource explain {arguments} --output-format=json | python3 -c 'import json, sys; \
@@ -37,7 +39,7 @@ fn json(world: &World, arguments: &str, expression: &str) -> TestResult<String> 
     Ok(world.run_ok(0, &line)?.stdout.trim().to_owned())
 }
 
-/// Runs the first command that the explanation of `id` suggests.
+/// Runs the first command that `pcs resource explain` suggests for `id`.
 fn apply_remedy(world: &World, id: &str) -> TestResult {
     let text = world.run_ok(0, &format!("pcs resource explain {id}"))?.stdout;
     let mut remedies = text.lines().filter_map(|line| {
@@ -120,7 +122,28 @@ fn promotion(world: &World) -> TestResult {
         "db-clone",
         &[&format!("It was promoted on {runner_up}"), "pcs resource clear db-clone"],
     )?;
-    world.run_ok(0, "pcs resource delete db").map(drop)
+    world.run_ok(0, "pcs resource clear db-clone")?;
+    let ban = "pcs constraint location db-clone rule id=never role=Promoted score=-INFINITY";
+    world.run_ok(0, &format!("{ban} defined '#uname'"))?;
+    let problem = ["db-clone has no promoted instance: location constraint", "constraint delete"];
+    world.until_output(0, "pcs status", &problem)?;
+    world.until_output(0, "pcs cluster doctor", &problem)?;
+    world.run_ok(0, "pcs resource meta db-clone target-role=Unpromoted")?;
+    let status = world.run_ok(0, "pcs status")?.stdout;
+    ensure(!status.contains("no promoted instance"), || status.clone())?;
+    world.run_ok(0, "pcs resource delete db")?;
+    health(world)
+}
+
+fn health(world: &World) -> TestResult {
+    world.run_ok(0, "pcs property set node-health-strategy=migrate-on-red")?;
+    world.run_ok(0, "attrd_updater -N ser2 -n '#health-disk' -U red")?;
+    let remedy = "attrd_updater -N ser2 -n '#health-disk' -U green";
+    let problem = ["ser2 is unhealthy: #health-disk is red, so it runs no resources", remedy];
+    world.until_output(0, "pcs status", &problem)?;
+    world.until_output(0, "pcs cluster doctor", &problem)?;
+    world.run_ok(0, remedy)?;
+    world.wait("good health", || Ok(!world.run_ok(0, "pcs status")?.stdout.contains("unhealthy")))
 }
 
 fn capacity(world: &World) -> TestResult {
@@ -202,7 +225,13 @@ fn access_lists(world: &World) -> TestResult {
         ensure(!text.to_lowercase().contains("restart"), || text.clone())?;
     }
     world.expect_failure(0, &anna("pcs resource update vault hang=1"), &["permission denied"])?;
-    world.run_ok(0, "pcs acl disable").map(drop)
+    world.run_ok(0, "pcs acl permission add limited deny xpath //constraints")?;
+    world.run_ok(0, "pcs constraint location vault avoids ser1 ser2")?;
+    let unknown = ["vault is stopped; the cluster's plan for it is unknown"];
+    world.until_output(0, &anna("pcs resource explain vault"), &unknown)?;
+    let text = world.run_ok(0, &anna("pcs resource explain vault"))?.stdout;
+    ensure(!text.contains("To be done") && !text.contains("Chosen"), || text.clone())?;
+    world.run_ok(0, "pcs acl disable && pcs resource delete vault").map(drop)
 }
 
 fn timeout(world: &World) -> TestResult {
@@ -227,7 +256,8 @@ fn timeout(world: &World) -> TestResult {
     let expiry = json(world, "disk", expiry)?;
     let seconds = format!("echo $(($(date -d '{expiry}' +%s) - $(date -d '{time}' +%s)))");
     let seconds = world.run_ok(0, &seconds)?.stdout;
-    // The fail count is written just after the result, which may be in the next second.
+    // Allow for some delay, because the fail count is written just after the operation result,
+    // possibly in the next second.
     let is_after_timeout = seconds.trim().parse().is_ok_and(|n: u32| (3_600..3_630).contains(&n));
     ensure(is_after_timeout, || format!("it failed at {time}, which expires at {expiry}"))
 }

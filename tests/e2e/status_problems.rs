@@ -1,5 +1,5 @@
-//! Tests of the problems that `pcs status` derives from the state. The text and the JSON must name
-//! each cause, and each remedy must end its problem.
+//! Tests of the problems that `pcs status` derives from the cluster state. The text and JSON output
+//! must name each cause, and each suggested command must fix its problem.
 
 use serde_json::Value;
 
@@ -18,6 +18,7 @@ pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
     ("status_tells_a_confirmation_from_a_fencing_and_marks_a_failure_as_over", || {
         World::with_fencing(3, fenced_nodes)
     }),
+    ("a_fencing_that_ends_the_quorum_is_shown_as_done", || World::with_fencing(3, last_fencing)),
 ];
 
 fn status(world: &World, on: usize) -> TestResult<Value> {
@@ -31,7 +32,8 @@ fn find(world: &World, on: usize, kind: &str) -> TestResult<Option<Value>> {
     Ok(problems.find(|problem| problem["kind"] == kind).cloned())
 }
 
-/// Waits for a problem in the JSON, and for `needles` in the text.
+/// Waits until `pcs status` on host `on` prints all `needles` and lists a problem of type `kind` in
+/// its JSON output. Returns that problem.
 pub(crate) fn problem(world: &World, on: usize, kind: &str, needles: &[&str]) -> TestResult<Value> {
     world.until_output(on, "pcs status", needles)?;
     let mut found = None;
@@ -45,7 +47,8 @@ pub(crate) fn problem(world: &World, on: usize, kind: &str, needles: &[&str]) ->
     Ok(found)
 }
 
-/// Runs the remedy of a problem, and waits until the problem has ended.
+/// Runs the command that `pcs status` suggests for `problem`, and waits until the problem is no
+/// longer reported.
 pub(crate) fn apply_remedy(world: &World, on: usize, problem: &Value) -> TestResult {
     let words = problem["remedy"]["command"].as_array().into_iter().flatten();
     let words: Vec<&str> = words.filter_map(Value::as_str).collect();
@@ -69,7 +72,7 @@ fn failing_resources(world: &World) -> TestResult {
     let kept_off = format!("web is kept off {}", world.name(home));
     apply_remedy(world, 1, &problem(world, 1, "resource_excluded", &[&kept_off])?)?;
 
-    // A start that times out has the same time in all outputs.
+    // Let a start time out. All output formats must show the same time for this failure.
     world.run_ok(
         0,
         "pcs resource create slow ocf:test:journal start_time=50 op start timeout=2s --disabled",
@@ -126,7 +129,8 @@ fn failed_start(world: &World) -> TestResult {
     world.expect_failure(2, "pcs status", &cause)?;
     problem(world, 0, "node_start_failed", &cause)?;
 
-    // A node that runs behind a firewall is not called stopped.
+    // Start a node behind a firewall. `pcs status` must name the firewall as the cause and not
+    // report the node as stopped.
     let wall = "nft add table inet t && nft add chain inet t out '{ type filter hook output priority 0; }' \
                 && nft add rule inet t out udp dport 5405-5406 drop";
     world.run_ok(2, &format!("ip address add {assignment} && {wall} && pcs cluster start"))?;
@@ -155,7 +159,8 @@ fn fenced_nodes(world: &mut World) -> TestResult {
     world.cluster.reboot(2)?;
     world.wait_online(0, 3)?;
 
-    // An attempt that was under way during the confirmation may have replaced the first failure.
+    // Cause a new fencing failure. The earlier one may have been replaced by an attempt that was
+    // under way when the operator confirmed the fencing.
     world.power.set_broken(true)?;
     world.expect_failure(0, "pcs stonith fence ser3", &[])?;
     let over = ["This is over: ser3 is online", "pcs stonith history cleanup ser3"];
@@ -165,4 +170,19 @@ fn fenced_nodes(world: &mut World) -> TestResult {
     world.run_ok(2, "pcs cluster disable")?;
     world.run_ok(0, "pcs stonith fence ser3")?;
     problem(world, 0, "node_fenced", &["ser3: rebooted by its fencing (power) at"]).map(drop)
+}
+
+fn last_fencing(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs resource create web ocf:heartbeat:Dummy")?;
+    world.run_ok(0, "pcs constraint location web prefers ser2")?;
+    world.until_output(0, "pcs resource explain web", &["web runs on ser2"])?;
+    world.run_ok(0, "pcs stonith fence ser3")?;
+    world.until_output(0, "pcs status", &["OFFLINE: [ ser3 ]"])?;
+    world.until_idle(0)?;
+    world.run_ok(0, "pcs stonith fence ser2")?;
+    world.until_output(0, "pcs status", &["no quorum", "ser2: rebooted by its fencing"])?;
+    let text = world.run_ok(0, "pcs status")?.stdout;
+    ensure(!text.contains("UNCLEAN") && !text.contains("for its fencing"), || text.clone())?;
+    world.until_output(0, "pcs resource explain web", &["ser2 and ser3 were fenced"])?;
+    world.until_output(0, "pcs status history ser2", &["ser2 is confirmed off"])
 }

@@ -3,6 +3,7 @@
 mod decision;
 pub(crate) mod error;
 mod input;
+mod partial_view;
 mod report;
 mod runtime;
 mod text;
@@ -31,25 +32,29 @@ use crate::{Result, Session};
 /// A request to explain one resource or all of them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ExplainRequest {
-    /// A primitive, group, clone or bundle. `None` gives each resource's verdict and scores only.
+    /// The ID of a primitive, group, clone or bundle. With `None`, all resources are explained,
+    /// each with only a summary and its scores.
     pub id: Option<String>,
     pub input: ExplainInput,
     /// The nodes to treat as online.
     pub nodes_up: Vec<String>,
     /// The nodes to treat as lost, and as fenced if their fencing can succeed.
     pub nodes_down: Vec<String>,
-    /// A node that must be in the configuration, because the caller will show only its scores.
+    /// The node whose scores the caller will show. The request fails if it is not in the
+    /// configuration.
     pub node: Option<String>,
-    /// `true` to leave out waits, events and statistics, which cost further requests.
+    /// `true` to omit what the controller is waiting for, past events and operation statistics,
+    /// which need further requests to the cluster.
     pub without_runtime: bool,
-    /// `true` if the caller exits next, so the scheduler need not free its memory.
+    /// `true` if the process exits right after this request, so that the scheduler need not free
+    /// its memory.
     pub is_last: bool,
 }
 
-/// The state to explain.
+/// The source of the cluster state to explain.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum ExplainInput {
-    /// The CIB of the session's source.
+    /// The current CIB of the cluster or file that the session works on.
     #[default]
     Current,
     /// The last scheduler input that any node has saved at or before this time.
@@ -90,7 +95,7 @@ impl Session {
             Some(id) if is_now => self.explain_excerpt(request, id)?,
             _ => None,
         };
-        let (document, explained) = match excerpt {
+        let (mut document, mut explained) = match excerpt {
             Some(both) => both,
             None => {
                 let document = self.explain_input(request, &mut report)?;
@@ -99,7 +104,15 @@ impl Session {
             }
         };
         report.is_filtered = is_live && self.is_filtered();
-        let cib = IndexedCib::new(&document);
+        let mut fenced = Vec::new();
+        if is_now && !document.get("have-quorum").is_some_and(model::is_true) {
+            let info = self.cluster()?.info()?;
+            if crate::fenced::mark_down(&mut document, &info)? {
+                explained = request.explain(&document);
+            }
+            fenced = info.fenced_nodes();
+        }
+        let cib = IndexedCib::new(&document).with_fenced(fenced);
         let subjects = match &request.id {
             Some(id) => explained.of(id),
             None => explained.resources.iter().collect(),
@@ -120,11 +133,15 @@ impl Session {
         let of = |subject| ResourceReport::new(subject, verdicts.of(subject), &cib);
         report.resources = subjects.into_iter().map(of).collect();
         let actions = explained.plan.report.actions.iter();
-        // Only a fencing has neither a source nor a destination.
+        // Select the fencing actions, which are the only actions with neither a source nor a
+        // destination node.
         let fencing =
             actions.filter(|action| action.source.is_none() && action.destination.is_none());
         report.fencing = fencing.cloned().collect();
         report.note_obstacles();
+        if report.is_filtered {
+            report.withhold_forecasts();
+        }
         if let Some(id) = &request.id {
             report.add_details(&cib, is_now);
             if is_now && !request.without_runtime {
@@ -144,8 +161,8 @@ impl Session {
         let Excerpt { document, is_whole } = self.resource_excerpt(id)?;
         let document = upgrade(self.without_false_changes(document))?;
         let explained = request.explain(&document);
-        // Planned actions need the whole CIB, because their column widths depend on the actions of all
-        // resources.
+        // Fall back to the whole CIB if any action is planned, because the column widths of the
+        // printed actions depend on the actions of all resources.
         let is_quiet = explained.plan.report.actions.is_empty();
         let is_enough = is_whole || (is_quiet && excerpt::is_enough(&document, id, &explained));
         Ok(is_enough.then_some((document, explained)))

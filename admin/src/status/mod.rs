@@ -55,9 +55,12 @@ impl Session {
         let is_last = request.teardown == Teardown::ProcessExit;
         let options = pengine::Options { is_last, ..options };
         // A saved CIB may use an old schema.
-        let cib = plan::upgrade(document)?;
-        let mut snapshot = ClusterSnapshot::of(&cib, now, &options);
+        let mut cib = plan::upgrade(document)?;
         let live = if self.is_live() { Some(self.cluster()?.info_with_obstacles()?) } else { None };
+        if let Some(info) = &live {
+            crate::fenced::mark_down(&mut cib, info)?;
+        }
+        let mut snapshot = ClusterSnapshot::of(&cib, now, &options);
         if let Some(info) = &live {
             facts::add_live(&mut snapshot, info);
             last_known::add(&mut snapshot.status, &cib, now, &options);
@@ -104,16 +107,49 @@ impl Session {
         if live.is_some() {
             diagnosis.add(servers::problems(state), Listing::Plain);
         }
-        if may_await_nodes(state) {
-            // Only a scheduler run on the whole CIB tells which resources wait for a node.
-            let whole = if state.is_whole { cib.clone() } else { plan::upgrade(self.cib()?)? };
+        let (may_await, unpromoted) = (may_await_nodes(state), unpromoted_clones(state));
+        if !may_await && unpromoted.is_empty() {
+            return Ok(diagnosis);
+        }
+        // Read the whole CIB, because only a scheduler run on all of it shows why resources are
+        // stopped or not promoted.
+        let whole = if state.is_whole { cib.clone() } else { plan::upgrade(self.cib()?)? };
+        if self.is_filtered() {
+            return Ok(diagnosis);
+        }
+        if may_await {
             let waiting = status::verdict::waiting_for_absent_nodes(&whole);
             let problems =
                 waiting.iter().map(|(nodes, ids)| diagnosis::stopped_until_return(nodes, ids));
             diagnosis.add(problems, Listing::Plain);
         }
+        if !unpromoted.is_empty() {
+            diagnosis.add(status::promotion::problems(&whole, &unpromoted), Listing::Plain);
+        }
         Ok(diagnosis)
     }
+}
+
+/// Returns the clones and bundles of a quorate cluster that have unpromoted instances only, unless
+/// their `target-role` asks for that.
+fn unpromoted_clones(state: &ClusterState) -> Vec<&str> {
+    fn any(resource: &ResourceStatus, matches: fn(&ResourceStatus) -> bool) -> bool {
+        match resource.children.as_slice() {
+            [] => matches(resource),
+            children => children.iter().any(|child| any(child, matches)),
+        }
+    }
+    fn is_candidate(one: &ResourceStatus) -> bool {
+        let is_held = matches!(one.target_role.as_deref(), Some("Stopped" | "Unpromoted"));
+        one.role == "Unpromoted" && one.managed && !is_held
+    }
+    if !state.live.as_ref().is_some_and(|info| info.quorate) {
+        return Vec::new();
+    }
+    let all = state.snapshot.status.resources.iter();
+    all.filter(|top| any(top, is_candidate) && !any(top, |one| one.role == "Promoted"))
+        .map(|top| top.id.as_str())
+        .collect()
 }
 
 /// Returns `true` if a resource may be stopped because a node is absent.

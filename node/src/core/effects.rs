@@ -45,7 +45,8 @@ impl NodeCore {
                 self.leadership = leadership;
                 if leadership.leader.is_some() {
                     self.restore_full_view(now, out);
-                    // Entries may have been applied before the leader was known.
+                    // Drop the changes made without quorum that the log has superseded. Log entries
+                    // may have been applied before the leader was known.
                     if !self.unwritten.decisions.is_empty() {
                         self.expire_decisions(now, out);
                         self.update_controller_config(now);
@@ -77,7 +78,8 @@ impl NodeCore {
         }
     }
 
-    /// Executes a raft effect that modifies the store or reads all of it.
+    /// Executes a raft effect that modifies the store (the state built from the replicated log) or
+    /// reads all of it.
     pub(super) fn handle_store_effect(
         &mut self,
         now: Now,
@@ -85,7 +87,8 @@ impl NodeCore {
         out: &mut Vec<Output>,
     ) {
         match effect {
-            // The store lacks the previous entry, so this one cannot be applied.
+            // Ignore commits once the log has stopped. An earlier entry was not applied, so later
+            // ones cannot be applied either.
             raft::Effect::Commit { .. } if self.log_stopped().is_some() => {}
             raft::Effect::Commit { index: _, term: _, generation: _, data, proposal } => {
                 self.start_task(now, Task::Apply { data, proposal }, out);
@@ -111,8 +114,8 @@ impl NodeCore {
         }
     }
 
-    /// Archives and clears this node's store because the log of node `winner` replaces the local
-    /// one.
+    /// Archives and clears this node's configuration because the replicated log of node `winner`
+    /// replaces the local log.
     fn reset(
         &mut self,
         now: Now,
@@ -158,7 +161,8 @@ impl NodeCore {
     pub(super) fn stop_log(&mut self, now: Now, reason: &str, out: &mut Vec<Output>) {
         self.report_event(now, self.log_stopped_problem(reason), out);
         if self.stopped_log.stop(reason) {
-            // This node must not acknowledge entries that it cannot apply.
+            // Report a write failure to raft, so that this node does not acknowledge entries that
+            // it cannot apply.
             let error = reason.to_owned();
             self.notify_consensus(now, raft::Event::PersistFailed { seq: 0, error });
         }
@@ -290,8 +294,8 @@ impl NodeCore {
             Some(Pending::OperatorContinue(wanted)) => {
                 let outcome = self.continue_rejection(&reason);
                 out.push(Output::Reply { id: wanted.tool, outcome });
-                // This request may have displaced an automatic attempt to continue alone, so
-                // schedule another.
+                // Schedule another automatic attempt to continue as the only voter. The operator's
+                // rejected request may have displaced one.
                 self.going_alone.retry(now.monotonic);
             }
             Some(Pending::Record) | None => {}
@@ -387,8 +391,8 @@ impl NodeCore {
                     && changed.name == controller::SHUTDOWN
                     && changed.value.is_some();
                 if leaves && !self.is_leaving() {
-                    // An earlier incarnation of this daemon requested the shutdown, but this
-                    // incarnation is staying.
+                    // Delete this node's shutdown attribute. An earlier run of this daemon set it,
+                    // but the current run is not leaving.
                     let Changed { node, set, name, value: _ } = changed.clone();
                     let stay = SetAttribute {
                         node,
@@ -429,8 +433,8 @@ impl NodeCore {
         self.start_task(now, Task::Configure { wishes: updates, seed, client, time }, out);
     }
 
-    /// Determines this node's role (DC, coordinator or member) and notifies the controller if it
-    /// has changed.
+    /// Determines this node's role and notifies the controller if it has changed. The roles are DC,
+    /// coordinator (acts in place of a DC when the replicated log cannot be written) and member.
     pub(super) fn update_duty(&mut self, now: Now, out: &mut Vec<Output>) {
         if self.is_dc_unconfirmed() {
             return;
@@ -438,7 +442,8 @@ impl NodeCore {
         let log = (self.leadership.generation, self.leadership.term);
         // A new DC must first have applied every committed log entry.
         let knows = self.mandate.is_of(log) || !self.jobs.is_behind();
-        // After a local stall, the other node of a two-node cluster may reappear shortly.
+        // Do not start acting for the cluster just after this node was stalled. The other node of a
+        // two-node cluster may only seem lost.
         let may_judge =
             self.duty() == Duty::Coordinator || !self.listening.is_active(now.monotonic);
         let (duty, mandate) =
@@ -466,9 +471,13 @@ impl NodeCore {
         if duty != Duty::Member {
             self.record_departures(out);
         }
+        if duty == Duty::Coordinator && !self.view.quorate {
+            self.record_unlogged_fencings(now, out);
+        }
         if duty == Duty::Dc {
-            // Only a DC gets this shortcut. A coordinator must request the fencing, because the
-            // result allows the survivor of a two-node cluster to continue alone.
+            // Tell the controller about completed fencings, but only on a DC. A node that merely
+            // stands in for the DC must request the fencing itself, because the result allows the
+            // survivor of a two-node cluster to continue alone.
             self.publish_fenced_nodes(now);
             self.publish_storage_fencings(now);
         }

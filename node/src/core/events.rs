@@ -29,7 +29,8 @@ impl NodeCore {
         self.fencer.merge_archive(archive);
     }
 
-    /// Describes this node and its view, or returns `None` before the first view.
+    /// Returns this node's name, the members that it sees and its quorum state, or `None` if no
+    /// membership is known yet.
     fn observer(&self) -> Option<Observer> {
         let members = &self.view.members;
         let is_whole = self.settings.nodelist.keys().all(|node| members.contains_key(node));
@@ -60,7 +61,8 @@ impl NodeCore {
         self.record_event(JournalEntry { time: now.wall, what }, out);
     }
 
-    /// Records the state of a real server if an attribute of this node publishes one.
+    /// Records a journal event if the changed node attribute reports that a backend server of a
+    /// load balancer is up or down.
     pub(super) fn record_server_state(
         &mut self,
         now: Now,
@@ -68,7 +70,8 @@ impl NodeCore {
         out: &mut Vec<Output>,
     ) {
         let name = changed.name.strip_prefix(real_server::ATTRIBUTE);
-        // The address of a server has no hyphen, but the ID of a director can.
+        // Split at the last hyphen. A server's address has no hyphen, but the ID of the load
+        // balancer resource can have one.
         let Some((director, server)) = name.and_then(|name| name.rsplit_once('-')) else { return };
         let server = changed.value.as_deref().and_then(|value| Server::from_value(server, value));
         let Some(server) = server.filter(|server| server.state != real_server::State::Unknown)
@@ -123,7 +126,7 @@ impl NodeCore {
     }
 
     /// Records the node departures that are missing from the journal when this node becomes DC or
-    /// coordinator. Typically this is the loss of the previous DC.
+    /// stands in for one. Typically this is the loss of the previous DC.
     pub(super) fn record_departures(&mut self, out: &mut Vec<Output>) {
         for (node, time) in self.journal.departures() {
             let name = self.name_of(node);
@@ -134,6 +137,20 @@ impl NodeCore {
             let orderly = record.is_some_and(|record| record.state == RecordState::Clean);
             let what = JournalEvent::Lost { node: name.as_str().into(), orderly };
             self.record_event(JournalEntry { time, what }, out);
+        }
+    }
+
+    /// Records journal events for fencings after which quorum was lost, so that no DC could record
+    /// them. The controller is not notified.
+    pub(super) fn record_unlogged_fencings(&mut self, now: Now, out: &mut Vec<Output>) {
+        for node in self.settings.nodelist.keys().copied().collect::<Vec<_>>() {
+            let record = self.store.records().get(&node);
+            let is_logged = record.is_some_and(|record| record.state == RecordState::Fenced);
+            if let Some(proof) = self.fencing_proof(node).filter(|_| !is_logged) {
+                let (node, proof) = (self.name_of(node).as_str().into(), proof.to_owned());
+                let what = JournalEvent::Fenced { node, proof };
+                self.record_event(JournalEntry { time: now.wall, what }, out);
+            }
         }
     }
 
@@ -261,7 +278,7 @@ mod tests {
         let away = cluster.follower();
         let rest: Vec<NodeId> =
             cluster.hosts.keys().copied().filter(|node| *node != away).collect();
-        let told = |cluster: &Cluster, node: NodeId| -> Vec<String> {
+        let events = |cluster: &Cluster, node: NodeId| -> Vec<String> {
             let kept = cluster.core(node).journal.kept();
             let texts = kept.filter_map(Event::text);
             texts.filter(|text| text.contains("changed the configuration")).collect()
@@ -273,12 +290,12 @@ mod tests {
                         value='7'/></cluster_property_set></crm_config>";
         cluster.change(dc, property);
         cluster.run(2_000);
-        let missed = told(&cluster, dc);
+        let missed = events(&cluster, dc);
         assert!(missed.iter().any(|text| text.contains("priority-fencing-delay=7")), "{missed:?}");
-        assert_ne!(told(&cluster, away), missed);
+        assert_ne!(events(&cluster, away), missed);
         let all: Vec<NodeId> = cluster.hosts.keys().copied().collect();
         cluster.view(&all, true);
         cluster.run(5_000);
-        assert_eq!(told(&cluster, away), told(&cluster, dc));
+        assert_eq!(events(&cluster, away), events(&cluster, dc));
     }
 }

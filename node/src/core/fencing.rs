@@ -1,9 +1,8 @@
 //! Connects the fencer to the controller, the tools and the replicated log.
 //!
-//! The survivor of a two-node cluster cannot write the log, which needs both voters. It acts as a
-//! coordinator and schedules the fencing of the other node, whose raft messages it ignores while
-//! the fencing is pending. After the fencing succeeds, the survivor becomes the only voter and the
-//! DC.
+//! The survivor of a two-node cluster cannot write the log, which needs both voters. It stands in
+//! for the DC and schedules the fencing of the other node, whose raft messages it ignores while the
+//! fencing is pending. After the fencing succeeds, the survivor becomes the only voter and the DC.
 
 use std::collections::BTreeSet;
 
@@ -65,8 +64,9 @@ impl NodeCore {
         let is_target = |node| targets.contains(&node);
         let view = self.admitted.filter(self.view.clone(), self.settings.me, is_target);
         if self.consensus.voters().len() == 2 {
-            // Block the raft messages of a node that is hidden from the controller. Otherwise it
-            // could sync with this log and continue alone, and this node would not fence it.
+            // Block the raft messages of a member that is hidden from the controller because it is
+            // being fenced. Otherwise it could sync with this log and continue alone, and this node
+            // would not fence it.
             for node in self.others().into_iter().filter(|node| !view.members.contains_key(node)) {
                 self.notify_consensus(now, raft::Event::Condemned { node, condemned: true });
             }
@@ -108,9 +108,9 @@ impl NodeCore {
         self.publish_watchdogs(now);
     }
 
-    /// Passes the members' watchdog guarantees to the controller, which records them in the
-    /// replicated log. Call this after view changes too, because a guarantee can arrive before the
-    /// view that contains its incarnation.
+    /// Passes the members' watchdog guarantees (the time after which a lost node has reset itself)
+    /// to the controller, which records them in the replicated log. Call this after membership
+    /// changes too, because a guarantee can arrive before its sender is listed as a member.
     pub(super) fn publish_watchdogs(&mut self, now: Now) {
         for guard in self.fencer.guards() {
             let WatchdogGuarantee { node, boot: _, life, watchdog_ms, ends_after_ms } = guard;
@@ -121,7 +121,8 @@ impl NodeCore {
         }
     }
 
-    /// Passes the watchdog guarantees recorded in the replicated log to the fencer.
+    /// Passes the watchdog guarantees (the time after which a lost node has reset itself) from the
+    /// replicated log to the fencer.
     pub(super) fn publish_recorded_watchdogs(&mut self, now: Now) {
         let promise = |record: &NodeRecord| {
             let Watchdog { life, watchdog_ms, ends_after_ms } = record.watchdog?;
@@ -295,7 +296,8 @@ impl NodeCore {
         }
     }
 
-    /// Passes the result of a fencing on any member to the controller and the replicated log.
+    /// Passes the result of a fencing to the controller and to raft, whichever member executed the
+    /// fencing.
     fn fencing_ended(&mut self, now: Now, record: &Record) {
         let Target { node: Some(node), boot: Some(boot), .. } = record.request.target else {
             return; // no node of this cluster
@@ -317,14 +319,14 @@ impl NodeCore {
         let event = match &record.state {
             State::Done if ends_boot => {
                 let is_partner = self.is_survivor() && boot == self.controller.boot_to_fence(node);
-                // If the other node has fenced this node from its storage, it has continued alone
-                // and may have newer changes.
+                // Do not continue alone if the other node has fenced this node from its storage.
+                // That node has then continued alone itself and may have newer changes.
                 let me = self.target(&self.name_of(self.settings.me));
                 let has_lost =
                     record.request.by_cluster && self.fencer.storage_fencing(&me).is_some();
                 if is_partner && !has_lost && !self.view.members.contains_key(&node) {
-                    // A node that an operator confirmed off may not have been marked as condemned
-                    // yet.
+                    // Block the other node's raft messages. If an operator confirmed it off, no
+                    // fencing request has blocked them yet.
                     self.notify_consensus(now, raft::Event::Condemned { node, condemned: true });
                     self.going_alone.mark_other_fenced();
                     self.plan_going_alone(now);
@@ -338,6 +340,14 @@ impl NodeCore {
             State::Failed(_) | State::Pending | State::Held(_) => return,
         };
         self.notify_controller(now, event);
+    }
+
+    /// Returns the fencer's confirmation that the last known boot of an absent node is off.
+    pub fn fencing_proof(&self, node: NodeId) -> Option<&str> {
+        if self.view.members.contains_key(&node) {
+            return None;
+        }
+        self.fencer.proof(&self.target(self.settings.nodelist.get(&node)?.as_str()))
     }
 
     /// Notifies a new DC's controller of the nodes that were confirmed off before it took over, so
@@ -366,8 +376,8 @@ impl NodeCore {
         }
     }
 
-    /// Notifies a new DC's controller of the members that were fenced from their storage while no
-    /// DC could record it.
+    /// Notifies a new DC's controller of the members that were fenced from their storage while
+    /// there was no DC to record the fencing.
     pub(super) fn publish_storage_fencings(&mut self, now: Now) {
         for member in self.view.members.values().cloned().collect::<Vec<_>>() {
             let (node, boot) = (member.id, member.boot);
@@ -389,8 +399,8 @@ impl NodeCore {
         }
     }
 
-    /// Clears the condemned mark of all nodes after this node has continued alone, so that the
-    /// other node can rejoin as a new member.
+    /// Accepts raft messages from all nodes again. Called when the survivor of a two-node cluster
+    /// has become the only voter, so that the fenced node can rejoin as a new member.
     pub(super) fn clear_all_condemned(&mut self, now: Now) {
         let nodes: Vec<NodeId> = self.settings.nodelist.keys().copied().collect();
         for node in nodes {
@@ -398,8 +408,9 @@ impl NodeCore {
         }
     }
 
-    /// Clears the condemned mark of members without a fencing in progress. Such a member either
-    /// returned before this node continued alone, or its fencing is on hold for an operator.
+    /// Accepts raft messages again from each member that has no fencing in progress. Such a member
+    /// either returned before this node became the only voter, or its fencing is on hold for an
+    /// operator.
     pub(super) fn clear_condemned_members(&mut self, now: Now) {
         let is_pending = |node: &NodeId| {
             self.fencer.records().iter().any(|record| {

@@ -42,6 +42,7 @@ pub(super) fn live(core: &NodeCore, network: &Network, now: Now) -> LiveInfo {
                 name: name.to_string(),
                 member: core.view().members.contains_key(id),
                 away: core.away(name).filter(|_| !core.view().members.contains_key(id)),
+                is_fenced: core.fencing_proof(*id).is_some(),
                 pcsd: network.is_pcsd_reachable(*id),
                 addresses: network
                     .heartbeats()
@@ -68,7 +69,8 @@ pub(super) fn live(core: &NodeCore, network: &Network, now: Now) -> LiveInfo {
         ..LiveInfo::default()
     };
     info.set_problems(core.problems(now));
-    // On a removed node all other nodes appear lost, but it is not really waiting for them.
+    // Omit what the controller is waiting for if this node was removed from the cluster. All other
+    // nodes then appear lost, but it is not really waiting for them.
     if !is_removed {
         info.set_waits(core.waits(now));
     }

@@ -62,7 +62,7 @@ fn scores(cluster: &Cluster) -> [Score; 3] {
 }
 
 /// Returns a node's total health score.
-fn node_score(cluster: &Cluster, node: NodeIx) -> Score {
+pub(crate) fn node_score(cluster: &Cluster, node: NodeIx) -> Score {
     let properties = &cluster.properties;
     if properties.health == HealthStrategy::None {
         return Score::ZERO;

@@ -1,4 +1,4 @@
-//! Explains placements and scheduled actions, using the contributions recorded in the score ledger.
+//! Explains placements and scheduled actions, using the record of what contributed to each score.
 //!
 //! The scores are the same as those that `crm_simulate -s` lists.
 
@@ -26,13 +26,13 @@ pub use crate::report::explain_cause::Cause;
 pub use crate::report::explain_order::Prerequisite;
 pub use crate::report::explain_rule::{Condition, InactiveRule};
 
-/// A contribution to a score.
+/// One summand of a resource's score, and its cause.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Contribution {
     /// The source of the contribution.
     #[serde(flatten)]
     pub cause: Cause,
-    /// The amount added.
+    /// The amount added to the score.
     pub score: Score,
 }
 
@@ -96,7 +96,6 @@ pub enum DecidedBy {
 /// The node chosen for a resource, and its lead over the next best node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Winner {
-    /// The name of the chosen node.
     pub node: String,
     /// The resource's score on the chosen node.
     pub score: Score,
@@ -140,11 +139,11 @@ pub enum InactionReason {
     NoQuorum,
     /// No node can run the resource.
     NoNode,
-    /// The start depends on an action that cannot run.
+    /// The resource's start is ordered after an action that cannot run.
     Waiting {
         /// The scheduler's reason why the start is blocked.
         reason: String,
-        /// The reason as data.
+        /// The reason why the start is blocked, in structured form.
         cause: Option<ActionCause>,
     },
 }
@@ -152,8 +151,8 @@ pub enum InactionReason {
 /// The breakdown of an instance's promotion score.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Promotion {
-    /// The total by which instances are ranked. An instance with a negative total is never
-    /// promoted.
+    /// The total promotion score, by which instances are ranked. An instance with a negative total
+    /// is never promoted.
     pub score: Score,
     /// The contributions to the total, in the order in which they were applied.
     pub contributions: Vec<Contribution>,
@@ -184,8 +183,9 @@ pub struct Explanation {
     pub actions: Vec<PlannedAction>,
     /// The reason why the resource has no scheduled actions or no node, if that is the case.
     pub still: Option<InactionReason>,
-    /// The actions of other resources that the scheduled actions wait for. Empty unless this
-    /// resource was requested by its id, or an operation is running.
+    /// The actions of other resources that this resource's actions wait for. Filled only if the
+    /// caller asked about this resource by id, or asked about all resources while an operation is
+    /// pending.
     pub prerequisites: Vec<Prerequisite>,
     /// The resource's location rules that hold on no node.
     #[serde(skip)]
@@ -193,10 +193,10 @@ pub struct Explanation {
 }
 
 impl Explanation {
-    /// Returns `true` if the resource is to be active once the plan has been executed.
+    /// Returns `true` if the resource will be active once the plan has been executed.
     ///
-    /// A `target` is not enough: a resource keeps it if an order or a lack of quorum stops the
-    /// resource or blocks its start.
+    /// Checking `target` is not enough, because a resource stays assigned to a node even if an
+    /// ordering or a lack of quorum stops it or blocks its start.
     pub fn will_run(&self) -> bool {
         let prevents = |action: &PlannedAction| {
             action.verb == "Stop" || (action.verb == "Start" && action.blocked)
@@ -214,7 +214,7 @@ impl Explanation {
     }
 }
 
-/// A line of the scores listing, with the breakdown of its score.
+/// A line of `crm_simulate --show-scores` output, with the breakdown of its score.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Listed {
     /// The text of the line before the score.
@@ -224,7 +224,7 @@ pub struct Listed {
     pub contributions: Vec<Contribution>,
 }
 
-/// A plan with its explanations.
+/// A scheduler result, with explanations of where and why resources are placed.
 #[derive(Debug)]
 pub struct Explained<Graph = Element> {
     pub plan: Plan<Graph>,
@@ -265,7 +265,8 @@ pub enum ExplainScope<'a> {
     /// One resource, including its descendants and instances.
     Resource(&'a str),
     /// One resource, plus all primitives that will not run or have scheduled actions, because the
-    /// resource may depend on them.
+    /// resource may depend on them. For the same reason, it includes the instances of clones that
+    /// are promotable or have `clone-min`.
     ResourceAndStopped(&'a str),
 }
 
@@ -296,7 +297,7 @@ pub fn explain_into<M: crate::Markup>(
     }
 }
 
-/// Returns the scores listing, with the breakdown of each score.
+/// Returns the lines of `crm_simulate --show-scores` output, with the breakdown of each score.
 pub fn listing(input: &Element, now: WallTime, options: &Options) -> Vec<Listed> {
     Explainer::new(&crate::decide(input, now, options, Record::new(true)), input).listing()
 }
@@ -327,7 +328,8 @@ impl<'a> Explainer<'a> {
         for (cause, score) in placed.scores.ledger.contributions(shown.cell) {
             let cause = self.origins.name(placed, cause, shown.rsc, shown.node);
             let part = Contribution { cause, score };
-            // A repeated infinite score from the same cause adds nothing.
+            // List an infinite score from the same cause only once, because repeating it changes
+            // nothing.
             if !score.is_infinite() || !all.contains(&part) {
                 all.push(part);
             }
@@ -377,6 +379,9 @@ impl<'a> Explainer<'a> {
                     || cluster[rsc].running_on.is_empty()
                     || self.is_selected(rsc, ExplainScope::Actions)
                     || self.is_selected(rsc, ExplainScope::Resource(id))
+                    || std::iter::successors(cluster[rsc].parent, |one| cluster[*one].parent)
+                        .filter_map(|one| cluster[one].clone_info())
+                        .any(|info| info.promotable || info.min > 0)
             }
             ExplainScope::Everything => true,
             ExplainScope::Actions => self.summary.contains_key(&cluster[rsc].id),
@@ -519,8 +524,8 @@ impl<'a> Explainer<'a> {
         let node = &self.cluster()[home].name;
         let score = nodes.iter().find(|account| account.node == *node)?.score?;
         let others = || nodes.iter().filter(|account| account.node != *node && account.eligible());
-        // If several nodes are tied, the recorded tie-breaker applies only to the node that came
-        // second.
+        // If nodes were tied, use the one that the recorded tie-breaker was decided against as the
+        // runner-up. Otherwise use the next best eligible node.
         let equal = equal.map(|equal| &self.cluster()[equal].name);
         let mut next = others().filter(|account| Some(&account.node) == equal).chain(others());
         let runner_up = next.find_map(|account| Some((account.node.clone(), account.score?)));

@@ -23,9 +23,9 @@ pub enum NodeKind {
     /// A full cluster node.
     #[default]
     Member,
-    /// A remote node, which runs only the remote executor.
+    /// A remote node, which runs only Pacemaker Remote and is not a cluster member.
     Remote,
-    /// A guest node, which runs the remote executor inside a VM or container resource.
+    /// A guest node, which runs Pacemaker Remote inside a VM or container resource.
     Guest,
 }
 
@@ -56,7 +56,11 @@ pub struct NodeStatus {
     pub dc: bool,
     /// The node's worst health attribute: `green`, `yellow` or `red`.
     pub health: String,
-    /// The ids of the primitives that are active on the node, in history order.
+    /// The score that the health attributes add to the node for each resource.
+    #[serde(skip)]
+    pub health_score: Score,
+    /// The ids of the primitives that are active on the node, in the order of its status section
+    /// entry.
     pub running: Vec<String>,
     /// For a guest node, the id of the resource that it runs in.
     pub container: Option<String>,
@@ -126,7 +130,8 @@ pub struct ResourceStatus {
     pub managed: bool,
     /// `true` if the resource is unmanaged because of maintenance mode.
     pub maintenance: bool,
-    /// `true` if a failure blocks all further actions on the resource.
+    /// `true` if the cluster takes no further action on the resource, for example after a failure
+    /// with `on-fail=block`.
     pub blocked: bool,
     /// `true` if the resource has failed.
     pub failed: bool,
@@ -186,7 +191,6 @@ pub struct TicketStatus {
 pub struct FailCountStatus {
     /// The resource's id in the operation history.
     pub resource: String,
-    /// The node's name.
     pub node: String,
     /// The fail count. 1,000,000 means infinity.
     pub count: i64,
@@ -203,7 +207,6 @@ pub struct BanStatus {
     pub id: String,
     /// The resource's id.
     pub resource: String,
-    /// The node's name.
     pub node: String,
     /// The score, which is negative. -1,000,000 means `-INFINITY`.
     pub weight: i64,
@@ -310,7 +313,6 @@ pub struct LocationScore {
     pub id: String,
     /// The resource's id.
     pub resource: String,
-    /// The node's name.
     pub node: String,
     pub score: Score,
 }
@@ -332,7 +334,7 @@ pub fn location_scores(input: &Element, now: WallTime, options: &Options) -> Vec
     location_scores
 }
 
-/// Returns all negative location scores, and hands the cluster back to the caller.
+/// Returns the unpacked cluster together with the negative scores of all its location constraints.
 fn bans(unpacked: crate::read::unpacked::Unpacked) -> (Cluster, Vec<BanStatus>) {
     let (cluster, locations) = crate::constraints::apply::locations(unpacked);
     let mut bans = Vec::new();
@@ -427,6 +429,7 @@ fn node_status(cluster: &Cluster, index: NodeIx) -> NodeStatus {
         expected_up: node.expected_up && !node.shutdown,
         dc: node.dc,
         health: crate::constraints::health::display_health(cluster, index).name().to_owned(),
+        health_score: crate::constraints::health::node_score(cluster, index),
         running: node.running.iter().map(|resource| cluster[*resource].id.clone()).collect(),
         container: container.map(|container| cluster[container].id.clone()),
         feature_set: node.attributes.get("#feature-set").cloned(),

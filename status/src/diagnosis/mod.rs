@@ -2,6 +2,7 @@
 //! report. The functions have no side effects, so a problem ends with the state that causes it.
 
 mod fencing;
+mod health;
 mod nodes;
 mod quorum;
 mod resources;
@@ -20,8 +21,9 @@ use crate::seen::ClusterSnapshot;
 use crate::summary_text;
 use crate::time::Time;
 
-/// The maximum number of warnings about waits, and about resources or servers with the same kind
-/// of problem. Without a limit, one fault of many resources would hide all other warnings.
+/// The maximum number of warnings shown per group. The groups are everything that the cluster is
+/// waiting for, and each kind of problem of resources or load-balanced servers. Without a limit,
+/// one fault of many resources would hide all other warnings.
 const SIMILAR_MAX: usize = 5;
 
 /// The state from which problems are derived.
@@ -64,7 +66,8 @@ impl Diagnosis {
             let reported = info.all_problems();
             let quorum = quorum::problems(cib, status, info, hosts);
             let waits = info.all_waits().into_iter().map(|wait| wait.problem);
-            // The derived problem also names the cause.
+            // Drop the daemons' reports of waiting for quorum if a quorum problem was derived
+            // above, because that problem also names the cause.
             let waits: Vec<Problem> = waits
                 .filter(|wait| quorum.is_empty() || wait.kind != ProblemKind::NoQuorum)
                 .collect();
@@ -75,19 +78,22 @@ impl Diagnosis {
             diagnosis.add(absent, Listing::Plain);
             diagnosis.add(reported, Listing::WithTime);
         }
-        // The output for a file has only the warnings that the original pcs gives.
+        // For a CIB file, do not list the following problems as warnings, to match the output of
+        // the original pcs.
         let listing = if live.is_some() { Listing::Plain } else { Listing::Elsewhere };
         let (failed, others): (Vec<_>, Vec<_>) = resources::problems(status, now)
             .into_iter()
             .partition(|problem| problem.kind == ProblemKind::ResourceFailed);
         diagnosis.add(crate::left_running::problems(status), listing);
+        diagnosis.add(health::problems(cib, status), listing);
         diagnosis.add(others, listing);
         diagnosis.add(failed, Listing::Elsewhere);
         diagnosis.add(fencing::problems(snapshot), Listing::Elsewhere);
         diagnosis
     }
 
-    /// Adds problems, each after the known ones of the same urgency.
+    /// Adds problems and keeps the list sorted by urgency. New problems follow existing ones of the
+    /// same urgency.
     pub fn add(&mut self, problems: impl IntoIterator<Item = Problem>, listing: Listing) {
         self.entries.extend(problems.into_iter().map(|problem| (problem, listing)));
         self.entries.sort_by_key(|(problem, _)| {

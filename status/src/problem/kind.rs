@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ProblemKind {
-    // Reported by a node daemon.
+    // The following kinds are reported by a node daemon.
     /// One node of a two-node cluster runs alone without fencing. The message begins with `UNSAFE`.
     PeerNotFenced,
     /// A majority started the resources of a lost node without fencing it.
@@ -19,7 +19,8 @@ pub enum ProblemKind {
     RepeatedFencing,
     /// A fencing was refused, or a device did not do what it reported.
     FencingIncident,
-    /// The survivor of a two-node cluster cannot become the only voter yet.
+    /// The survivor of a two-node cluster cannot yet commit configuration changes without the other
+    /// node.
     CannotContinueAlone,
     /// A change made without quorum is not in the CIB yet, or was discarded.
     ChangeWithoutQuorum,
@@ -60,14 +61,15 @@ pub enum ProblemKind {
     /// An alert agent failed.
     AlertFailed,
 
-    // Reported by the controller as a `Wait`, as is `NoQuorum`.
+    // The following kinds, and `NoQuorum`, are reported by the controller as conditions that it
+    // waits for.
     /// The partition has no quorum and runs resources because of `no-quorum-policy=ignore`.
     QuorumIgnored,
     /// Fencing is enabled, and no fence device is configured.
     NoFenceDevice,
     /// The whole cluster is in maintenance mode.
     MaintenanceMode,
-    /// The first plan waits for nodes that have not joined.
+    /// The first scheduler run waits for nodes that have not joined.
     AwaitingNodes,
     /// A member sends heartbeats but does not report the state of its resources.
     NodeUnresponsive,
@@ -89,27 +91,31 @@ pub enum ProblemKind {
     NodeLeaving,
     /// A node cannot leave, because a stop has failed.
     LeaveBlocked,
-    /// The next plan waits for `transition-delay`.
+    /// The next scheduler run waits for `transition-delay`.
     TransitionDelay,
 
-    // Derived from the state of the cluster.
+    // The following kinds are derived from the state of the cluster.
     NoQuorum,
     /// Enabled resources are stopped because the partition has no quorum.
     StoppedWithoutQuorum,
     /// The replicated log cannot commit, so the configuration cannot change.
     LogBlocked,
-    /// A node left in order.
+    /// A node left the cluster cleanly.
     NodeStopped,
     /// A node disappeared, or has never been seen.
     NodeLost,
     /// An absent node was fenced, or an operator confirmed that it is off.
     NodeFenced,
-    /// An absent node is heard again.
+    /// Heartbeats from an absent node arrive again, and it is about to join.
     NodeJoining,
     /// The cluster runs on an absent node, but its packets do not pass in both directions.
     NodeUnreachable,
     /// The node daemon of an absent node failed to start.
     NodeStartFailed,
+    /// The health attributes of a node keep resources away from it.
+    NodeUnhealthy,
+    /// A promotable clone runs, but no instance can be promoted.
+    NotPromoted,
     /// A stopped node left unmanaged resources running.
     LeftRunning,
     /// Resources can run only on absent nodes.
@@ -124,14 +130,14 @@ pub enum ProblemKind {
     StoppedByFailures,
     /// The cluster does not recover a failed resource, usually because its stop failed.
     ResourceBlocked,
-    /// The last fencing of a node with one action has failed.
+    /// The last attempt to reboot a node, switch it off or switch it on has failed.
     FencingFailed,
     /// A fence device has a risky or invalid option.
     FenceDeviceOption,
     /// A real server of a load balancer fails its checks.
     ServerDown,
 
-    // Found by `pcs cluster doctor`.
+    // The following kinds are found by `pcs cluster doctor`.
     /// `stonith-enabled` is false.
     FencingDisabled,
     /// No device and no watchdog can fence a node.
@@ -147,7 +153,7 @@ pub enum ProblemKind {
     UnsafeQuorumPolicy,
     /// The cluster does not survive the loss of one more node.
     NoRedundancy,
-    /// A planned step leaves too few nodes to recover resources.
+    /// A planned operation would leave too few nodes to recover resources.
     QuorumLoss,
     /// The token timeout is so short that healthy nodes may be fenced.
     ShortToken,

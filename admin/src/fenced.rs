@@ -1,0 +1,25 @@
+//! Shows nodes as down that a partition without quorum has fenced but cannot record in the CIB.
+//!
+//! Only copies of the CIB that are read for display are changed. The cluster itself keeps waiting
+//! until the fencing is committed to the replicated log.
+
+use cib::Element;
+use status::live::LiveInfo;
+
+use crate::Result;
+use crate::plan::simulate_lost;
+
+/// Marks the absent nodes that the fencer has confirmed off as down, if there is no quorum. Returns
+/// `true` if that has changed the document.
+pub(crate) fn mark_down(document: &mut Element, info: &LiveInfo) -> Result<bool> {
+    if info.quorate {
+        return Ok(false);
+    }
+    let fenced = info.fenced_nodes();
+    let states = document.child("status").into_iter().flat_map(Element::children);
+    let expected = states.filter(|state| state.get("expected") != Some("down"));
+    let names = expected.filter_map(|state| state.get("uname")).map(str::to_owned);
+    let names: Vec<String> = names.filter(|name| fenced.contains(name)).collect();
+    simulate_lost(document, &names, |_| true)?;
+    Ok(!names.is_empty())
+}
