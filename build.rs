@@ -37,7 +37,8 @@ fn version() -> String {
 }
 
 fn commit() -> Option<String> {
-    // Without this check, git could find an unrelated repository in a parent directory.
+    // Require `.git` in this directory. Otherwise git could find an unrelated repository in a
+    // parent directory.
     std::fs::symlink_metadata(".git").ok()?;
     let branch = git(&["symbolic-ref", "--quiet", "HEAD"]);
     for name in ["HEAD", "logs/HEAD"].into_iter().chain(branch.as_deref()) {

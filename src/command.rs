@@ -63,7 +63,7 @@ enum Command {
     Helper(Helper),
 }
 
-/// The processes that the daemons and the demo start.
+/// The hidden subcommands for helper processes, which the daemons and `systole demo` start.
 #[derive(Debug, Subcommand)]
 enum Helper {
     #[command(hide = true)]

@@ -12,7 +12,7 @@ const SOURCE: &str = concat!("systole ", env!("SYSTOLE_VERSION"));
 
 const SEE_ALSO: &str = ".SH SEE ALSO\n.BR pcs (8),\n.BR systole (8),\n.BR corosync.conf (5),\nand the manual in /usr/share/doc/systole\n";
 
-/// Writes the pages into the sections below `directory`.
+/// Writes the manual pages into the `man5` and `man8` subdirectories of `directory`.
 pub(crate) fn install(directory: &Path) -> Result<(), String> {
     let mut pages =
         vec![("man5/corosync.conf.5".to_owned(), include_str!("corosync.conf.5").to_owned())];
@@ -33,7 +33,7 @@ pub(crate) fn install(directory: &Path) -> Result<(), String> {
     Ok(())
 }
 
-/// Adds the page of a command and those of its subcommands.
+/// Appends the manual page of a command and those of its subcommands to `pages`.
 fn add_own_pages(command: &clap::Command, pages: &mut Vec<(String, String)>) -> Result<(), String> {
     let page = clap_mangen::Man::new(command.clone())
         .section("8")

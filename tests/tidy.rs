@@ -1,5 +1,5 @@
-//! Checks project rules that the compiler cannot: crate layering, no I/O in cores, a doc comment in
-//! every file, and valid paths in the documentation.
+//! Checks project rules that the compiler cannot: crate layering, no I/O in the pure logic modules
+//! ("cores"), a doc comment in every file, and valid paths in the documentation.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -27,7 +27,7 @@ const LAYERS: &[&[&str]] = &[
 const MAY_USE_WIRE: &[&str] =
     &["admin", "client", "lrmd", "node", "parsers", "pcs-cli", "pcsd", "tools"];
 
-/// The names that a core must not use, each with the reason.
+/// The names that the I/O-free code in `CORES` must not use, each with the reason.
 const BANNED_IN_CORES: &[(&str, &str)] = &[
     ("tokio", "a core does no I/O"),
     ("std::net::Tcp", "a core opens no sockets"),
@@ -46,7 +46,7 @@ const BANNED_IN_CORES: &[(&str, &str)] = &[
     ("HashSet", "order differs between runs: use BTreeSet"),
 ];
 
-/// The source directories of the cores, which must do no I/O.
+/// The source directories of pure logic ("cores"), which must do no I/O.
 const CORES: &[&str] = &[
     "model/src",
     "cib/src",
@@ -292,7 +292,8 @@ impl Imports {
     }
 }
 
-/// Returns the paths such as `crate::a::b` that product code has outside its top-level `use` declarations.
+/// Returns the paths, such as `crate::a::b`, that appear in non-test code outside the top-level
+/// `use` declarations.
 fn paths_in_code(text: &str) -> Vec<&str> {
     let mut is_in_use = false;
     let mut paths = Vec::new();
@@ -394,7 +395,7 @@ fn cores_do_no_io() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-/// Calls that belong in a program and not in the library `admin`, with the reason.
+/// Calls that the `admin` library must leave to the programs that use it, each with the reason.
 const BANNED_IN_LIBRARY: &[(&str, &str)] = &[
     ("print!", "the library reports progress to its observer"),
     ("println!", "the library reports progress to its observer"),
@@ -453,7 +454,8 @@ fn only_the_raft_module_uses_the_raft_crate() {
             }
         }
     }
-    // These crates import `membership::raft`, so `use raft::` refers to that module.
+    // Exempt `node` and the simulator. They import our `membership::raft`, so `use raft::` there
+    // does not refer to the `raft` crate.
     wrong.retain(|place| !place.starts_with("node/") && !place.starts_with("tests/sim/"));
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }

@@ -1,4 +1,4 @@
-//! Changes of the configuration, and their retry after a concurrent change.
+//! Changes the configuration, and retries if another client changed it at the same time.
 
 use std::time::Duration;
 
@@ -16,8 +16,8 @@ use crate::{ConfigVersion, Error, Progress, Result, Session, Source};
 /// The number of times that a change is merged with a concurrent one and sent again.
 const ATTEMPTS_MAX: usize = 50;
 
-/// The pauses while a change that the DC has committed is on its way to this node. A large change
-/// takes seconds on a busy node.
+/// The pauses between reads while waiting for this node to receive a change that the DC has
+/// committed. A large change takes seconds on a busy node.
 const CATCH_UP_PAUSES_MS: [u64; 10] = [20, 40, 80, 160, 320, 640, 1_280, 2_560, 5_120, 10_240];
 
 impl Session {
@@ -42,7 +42,7 @@ impl Session {
     }
 
     /// Runs a function from the `pcs` crate on `cib`, and returns the resulting CIB without
-    /// committing it. The observer receives the warnings.
+    /// committing it. Warnings are passed to the session's progress observer.
     pub fn evaluate<T>(
         &self,
         cib: Element,
@@ -58,7 +58,8 @@ impl Session {
         }
     }
 
-    /// Applies the difference between two CIBs to the session's source.
+    /// Applies the difference between two CIBs to the running cluster or CIB file that this session
+    /// works on.
     ///
     /// If the running cluster has changed since `before` was read, the difference is merged with
     /// that change.
@@ -69,7 +70,8 @@ impl Session {
     pub fn commit(&mut self, before: &Element, after: &Element) -> Result {
         self.invalidate_cache();
         self.check_version(before)?;
-        // The DC validates a change of the running cluster against the schema.
+        // Validate against the schema here only for a file or a dry run. In a running cluster, the
+        // DC does that.
         let checks_schema = !self.is_live() || self.is_dry_run();
         if before != after {
             let violations = new_violations(before, after, checks_schema);
@@ -100,7 +102,8 @@ impl Session {
         Ok(())
     }
 
-    /// Fails if a version is required and the configuration has another one.
+    /// Fails if the caller has required a specific configuration version and the current version
+    /// differs.
     ///
     /// A change of the CIB checks this again as it is committed. Call this before other operations,
     /// such as a cleanup or a fencing.
@@ -108,7 +111,7 @@ impl Session {
         if self.required_version().is_none() {
             return Ok(());
         }
-        // The dry run keeps a missing file from being created.
+        // Read the CIB in dry-run mode, so that a missing CIB file is not created.
         let outer = self.replace_dry_run(Some(DryRun::default()));
         let cib = self.cib();
         self.replace_dry_run(outer);
@@ -154,7 +157,8 @@ impl Session {
         Err(Error::Contention)
     }
 
-    /// Reads the CIB, after waiting a limited time for this node to receive a newer version.
+    /// Reads the CIB, after waiting a limited time for this node to receive a version newer than
+    /// `version`.
     fn cib_newer_than(&mut self, version: ConfigVersion) -> Result<Element> {
         let mut cib = self.cib()?;
         for pause in CATCH_UP_PAUSES_MS {
@@ -167,7 +171,8 @@ impl Session {
         Ok(cib)
     }
 
-    /// Sets standby or maintenance on the nodes of this partition, which cannot commit a change.
+    /// Applies standby or maintenance settings directly to the nodes of this partition, which has
+    /// no quorum and so cannot commit a configuration change.
     fn apply_without_quorum(&mut self, decisions: Vec<Decision>) -> Result {
         let to_wire = |Decision { node, name, value }| decide::Decision { node, name, value };
         let request = Decide { decisions: decisions.into_iter().map(to_wire).collect() };
@@ -182,7 +187,8 @@ impl Session {
     }
 }
 
-/// Returns the violations of a changed CIB, unless the CIB was invalid before the change.
+/// Returns the validation errors of the changed CIB `after`. Returns none if the CIB was already
+/// invalid before the change.
 pub(crate) fn new_violations(
     before: &Element,
     after: &Element,

@@ -1,4 +1,4 @@
-//! The errors of a session.
+//! The errors of administrative operations on a cluster or a CIB file.
 
 use std::io;
 use std::path::PathBuf;
@@ -20,7 +20,7 @@ use crate::resource::ResourceError;
 
 pub type Result<T = (), E = Error> = std::result::Result<T, E>;
 
-/// An error of a session. Its text is the message that `pcs` prints.
+/// An error of an administrative operation. Its text is the message that `pcs` prints.
 #[derive(Debug, thiserror::Error)]
 #[expect(clippy::error_impl_error, reason = "callers name it `admin::Error`, as in `io::Error`")]
 pub enum Error {
@@ -59,13 +59,16 @@ pub enum Error {
         violations.join("\n")
     )]
     Invalid { violations: Vec<String> },
-    /// The cluster refused the change, or the outcome is unknown. The exit code tells which.
+    /// The cluster refused the configuration change, or its outcome is unknown. The exit code
+    /// distinguishes the two cases.
     #[error("Unable to update cib\n{}", .0.chain())]
     Commit(SourceError),
-    /// The change would end a move from Pacemaker, and would disturb running resources.
+    /// The change would complete a migration from Pacemaker to Systole in a way that disturbs
+    /// running resources.
     #[error("{}", .0.chain())]
     Unsafe(SourceError),
-    /// The change could apply to the nodes of this partition, but only a forced session does that.
+    /// There is no quorum. With `--force`, the change would still be applied to the nodes of this
+    /// partition.
     #[error("Unable to update cib\n{}, use --force to have it hold on the nodes that are here", .0.chain())]
     NoQuorum(SourceError),
     /// Another client changed the same elements at the same time. Nothing was changed.
@@ -74,7 +77,8 @@ pub enum Error {
         quoted(ids)
     )]
     Conflict { ids: Vec<String> },
-    /// Other clients were faster in every attempt. Nothing was changed.
+    /// The change was retried too often, because other clients kept changing the configuration
+    /// first. Nothing was changed.
     #[error(
         "Unable to update cib\nThe configuration is being changed all the time; nothing of this command was done, try again"
     )]
@@ -84,7 +88,7 @@ pub enum Error {
         "the configuration has version {actual}, not {required}, so nothing was changed; make a new plan"
     )]
     VersionMismatch { required: ConfigVersion, actual: ConfigVersion },
-    /// The cluster was still busy at the end of a wait.
+    /// The cluster was still executing actions when the time to wait for it ran out.
     #[error("waiting timeout")]
     Timeout,
     #[error("Node '{0}' does not appear to exist in configuration")]

@@ -9,8 +9,8 @@ use status::live::LiveInfo;
 use crate::Result;
 use crate::plan::simulate_lost;
 
-/// Marks the absent nodes that the fencer has confirmed off as down, if there is no quorum. Returns
-/// `true` if that has changed the document.
+/// Marks absent nodes as down if the fencer has confirmed that they are off. Does nothing if the
+/// partition has quorum. Returns `true` if the document has changed.
 pub(crate) fn mark_down(document: &mut Element, info: &LiveInfo) -> Result<bool> {
     if info.quorate {
         return Ok(false);

@@ -1,4 +1,4 @@
-//! The local host, as the caller describes it.
+//! The paths and settings of the local host, which the caller of this library provides.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -29,9 +29,10 @@ pub enum ConfFile {
     /// The file in [`Host::paths`].
     #[default]
     Default,
-    /// The file of this host, at another path.
+    /// This host's corosync.conf, stored at a non-default path.
     Relocated(PathBuf),
-    /// A file that belongs to no cluster. A change goes to this file and contacts no host.
+    /// A standalone corosync.conf that belongs to no cluster. Changes are written only to this
+    /// file, and no host is contacted.
     Detached(PathBuf),
 }
 

@@ -24,11 +24,12 @@ impl Session {
                 self.warn(Progress::LeftRunning { warning });
             }
         }
-        // The node daemon is about to exit.
+        // Close the connection, because the daemon on this node may be about to exit.
         self.disconnect();
     }
 
-    /// Warns of resources on stopped nodes if a change begins or ends maintenance or management.
+    /// Warns about resources that were left running on stopped nodes, if the change from `before`
+    /// to `after` affects a maintenance or `is-managed` setting.
     pub(crate) fn warn_of_management_change(&self, before: &Element, after: &Element) {
         if settings(before).eq(settings(after)) {
             return;
@@ -40,18 +41,20 @@ impl Session {
 
     /// Reads the state of the running cluster, if the node daemon responds in time.
     ///
-    /// A missing warning is no reason to fail, and a node whose daemon hangs must still be stopped.
+    /// The state is only used for a warning, so the command continues without it. It must be
+    /// possible to stop a node even if its daemon hangs.
     fn status_if_responsive(&self) -> Option<Status> {
         let (sender, receiver) = mpsc::channel();
         let endpoint = self.host().endpoint.clone();
         std::thread::spawn(move || {
             let cib = endpoint.connect().ok().and_then(|mut cluster| cluster.query(None).ok());
-            // The receiver may have timed out.
+            // Ignore a send error, which means that the caller has stopped waiting.
             let _sent = sender.send(cib);
         });
         let cib = receiver.recv_timeout(STATUS_TIMEOUT).ok()??;
         if cib::move_over::Mark::of(&cib).is_some() {
-            // A move between Pacemaker and Systole leaves the resources running on purpose.
+            // Do not warn during a migration between Pacemaker and Systole, which leaves the
+            // resources running on purpose.
             return None;
         }
         let (now, options) = status::clock::scheduler();

@@ -1,4 +1,5 @@
-//! The SBD mode of this host, which limits the property `stonith-watchdog-timeout`.
+//! Determines the SBD mode of this host. The mode restricts the valid values of the
+//! `stonith-watchdog-timeout` property.
 
 use pcs::nvset::{self, Pairs};
 use pcs::property::Sbd;
@@ -6,9 +7,9 @@ use pcs::property::Sbd;
 use crate::Host;
 
 impl Host {
-    /// Returns the SBD mode against which a change of `properties` is validated.
+    /// Returns the SBD mode to use when validating a change of `properties`.
     ///
-    /// SBD is assumed to be enabled if `is_live` is not set, or if pcsd does not respond.
+    /// SBD is assumed to be enabled if `is_live` is `false`, or if pcsd does not respond.
     pub fn sbd_mode(&self, properties: &Pairs, is_live: bool) -> Sbd {
         if nvset::get(properties, "stonith-watchdog-timeout").is_none()
             || (is_live && matches!(self.is_sbd_enabled(), Ok(false)))

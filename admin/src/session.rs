@@ -1,4 +1,4 @@
-//! The session, and its access to the CIB.
+//! The `Session` type, through which all administrative operations read and change the CIB.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -27,15 +27,17 @@ pub enum Source {
 
 /// A handle for administering a cluster or a CIB file.
 ///
-/// The session connects on first use. It caches the configuration until it changes it or waits, so
-/// a long-running program uses a new session for each request of its user.
+/// The session connects on first use. It caches the configuration, and drops the cache only when it
+/// makes a change or waits for the cluster. A long-running program should therefore create a new
+/// session for each user request.
 pub struct Session {
     source: Source,
     host: Host,
     observer: Box<dyn Observer>,
     is_forced: bool,
     connection: Option<Live>,
-    /// The configuration as last read. A change names its version, so no concurrent change is lost.
+    /// The configuration as last read. It may be stale, which is safe because each change states
+    /// the version that it is based on.
     configuration: Option<Element>,
     required_version: Option<ConfigVersion>,
     dry_run: Option<DryRun>,
@@ -48,7 +50,7 @@ impl fmt::Debug for Session {
 }
 
 impl Session {
-    /// Creates a session that discards its progress.
+    /// Creates a session that ignores progress messages and warnings.
     pub fn new(source: Source, host: Host) -> Self {
         Self {
             source,
@@ -68,8 +70,8 @@ impl Session {
 
     /// Sets whether changes override the cluster's safety checks, as `--force` does.
     ///
-    /// A forced session can set standby and maintenance without quorum, and can end a move from
-    /// Pacemaker whatever the first plan is.
+    /// A forced session can set standby and maintenance without quorum, and can complete a
+    /// migration from Pacemaker even if that disturbs running resources.
     pub fn with_force(self, is_forced: bool) -> Self {
         Self { is_forced, ..self }
     }
@@ -94,7 +96,7 @@ impl Session {
         &self.host
     }
 
-    /// Returns `true` if the source is the running cluster.
+    /// Returns `true` if the session works on the running cluster instead of a CIB file.
     pub fn is_live(&self) -> bool {
         self.source == Source::Cluster
     }
@@ -183,13 +185,13 @@ impl Session {
         Ok(cib)
     }
 
-    /// Returns `true` if access lists hid part of the CIB that was last read from the cluster.
+    /// Returns `true` if ACLs hid part of the CIB that was last read from the cluster.
     pub(crate) fn is_filtered(&self) -> bool {
         self.is_live() && self.connection.as_ref().is_some_and(Live::is_filtered)
     }
 
-    /// Prepares the CIB that was last read for the scheduler, so that parameters that access lists
-    /// hide do not look like changes.
+    /// Adjusts the most recently read CIB so that the scheduler does not mistake parameters hidden
+    /// by ACLs for changed parameters.
     pub(crate) fn without_false_changes(&self, cib: Element) -> Element {
         if !self.is_filtered() {
             return cib;
@@ -214,7 +216,8 @@ impl Session {
         Ok(self.configuration.insert(cib).clone())
     }
 
-    /// Reads the CIB. The status section may lack the histories of all other resources.
+    /// Reads the CIB with at least the operation histories of `resources`. Those of other resources
+    /// may be missing.
     pub fn cib_with_histories(&mut self, resources: &[String]) -> Result<Element> {
         if self.is_dry_run() || !self.is_live() {
             return self.cib();
@@ -260,7 +263,8 @@ impl Session {
             return Ok(Excerpt { document: self.cib()?, is_whole: true });
         }
         let cluster = self.cluster()?;
-        // Every reader of an excerpt needs the live information next, so request both at once.
+        // Request the daemon's membership information in the same round trip, because every caller
+        // needs it next.
         cluster.prefetch_info();
         query(cluster).map_err(Error::Read)
     }
@@ -303,14 +307,15 @@ impl Session {
         self.observer.progress(warning);
     }
 
-    /// Reports a step. A dry run does not take its steps, so it reports none.
+    /// Reports progress to the observer, except in a dry run, where nothing really happens.
     pub(crate) fn report_step(&self, step: Progress) {
         if !self.is_dry_run() {
             self.observer.progress(step);
         }
     }
 
-    /// Tells the observer of a change that is undone before the returned guard is dropped.
+    /// Tells the observer about a temporary configuration change. The caller must undo the change
+    /// before it drops the returned guard.
     pub(crate) fn guard(&self, change: &TemporaryChange) -> Option<Box<dyn InterruptGuard>> {
         if self.is_dry_run() { None } else { self.observer.temporary_change(change) }
     }

@@ -1,4 +1,4 @@
-//! Counts the votes of an assumed membership.
+//! Counts quorum votes for a hypothetical membership, such as after the loss of a node.
 
 use corosync_conf::TieBreaker;
 use pengine::status::{NodeKind, Status};
@@ -7,7 +7,7 @@ use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 
 use crate::Host;
 
-/// The votes of an assumed membership.
+/// The quorum votes of a hypothetical set of members.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Votes {
     pub(crate) total: u32,
@@ -15,7 +15,8 @@ pub(crate) struct Votes {
     pub(crate) needed: u32,
     /// `true` if the nodes have exactly half the votes and win the tie breaker.
     pub(crate) wins_tie_breaker: bool,
-    /// `true` if the nodes can write the replicated log. The survivor of two voters can.
+    /// `true` if the nodes can commit to the replicated log. That needs a majority of its Raft
+    /// voters, except that one of only two voters is enough.
     has_log: bool,
 }
 
@@ -25,8 +26,8 @@ pub(crate) fn tie_breaker(host: &Host) -> TieBreaker {
 }
 
 impl Votes {
-    /// Counts the votes of the nodes that `stays` accepts. `stays` receives a node's name and
-    /// whether it is a member now.
+    /// Counts the votes of the nodes for which `stays` returns `true`. Its arguments are the node's
+    /// name and whether the node is currently a member.
     pub(crate) fn of_cluster(
         info: &LiveInfo,
         breaker: &TieBreaker,
@@ -71,12 +72,13 @@ impl Votes {
         self.total >= self.needed || self.wins_tie_breaker
     }
 
-    /// Returns `true` if the nodes can start the resources of a lost node.
+    /// Returns `true` if this set of members could take over the resources of a lost node.
     pub(crate) fn can_recover(self) -> bool {
         self.is_quorate() && self.has_log
     }
 
-    /// Returns a problem if the nodes have quorum but cannot recover anything.
+    /// Returns a problem if this set of members has quorum but is too small to commit to the
+    /// replicated log, and so cannot recover any resource.
     pub(crate) fn stall(self) -> Option<Problem> {
         (self.is_quorate() && !self.has_log).then(|| {
             let message = "the rest keeps its quorum and what it runs, but has only half of the \

@@ -5,7 +5,7 @@ use std::time::Duration;
 use crate::progress::PendingActions;
 use crate::{Error, Progress, Result, Session};
 
-/// The timeout of a wait for which the user has given none.
+/// The timeout for waiting if the user does not specify one.
 pub const DEFAULT_WAIT_TIMEOUT: Duration = Duration::from_secs(3_600);
 
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);

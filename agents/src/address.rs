@@ -145,7 +145,8 @@ impl AddressConfig {
         if let Some(interface) = &self.interface
             && index(interface).is_none()
         {
-            // This code bans only the local node, because another node may have the interface.
+            // Return `NotInstalled`, which bans only the local node, because another node may have
+            // the interface.
             return fail(
                 OcfCode::NotInstalled,
                 format!("nic={interface}: there is no such interface on this node"),
@@ -156,7 +157,8 @@ impl AddressConfig {
             Some((interface, network)) => {
                 Ok(AddressPlacement { interface, prefix: self.prefix.unwrap_or(network), network })
             }
-            // The address is outside the interface's networks.
+            // The address is outside the interface's networks, so use the configured interface and
+            // prefix length as they are.
             None if let (Some(interface), Some(prefix)) = (&self.interface, self.prefix) => {
                 Ok(AddressPlacement { interface: interface.clone(), prefix, network: prefix })
             }

@@ -55,8 +55,8 @@ pub(crate) fn announce(name: &str, ip: IpAddr, count: u64, interval_ms: u64, bac
     }
 }
 
-/// Announces each of `addresses` that is assigned to this host five times. Blocks for about one
-/// second.
+/// Announces `addresses` five times, skipping those that are not assigned to this host. Blocks for
+/// about one second.
 pub fn announce_held(addresses: &[String]) {
     let wanted: Vec<IpAddr> = addresses.iter().filter_map(|text| text.parse().ok()).collect();
     for _ in 0..5 {
@@ -82,7 +82,8 @@ pub(crate) fn run_background(name: &str, ip: &str, count: &str, interval_ms: &st
 fn repeat(name: &str, ip: IpAddr, count: u64, interval_ms: u64) {
     for _ in 0..count {
         sleep(Duration::from_millis(interval_ms));
-        // If the address was removed in the meantime, another host may own it now.
+        // Stop announcing if the address was removed in the meantime, because another host may own
+        // it now.
         let ours = interface::addresses()
             .is_ok_and(|all| all.iter().any(|a| a.ip == ip && a.interface == name));
         if !ours || announce_once(name, ip).is_err() {

@@ -259,7 +259,7 @@ pub(crate) mod tests {
         assert_eq!(own("n1", "'a"), None);
     }
 
-    /// Creates a call with the given resource parameters.
+    /// Creates an agent invocation with the given resource parameters.
     pub(crate) fn call(kind: &str, action: &str, parameters: &[(&str, &str)]) -> Call {
         let environment = parameters
             .iter()

@@ -16,12 +16,13 @@ use crate::state::State;
 
 const STATE_PREFIX: &str = "/run/systole-check";
 
-/// Returns `true` if the check resource `id` is running on this node and passing.
+/// Returns `true` if the `ocf:systole:check` resource `id` is running on this node and its test
+/// passes.
 pub(crate) fn passes(id: &str) -> bool {
     CheckState::read(&State::at(format!("{STATE_PREFIX}-{id}")).read()).is_good
 }
 
-/// Returns `true` if the check with this id has started on this node.
+/// Returns `true` if the `ocf:systole:check` resource `id` has started on this node.
 pub(crate) fn has_result(id: &str) -> bool {
     State::at(format!("{STATE_PREFIX}-{id}")).exists()
 }
@@ -73,8 +74,8 @@ impl CheckState {
         format!("{} {}", u8::from(self.is_good), self.contrary_results)
     }
 
-    /// Returns the state after one more result. `needed` holds the numbers of consecutive failures
-    /// and successes that change the published result.
+    /// Returns the state after one more check result. `needed` is `(failures, successes)`: the
+    /// number of consecutive results of each kind that it takes to change the published result.
     fn with(self, is_good: bool, needed: (u64, u64)) -> Self {
         if is_good == self.is_good {
             return Self { contrary_results: 0, ..self };
@@ -87,7 +88,8 @@ impl CheckState {
     }
 }
 
-/// Returns the numbers of failures and of successes in a row that change the attribute.
+/// Returns how many consecutive failures, and how many consecutive successes, it takes to change
+/// the check's node attribute.
 fn needed(call: &Call) -> Result<(u64, u64), Failure> {
     Ok((call.node_number("failures", 1)?, call.node_number("successes", 1)?))
 }
@@ -96,7 +98,8 @@ fn attribute(call: &Call) -> String {
     call.parameter("name").map_or_else(|| format!("check-{}", call.resource()), str::to_owned)
 }
 
-/// Stores and publishes a result. It is published each time, because a node can lose its attributes.
+/// Stores a check result in the state file and in the node attribute. The attribute is set every
+/// time, because a node can lose its attributes.
 fn record(call: &Call, state: &State, memory: CheckState) -> Result<OcfCode, Failure> {
     // Write the file first, because actions that the attribute change triggers may read it.
     state.replace(&memory.text())?;
@@ -104,7 +107,7 @@ fn record(call: &Call, state: &State, memory: CheckState) -> Result<OcfCode, Fai
     Ok(OcfCode::Ok)
 }
 
-/// The subject of a check on this node.
+/// The test that a `check` resource runs on this node.
 #[derive(Debug)]
 enum Test {
     Command {

@@ -13,7 +13,8 @@ use crate::call::{Failure, fail, sleep, with_context};
 /// The time between SIGTERM and SIGKILL.
 const KILL_DELAY: Duration = Duration::from_secs(1);
 
-/// Makes a command run as `[USER]` or `[USER, GROUP]`. With an empty list it runs as the agent's user.
+/// Makes a command run as the user in `names`, which is `[USER]` or `[USER, GROUP]`. With an empty
+/// list it runs as the agent's user.
 pub(crate) fn set_user(command: &mut Command, names: &[String]) -> Result<(), Failure> {
     let Some(name) = names.first() else { return Ok(()) };
     let found = with_context(User::from_name(name), || format!("user {name} cannot be looked up"))?;

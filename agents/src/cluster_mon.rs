@@ -49,7 +49,8 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
 /// Returns the PID in `pid_file` if it belongs to a running `crm_mon`.
 fn running_pid(pid_file: &str) -> Option<Pid> {
     let pid: i32 = fs::read_to_string(pid_file).ok()?.trim().parse().ok().filter(|pid| *pid > 1)?;
-    // After a crash, another program may have reused the PID.
+    // Check the process's command line, because another program may have reused the PID after a
+    // crash.
     let line = fs::read(format!("/proc/{pid}/cmdline")).ok()?;
     line.windows(7).any(|word| word == b"crm_mon").then(|| Pid::from_raw(pid))
 }

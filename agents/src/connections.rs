@@ -1,5 +1,5 @@
-//! The `connections` agent, which synchronises the kernel's IPVS connection table between
-//! directors.
+//! The `connections` agent, which synchronises the kernel's IPVS connection table between load
+//! balancer nodes.
 
 use ::director::{SyncError, Synchronisation};
 use model::OcfCode;

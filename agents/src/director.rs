@@ -9,7 +9,7 @@ use model::OcfCode;
 
 use crate::call::{Call, Failure, fail};
 
-/// The subcommand of `systole agent` that runs the director process.
+/// The subcommand of `systole agent` that runs the load balancer's background process.
 pub(crate) const BALANCE_SUBCOMMAND: &str = "balance";
 
 /// Runs an action of `ocf:systole:director`.
@@ -31,8 +31,8 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
         "validate-all" => {
             to_ocf_result(service::validate(&parameters()).map(drop))?;
             match service::validate_here(&parameters()) {
-                // This code bans only the local node, because the parameters may work on another
-                // node.
+                // Return `NotInstalled`, which bans only the local node, because the parameters may
+                // work on another node.
                 Err(DirectorError::Parameters(why)) => fail(OcfCode::NotInstalled, why),
                 other => to_ocf_result(other.map(drop)),
             }

@@ -63,8 +63,8 @@ fn act(call: &Call, measure: &CpuMetric) -> Result<OcfCode, Failure> {
             state.write(&read_cpu_counters()?)?;
             Ok(OcfCode::Ok)
         }
-        // Keep the attribute. Without it the node would appear healthy, and resources would move
-        // back.
+        // Do not remove the health attribute on stop. Without it the node would appear healthy, and
+        // resources would move back.
         "stop" => {
             state.remove()?;
             Ok(OcfCode::Ok)
@@ -81,7 +81,8 @@ fn act(call: &Call, measure: &CpuMetric) -> Result<OcfCode, Failure> {
                 measured = percent(&before, &now, measure.column);
             }
             state.write(&now)?;
-            // A missing measurement does not mean that the node is unhealthy.
+            // Leave the health attribute unchanged if there is no measurement, which does not mean
+            // that the node is unhealthy.
             let Some(percent) = measured else { return Ok(OcfCode::Ok) };
             let colour = colour(percent, limits(call, measure)?, measure.is_bad_below);
             let dampening = call.parameter("dampening").unwrap_or(measure.dampening);
@@ -158,7 +159,7 @@ mod tests {
         assert_eq!(percent(before, now, 4), Some(10));
         assert_eq!(percent(before, before, 3), None);
         assert_eq!(percent("", now, 3), None);
-        // The counters restart after a reboot.
+        // A decrease of the counters, as after a reboot, gives no measurement.
         assert_eq!(percent(now, before, 3), None);
     }
 

@@ -93,9 +93,10 @@ fn speed(interfaces: &Path, name: &str, ports: Option<&[&str]>, depth: u32) -> u
         let members = members.split_whitespace().map(of);
         return match read("bonding/mode").split(' ').next() {
             Some("active-backup") => of(&active),
-            // In broadcast mode, every port sends the same data.
+            // In broadcast mode, every port sends the same data, so the speeds do not add up.
             Some("broadcast") => members.max().unwrap_or(0),
-            // The throughput of a bond is less than the sum of its ports.
+            // Count 80 % of the sum of the ports' speeds, because a bond does not reach the full
+            // sum.
             _ => members.sum::<u64>() * 8 / 10,
         };
     }

@@ -123,7 +123,8 @@ fn parse_ipv4_route(line: &str) -> Option<ConnectedRoute> {
     };
     let number = |text: &str| u32::from_str_radix(text, 16).ok().map(u32::from_be);
     let prefix = u8::try_from(number(mask)?.count_ones()).ok()?;
-    // A default route matches every address, so it does not identify a network.
+    // Skip routes through a gateway, and default routes, which match every address and so do not
+    // identify a network.
     if number(gateway)? != 0 || prefix == 0 {
         return None;
     }
@@ -153,7 +154,8 @@ fn parse_ipv6_route(line: &str) -> Option<ConnectedRoute> {
     if address(gateway)? != 0 || flags & LOCAL != 0 || prefix == 0 || *interface == "lo" {
         return None;
     }
-    // The kernel's route for a /128 address does not identify the network of that address.
+    // Skip the route that the kernel adds for a /128 address, because it does not identify the
+    // network of that address.
     if prefix == 128 && *metric == KERNEL_METRIC {
         return None;
     }

@@ -32,8 +32,8 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
     }
 }
 
-/// The parameters that do not require running the agent for a monitor. They either locate the
-/// address or apply only when it is added.
+/// The IPaddr2 parameters with which a monitor can be answered from a cached address list, without
+/// running the agent. They either locate the address or apply only when it is added.
 const FAST_PATH_PARAMETERS: [&str; 18] = [
     "ip",
     "nic",
@@ -138,18 +138,18 @@ fn read_addresses() -> Result<Vec<InterfaceAddress>, Failure> {
 fn record(call: &Call, wanted: &AddressConfig, fact: &str) -> State {
     let paths = Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE));
     let directory = paths.resource_agents_run_dir();
-    // If this fails, the later write reports the error.
+    // Ignore a failure to create the directory, because writing the file reports the error later.
     let _exists = std::fs::create_dir_all(&directory);
     let namespace = call.parameter("network_namespace").unwrap_or_default();
     State::at(directory.join(format!("IPaddr2-{namespace}-{}.{fact}", wanted.ip)))
 }
 
-/// Returns the assignments of the resource's address. The same address on an unrelated interface is
-/// ignored.
+/// Returns the entries in which the resource's address is assigned to an interface of this node.
+/// The same address on an unrelated interface is ignored.
 ///
-/// Without `nic`, the routing table determines the interface. The interface recorded at start also
-/// counts, because its routes can disappear. If there is neither a route nor a record, as after a
-/// start by an earlier version, every interface except loopback counts.
+/// Without `nic`, the routing table determines the interface. The interface saved in a state file
+/// at start also counts, because its routes can disappear. If there is neither a route nor such a
+/// file, as after a start by an earlier version, every interface except loopback counts.
 fn assignments(call: &Call, wanted: &AddressConfig) -> Result<Vec<InterfaceAddress>, Failure> {
     let mut found = read_addresses()?;
     found.retain(|assigned| is_wanted(wanted, assigned));
@@ -173,8 +173,8 @@ fn assignments(call: &Call, wanted: &AddressConfig) -> Result<Vec<InterfaceAddre
     Ok(found)
 }
 
-/// Records the interface of a resource without `nic`. Errors are only logged, because a full `/run`
-/// must not fail the action.
+/// Records the chosen interface if the resource has no `nic` parameter. Errors are only logged,
+/// because the action must not fail when `/run` is full.
 fn record_interface(call: &Call, wanted: &AddressConfig, interface: &str) {
     if wanted.interface.is_some() {
         return;
@@ -276,7 +276,8 @@ fn start(call: &Call, wanted: &AddressConfig) -> Result<OcfCode, Failure> {
     with_context(netlink::add(&address), || {
         format!("{}/{} cannot be added to {interface}", wanted.ip, place.prefix)
     })?;
-    // Without a carrier, the kernel does not start duplicate address detection.
+    // Wait for IPv6 duplicate address detection only if there is a carrier. Without one, the kernel
+    // does not start the detection.
     if wanted.needs_carrier || interface::has_carrier(interface).unwrap_or(true) {
         wait_for_duplicate_detection(wanted.ip, &place)?;
     }
@@ -335,7 +336,7 @@ fn wait_for_duplicate_detection(ip: IpAddr, place: &AddressPlacement) -> Result<
 }
 
 fn stop(call: &Call) -> Result<OcfCode, Failure> {
-    // An address with invalid parameters was never added.
+    // If the parameters are invalid, the address was never added, so the stop succeeds.
     let wanted = match AddressConfig::read(call) {
         Ok(wanted) => wanted,
         Err(failure) if call.parameter("ip").is_some() => {
@@ -351,7 +352,8 @@ fn stop(call: &Call) -> Result<OcfCode, Failure> {
             format!("{} cannot be removed from {}", assigned.ip, assigned.interface)
         })?;
     }
-    // A failed stop causes fencing, so a leftover file is only logged.
+    // Remove the state file that names the interface. An error is only logged, because a failed
+    // stop causes fencing.
     if wanted.interface.is_none()
         && let Err(failure) = record(call, &wanted, "interface").remove()
     {
@@ -363,8 +365,8 @@ fn stop(call: &Call) -> Result<OcfCode, Failure> {
     Ok(OcfCode::Ok)
 }
 
-/// Removes `ip` from the loopback interface. Records its prefix and label, or `none`, so that the
-/// stop action can restore it.
+/// Removes `ip` from the loopback interface, and records its prefix and label so that the stop
+/// action can restore it. Records `none` if the address was not on that interface.
 fn take_from_loopback(ip: IpAddr, record: &State) -> Result<(), Failure> {
     let Some(number) = index(LOOPBACK) else { return Ok(()) };
     for assigned in read_addresses()?.iter().filter(|a| a.ip == ip && a.interface == LOOPBACK) {
@@ -374,7 +376,8 @@ fn take_from_loopback(ip: IpAddr, record: &State) -> Result<(), Failure> {
             format!("{ip} cannot be taken from the loopback interface")
         })?;
     }
-    // A full `/run` must not prevent a failover.
+    // Record that the address was not on the loopback interface. An error is only logged, because a
+    // full `/run` must not prevent a failover.
     if !record.exists()
         && let Err(failure) = record.write("none")
     {
@@ -383,9 +386,11 @@ fn take_from_loopback(ip: IpAddr, record: &State) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Restores `ip` on the loopback interface if the start action removed it from there.
+/// Restores `ip` on the loopback interface if the state file `record` shows that the start action
+/// removed it from there.
 ///
-/// Earlier versions write no record. In that case a host address is restored, as those versions do.
+/// Earlier versions write no such file. In that case `ip` is added as a /32 or /128 address, as
+/// those versions do.
 fn return_to_loopback(ip: IpAddr, record: &State, was_served: bool) -> Result<(), Failure> {
     let taken = if was_served && !record.exists() {
         format!("{} {LOOPBACK}", if ip.is_ipv4() { 32 } else { 128 })

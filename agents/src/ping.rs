@@ -11,8 +11,8 @@ use crate::state::State;
 /// Runs an action of `ocf:pacemaker:ping`.
 pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
     let own = State::of(call, "pidfile", "/run/ping", "");
-    // Pacemaker's agent may have started this resource. For an anonymous clone, that agent names
-    // the state file after the attribute.
+    // Pacemaker's own ping agent may have started this resource. For an anonymous clone, that agent
+    // names the state file after the node attribute that it sets.
     let inherited = State::at(format!("/run/ping-{}", attribute(call)));
     let is_inherited = call.parameter("pidfile").is_none()
         && !own.exists()

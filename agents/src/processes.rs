@@ -16,8 +16,8 @@ pub(crate) enum Comparison {
     /// Matches the process name. If arguments are given or the name is too long for the kernel,
     /// matches the program and arguments in the command line instead.
     Name,
-    /// Matches the program exactly as in the command line. If arguments are given, all arguments
-    /// must match too.
+    /// Matches the program exactly as it is written in the process's command line. If arguments are
+    /// given, all arguments must match too.
     Command,
     /// Matches the whole command line, even if no arguments are given.
     Exact,

@@ -1,5 +1,5 @@
-//! The `realserver` agent, which makes a host accept packets for a virtual address that a director
-//! forwards directly or through a tunnel. The address is not announced.
+//! The `realserver` agent, which makes a host accept packets for a virtual address that a load
+//! balancer forwards directly or through a tunnel. The address is not announced.
 
 use std::fs;
 use std::net::IpAddr;
@@ -102,7 +102,8 @@ fn is_assigned(ip: IpAddr, interface_kind: InterfaceKind) -> Result<bool, Failur
 }
 
 fn file(name: &str) -> String {
-    // The kernel uses the maximum of the `all` value and the per-interface value.
+    // Use the `all` setting, which covers every interface, because the kernel takes the maximum of
+    // it and the per-interface value.
     format!("/proc/sys/net/ipv4/conf/all/{name}")
 }
 
@@ -129,8 +130,8 @@ fn original_settings(state: &State) -> Result<String, Failure> {
 fn start(all: &[IpAddr], interface_kind: InterfaceKind, state: &State) -> Result<OcfCode, Failure> {
     state.check()?;
     state.write(&original_settings(state)?)?;
-    // Apply the settings before adding the address, or the host could reply to an ARP request for
-    // it.
+    // Apply the ARP sysctl settings before adding the address, or the host could reply to an ARP
+    // request for it.
     for (name, value) in SETTINGS {
         write(&file(name), value)?;
     }

@@ -25,7 +25,8 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
         "start" | "validate-all" if call.parameter("route").is_none() => {
             fail(OcfCode::NotConfigured, "parameter route is empty: write it as for 'ip route add'")
         }
-        // The route is configured only for other nodes.
+        // If the route is configured only for other nodes, just track the resource's state in a
+        // marker file.
         "start" if is_foreign => marker.write("").map(|()| OcfCode::Ok),
         "stop" if is_foreign => marker.remove().map(|()| OcfCode::Ok),
         "monitor" | "status" if is_foreign && marker.exists() => Ok(OcfCode::Ok),
@@ -48,8 +49,9 @@ struct Route {
 }
 
 impl Route {
-    /// Returns `true` if this is an IPv6 route. For the destination `default`, the gateway decides,
-    /// unless it has an explicit address family.
+    /// Returns `true` if this is an IPv6 route. If the destination is `default`, the gateway's
+    /// address determines the result. A gateway that is written with an explicit address family is
+    /// ignored.
     fn is_ipv6(&self) -> bool {
         let is_ipv6 =
             |word: &str| word.split('/').next().is_some_and(|ip| ip.parse::<Ipv6Addr>().is_ok());
@@ -159,7 +161,8 @@ impl Identity<'_> {
                     && hop.device.is_none_or(|device| other["dev"] == device)
             })
         };
-        // The kernel merges IPv6 routes with the same metric into one multipath route.
+        // For IPv6, allow more next hops than configured, because the kernel merges IPv6 routes
+        // with the same metric into one multipath route.
         (self.is_ipv6 || found.len() == self.hops.len())
             && self.hops.iter().all(is_found)
             && route["type"].as_str().unwrap_or("unicast") == self.kind

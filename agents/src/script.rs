@@ -15,8 +15,8 @@ const FOLDERS: [&str; 3] = ["/etc/ha.d/resource.d", "/etc/init.d", "/etc/rc.d/in
 
 /// Runs an action of `ocf:systole:script`.
 pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
-    // Heartbeat did not monitor resources, so some scripts never report that they are running. This
-    // file exists from a successful start until `status` first reports running.
+    // This file exists from a successful start until the script's `status` action first reports
+    // "running". Some scripts never report that, because Heartbeat did not monitor resources.
     let unconfirmed = State::of(call, "state", "/run/systole-script", "");
     // This file exists while the service may be running. A start or a positive `status` creates it,
     // and a successful stop removes it.
@@ -39,20 +39,22 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
             Ok(OcfCode::Ok)
         }
         action if script.is_err() && (action == "stop" || call.is_probe()) => match script {
-            // Do not return `NotInstalled`, because the cluster treats that probe result as
-            // "stopped".
+            // The script is missing, but the service may still run. Do not return `NotInstalled`,
+            // because the cluster treats that probe result as "stopped".
             Err(failure) if started.exists() || unconfirmed.exists() => fail(
                 OcfCode::UnknownError,
                 format!("the service may still run, but {}", failure.reason),
             ),
-            // The cluster also stops a resource whose start failed, and that stop must succeed.
+            // The script is missing and was never started, so the stop succeeds. The cluster also
+            // stops a resource whose start failed.
             _ if action == "stop" => Ok(OcfCode::Ok),
             _ => Ok(OcfCode::NotRunning),
         },
         "stop" => {
             let script = script?;
             if let Err(failure) = script.run("stop") {
-                // Many scripts fail if the service is already stopped.
+                // Ignore the failed stop if the service is known not to run, because many scripts
+                // fail if it is already stopped.
                 if unconfirmed.exists() || script.is_running()? {
                     return Err(failure);
                 }

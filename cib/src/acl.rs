@@ -1,7 +1,8 @@
 //! Enforces the access control lists (ACLs) stored in the CIB.
 //!
-//! An element's own permission applies first, otherwise that of its nearest ancestor. If several
-//! permissions match the same element, deny overrides write, and write overrides read.
+//! An element without a permission of its own inherits the permission of its nearest ancestor that
+//! has one. If several permissions match the same element, deny overrides write, and write
+//! overrides read.
 
 use std::collections::BTreeMap;
 
@@ -153,8 +154,9 @@ impl Permissions {
         Ok(new)
     }
 
-    /// Returns a denial if a request is valid for the readable part of the CIB, but not for the
-    /// whole. That happens when the user creates an element that exists and is hidden.
+    /// Returns a "permission denied" error if a request fails on the whole CIB but would succeed on
+    /// the part that the user can read. This happens when the user tries to create an element that
+    /// already exists but is hidden by ACLs.
     fn hidden_conflict(
         &self,
         old: &Element,
@@ -208,8 +210,8 @@ fn rule(permission: &Element) -> Option<(Grant, Query)> {
 fn marks(document: &Element, rules: &[(Grant, Query)]) -> Grants {
     let mut marks = Grants::new();
     for (grant, query) in rules {
-        // If a query is too expensive, a read or write rule grants nothing, and a deny rule applies
-        // to the whole CIB.
+        // If an XPath query is too expensive to evaluate, a read or write rule grants nothing, and
+        // a deny rule applies to the whole CIB.
         let places: Vec<Vec<usize>> = match query.select(document) {
             Ok(found) => found.into_iter().map(|found| found.place).collect(),
             Err(_) if *grant == Grant::Deny => vec![Vec::new()],
@@ -275,8 +277,8 @@ fn may_write(text: &str, document: &Element, marks: &Grants) -> bool {
     })
 }
 
-/// Returns `true` if the subtree contains a rule that forbids writing. Such a subtree must not be
-/// deleted as a whole.
+/// Returns `true` if an ACL rule forbids writing to the element at `place` or to anything below it.
+/// Such a subtree must not be deleted as a whole.
 fn denied_below(place: &[usize], marks: &Grants) -> bool {
     marks
         .range(place.to_vec()..)

@@ -17,16 +17,19 @@ use crate::name::Name;
 #[derive(Clone, Default, PartialEq, Eq)]
 pub(crate) struct Attributes(String);
 
-/// The number of bits per digit. Seven bits keep every digit ASCII, so the string stays valid
-/// UTF-8.
+/// The number of bits in each digit of the numbers that are stored in the packed attribute string.
+/// Seven bits keep every digit ASCII, so the string stays valid UTF-8.
 const DIGIT_BITS: u32 = 7;
 const DIGIT_MASK: usize = (1 << DIGIT_BITS) - 1;
 
-/// The number of digits in each header field.
+/// The number of digits in each of the two fields of an attribute's header: the name index and the
+/// value length.
 const HEADER_FIELD_DIGITS: u32 = 2;
-/// The header value that marks a long value. The real length follows the header.
+/// The value of an attribute header's length field that means "too long for this field". The real
+/// length follows the header.
 const LONG_VALUE_MARKER: usize = (1 << (HEADER_FIELD_DIGITS * DIGIT_BITS)) - 1;
-/// The number of digits of a length stored outside the header.
+/// The number of digits in a length that is stored after an attribute's header, which is enough for
+/// any `usize`.
 const DIGITS: u32 = usize::BITS.div_ceil(DIGIT_BITS);
 
 fn push_number(number: usize, digits: u32, out: &mut String) {
@@ -67,7 +70,8 @@ impl Attributes {
 
     pub(crate) fn get(&self, name: &str) -> Option<&str> {
         let mut rest = self.iter();
-        // Well-known names are compared by index.
+        // A name in the table of well-known names is found by its index. Any other name needs
+        // string comparisons.
         let Some(place) = Name::place(name) else {
             return rest.find(|(known, _)| *known == name).map(|(_, value)| value);
         };
@@ -122,7 +126,8 @@ impl Attributes {
     /// Returns the byte range of an attribute. `place` is the result of [`Name::place`] for its
     /// name.
     fn find(&self, place: Option<u8>, name: &str) -> Option<Range<usize>> {
-        // Well-known names are compared by index.
+        // A name in the table of well-known names is stored as its index plus 1. Any other name is
+        // stored as 0 and compared as a string.
         let wanted = place.map_or(0, |place| usize::from(place) + 1);
         let mut rest = self.iter();
         loop {

@@ -35,7 +35,7 @@ pub enum Request {
     },
     /// Updates the attributes of an element and its descendants (`-M`).
     Modify {
-        /// The scope of the search.
+        /// The part of the CIB in which to look for the element to modify.
         target: Target,
         /// The new attributes and children. The element to change is identified by name and `id`.
         xml: Element,
@@ -44,21 +44,21 @@ pub enum Request {
     },
     /// Replaces the element that has the same name and ID (`-R`).
     Replace {
-        /// The scope of the search.
+        /// The part of the CIB in which to look for the element to replace.
         target: Target,
         /// The new element.
         xml: Element,
     },
     /// Deletes the first matching element, if any (`-D`).
     Delete {
-        /// The scope of the search.
+        /// The part of the CIB in which to look for the element to delete.
         target: Target,
         /// The name and attributes to match. Optional if the target is an XPath.
         xml: Option<Element>,
     },
     /// Deletes all matching elements (`-d`).
     DeleteAll {
-        /// The scope of the search.
+        /// The part of the CIB in which to look for the elements to delete.
         target: Target,
         /// The name and attributes to match. Optional if the target is an XPath.
         xml: Option<Element>,
@@ -136,7 +136,8 @@ pub fn apply(old: &Element, request: &Request) -> Result<Element, EditError> {
             }
         }
         Request::Replace { .. } if new_version_given(old, &new) => {
-            // The replacement CIB has its own version.
+            // The replacement brings its own, higher version. Keep that version, but increment its
+            // epoch if the configuration changed.
             if versions::change_scope(old, &new) == ChangeScope::Configuration {
                 Version::of(&new).next_epoch().write(&mut new);
             }
@@ -168,7 +169,7 @@ fn new_version_given(old: &Element, new: &Element) -> bool {
 }
 
 /// Rejects a change that adds validation errors. Existing errors are allowed, so that an operator
-/// can fix a CIB step by step. After an upgrade, no errors are allowed.
+/// can fix a CIB step by step. If the change is a schema upgrade, existing errors are rejected too.
 fn reject_new_errors(old: &Element, new: &Element, is_upgrade: bool) -> Result<(), EditError> {
     let before = (old.get("validate-with"), old.child("configuration"));
     if before == (new.get("validate-with"), new.child("configuration")) {
@@ -208,7 +209,8 @@ fn change(old: &Element, request: &Request) -> Result<Element, EditError> {
         }
         Request::DeleteAll { target, xml } => {
             let mut places = matches(&new, target, xml.as_ref())?;
-            // Delete in reverse document order, so that the remaining index paths stay valid.
+            // Delete in reverse document order, so that the positions of the remaining matches stay
+            // valid.
             places.sort();
             for place in places.iter().rev() {
                 remove(&mut new, place)?;
@@ -516,8 +518,8 @@ fn follow<'a>(document: &'a Element, place: &[usize]) -> Option<&'a Element> {
     })
 }
 
-/// Searches in document order. On success, returns `true` and leaves the index path of the first
-/// match in `place`.
+/// Searches a subtree in document order. On success, returns `true` and appends the child indices
+/// that lead to the first match to `place`.
 fn search(
     element: &Element,
     place: &mut Vec<usize>,
@@ -563,7 +565,8 @@ fn at_place<'a>(document: &'a mut Element, place: &[usize]) -> Result<&'a mut El
         .ok_or_else(|| EditError::no_such("what the request names is gone"))
 }
 
-/// Returns the index paths of the elements that match a delete request.
+/// Returns the position of each element that matches a delete request, as a list of child indices
+/// from the root.
 fn matches(
     document: &Element,
     target: &Target,

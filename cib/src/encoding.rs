@@ -59,7 +59,7 @@ pub fn decode(bytes: Vec<u8>) -> Result<String, EncodingError> {
     })
 }
 
-/// Returns the encoding of a file without a byte-order mark.
+/// Detects the encoding of a file that has no byte-order mark.
 fn detect_without_bom(bytes: &[u8]) -> Result<&'static Encoding, EncodingError> {
     match bytes {
         [b'<', 0, ..] => return Ok(UTF_16LE),
@@ -68,7 +68,8 @@ fn detect_without_bom(bytes: &[u8]) -> Result<&'static Encoding, EncodingError> 
     }
     let Some(label) = declared_encoding(bytes) else { return Ok(UTF_8) };
     match Encoding::for_label(label) {
-        // A declaration that was readable as ASCII cannot really be UTF-16.
+        // Use UTF-8 if the declaration claims UTF-16. It was readable as ASCII, so the claim is
+        // wrong.
         Some(encoding) if [UTF_16LE, UTF_16BE].contains(&encoding) => Ok(UTF_8),
         Some(encoding) => Ok(encoding),
         None => Err(EncodingError::Unknown(String::from_utf8_lossy(label).into_owned())),

@@ -44,7 +44,7 @@ const PHASES: [(Phase, &str); 4] = [
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Mark {
     pub phase: Phase,
-    /// The Unix time at which the attributes were saved, or 0 if none were saved.
+    /// The Unix time at which the transient node attributes were saved, or 0 if none were saved.
     pub time: i64,
 }
 
@@ -62,7 +62,8 @@ impl Mark {
         Self::of(document).filter(|mark| match mark.phase {
             Phase::Prepared | Phase::Left => true,
             Phase::Arrived => !is_in_maintenance(document),
-            // Pacemaker's `dc-version` has a build ID after a dash, and Systole's does not.
+            // Pacemaker has taken over if maintenance mode has ended, or if `dc-version` has a
+            // build ID after a dash, which Systole's version never has.
             Phase::Leaving => {
                 !is_in_maintenance(document)
                     || property(document, "dc-version").is_some_and(|version| version.contains('-'))
@@ -79,7 +80,7 @@ impl fmt::Display for Mark {
     }
 }
 
-/// The transient state of one node.
+/// The transient state of one node, saved for a migration between Pacemaker and Systole.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SavedNode {
     /// The node ID in `corosync.conf`.
@@ -124,7 +125,8 @@ pub fn encode(nodes: &[SavedNode]) -> String {
     all.to_xml_compact()
 }
 
-/// Returns the saved node states. The list is empty if the property is missing or malformed.
+/// Returns the node states saved in the `SAVED` cluster property. The list is empty if that
+/// property is missing or malformed.
 pub fn saved(document: &Element) -> Vec<SavedNode> {
     let all =
         property(document, SAVED).and_then(|text| crate::parse(text).ok()).unwrap_or_default();
@@ -153,10 +155,10 @@ pub fn without_maintenance(document: &Element) -> Element {
     document
 }
 
-/// The effect of a configuration change on a migration in progress.
+/// The effect of a configuration change on a running migration between Pacemaker and Systole.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// No migration is in progress, or the migration continues.
+    /// The change has no effect on a migration, or no migration is in progress.
     None,
     /// The change removes the migration marker but keeps maintenance mode, for example by restoring
     /// an older configuration.
@@ -187,8 +189,9 @@ impl Effect {
 
 /// Updates the migration marker of a CIB that Systole imports.
 ///
-/// In maintenance mode, resources may be running, so the phase becomes `Arrived` even if there was
-/// no marker. Otherwise the marker is removed.
+/// If the CIB is in maintenance mode, resources may be running, so the marker is set to the phase
+/// `Arrived`, even if there was no marker before. If the CIB is not in maintenance mode, the marker
+/// is removed.
 pub fn mark_arrived(document: &mut Element) {
     let time = Mark::of(document).map_or(0, |mark| mark.time);
     remove_properties(document, &[MARK, SAVED]);

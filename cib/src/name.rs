@@ -105,7 +105,7 @@ const SLOTS: [u8; SLOT_COUNT] = {
 /// length, they identify any name of up to 16 bytes.
 type Ends = (u64, u64);
 
-/// The maximum length of a name that `Ends` covers completely.
+/// The maximum length of a name that its first and last eight bytes cover completely.
 const SHORT_NAME_MAX: usize = 2 * size_of::<u64>();
 
 /// The first and last bytes of each well-known name.

@@ -164,7 +164,7 @@ fn step(element: &Element) -> String {
 type Key<'a> = (&'a str, Option<&'a str>);
 
 fn key(element: &Element) -> Key<'_> {
-    // An ID that cannot be quoted in a path cannot identify the element.
+    // Ignore an ID that contains both kinds of quotes, because a patchset path cannot express it.
     (element.name(), element.id().filter(|id| path::quotable(id)))
 }
 
@@ -278,8 +278,8 @@ fn keyed<'a>(
     })
 }
 
-/// Returns the keys that do not identify a single child. A child without an ID is ambiguous if any
-/// sibling has the same name.
+/// Returns the (name, ID) keys that do not identify a single child. A child without an ID is
+/// ambiguous if any sibling has the same name.
 fn ambiguous_keys(content: &[Content]) -> Vec<Key<'_>> {
     let mut seen: BTreeMap<Key<'_>, usize> = BTreeMap::new();
     for content in content {
@@ -426,8 +426,8 @@ fn attribute_change(old: &Element, new: &Element, path: &str) -> Element {
     change("modify", path).with_child(list).with_child(result)
 }
 
-/// Returns the names of the attributes whose position has changed. The algorithm is the one used
-/// for children, but added and removed attributes also affect positions.
+/// Returns the names of the attributes whose position has changed. The algorithm is that of
+/// `moved_as_pacemaker`, but added and removed attributes also affect positions.
 fn moved_attributes<'a>(old: &'a Element, new: &'a Element) -> BTreeSet<&'a str> {
     let mut before: Vec<&str> = old.attributes().map(|(name, _)| name).collect();
     let mut after: Vec<&str> = new.attributes().map(|(name, _)| name).collect();
@@ -504,8 +504,8 @@ pub fn apply(old: &Element, patch: &Element) -> Result<Element, PatchError> {
     Ok(new)
 }
 
-/// The pending insertions with their positions, grouped by parent. Deeper parents sort first. A
-/// parent that moves can still be found by its path.
+/// The children to create or move, with their target positions, grouped by the parent's path.
+/// Deeper parents sort first. A parent that is itself moved can still be found by its path.
 type PendingInsertions = BTreeMap<(usize, Path), Vec<(usize, Insertion)>>;
 
 enum Insertion {
@@ -576,8 +576,8 @@ fn delete(root: &mut Element, path: &Path, at: Option<usize>) -> Result<(), Patc
     Ok(())
 }
 
-/// Applies the insertions and moves under one parent. Moved children are removed first. All
-/// children are then inserted in ascending order, so each position is final.
+/// Creates and moves children under one parent. Moved children are removed first. All are then
+/// inserted in ascending order of position, so each position is final.
 fn apply_insertions(
     root: &mut Element,
     path: &Path,

@@ -11,7 +11,8 @@ use crate::tree::Element;
 
 pub use subjects::{subjects, summary};
 
-/// The container elements whose changes are attributed to the enclosing element.
+/// The elements that only group settings. A change inside one is described as a change of the
+/// enclosing resource or node.
 const CONTAINERS: [&str; 6] = [
     "instance_attributes",
     "meta_attributes",
@@ -21,7 +22,8 @@ const CONTAINERS: [&str; 6] = [
     "nvpair",
 ];
 
-/// The sections whose settings have no other owner.
+/// The sections that hold defaults. A change inside one is described under the section's name,
+/// because it belongs to no resource or node.
 const DEFAULTS: [&str; 2] = ["rsc_defaults", "op_defaults"];
 
 /// The number of characters at which displayed values are truncated.
@@ -144,7 +146,8 @@ impl<'a> ValueFormatter<'a> {
         element: &'e Element,
         describe: &impl Fn(&Element, Option<(&str, String)>) -> String,
     ) -> String {
-        // A section, which has no ID, is created together with its first entry.
+        // Also treat an element without an ID as a container. It is a section, which is created
+        // together with its first entry.
         let is_container = CONTAINERS.contains(&element.name()) || element.id().is_none();
         if !is_container || element.children().next().is_none() {
             return describe(element, self.pair(ancestors, element));
@@ -278,7 +281,7 @@ mod tests {
     use crate::tree::Element;
     use crate::{parse, patch};
 
-    /// Describes a change; every agent has the private parameter `pin`.
+    /// Describes a patch in words, treating `pin` as a private parameter of every agent.
     fn in_words(before: &Element, patch: &Element) -> Vec<String> {
         super::in_words(before, patch, &Masking::new(|_| Some(["pin".to_owned()].into())))
     }

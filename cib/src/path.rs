@@ -110,7 +110,6 @@ impl Path {
         self.0.is_empty()
     }
 
-    /// Returns the number of steps.
     pub fn len(&self) -> usize {
         self.0.len()
     }

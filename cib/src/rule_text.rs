@@ -7,7 +7,7 @@ pub fn text(element: &Element) -> String {
     known_text(element).unwrap_or_default()
 }
 
-/// Returns `None` for an element that is neither a rule nor an expression.
+/// Formats a rule or an expression. Returns `None` for any other element.
 fn known_text(element: &Element) -> Option<String> {
     match element.name() {
         "rule" => Some(rule_text(element)),

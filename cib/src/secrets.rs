@@ -26,7 +26,8 @@ pub fn declared(metadata: &Element) -> PrivateParameters {
         let kind = option
             .and_then(|option| option.split_once("=["))
             .map(|(_, kind)| kind.trim_end_matches(']'));
-        // The key of a SCSI reservation identifies a node and is not secret.
+        // Exempt `key`, `plug` and `port`, which identify a node and are not secret. `key` is the
+        // key of a SCSI reservation.
         let names_node = matches!(parameter.get("name"), Some("key" | "plug" | "port"));
         parameter.get("private").is_some_and(model::is_true)
             || parameter.child("content").and_then(|content| content.get("type"))
@@ -69,8 +70,8 @@ fn agent_named_by(element: &Element) -> Option<AgentSpec> {
     })
 }
 
-/// Returns the agents that receive the `instance_attributes` set at the end of `ancestors`. The set
-/// of a group or clone applies to all of its primitives.
+/// Returns the agents that get their parameters from the `instance_attributes` set that is the last
+/// of `ancestors`. The set of a group or clone applies to all of its primitives.
 fn receiving_agents(document: &Element, ancestors: &[&Element]) -> Vec<AgentSpec> {
     let is_owner = |element: &&&Element| is_resource(element) || element.name() == "template";
     let is_parameter = ancestors.last().is_some_and(|set| set.name() == "instance_attributes");
@@ -104,7 +105,8 @@ impl std::fmt::Debug for Masking<'_> {
 }
 
 impl<'a> Masking<'a> {
-    /// Calls `lookup` at most once for each agent. If it returns `None`, all parameters of that agent are masked.
+    /// Creates a masker. `lookup` returns an agent's secret parameters and is called at most once
+    /// per agent. If it returns `None`, all parameters of that agent are masked.
     pub fn new(lookup: impl Fn(&AgentSpec) -> Option<PrivateParameters> + 'a) -> Self {
         Self { lookup: Box::new(lookup), agents: RefCell::default() }
     }
@@ -114,7 +116,8 @@ impl<'a> Masking<'a> {
         Self::new(|_| Some(PrivateParameters::new()))
     }
 
-    /// Returns the name to test for secrecy, and whether agent metadata marks the value as private.
+    /// Returns the parameter name that decides whether an attribute's value is secret, and whether
+    /// agent metadata marks that parameter as private.
     fn classify<'e>(
         &self,
         document: &Element,

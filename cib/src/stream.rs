@@ -4,7 +4,7 @@ use std::io;
 
 use crate::xml::escape;
 
-/// The number of bytes to buffer before writing. The small buffer is reused.
+/// The number of bytes that are buffered before each write.
 const CHUNK: usize = 16 * 1024;
 
 /// A streaming XML writer that produces the same format as [`crate::Element::to_xml`].
@@ -22,7 +22,7 @@ pub struct XmlStream<W> {
 
 impl<W: io::Write> XmlStream<W> {
     pub fn new(out: W) -> Self {
-        // The buffer can grow beyond `CHUNK` before it is flushed.
+        // Reserve extra room, because the buffer can grow beyond `CHUNK` before it is flushed.
         let buffer = String::with_capacity(CHUNK + CHUNK / 4);
         Self { out, buffer, open: Vec::new(), in_tag: false, failed: None }
     }

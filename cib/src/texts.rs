@@ -1,8 +1,8 @@
 //! Incremental XML serialization that caches the text of unchanged sections.
 //!
-//! Versions of a CIB share unchanged subtrees, so a section at the same address has the same text.
-//! Serializing a megabyte takes milliseconds, but with the cache only the changed sections take
-//! time.
+//! Versions of a CIB share unchanged subtrees, so a section at the same memory address has the same
+//! text. Serializing a megabyte takes milliseconds, but with the cache only the changed sections
+//! take time.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -17,7 +17,8 @@ const DEPTH: usize = 2;
 /// A cache of the serialized sections of a CIB.
 #[derive(Debug, Default)]
 pub struct XmlCache {
-    /// The cached texts, keyed by section address. Holding the `Arc` prevents reuse of the address.
+    /// The cached texts, keyed by the section's memory address. Holding the `Arc` prevents reuse of
+    /// the address.
     kept: BTreeMap<usize, (Arc<Element>, Arc<str>)>,
 }
 

@@ -68,7 +68,6 @@ impl Element {
         &self.name
     }
 
-    /// Changes the element's name.
     pub fn rename(&mut self, name: impl AsRef<str>) {
         self.name = name.as_ref().into();
     }
@@ -78,7 +77,6 @@ impl Element {
         self.line
     }
 
-    /// Sets the source line number.
     pub fn set_line(&mut self, line: u32) {
         self.line = line;
     }

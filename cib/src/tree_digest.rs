@@ -1,10 +1,10 @@
 //! An incremental CIB digest that reuses the digests of unchanged subtrees.
 //!
 //! An element's digest is computed from the digests of its children, whereas [`crate::digest::v2`]
-//! hashes the whole text. Both ignore the same origin attributes. Versions of a CIB share unchanged
-//! subtrees, so most digests come from the cache.
+//! hashes the whole text. Both ignore the attributes that record who last changed the CIB and when.
+//! Versions of a CIB share unchanged subtrees, so most digests come from the cache.
 //!
-//! With 1,000 resources, hashing the whole text would cost every replica 2 ms for each change.
+//! With 1,000 resources, hashing the whole text would cost every node 2 ms for each change.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -15,11 +15,11 @@ use crate::digest::{PROVENANCE, hex};
 use crate::tree::{Content, Element};
 use crate::xml::is_mixed;
 
-/// The depth at which a whole subtree is hashed as text. These subtrees are the children of the
-/// sections.
+/// The depth at which a whole subtree is hashed as text. These subtrees are the entries of the
+/// CIB's sections, such as single resources.
 const DEPTH: usize = 3;
 
-/// The number of stale cache entries that is always tolerated.
+/// The number of stale entries that the cache may always hold without being pruned.
 const PARTS_MIN: usize = 64;
 
 /// The prefix that distinguishes tree digests from other digests.
@@ -30,12 +30,13 @@ type Bytes = [u8; 16];
 /// A cache of the subtree digests of recently hashed CIBs.
 #[derive(Clone, Debug, Default)]
 pub struct TreeDigests {
-    /// The cached digests, keyed by subtree address. Holding the `Arc` prevents reuse of the
-    /// address.
+    /// The cached digests, keyed by the subtree's memory address. Holding the `Arc` prevents reuse
+    /// of the address.
     kept: BTreeMap<usize, (Arc<Element>, Bytes)>,
 }
 
-/// Returns `true` if `digest` is a tree digest.
+/// Returns `true` if `digest` was computed by `TreeDigests`, as opposed to being a Pacemaker-style
+/// digest of the whole text.
 pub fn is_tree_digest(digest: &str) -> bool {
     digest.starts_with(DIGEST_PREFIX)
 }
@@ -130,7 +131,7 @@ mod tests {
         for step in 0..200 {
             let digest = kept.digest(&document);
             assert!(is_tree_digest(&digest));
-            // Simulate another replica, which parses the CIB from text.
+            // Simulate another node, which parses the CIB from text and has an empty cache.
             let read = parse(&document.to_xml()).unwrap();
             assert_eq!(TreeDigests::default().digest(&read), digest, "step {step}");
             assert!(!seen.contains(&digest), "step {step} changed nothing");

@@ -59,7 +59,7 @@ impl Version {
 /// The scope of a CIB change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ChangeScope {
-    /// At most the version differs.
+    /// Nothing differs, except possibly the version.
     Nothing,
     /// Only data that the cluster maintains differs, such as the status section, the DC or the
     /// quorum state.

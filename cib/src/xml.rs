@@ -97,7 +97,7 @@ impl Element {
             return newline(out, level);
         }
         if is_mixed(self) {
-            // Indentation would change the text content.
+            // Write the content without indentation, which would change the element's text.
             self.write_start_open(out, level, left_out);
             out.push('>');
             self.content().iter().for_each(|content| content.write(out, None, left_out));

@@ -29,7 +29,8 @@ pub struct ParseError {
 /// 12 levels.
 pub(crate) const DEPTH_MAX: usize = 200;
 
-/// The maximum number of attributes per element, not counting well-known names.
+/// The maximum number of attributes per element, not counting the well-known CIB attribute names
+/// that `Name` interns.
 ///
 /// The limit bounds the quadratic check for duplicates. The largest real elements, in transition
 /// graphs, have a few hundred attributes.
@@ -89,7 +90,8 @@ fn place(text: &str, at: usize, reason: String) -> ParseError {
 /// Builds the tree from the reader's events.
 struct Builder<'a> {
     text: &'a str,
-    /// The line of the last start tag, and the byte at which that line ends.
+    /// The line number of the last start tag. `line_end` is the byte offset at which that line
+    /// ends.
     line: u32,
     line_end: usize,
     /// The unclosed elements, outermost first.
@@ -107,7 +109,7 @@ struct OpenElement<'a> {
     name: &'a str,
     /// The element, still without content.
     element: Element,
-    /// The index in the builder's `content` list at which this element's content starts.
+    /// The index in `Builder::content` at which this element's content starts.
     begin: usize,
 }
 
@@ -117,12 +119,13 @@ impl<'a> Builder<'a> {
         let mut reader = quick_xml::Reader::from_str(text);
         let config = reader.config_mut();
         config.trim_text_start = true;
-        // This parser does these checks itself to give better error messages.
+        // Disable quick-xml's checks of end tags and ampersands. This parser does them itself to
+        // give better error messages.
         config.check_end_names = false;
         config.allow_unmatched_ends = true;
         config.allow_dangling_amp = true;
-        // `after` is the end of the last markup. `has_text` is set once the text after it has been
-        // processed.
+        // `after` is the offset at which the last tag or other markup ended. `has_text` is set once
+        // the text that follows it has been processed.
         let mut after =
             if text.starts_with(BYTE_ORDER_MARK) { BYTE_ORDER_MARK.len_utf8() } else { 0 };
         let mut has_text = false;
@@ -294,8 +297,8 @@ impl<'a> Builder<'a> {
             );
         }
         let is_plain = is_plain(tag);
-        // Detect duplicates with one bit per well-known name, because quick-xml's own check is
-        // quadratic.
+        // Detect duplicate attributes with one bit per interned name, because quick-xml's own check
+        // is quadratic.
         let mut seen = [0_u64; 4];
         let mut others = 0;
         let mut previous_end = name_length;
@@ -414,7 +417,7 @@ fn refuse_tag_in_value(name: &str, raw: &str) -> Result<(), OffsetError> {
     })
 }
 
-/// Describes an error in the attribute that follows the byte `after` of a tag.
+/// Describes a syntax error in the attribute that follows byte offset `after` of `tag`.
 #[cold]
 fn bad_attribute(error: &AttrError, tag: &str, after: usize) -> OffsetError {
     let rest = tag[after..].trim_start_matches(SPACE);

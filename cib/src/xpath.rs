@@ -47,8 +47,8 @@ pub struct Query(Expr);
 /// The maximum number of node visits per query, enough for about 100 passes over a 10 MB document.
 const VISITS_MAX: u64 = 8_000_000;
 
-/// The limit on a query's work other than node visits: evaluating expressions, comparing strings
-/// and copying nodes.
+/// The maximum amount of work per query apart from node visits, such as evaluating expressions,
+/// comparing strings and copying nodes.
 const OPERATIONS_MAX: usize = 100_000_000;
 
 impl Query {
@@ -104,7 +104,8 @@ pub fn select<'a>(root: &'a Element, xpath: &str) -> Result<Vec<Match<'a>>, XPat
     Query::parse(xpath)?.select(root)
 }
 
-/// Returns a mutable reference to the element at an index path from [`select`].
+/// Returns a mutable reference to the element at `place`, a list of child indices as returned by
+/// [`select`].
 pub fn at_mut<'a>(root: &'a mut Element, place: &[usize]) -> Option<&'a mut Element> {
     place.iter().try_fold(root, |element, at| match element.content_mut().get_mut(*at)? {
         Content::Element(child) => Some(std::sync::Arc::make_mut(child)),
@@ -155,7 +156,7 @@ impl<'a> Node<'a> {
         }
     }
 
-    /// Estimates the operations that [`Node::text`] takes.
+    /// Estimates the cost of calling [`Node::text`], in the units of the query's work limit.
     fn text_cost(&self) -> usize {
         match (self.attribute, self.chain.last()) {
             (None, Some(element)) => element.descendants().count(),
@@ -169,12 +170,12 @@ impl<'a> Node<'a> {
 #[derive(Default)]
 struct NodeSet<'a> {
     nodes: Vec<Node<'a>>,
-    /// The number of nodes after duplicates were last dropped.
+    /// The number of nodes that remained after the last deduplication.
     distinct: usize,
 }
 
 impl<'a> NodeSet<'a> {
-    /// The minimum number of new nodes that justifies deduplication.
+    /// The minimum number of added nodes before duplicates are removed again.
     const SLACK: usize = 1 << 14;
 
     fn add(&mut self, nodes: Vec<Node<'a>>) {
@@ -234,7 +235,8 @@ impl<'a> Eval<'a> {
         if self.visits > VISITS_MAX { Err(XPathError::TooCostly) } else { Ok(()) }
     }
 
-    /// Charges work other than tree traversal against the query's limit.
+    /// Adds `operations` to the query's cost, and fails if the cost exceeds its limit. Tree
+    /// traversal is counted separately.
     fn spend(&mut self, operations: usize) -> Result<(), XPathError> {
         self.operations = self.operations.saturating_add(operations);
         if self.operations > OPERATIONS_MAX { Err(XPathError::TooCostly) } else { Ok(()) }

@@ -174,7 +174,8 @@ pub fn metadata(name: &AgentName) -> Result<String, MetadataError> {
     }
     let text = query_metadata(&program, &[], name)?;
     if let Some(stamp) = stamp {
-        // The cache is only an optimization, so write errors are ignored.
+        // Store the metadata in the cache. The cache is only an optimization, so write errors are
+        // ignored.
         let _slower = std::fs::create_dir_all(CACHE)
             .and_then(|()| std::fs::write(&cached, format!("{stamp}{text}")));
     }
@@ -197,7 +198,8 @@ fn query_metadata(
     let mut command = Command::new(program);
     command.args(arguments).stdin(Stdio::null());
     if name.is_stonith() {
-        // Some fence agents read only their command line, and others only stdin.
+        // Request the metadata both on the command line and on stdin, because some fence agents
+        // read only one of them.
         command.args(["-o", "metadata"]);
         let input = std::io::pipe().and_then(|(reader, mut writer)| {
             std::io::Write::write_all(&mut writer, b"action=metadata\n").map(|()| reader)
@@ -280,7 +282,7 @@ fn plain_metadata(kind: &str, description: &str) -> String {
 
 fn service_metadata(name: &AgentName) -> Result<String, MetadataError> {
     let kind = &name.kind;
-    // Prefer the init script, as the executor does.
+    // For the `service` standard, prefer an init script to a systemd unit, as the executor does.
     let script = AgentName { standard: "lsb".to_owned(), ..name.clone() };
     if name.standard == "service" && program(&script).is_some() {
         return Ok(plain_metadata(kind, "LSB init script"));
@@ -365,7 +367,7 @@ fn validate_device(name: &AgentName, parameters: &[(String, String)]) -> Option<
     command.envs([exec::fence_agent::QUIET_PYTHON]);
     let options = validation_options(&metadata, parameters)?;
     let mut agent = command.spawn().ok()?;
-    // The agent may close stdin before it has read everything.
+    // Ignore write errors, because the agent may close stdin before it has read everything.
     let _unread = agent.stdin.take()?.write_all(options.as_bytes());
     let Some(done) = wait_with_timeout(VALIDATION_TIMEOUT, agent) else {
         return Some(timed_out_validation());
@@ -384,7 +386,7 @@ fn wait_with_timeout(timeout: Duration, agent: Child) -> Option<Output> {
     let watch = std::thread::spawn(move || {
         let late = is_over.recv_timeout(timeout) == Err(mpsc::RecvTimeoutError::Timeout);
         if late {
-            // The process group may have just exited.
+            // Ignore a failure to kill, because the process group may have just exited.
             let _gone = killpg(group, Signal::SIGKILL);
         }
         late
@@ -424,8 +426,8 @@ pub fn private_parameters(name: &AgentName) -> PrivateParameters {
     metadata.as_ref().map(cib::secrets::declared).unwrap_or_default()
 }
 
-/// Returns a masker that uses the metadata of local agents. For agents installed only on other
-/// nodes, it uses the CIB's status section.
+/// Returns a masker that learns which parameters are secret from the metadata of local agents. For
+/// agents installed only on other nodes, it uses the CIB's status section.
 pub fn masking(document: &cib::Element) -> Masking<'_> {
     Masking::new(|agent| {
         let name = AgentName {
@@ -499,9 +501,9 @@ mod tests {
     fn passwords_are_masked_in_agent_output() {
         let given = [("Passwd", "secret"), ("ip", "10.0.0.1"), ("password", "")]
             .map(|(name, value)| (name.to_owned(), value.to_owned()));
-        let said = b"no option Passwd=secret\n\n ip=10.0.0.1 is wrong ";
+        let output = b"no option Passwd=secret\n\n ip=10.0.0.1 is wrong ";
         let shown = ["no option Passwd=******", "ip=10.0.0.1 is wrong"];
-        assert_eq!(super::masked_lines(said, &given, &Default::default()), shown);
+        assert_eq!(super::masked_lines(output, &given, &Default::default()), shown);
     }
 
     #[test]

@@ -13,7 +13,8 @@ use pcs::metadata::{
     AgentMetadata, AgentSource, NoMetadata, OptionClass, Parameter, Validation, class_options,
 };
 
-/// The source of agent metadata, with the paths of any substitute programs.
+/// The source of agent metadata: the installed agents, or the programs that `PCS.SETTINGS.*_exec`
+/// variables name in their place.
 #[derive(Clone, Debug, Default)]
 pub struct Agents {
     crm_resource: Option<PathBuf>,
@@ -23,7 +24,7 @@ pub struct Agents {
     batch: Option<Arc<Mutex<Batch>>>,
 }
 
-/// The metadata cache for a batch of commands.
+/// The agent metadata cached while several `pcs` commands run as one batch.
 #[derive(Debug, Default)]
 struct Batch {
     metadata: BTreeMap<String, Result<AgentMetadata, NoMetadata>>,
@@ -78,8 +79,9 @@ fn validation_args(name: &AgentName, parameters: &[(String, String)]) -> Vec<Str
     words
 }
 
-/// Validates parameters with a substitute program. Returns `None` if the agent class has no
-/// validation or the output cannot be parsed.
+/// Validates parameters by running `program`, which stands in for `crm_resource` or
+/// `stonith_admin`. Returns `None` if the agent class has no validation or the output cannot be
+/// parsed.
 fn validate_with_program(
     program: &Path,
     name: &AgentName,
@@ -91,14 +93,15 @@ fn validate_with_program(
     let words = validation_args(name, parameters);
     let done = Command::new(program).args(words).stdin(Stdio::null()).output().ok()?;
     let answer = cib::parse(&String::from_utf8_lossy(&done.stdout)).ok()?;
-    let said = answer.descendants().filter(|e| e.name() == "output");
-    let said = said.filter(|e| e.get("source") == Some("stderr"));
-    let output = said.flat_map(|e| lines(&e.text())).collect();
+    let stderr = answer.descendants().filter(|e| e.name() == "output");
+    let stderr = stderr.filter(|e| e.get("source") == Some("stderr"));
+    let output = stderr.flat_map(|e| lines(&e.text())).collect();
     Some(Validation { valid: done.status.success(), is_installed: true, output })
 }
 
 impl Agents {
-    /// Reads the paths of substitute programs from the environment.
+    /// Reads the `PCS.SETTINGS.*_exec` environment variables, which name programs to query instead
+    /// of the installed agents.
     pub fn from_environment() -> Self {
         Self {
             crm_resource: setting("crm_resource"),
@@ -109,8 +112,8 @@ impl Agents {
         }
     }
 
-    /// Returns a source for a batch of commands. It caches each agent's metadata and skips
-    /// parameter validation by agents.
+    /// Returns a copy for running several `pcs` commands as one batch. It caches each agent's
+    /// metadata and does not ask agents to validate parameters.
     pub fn for_batch(&self) -> Self {
         Self { batch: Some(Arc::default()), ..self.clone() }
     }
@@ -119,7 +122,8 @@ impl Agents {
         self.batch.as_ref()?.lock().ok()
     }
 
-    /// Returns the number of failed metadata lookups in the batch.
+    /// Returns the number of metadata lookups that have failed since `for_batch` created this
+    /// value.
     pub fn failed_lookups(&self) -> usize {
         self.batch().map_or(0, |batch| batch.failed_lookups)
     }

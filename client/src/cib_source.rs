@@ -46,7 +46,7 @@ pub enum SourceError {
     /// The shadow copy named by `CIB_shadow` does not exist.
     #[error("there is no shadow copy `{name}`; `crm_shadow --create {name}` makes one")]
     NoShadow { name: String },
-    /// The request was refused.
+    /// The requested CIB change was rejected.
     #[error(transparent)]
     Refused(#[from] EditError),
     /// The cluster returned an error.
@@ -89,8 +89,8 @@ pub trait Cluster {
     /// Returns an error if the cluster is unreachable or rejects the request.
     fn query(&mut self, section: Option<&str>) -> Result<Element, SourceError>;
 
-    /// Returns the CIB without waiting for this node's disk. The result may lack the latest
-    /// configuration changes.
+    /// Returns the CIB without waiting for this node to write pending changes to disk. The result
+    /// may lack the latest configuration changes.
     ///
     /// # Errors
     /// Returns an error if the cluster is unreachable or rejects the request.
@@ -118,7 +118,7 @@ pub fn connect() -> Result<Box<dyn Cluster>, SourceError> {
 /// The location of the CIB.
 pub enum CibSource {
     File(PathBuf),
-    /// A shadow copy and its file.
+    /// A shadow copy of the CIB, as created by `crm_shadow`.
     Shadow {
         /// The name in `CIB_shadow`.
         name: String,
@@ -263,7 +263,8 @@ pub fn read_cib(path: &Path) -> Result<Element, SourceError> {
     Err(SourceError::NotWhole { path: path.to_owned(), name: document.name().to_owned() })
 }
 
-/// Reads a CIB and adds an empty status section if there is none, as in a node's on-disk CIB.
+/// Reads a CIB and adds an empty status section if there is none. A node's on-disk CIB, for
+/// example, has no status section.
 fn read_with_status(path: &Path) -> Result<Element, SourceError> {
     read_cib(path).map(with_status)
 }
@@ -279,15 +280,16 @@ fn with_status(document: Element) -> Element {
 pub fn read_text(path: &Path) -> Result<String, SourceError> {
     let fail = |source| SourceError::File { path: path.to_owned(), verb: "read", source };
     let file = fs::File::open(path).map_err(fail)?;
-    // The length is only a hint, because a pipe has none and a file may grow.
+    // Use the file's length only as a hint, because a pipe has none and a file may grow.
     let length = file.metadata().map_or(0, |about| about.len());
     if length > BYTES_MAX {
         return Err(fail(too_large()));
     }
     let length = usize::try_from(length).map_or(0, |length| length + 1);
-    // glibc uses `mmap` for a large block, but after that block is freed, it takes the next one of
-    // that size from the heap. This dummy allocation thus puts the text on the heap, where parsing
-    // and scheduling can later reuse its pages. That saves about a tenth of the scheduling time.
+    // Allocate and free a dummy block, so that the real buffer comes from the heap. glibc uses
+    // `mmap` for a large block, but after freeing one it takes the next of that size from the heap.
+    // Parsing and scheduling can later reuse those pages, which saves about a tenth of the
+    // scheduling time.
     drop(std::hint::black_box(Vec::<u8>::with_capacity(length)));
     let mut bytes = Vec::with_capacity(length);
     read_all(file, &mut bytes).map_err(fail)?;
@@ -330,7 +332,7 @@ fn too_large() -> std::io::Error {
     std::io::Error::other(format!("it has more than {MEGABYTES_MAX} MB"))
 }
 
-/// Overwrites a file with the CIB, preserving the file's identity.
+/// Overwrites a file with the CIB in place, so that its links, owner and mode are kept.
 ///
 /// # Errors
 /// Returns an error if the file cannot be written. The old content is then kept.
@@ -377,7 +379,7 @@ mod tests {
         let before = std::fs::read(&path).unwrap();
         assert_eq!(source.change(&create).unwrap_err().code(), ExitCode::Exists);
         assert_eq!(std::fs::read(&path).unwrap(), before);
-        // A node's on-disk CIB has no status section.
+        // Check that a missing status section is added, because a node's on-disk CIB has none.
         std::fs::write(&path, "<cib epoch=\"1\"><configuration/></cib>").unwrap();
         assert!(source.query().unwrap().child("status").is_some());
         assert_eq!(std::fs::read_dir(&directory).unwrap().count(), 1);

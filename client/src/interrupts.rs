@@ -1,4 +1,5 @@
-//! Defers SIGINT, SIGTERM and SIGHUP while a command has a temporary change in place.
+//! Defers SIGINT, SIGTERM and SIGHUP while a command has made a temporary change to the cluster
+//! that it must undo.
 //!
 //! A signal ends the command's waits immediately, but terminates the process only after the change
 //! is undone.
@@ -26,7 +27,8 @@ impl SignalGuard {
     pub fn new(message: String) -> Self {
         let ignored = ignored();
         let mut signals = SigSet::empty();
-        // A signal that is ignored, for example because of `nohup` or `&`, must not end a wait.
+        // Leave out signals that are ignored, for example because of `nohup` or `&`. They must not
+        // interrupt the command.
         SIGNALS
             .into_iter()
             .filter(|signal| !ignored(*signal))
@@ -46,7 +48,7 @@ impl SignalGuard {
 impl Drop for SignalGuard {
     fn drop(&mut self) {
         if self.is_signal_pending() {
-            // The write fails if the terminal is gone.
+            // Ignore a write error, because the terminal may be gone.
             let _gone = writeln!(io::stderr(), "Interrupted: {}", self.message);
         }
         // If unblocking fails, the signals stay blocked until the process exits.
@@ -65,8 +67,8 @@ fn ignored() -> impl Fn(Signal) -> bool {
 /// The interval for polling for a pending signal.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// Completes when a blocked termination signal is pending, or never if none is blocked. The signal
-/// stays pending, so it still terminates the process later.
+/// Completes when a blocked termination signal is pending. If no termination signal is blocked, it
+/// never completes. The signal stays pending, so it still terminates the process later.
 pub(crate) async fn interrupted() {
     let mut held = SigSet::empty();
     let blocked = SigSet::thread_get_mask().unwrap_or(held);

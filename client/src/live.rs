@@ -27,7 +27,8 @@ use wire::tools::{
 const ELECTION_RETRIES: u32 = 15;
 const ELECTION_PAUSE: Duration = Duration::from_millis(200);
 
-/// The timeout for the probes at the end of a migration from Pacemaker.
+/// The time to wait for resource probes to finish before maintenance mode ends after a migration
+/// from Pacemaker.
 const PROBES_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// An error from a request to the local node daemon.
@@ -90,14 +91,15 @@ pub struct Live {
     client: ClusterClient<Channel>,
     caller: Caller,
     read_only: bool,
-    /// `true` to finish a migration from Pacemaker even if the first plan would disrupt resources.
+    /// `true` to end maintenance mode after a migration from Pacemaker even if the resulting
+    /// transition would disrupt resources.
     force: bool,
     is_filtered: bool,
-    /// The background request started by `prefetch_info`.
+    /// The pending background request for the cluster's runtime state, started by `prefetch_info`.
     prefetched_info: Option<JoinHandle<Result<LiveInfo, LiveError>>>,
 }
 
-/// The address of a node daemon, and the identity that a client gives to it.
+/// The address of a node daemon, and the identity that a client presents to that daemon.
 #[derive(Clone, Debug)]
 pub struct Endpoint {
     socket: PathBuf,
@@ -109,7 +111,8 @@ pub struct Endpoint {
 }
 
 impl Endpoint {
-    /// Creates an endpoint for the user of this process. The cluster records changes under the name `tool`.
+    /// Creates an endpoint that acts as the user of this process. `tool` is the client name that
+    /// the cluster records with each change.
     pub fn new(socket: PathBuf, tool: &str) -> Self {
         Self { socket, tool: tool.to_owned(), user: None, remote_variable: None }
     }
@@ -123,7 +126,8 @@ impl Endpoint {
         }
     }
 
-    /// Acts on behalf of another user. The node daemon allows that only to privileged callers.
+    /// Makes this endpoint send its requests on behalf of `user`. The node daemon allows this only
+    /// for privileged callers.
     pub fn with_user(self, user: &str) -> Self {
         Self { user: Some(user.to_owned()), ..self }
     }
@@ -212,8 +216,9 @@ impl Live {
         if ExitCode::from_code(outcome.code) != ExitCode::Unsafe || change.ends_move {
             return Ok(outcome);
         }
-        // The change ends a migration from Pacemaker, so the DC requires a check of the resulting
-        // plan.
+        // The change would end maintenance mode after a migration from Pacemaker. The DC allows
+        // that only after a check that the resulting transition disrupts nothing, so run that check
+        // now.
         let objections = if self.wait_idle(PROBES_TIMEOUT)? {
             let document = self.query(None).map_err(|error| LiveError::Failed(error.chain()))?;
             move_over::objections(&document)
@@ -370,7 +375,8 @@ async fn info_with_obstacles(
     mut client: ClusterClient<Channel>,
     caller: Caller,
 ) -> Result<LiveInfo, LiveError> {
-    // The DC is usually another node, so query it in parallel.
+    // Ask the DC what it is waiting for. It is usually another node, so send this request in
+    // parallel with the local one.
     let obstacles = tokio::spawn({
         let (mut client, caller) = (client.clone(), Some(caller.clone()));
         let kind = wire::tools::action::Kind::WaitIdle(WaitIdle { timeout_ms: 0 });
@@ -380,10 +386,11 @@ async fn info_with_obstacles(
     if info.dc.as_ref().is_none_or(|dc| *dc == info.local_node) {
         return Ok(info);
     }
-    // Show the status even if the DC does not respond. The membership layer detects that failure.
+    // Return the local information alone if the DC does not respond. The membership layer detects
+    // that failure.
     let Ok(Ok(response)) = obstacles.await else { return Ok(info) };
     if let Some(waits) = status::live::Wait::list_from_xml(&response.into_inner().xml) {
-        // The DC's list includes everything in the local list.
+        // Replace the local list of pending conditions with the DC's, which includes all of them.
         info.set_waits(waits);
     }
     Ok(info)
@@ -403,8 +410,8 @@ fn why_unreachable(socket: &Path) -> LiveError {
     }
 }
 
-/// Returns the name of a set environment variable that selects a remote cluster. Pacemaker's tools
-/// would connect to that host, so the local cluster must not be changed.
+/// Returns `CIB_server` or `CIB_port` if that environment variable is set. These variables make
+/// Pacemaker's tools connect to a remote cluster, so the local cluster must not be changed.
 fn names_another_host(value: impl Fn(&str) -> Option<std::ffi::OsString>) -> Option<&'static str> {
     let is_set = |name: &&str| value(name).is_some_and(|value| !value.is_empty());
     ["CIB_server", "CIB_port"].into_iter().find(is_set)
@@ -448,7 +455,7 @@ impl Live {
     /// needed to edit the configuration.
     pub fn configuration(&mut self) -> Result<Element, SourceError> {
         let request = QueryRequest { without_status: true, ..QueryRequest::default() };
-        // An older node daemon sends the status section anyway.
+        // Empty the status section here too, because an older node daemon sends it anyway.
         self.query_document(request).map(with_empty_status)
     }
 
@@ -583,13 +590,16 @@ mod tests {
             std::fs::set_permissions(directory.path(), mode).unwrap();
         };
         allow(0o000);
-        let told = std::thread::spawn(move || {
+        let output = std::thread::spawn(move || {
             // Root bypasses permission checks, so switch this thread to an unprivileged user.
             nix::unistd::setfsuid(nix::unistd::Uid::from_raw(65_534));
             why_unreachable(&socket)
         });
-        let told = told.join().unwrap();
+        let output = output.join().unwrap();
         allow(0o700);
-        assert!(matches!(&told, LiveError::Denied(text) if text.contains("haclient")), "{told}");
+        assert!(
+            matches!(&output, LiveError::Denied(text) if text.contains("haclient")),
+            "{output}"
+        );
     }
 }

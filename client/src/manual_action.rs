@@ -27,7 +27,8 @@ pub const ACTIONS: [(&str, &str); 5] = [
     ("force-check", "monitor"),
 ];
 
-/// Returns the nodes on which the resource is active and therefore makes a manual action unsafe.
+/// Returns the nodes on which the resource is active in a way that makes running `action` manually
+/// unsafe.
 ///
 /// `here` is the local node's name. It is `None` if the CIB comes from a file, which does not show
 /// the current state.

@@ -1,9 +1,9 @@
 //! Checks whether leaving maintenance mode after a migration between Pacemaker and Systole would
 //! disrupt a service.
 //!
-//! The DC refuses to end the maintenance mode of a migration unless the tool has checked the plan.
-//! The check therefore applies to every tool, and the DC does not run the scheduler while it
-//! handles a change.
+//! The check runs in the command-line tool, so that the DC need not run the scheduler while it
+//! handles a change. The DC refuses to end such a maintenance mode unless the tool has made the
+//! check, so no tool can skip it.
 
 use std::fmt;
 
@@ -12,14 +12,14 @@ use cib::move_over::without_maintenance;
 use pcs::plan::{Baseline, Consequence};
 use status::clock;
 
-/// A reason to stay in maintenance mode.
+/// A reason to stay in maintenance mode after a migration between Pacemaker and Systole.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Objection {
     /// The cluster has not finished its probes.
     Busy,
     /// The named node is not online, so the state of its resources is unknown.
     Absent(String),
-    /// The first plan contains this disruptive action.
+    /// The first transition after maintenance mode would contain this disruptive action.
     Action(Consequence),
 }
 
@@ -45,7 +45,7 @@ pub fn state(document: &Element) -> pengine::status::Status {
     pengine::status::read(&managed(document), now, &options)
 }
 
-/// Returns the actions of the first plan after maintenance mode.
+/// Returns the actions of the first transition that would run once maintenance mode ends.
 pub fn first_plan(document: &Element) -> Vec<Consequence> {
     let (now, options) = clock::scheduler();
     Baseline::of(&managed(document), now, &options).into_actions()
@@ -66,7 +66,8 @@ pub fn objections(document: &Element) -> Vec<Objection> {
     absent.map(|node| Objection::Absent(node.name)).chain(harmful.map(Objection::Action)).collect()
 }
 
-/// Formats the error message for these objections. `forced` is the command that overrides them.
+/// Formats the error message that lists the reasons to stay in maintenance mode. `forced` is the
+/// command that overrides them.
 pub fn refusal(objections: &[Objection], forced: &str) -> String {
     let lines: String = objections.iter().map(|objection| format!("  * {objection}\n")).collect();
     format!(

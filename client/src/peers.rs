@@ -1,5 +1,5 @@
-//! A pcsd client. It uses HTTPS with a pinned certificate for remote hosts, and a Unix socket for
-//! the local host.
+//! A pcsd client. For remote hosts it uses HTTPS and accepts only the certificate recorded by
+//! `pcs host auth`. For the local host it uses a Unix socket.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -49,10 +49,10 @@ pub enum PcsdError {
     TimedOut(Duration),
     /// The host rejected the token.
     NotAuthorized,
-    /// The user lacks permission for the request. Older versions and the original pcsd send an
-    /// empty reason.
+    /// The user lacks permission for the request. Holds the reason, which is empty if it comes from
+    /// an older version or the original pcsd.
     Forbidden(String),
-    /// The host's certificate differs from the pinned certificate.
+    /// The host's certificate differs from the one recorded by `pcs host auth`.
     OtherCertificate,
     /// The pcsd of this host does not accept connections on its socket.
     NotRunning { socket: PathBuf, reason: String },
@@ -63,7 +63,7 @@ pub enum PcsdError {
     Failed(String),
 }
 
-/// An error in starting the runtime on which requests run.
+/// An error in starting the Tokio runtime for pcsd requests.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot start talking to hosts: {0}")]
 pub struct RuntimeError(std::io::Error);
@@ -125,7 +125,7 @@ struct PinnedVerifier {
     provider: Arc<CryptoProvider>,
 }
 
-/// The error for a certificate that is not the pinned one.
+/// The TLS error for a certificate that differs from the one recorded by `pcs host auth`.
 const OTHER_CERTIFICATE: rustls::Error =
     rustls::Error::InvalidCertificate(CertificateError::ApplicationVerificationFailure);
 

@@ -54,8 +54,9 @@ pub fn replace_with_mode(path: &Path, bytes: &[u8], mode: u32) -> io::Result<()>
     }
     stored?;
     match exec::files::sync_directory(directory) {
-        // The directory may be writable but not readable, and some file systems cannot sync
-        // directories. The file has been replaced anyway.
+        // Ignore these errors from syncing the directory, because the file has been replaced
+        // anyway. A directory may be writable but not readable, and some file systems cannot sync
+        // one.
         Err(error) if matches!(error.kind(), PermissionDenied | InvalidInput | Unsupported) => {
             Ok(())
         }
@@ -85,7 +86,7 @@ pub fn rewrite(path: &Path, bytes: &[u8]) -> io::Result<()> {
     too_large.thread_block()?;
     let written = reserve(&file, bytes.len()).and_then(|()| overwrite(&file, bytes));
     if written.is_err() {
-        // Report the original error, not one from the rollback.
+        // Roll back the failed write. If that fails too, report the original error.
         let _first_error_counts =
             if is_new { fs::remove_file(path) } else { overwrite(&file, &old) };
     }
@@ -106,7 +107,8 @@ fn overwrite(file: &fs::File, bytes: &[u8]) -> io::Result<()> {
         let remains = usize::try_from(remains).map_err(io::Error::other)?;
         file.write_all_at(&[bytes, &vec![b'\n'; remains]].concat(), 0)?;
     }
-    // Another writer may have shortened the file, and `set_len` would then append zeros.
+    // Truncate only if the file is still too long. Another writer may have shortened it, and
+    // `set_len` would then append zeros.
     if file.metadata()?.len() > length {
         file.set_len(length)?;
     }

@@ -8,7 +8,7 @@ use pcs::cluster::protocol::SavedInput;
 
 use crate::cib_source::read_text;
 
-/// The maximum delay between an input's timestamp and the time its file is written.
+/// The maximum delay between a scheduler input's `execution-date` and the time its file is written.
 const WRITTEN_AFTER: Duration = Duration::from_secs(60);
 
 /// Returns the newest scheduler input at or before the Unix time `moment`.
@@ -45,7 +45,7 @@ fn files(directory: &Path) -> io::Result<Vec<(SystemTime, PathBuf)>> {
     Ok(found)
 }
 
-/// Returns `None` if the file is damaged.
+/// Reads a saved scheduler input. Returns `None` if the file is damaged.
 fn read(path: &Path) -> Option<SavedInput> {
     let text = read_text(path).ok()?;
     let file = path.file_name()?.to_string_lossy().into_owned();

@@ -121,7 +121,7 @@ impl Keys {
 
 impl Drop for Keys {
     fn drop(&mut self) {
-        // This fails only if the terminal is gone.
+        // Restore the terminal settings. This fails only if the terminal is gone.
         let _gone = termios::tcsetattr(std::io::stdin(), OptionalActions::Now, &self.before);
     }
 }

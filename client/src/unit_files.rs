@@ -15,7 +15,7 @@ const DIRECTORIES: [&str; 11] = [
     "run/systemd/generator",
     "usr/local/lib/systemd/system",
     "usr/lib/systemd/system",
-    // Except on old distributions, this is the same directory as the previous one.
+    // Except on old distributions, this is the same directory as `usr/lib/systemd/system`.
     "lib/systemd/system",
     "run/systemd/generator.late",
 ];

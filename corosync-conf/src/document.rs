@@ -130,7 +130,8 @@ impl Document {
         let root = open.swap_remove(0);
         match open.last() {
             Some(_) => {
-                // `swap_remove` moved the innermost unclosed section to index 0.
+                // Report the unclosed section that `swap_remove` has moved to index 0, which is the
+                // innermost one.
                 let section = &open[0];
                 let swallowed = section.settings().find(|setting| setting.value.ends_with('}'));
                 Err(match swallowed {
@@ -251,7 +252,8 @@ impl Section {
         self.items.push(Item::Section(section));
     }
 
-    /// Removes the sections with this name that match `unwanted`, and returns their number.
+    /// Removes the sections that have this name and match `unwanted`. Returns the number of removed
+    /// sections.
     pub fn remove_sections(
         &mut self,
         name: &str,
@@ -305,7 +307,8 @@ impl Section {
         self.items.iter().all(|item| matches!(item, Item::Comment(_) | Item::Blank))
     }
 
-    /// Returns the number of leading comments that must stay above a newly inserted first setting.
+    /// Returns the number of comments that form the section's heading. A setting that is inserted
+    /// at the top goes below them.
     fn heading_len(&self) -> usize {
         let end = self.items.iter().position(|item| !matches!(item, Item::Comment(_)));
         // Comments directly above a subsection belong to that subsection.

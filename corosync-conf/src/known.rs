@@ -24,7 +24,7 @@ pub(super) enum Kind {
 
 const U32: Kind = Kind::Number(0, u32::MAX as u64);
 
-/// The valid votes per node, limited so that the sum over all nodes fits in a `u32`.
+/// The allowed range of a node's votes, limited so that the sum over all nodes fits in a `u32`.
 const VOTES: Kind = Kind::Number(0, u32::MAX as u64 / NODES_MAX as u64);
 
 const TOTEM: &[(&str, Kind)] = &[
@@ -251,7 +251,8 @@ fn check_settings(
                 &setting.key,
                 &format!("section '{}'", section.name),
                 setting.line,
-                // A typo in an ignored key is harmless.
+                // Suggest only keys that have an effect, because a typo in an ignored key is
+                // harmless.
                 keys.iter().filter(|(_, kind)| !matches!(kind, Kind::Ignored)).map(|(key, _)| *key),
                 problems,
             ),

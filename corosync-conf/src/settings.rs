@@ -46,12 +46,12 @@ pub struct Conf {
 /// names for compatibility with tools.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Transport {
-    /// Up to eight links.
+    /// `knet`, which allows up to eight links.
     #[default]
     Knet,
-    /// One link.
+    /// `udpu`, which allows one link.
     Udpu,
-    /// One link. corosync would use multicast.
+    /// `udp`, which allows one link. corosync would use multicast for it.
     Udp,
 }
 
@@ -69,12 +69,12 @@ impl Transport {
 /// The policy for choosing the links that carry data. Heartbeats always use all links.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum LinkMode {
-    /// The best live link.
+    /// Use the best working link.
     #[default]
     Passive,
-    /// All live links.
+    /// Use all working links.
     Active,
-    /// The links in rotation.
+    /// Use the links in rotation.
     RoundRobin,
 }
 
@@ -210,8 +210,8 @@ impl Conf {
 
     /// Returns the effective token timeout in milliseconds.
     ///
-    /// `default_ms` applies if the file sets no token, and an unusably short token is replaced by a
-    /// safe one. `token_coefficient` is added only if the file sets it, because Systole has no
+    /// `default_ms` applies if the file sets no `token`, and an unusably short timeout is replaced
+    /// by a safe one. `token_coefficient` is added only if the file sets it, because Systole has no
     /// circulating token that needs more time per node.
     pub fn token_ms(&self, default_ms: u64) -> u64 {
         let base = self.totem.token_ms.unwrap_or(default_ms);
@@ -344,7 +344,7 @@ fn read_totem(document: &Document, problems: &mut Vec<Problem>) -> TotemSettings
         Some("udp") => Transport::Udp,
         _ => Transport::Knet,
     };
-    // corosync treats 0 as unset.
+    // Treat `token: 0` as unset, as corosync does.
     let token_ms = number(totem, "token").filter(|ms| *ms != 0);
     let token_line = totem.and_then(|totem| totem.setting("token")).map(|token| token.line);
     if let Some(token @ ShortToken::Unusable(_)) = token_ms.and_then(ShortToken::of) {

@@ -12,8 +12,8 @@ pub const TOKEN_MS_SAFE: u64 = 1_000;
 /// A token timeout below [`TOKEN_MS_SAFE`], in milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ShortToken {
-    /// Healthy nodes would lose each other. Commands reject such a value, and the node daemon
-    /// replaces it.
+    /// The timeout is so short that healthy nodes would declare each other lost. Commands reject
+    /// such a value, and the node daemon replaces it.
     Unusable(u64),
     /// The timeout works only while the hosts and the network are lightly loaded.
     Risky(u64),
@@ -30,7 +30,7 @@ impl ShortToken {
         }
     }
 
-    /// Returns the command that sets a safe token.
+    /// Returns the `pcs` command that sets a safe token timeout.
     pub fn remedy() -> String {
         format!("pcs cluster config update totem token={TOKEN_MS_SAFE}")
     }

@@ -140,8 +140,8 @@ impl Inputs {
     }
 }
 
-/// Returns the next file number of a series, wrapping around at `limit`. Returns 0 if the counter
-/// file is missing or corrupt.
+/// Returns the number for the next saved scheduler input, from the counter file of its series.
+/// Wraps around at `limit`, and returns 0 if the file is missing or corrupt.
 fn next_number(counter: &Path, limit: Option<u64>) -> u64 {
     let last = fs::read_to_string(counter).ok().and_then(|text| text.trim().parse::<u64>().ok());
     let next = last.map_or(0, |last| last.wrapping_add(1));
@@ -162,7 +162,7 @@ fn compress(text: &str, mut pause: impl FnMut(Duration)) -> io::Result<Vec<u8>> 
     encoder.finish()
 }
 
-/// Reads a compressed or uncompressed input.
+/// Reads a saved scheduler input, which may be compressed with bzip2.
 ///
 /// # Errors
 /// Returns an error if the file cannot be read or decompressed.

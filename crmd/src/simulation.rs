@@ -24,7 +24,7 @@ pub struct Spec {
     pub rc: i32,
 }
 
-/// A text that does not have the form of a [`Spec`].
+/// The error returned when a string cannot be parsed as a [`Spec`].
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "`{0}` is no operation; write RESOURCE_TASK_INTERVAL@NODE=RC, like web_monitor_10000@node1=7"
@@ -153,8 +153,8 @@ pub fn known(status: &Status) -> AgentsByResource {
     known
 }
 
-/// Simulates a transition graph. `failures` lists the results to inject, and `known` resolves
-/// resource names.
+/// Simulates a transition graph. `failures` lists the results to inject, and `known` maps resource
+/// names to their agents.
 pub fn execute(
     graph: TransitionGraph,
     document: &mut Element,
@@ -211,8 +211,8 @@ fn act(
     }
 }
 
-/// Returns the name of an action's resource. An instance of an anonymous clone has its instance
-/// number only if `known` lacks the plain id.
+/// Returns the name of an action's resource. For an instance of an anonymous clone, the name
+/// includes the instance number only if `known` has no entry for the ID without it.
 fn resource_name(action: &GraphAction, known: &AgentsByResource) -> String {
     let Some(resource) = &action.resource else { return String::new() };
     match &resource.long_id {
@@ -254,7 +254,7 @@ fn operation(
     });
     let rc = spec.map_or(target, |spec| spec.rc);
     let done = rc == target;
-    // The history must be created before the failure is counted.
+    // Find or create the resource's history first, because the fail count is named after its ID.
     let history = histories.find(document, action, &resource).element;
     let history = history.id().unwrap_or(&resource).to_owned();
     if spec.is_some() {
@@ -267,7 +267,8 @@ fn operation(
     let recorded =
         OperationResult { rc, failed: !done, reason: "User-injected result", now, digest: true };
     record(histories.find(document, action, &resource), action, &recorded);
-    // An injected result ends the transition, even if it equals the expected one.
+    // Report any injected result as a failure that ends the transition, even if it equals the
+    // expected result.
     (steps, spec.is_none())
 }
 
@@ -301,7 +302,7 @@ fn record(history: histories::History<'_>, action: &GraphAction, result: &Operat
     let name = element.id().unwrap_or_default().to_owned();
     let node = action.node.clone().unwrap_or_default();
     let interval = action.interval_ms();
-    // A reload leaves the resource in the same state as a start.
+    // Record a reload as a start, because it leaves the resource in the same state.
     let task = match &action.task {
         Task::Agent(AgentAction::Reload | AgentAction::ReloadAgent) => "start",
         task => task.name(),
@@ -351,7 +352,7 @@ fn record(history: histories::History<'_>, action: &GraphAction, result: &Operat
         }
     }
     for id in ids {
-        // An existing entry keeps its position.
+        // Add the history entry only if it is missing. An existing entry is updated in place.
         if !element.children().any(|entry| entry.id() == Some(id.as_str())) {
             element.push(Element::new("lrm_rsc_op").with("id", id.as_str()));
         }
@@ -457,7 +458,7 @@ pub fn inject(
 }
 
 /// Returns `true` if an injected result counts as a failure, regardless of the expected result.
-/// Success does not count, nor does "not running" from a non-recurring operation.
+/// Every result counts except success and, for a non-recurring operation, "not running".
 fn counts_as_failure(rc: i32, interval_ms: u64) -> bool {
     rc != 0 && (rc != 7 || interval_ms > 0)
 }

@@ -8,16 +8,16 @@ use crate::core::{Balancer, Forward, Rates, ServerAddress, Settings, Table};
 use crate::ipvs::{self, Ipvs};
 use crate::nftables::{self, Nftables};
 
-/// The kernel state of one director.
+/// The IPVS or nftables state of one load balancer resource.
 #[derive(Debug)]
 pub(crate) struct Kernel {
     id: String,
-    /// The balancer that the current settings select.
+    /// The backend, IPVS or nftables, that the current settings select.
     balancer: Balancer,
     active: ActiveBalancer,
 }
 
-/// The balancer in use, with the state that was applied to it.
+/// The backend in use, with the state that was applied to it.
 #[derive(Debug)]
 enum ActiveBalancer {
     Ipvs(Ipvs),
@@ -47,26 +47,29 @@ impl ActiveBalancer {
     }
 }
 
-/// Returns the balancer for these settings on this host.
+/// Returns the backend, IPVS or nftables, to use for these settings on this host.
 pub(crate) fn balancer(settings: &Settings) -> Result<Balancer, String> {
     settings.balancer(ipvs::is_available()).map_err(|error| error.to_string())
 }
 
 impl Kernel {
-    /// Selects a balancer and enables IP forwarding if needed. Does not install any rules yet.
+    /// Selects IPVS or nftables and enables IP forwarding if needed. Does not install any rules
+    /// yet.
     pub(crate) fn new(id: &str, settings: &Settings) -> Result<Self, String> {
         let balancer = balancer(settings)?;
         enable_forwarding(settings, balancer)?;
         Ok(Self { id: id.to_owned(), balancer, active: ActiveBalancer::new(balancer, id) })
     }
 
-    /// Selects the balancer for new settings. They take effect with the next [`Kernel::apply`].
+    /// Selects IPVS or nftables for new settings. The settings take effect with the next
+    /// [`Kernel::apply`].
     pub(crate) fn change(&mut self, settings: &Settings) -> Result<(), String> {
         self.balancer = balancer(settings)?;
         enable_forwarding(settings, self.balancer)
     }
 
-    /// Updates the kernel to match `table`, switching balancers if necessary.
+    /// Updates the kernel to match the servers and weights in `table`, switching between IPVS and
+    /// nftables if necessary.
     pub(crate) async fn apply(&mut self, settings: &Settings, table: &Table) -> Result<(), String> {
         if self.active.balancer() == self.balancer {
             return self.active.apply(settings, table).await;
@@ -101,14 +104,14 @@ impl Kernel {
         nftables::blocking_chain(settings).await
     }
 
-    /// Returns `true` if the director must emulate least-connection scheduling by adjusting
-    /// weights, because the balancer ignores connection counts.
+    /// Returns `true` if least-connection scheduling must be emulated by adjusting weights, because
+    /// the nftables backend ignores connection counts.
     pub(crate) fn needs_shares(&self) -> bool {
         self.balancer == Balancer::Nftables
     }
 
     /// Returns `true` if the kernel can count connections. With direct routing, responses bypass
-    /// the director, and only IPVS can count without them.
+    /// the director, and only IPVS can count connections without seeing the responses.
     pub(crate) fn has_counts(&self, settings: &Settings) -> bool {
         self.balancer == Balancer::Ipvs || settings.forward != Forward::Direct
     }
@@ -138,7 +141,8 @@ impl Kernel {
         gone: &[ServerAddress],
     ) -> io::Result<()> {
         match self.active {
-            // IPVS does this by itself, see `ipvs::EXPIRE_NODEST_CONN`.
+            // IPVS ends the connections to a removed server by itself; see
+            // `ipvs::EXPIRE_NODEST_CONN`.
             ActiveBalancer::Ipvs(_) => Ok(()),
             ActiveBalancer::Nftables(_) => nftables::close_connections(settings, gone),
         }
@@ -165,7 +169,8 @@ fn enable_forwarding(settings: &Settings, balancer: Balancer) -> Result<(), Stri
     let interfaces = Path::new("/proc/sys/net/ipv6/conf");
     let ipv6 = interfaces.join("all/forwarding");
     if is_ipv6 && !is_on(&ipv6) {
-        // With forwarding on, the kernel drops the routes from router advertisements unless `accept_ra` is 2.
+        // Set `accept_ra` to 2 on interfaces that accept router advertisements. Otherwise, enabling
+        // forwarding makes the kernel drop the routes learned from them.
         for interface in fs::read_dir(interfaces).into_iter().flatten().flatten() {
             let accepts = interface.path().join("accept_ra");
             if is_on(&accepts) && !is_on(&interface.path().join("forwarding")) {

@@ -27,8 +27,8 @@ pub fn boot_id(path: &Path) -> io::Result<BootId> {
     let mut file = File::create_new(&draft)?;
     writeln!(file, "{id}")?;
     drop(file);
-    // Unlike a rename, a link does not replace a file that another process has created in the
-    // meantime.
+    // Publish the file with a hard link. Unlike a rename, a link does not replace a file that
+    // another process has created in the meantime.
     let linked = fs::hard_link(&draft, path);
     fs::remove_file(&draft)?;
     match linked {

@@ -25,7 +25,7 @@ const QUOTED_MAX: usize = 300;
 #[derive(Clone, Default)]
 pub struct Parameters {
     all: Vec<(String, String)>,
-    /// The scrubber for secret values, including those stored outside the CIB.
+    /// The filter that masks secret values in messages, including values stored outside the CIB.
     hidden: Scrubber,
 }
 
@@ -138,7 +138,7 @@ fn is_plugin(agent: &str) -> bool {
         && PLUGIN_DIRECTORIES.iter().any(|directory| Path::new(directory).join(&file).is_file())
 }
 
-/// Returns the remedy for a plugin of cluster-glue that is not installed.
+/// Returns the advice to show if a cluster-glue plugin is not installed.
 pub fn plugin_remedy(plugin: &str) -> String {
     let agent = match plugin {
         "external/ipmi" => "fence_ipmilan",
@@ -175,7 +175,8 @@ pub fn program(
 ) -> Result<Program, model::fence_agent::InvalidParameter> {
     let mut environment = agent_environment();
     environment.extend(sbd_variables(&Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE))));
-    // Without this variable, agents apply their own timeouts.
+    // Identify the caller as Pacemaker's fencer. Without this variable, fence agents apply their
+    // own timeouts.
     environment.insert("PCMK_service".to_owned(), "pacemaker-fenced".to_owned());
     let (name, value) = QUIET_PYTHON;
     environment.insert(name.to_owned(), value.to_owned());
@@ -190,7 +191,7 @@ pub fn program(
 /// Describes an agent's failure, quoting its last output line with secrets removed.
 pub fn failure(finished: &Finished, parameters: &Parameters) -> String {
     let outputs = [finished.stderr.text(), finished.stdout.text()];
-    // Many agents print a usage hint after the actual error.
+    // Skip the usage hint that many agents print after the actual error.
     let is_reason = |line: &&str| !line.is_empty() && !line.ends_with("for usage");
     let last = outputs.iter().find_map(|text| text.lines().map(str::trim).rfind(is_reason));
     let ended = match &finished.ending {

@@ -21,8 +21,8 @@ const TEMP_AFFIXES: (&str, &str) = (".", ".new");
 pub enum Owner {
     /// The user who writes the file, which is root for a daemon.
     Writer,
-    /// The user `hacluster` and the group `haclient`. If the host lacks them, the user who writes
-    /// the file.
+    /// The user `hacluster` and the group `haclient`. If they do not exist on the host, the user
+    /// who writes the file owns it.
     Cluster,
 }
 
@@ -77,8 +77,8 @@ pub fn replace(path: &Path, bytes: &[u8], file_options: FileOptions) -> io::Resu
         fs::rename(&temp, path)
     })();
     if let Err(error) = written {
-        // The original error is the one to report. If the removal fails too, `restrict` cleans up
-        // later.
+        // Remove the temporary file and report the write error. If the removal fails too,
+        // `restrict` cleans up later.
         let _left_behind = fs::remove_file(&temp);
         return Err(error);
     }
@@ -152,8 +152,9 @@ pub(crate) fn set_owner_and_mode(path: &Path, mode: u32, owner: Owner) -> io::Re
     Ok(())
 }
 
-/// Changes the owner of a file. If that is not permitted (not root, or in a single-user namespace),
-/// the file stays with the writing user, which grants no other user access.
+/// Changes the owner of a file. This is not permitted if the process is not root or runs in a
+/// single-user namespace. In that case the file keeps its current owner, so no other user gains
+/// access.
 fn set_owner(path: &Path, owner: Owner) -> io::Result<()> {
     let Some((user, group)) = ids(owner) else { return Ok(()) };
     match std::os::unix::fs::lchown(path, Some(user), Some(group)) {

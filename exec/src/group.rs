@@ -1,4 +1,4 @@
-//! Signals to process groups.
+//! Sends signals to process groups.
 
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
@@ -6,7 +6,7 @@ use nix::unistd::Pid;
 /// Sends a signal to the process group of `leader`. A group that no longer exists is not an error.
 pub(crate) fn signal(leader: u32, signal: Signal) {
     let Ok(leader) = i32::try_from(leader) else { return };
-    // Id 0 would signal our own group, and id 1 would signal all processes.
+    // Never signal group 0, which means our own group, or group 1, which means all processes.
     if leader > 1
         && let Err(error) = killpg(Pid::from_raw(leader), signal)
     {

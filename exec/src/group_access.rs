@@ -43,8 +43,8 @@ pub fn create<T>(
     }
 }
 
-/// Returns the options for a new file. If only the owner can access the directory, the same applies
-/// to the file.
+/// Returns the options for a new file. If only the owner can access the directory, the file's mode
+/// is also restricted to the owner.
 pub(crate) fn inherited(file: &Path, file_options: FileOptions) -> FileOptions {
     let mode = if file.parent().is_some_and(is_owner_only) {
         file_options.mode & OWNER_BITS
@@ -67,7 +67,8 @@ pub fn apply(paths: &Paths, settings: &Settings, has_access_lists: bool) {
         report(directory, files::restrict(directory, directory_mode & allowed, file_options));
     };
     let (decisions, usual_log) = (paths.pengine_dir(), paths.pacemaker_log());
-    // Without ACLs, keep the log permissions that the administrator has chosen.
+    // Change the log permissions only if ACLs are enabled now or were enabled before. Otherwise
+    // keep the permissions that the administrator has chosen.
     if let Some(logs) = usual_log.parent().filter(|_| has_access_lists || is_owner_only(&decisions))
     {
         restrict(logs, 0o770, settings.log_mode);

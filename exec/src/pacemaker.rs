@@ -92,8 +92,8 @@ impl Settings {
             unsupported: Vec::new(),
             warnings: Vec::new(),
         };
-        // Only the default log directory is closed to the group while ACLs are enabled, so a log
-        // elsewhere must be private.
+        // Make a log outside the default directory private to its owner. Only the default directory
+        // is closed to the group `haclient` while ACLs are enabled.
         if settings
             .log_file
             .as_ref()

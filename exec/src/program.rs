@@ -59,7 +59,7 @@ pub enum Termination {
     /// The process could not be started.
     NotStarted {
         errno: i32,
-        /// The error message.
+        /// The system's description of `errno`.
         reason: String,
     },
 }

@@ -34,8 +34,8 @@ fn may_lock_memory() -> bool {
     let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
     let mask = status.lines().find_map(|line| line.strip_prefix("CapEff:"));
     let mask = mask.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok()).unwrap_or(0);
-    // In a user namespace, the mask shows capabilities that the kernel does not honour for memory
-    // locking.
+    // Trust the capability mask only in the initial user namespace. In any other, it shows
+    // capabilities that the kernel does not honour for memory locking.
     let first_namespace = fs::read_to_string("/proc/self/uid_map")
         .is_ok_and(|map| map.split_whitespace().eq(["0", "0", "4294967295"]));
     unlimited || (first_namespace && mask & IPC_LOCK != 0)

@@ -49,7 +49,8 @@ fn spawn(program: &Program) -> io::Result<(Child, Streams)> {
         .stderr(err_writer)
         .process_group(0);
     let mut child = command.spawn()?;
-    // The command still holds our copies of the write ends of the pipes.
+    // Drop the command to close our copies of the pipes' write ends. Otherwise the readers would
+    // never see end of file.
     drop(command);
     let stdin = child.stdin.take();
     let stdout = Stream::new(out_reader.into())?;
@@ -58,7 +59,7 @@ fn spawn(program: &Program) -> io::Result<(Child, Streams)> {
 }
 
 struct Stream {
-    /// `None` once the other side has closed it.
+    /// The read end of the pipe, or `None` once the child has closed the write end.
     pipe: Option<pipe::Receiver>,
     captured: Captured,
 }
@@ -141,7 +142,8 @@ impl Watch {
                 }
                 status = child.wait() => {
                     if let Some(why) = why {
-                        // The remaining processes of the group have already received SIGTERM too.
+                        // The child has exited after SIGTERM, so kill whatever is left of its
+                        // process group. Those processes have already received SIGTERM too.
                         group::signal(leader, Signal::SIGKILL);
                         return why;
                     }

@@ -108,12 +108,13 @@ impl Secrets {
             parameter: parameter.to_owned(),
             path,
         };
-        // Read the checksum file first. It lists both sums while a value is being replaced, and
-        // only the new one afterwards.
+        // Read the checksum file before the value. It lists the old and the new checksum while a
+        // value is being replaced, and only the new one afterwards.
         let signature = text(&signature_of(&path))?.unwrap_or_default();
         let value = text(&path)?.ok_or_else(|| missing(path.clone()))?;
         let is_signed = |value: &str| signature.split_whitespace().any(|one| one == md5_hex(value));
-        // An editor or `echo` may have appended a newline.
+        // Also try the value without trailing whitespace, because an editor or `echo` may have
+        // appended a newline.
         let bare = value.trim_end();
         match (is_signed(&value), is_signed(bare)) {
             (true, _) => Ok(value),
@@ -129,8 +130,8 @@ impl Secrets {
         let directory = self.directory.join(resource);
         files::make_directory(&self.directory, 0o700, Owner::Writer).map_err(failed)?;
         files::make_directory(&directory, 0o700, Owner::Writer).map_err(failed)?;
-        // An operation may read the secret at any time and would fail on a mismatch, so both sums
-        // are listed while the value is replaced.
+        // List both the old and the new checksum while the value is replaced. An operation may read
+        // the secret at any time and would fail on a mismatch.
         let (signature, new) = (signature_of(&path), md5_hex(value));
         let former = text(&signature)?.unwrap_or_default();
         put(&signature, format!("{new} {former}").trim_end()).map_err(failed)?;

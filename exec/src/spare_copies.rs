@@ -56,8 +56,8 @@ struct Tree {
 }
 
 impl SpareCopies {
-    /// Creates a watcher for these paths. Each path is protected from the first check at which it
-    /// exists.
+    /// Creates a watcher for these files and directories. Protection of a path begins when
+    /// [`Self::check`] first finds that it exists.
     pub fn new(files: Vec<PathBuf>, directories: Vec<PathBuf>) -> Self {
         let tree =
             |path| Tree { path, directory: None, files: BTreeMap::new(), was_missing: false };
@@ -127,8 +127,8 @@ impl Tree {
     fn update(&mut self) {
         let mut present = BTreeMap::new();
         list(&self.path, &mut present);
-        // A file is forgotten only when a second check misses it, because the whole directory may
-        // be in the middle of being deleted.
+        // Drop the copy of a file only if the file is missing in two checks in a row. At the first
+        // check, a deletion of the whole directory may still be in progress.
         self.files.retain(|path, copy| {
             let is_missing = !present.contains_key(path);
             !(std::mem::replace(&mut copy.was_missing, is_missing) && is_missing)
@@ -181,7 +181,8 @@ impl FileCopy {
             set_owner_and_mode(parent, was)?;
         }
         let draft = files::temp_path(path);
-        // Unlike a rename, a link does not replace a file that was written in the meantime.
+        // Put the restored file in place with a hard link. Unlike a rename, a link does not replace
+        // a file that was written in the meantime.
         let written = self.write(&draft).and_then(|()| match fs::hard_link(&draft, path) {
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Ok(()),
             linked => linked,
@@ -254,7 +255,8 @@ mod tests {
         copies.check();
         fs::remove_file(directory.join("db/old")).unwrap();
         assert!(copies.check().restored.is_empty() && copies.check().restored.is_empty());
-        // A check runs during the removal, and another program then recreates the directory.
+        // Simulate a check that runs in the middle of a directory's removal, after which another
+        // program recreates the directory.
         fs::remove_file(directory.join("db/password")).unwrap();
         copies.check();
         fs::remove_dir_all(&directory).unwrap();

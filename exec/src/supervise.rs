@@ -1,4 +1,5 @@
-//! Runs a child process without tokio. Used by the small runner process that outlives its daemon.
+//! Runs a child process without tokio. Used by the small helper process that supervises one agent
+//! run and keeps going if its daemon dies.
 
 use std::fs::File;
 use std::io::{self, Read as _};
@@ -196,7 +197,8 @@ pub fn is_alive(pid: u32, start_ticks: u64) -> bool {
 /// it uniquely. Returns `None` for a zombie or a missing process.
 pub fn start_ticks(pid: u32) -> Option<u64> {
     let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    // The command name in parentheses may contain any character.
+    // Split after the last `") "`, because the command name in parentheses may contain any
+    // character.
     let mut fields = stat.rsplit_once(") ")?.1.split(' ');
     if matches!(fields.next(), Some("Z" | "X") | None) {
         return None;
@@ -204,7 +206,8 @@ pub fn start_ticks(pid: u32) -> Option<u64> {
     fields.nth(18)?.parse().ok()
 }
 
-/// Sends SIGTERM to a single process. A runner forwards it to its agent.
+/// Sends SIGTERM to a single process. A process that supervises an agent run forwards the signal to
+/// its agent.
 pub fn terminate(pid: u32) {
     if let Ok(pid) = i32::try_from(pid)
         && pid > 1
@@ -214,7 +217,8 @@ pub fn terminate(pid: u32) {
     }
 }
 
-/// Sends SIGKILL to the process group of an agent whose runner has exited.
+/// Sends SIGKILL to the process group of `leader`. Used for an agent whose supervising process has
+/// exited.
 pub fn kill_group(leader: u32) {
     group::signal(leader, Signal::SIGKILL);
 }

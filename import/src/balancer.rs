@@ -1,4 +1,4 @@
-//! Converts imported virtual servers and their real servers to directors.
+//! Converts imported virtual servers and their real servers to load balancer resources (directors).
 
 use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, Ipv6Addr};
@@ -11,11 +11,11 @@ use crate::step::{CONNECTIONS_AGENT, NewResource, Step, pairs, quote};
 /// The health check of a real server.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Check {
-    /// The value for `check=`.
+    /// The value for the load balancer's `check=` option, such as `tcp` or `http:/path`.
     pub(crate) what: String,
     /// The port to check, if it differs from the server's port.
     pub(crate) port: Option<String>,
-    /// The director options that this check requires.
+    /// The load balancer options that this check requires.
     pub(crate) options: Vec<(&'static str, String)>,
 }
 
@@ -43,7 +43,7 @@ pub(crate) struct Server {
     pub(crate) check: Check,
 }
 
-/// The order in which director options appear in the generated command.
+/// The order in which options appear in the generated `pcs director create` command.
 const ORDER: [&str; 21] = [
     "scheduler",
     "forward",
@@ -94,8 +94,8 @@ pub(crate) struct VirtualServer {
     pub(crate) servers: Vec<Server>,
 }
 
-/// Adds a resource that synchronises connections between the directors. Does nothing if it was
-/// already added, because the files of both nodes can request it.
+/// Adds a resource that copies IPVS connections between the load balancing nodes. Does nothing if
+/// it was already added, because the imported files of several nodes can request it.
 pub(crate) fn copy_connections(interface: Option<&str>, id: Option<&str>, plan: &mut Plan) {
     if plan.steps.iter().any(|planned| planned.step.agent() == Some(CONNECTIONS_AGENT)) {
         return;
@@ -123,10 +123,10 @@ impl VirtualServer {
         Some(ip.trim_matches(['[', ']']))
     }
 
-    /// Adds the steps that create the director. Returns `false` if the virtual server was
-    /// skipped as incomplete or invalid.
+    /// Adds the import steps that create a load balancer resource for this virtual server. Returns
+    /// `false` if the virtual server was skipped as incomplete or invalid.
     ///
-    /// The director joins the group of its address, or `group` if it uses a firewall mark.
+    /// The resource joins the group of its address, or `group` if it uses a firewall mark.
     pub(crate) fn create(&self, group: Option<&str>, plan: &mut Plan) -> bool {
         plan.at(&self.place);
         if self.servers.is_empty() {
@@ -157,15 +157,15 @@ impl VirtualServer {
         true
     }
 
-    /// Merges the check options of all servers into the director's options. Returns the check if
-    /// all servers use the same one.
+    /// Merges the check options of all real servers into this virtual server's options. Returns the
+    /// check if all servers use the same one.
     fn common_check(&mut self, plan: &mut Plan) -> Option<String> {
         let is_mark = self.ip().is_none();
         let virtual_port = self.address.rsplit(':').next().unwrap_or_default();
         for server in &mut self.servers {
             if is_mark {
-                // With a firewall mark, packets keep their destination port, so this port is only
-                // used for the check.
+                // Use the check's port as the server's port. With a firewall mark, packets keep
+                // their destination port, so the server's port is only used for the check.
                 server.port = server.check.port.take().or(server.port.take());
                 let kind = server.check.what.split(':').next().unwrap_or_default();
                 if server.port.is_none() {
@@ -193,7 +193,8 @@ impl VirtualServer {
         }
         let all: Vec<_> = self.servers.iter().flat_map(|s| s.check.options.clone()).collect();
         for (name, value) in all {
-            // The first server's options take precedence, but its check may lack some of them.
+            // Take each option from the first server's check, or from another server's if it is not
+            // set yet.
             if self.get(name).is_none() || first.options.contains(&(name, value.clone())) {
                 self.set(name, value);
             }
@@ -202,8 +203,9 @@ impl VirtualServer {
         is_one.then_some(first.what)
     }
 
-    /// Moves each response requirement that all servers share to the director's options. If a
-    /// requirement differs between servers, each HTTP check keeps its own.
+    /// Moves each requirement on a check's response, such as `status`, to the virtual server's
+    /// options if all servers share it. If it differs between servers, each HTTP check keeps its
+    /// own.
     fn merge_response_options(&mut self, plan: &mut Plan) {
         for (name, kinds) in RESPONSE_OPTIONS {
             let place = self.place.clone();
@@ -269,7 +271,8 @@ impl VirtualServer {
         };
         for server in &mut self.servers {
             if let Some(own) = server.port.take_if(|own| *own != port) {
-                // The old program still checked the configured port.
+                // Keep checking the server at its configured port, as the imported load balancer
+                // did.
                 server.check.port.get_or_insert(own);
                 differs(&server.ip);
             }
@@ -284,7 +287,7 @@ impl VirtualServer {
         }
     }
 
-    /// Drops or adjusts the options that a director does not support.
+    /// Drops or adjusts the options that Systole's load balancer does not support.
     fn adapt_options(&mut self, plan: &mut Plan) {
         let place = self.place.clone();
         let mut left = |name: &str, why: &str| {

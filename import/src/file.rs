@@ -29,7 +29,7 @@ pub enum Format {
 /// An input file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Source {
-    /// The file name, used in remarks and to detect the format.
+    /// The file name, used in messages to the user and to detect the format.
     pub name: String,
     /// The node that the file comes from, if each node has its own file.
     pub node: Option<String>,

@@ -83,7 +83,7 @@ impl Format {
         NAMES.iter().find(|(known, _)| *known == base_name(name)).map(|(_, format)| *format)
     }
 
-    /// Returns the format's name for use in remarks.
+    /// Returns the format's name for use in messages to the user.
     pub(crate) fn title(self) -> &'static str {
         match NAMES.iter().find(|(_, format)| *format == self) {
             Some((_, Self::Crmsh)) => "the text of 'crm configure show'",
@@ -111,7 +111,8 @@ impl Format {
         for line in lines {
             let text = without_comment(&line.text, &['#', '!']);
             let opens = text.matches('{').count();
-            // A line inside a block may resemble a line of a format without blocks.
+            // Count a line inside braces only for formats that have blocks, because it may resemble
+            // a line of another format.
             let is_in_block = depth > 0 || text.trim_end().ends_with('{');
             depth = (depth + opens).saturating_sub(text.matches('}').count());
             let formats = formats_of(&line.text);
@@ -122,7 +123,8 @@ impl Format {
         }
         let count =
             |format| claims.iter().find(|(known, _)| *known == format).map_or(0, |claim| claim.1);
-        // haresources is recognized only by lines with addresses, which keepalived.conf also has.
+        // Rule out haresources if any line looks like keepalived.conf. haresources is recognized
+        // only by lines with addresses, which keepalived.conf also has.
         let is_keepalived = count(Self::Keepalived) > 0;
         let claims =
             claims.iter().filter(|(format, _)| !is_keepalived || *format != Self::HaResources);

@@ -135,7 +135,7 @@ fn read_files(sources: &[Source], plan: &mut Plan) -> Result<Vec<File>, (SourceL
             {
                 plan.remark(RemarkKind::Guessed, &place, format!("read as {}", format.title()));
             }
-            // These files are identical on all nodes, so copies are skipped.
+            // Skip a copy of an earlier file if its format is one that is identical on all nodes.
             let is_shared = matches!(format, Format::HaResources | Format::Piranha | Format::Crmsh);
             if is_shared && !seen.insert(text::without_layout(&lines)) {
                 plan.remark(RemarkKind::Skipped, &place, "is a copy of an earlier file");
@@ -152,7 +152,8 @@ fn read_files(sources: &[Source], plan: &mut Plan) -> Result<Vec<File>, (SourceL
     Ok(files)
 }
 
-/// Converts the given files to a plan of steps and remarks.
+/// Converts the given files to a list of configuration steps, with messages for the user about
+/// lines that need attention.
 pub fn import(sources: &[Source], facts: &Facts) -> Plan {
     let mut plan = Plan::new(facts);
     let names = &facts.names;

@@ -14,9 +14,9 @@ pub(crate) const LINE_BYTES_MAX: usize = 64 << 10;
 const CONTINUATIONS_MAX: usize = 10_000;
 /// The maximum nesting depth of blocks.
 const NESTING_MAX: usize = 32;
-/// The maximum number of commands in the result.
+/// The maximum number of `pcs` commands that one import may generate.
 pub(crate) const COMMANDS_MAX: usize = 100_000;
-/// The maximum memory size of the commands and remarks.
+/// The maximum memory, in bytes, for the commands and user messages that one import generates.
 pub(crate) const RESULT_BYTES_MAX: usize = 256 << 20;
 
 /// A line number (0 for the whole file) and the reason why the file is rejected.

@@ -6,7 +6,7 @@ use crate::limits::{COMMANDS_MAX, RESULT_BYTES_MAX};
 use crate::remark::{Remark, RemarkKind, SourceLocation, remarks_text};
 use crate::step::{CommandLine, Scope, Step};
 
-/// All scopes in the order of their steps, each with its heading.
+/// The sections of the printed import script, in order, each with its heading.
 const TITLES: [(Scope, &str); 3] = [
     (Scope::Hosts, "# Form the cluster:"),
     (
@@ -16,7 +16,7 @@ const TITLES: [(Scope, &str); 3] = [
     (Scope::Service, "# Configure the service:"),
 ];
 
-/// A step of a plan, with its origin.
+/// One configuration change that an import generates, with the input line it came from.
 #[derive(Clone, Debug)]
 pub struct PlannedStep {
     pub step: Step,
@@ -60,7 +60,7 @@ pub struct Facts {
 pub struct Plan {
     /// The steps, in execution order.
     pub steps: Vec<PlannedStep>,
-    /// The remarks, most important first.
+    /// The messages for the user about the input, most important first.
     pub remarks: Vec<Remark>,
     pub(crate) facts: Facts,
     /// The ids already in use.
@@ -71,17 +71,18 @@ pub struct Plan {
     groups: BTreeSet<String>,
     /// The input line to which new steps are attributed.
     place: SourceLocation,
-    /// The memory size of the steps and remarks, in bytes.
+    /// The memory used by `steps` and `remarks`, in bytes.
     bytes: usize,
-    /// The input line at which the result exceeded its limits.
+    /// The input line at which the import exceeded its limit on commands or memory, if it has.
     overflow: Option<SourceLocation>,
     /// `true` if the whole input was rejected.
     is_refused: bool,
-    /// The number of nodes, and the location that defines them.
+    /// The number of nodes in the imported cluster, and the input line that defines them.
     nodes: Option<(usize, SourceLocation)>,
     /// The resources that could not be created, with their input lines.
     missing: BTreeMap<String, SourceLocation>,
-    /// The location to report if the old cluster had no fence device.
+    /// The input location to name in the warning about missing fencing. `None` unless the imported
+    /// cluster had no fence device.
     without_fencing: Option<SourceLocation>,
 }
 
@@ -91,14 +92,15 @@ impl Plan {
         Self { facts: facts.clone(), ..Self::default() }
     }
 
-    /// Creates the result for input that is rejected as a whole.
+    /// Creates an import result without steps for input that is rejected as a whole. `text` gives
+    /// the reason.
     pub(crate) fn refusal(place: SourceLocation, text: String) -> Self {
         let remarks = vec![Remark { kind: RemarkKind::NotUnderstood, place, text }];
         Self { remarks, is_refused: true, ..Self::default() }
     }
 
-    /// Returns the reason if the whole input was rejected because it exceeds a limit or is not
-    /// text.
+    /// Returns the reason why the whole input was rejected, or `None` if it was not. Input is
+    /// rejected if it exceeds a limit or is not text.
     pub fn refusal_reason(&self) -> Option<&Remark> {
         self.remarks.first().filter(|_| self.is_refused)
     }
@@ -109,18 +111,19 @@ impl Plan {
         self.place.clone_from(place);
     }
 
-    /// Adds a remark about the line last passed to [`Self::at`].
+    /// Adds a message for the user about the input line last passed to [`Self::at`].
     pub(crate) fn remark_here(&mut self, kind: RemarkKind, text: impl Into<String>) {
         self.remark(kind, &self.place.clone(), text);
     }
 
-    /// Returns `true` if the result has exceeded its limits. Loops that multiply the input must
-    /// then stop.
+    /// Returns `true` if the import has exceeded its limit on commands or memory. Loops that can
+    /// generate many steps from little input must then stop.
     pub(crate) fn is_full(&self) -> bool {
         self.overflow.is_some()
     }
 
-    /// Adds `bytes` to the size of the result. Returns `true` if it is still within the limits.
+    /// Adds `bytes` to the memory used by the import. Returns `true` if the import is still within
+    /// its limits on commands and memory.
     fn reserve(&mut self, bytes: usize) -> bool {
         self.bytes += bytes;
         if self.bytes > RESULT_BYTES_MAX || self.steps.len() >= COMMANDS_MAX {
@@ -129,7 +132,7 @@ impl Plan {
         !self.is_full()
     }
 
-    /// Appends a step, unless the result has exceeded its limits.
+    /// Appends a step, unless the import has exceeded its limit on commands or memory.
     pub(crate) fn push(&mut self, step: impl Into<Step>) {
         let mut step = step.into();
         if !self
@@ -142,7 +145,8 @@ impl Plan {
         self.steps.push(PlannedStep { step, place: self.place.clone(), is_forced: false });
     }
 
-    /// Keeps the first value of each option, as Pacemaker does, and reports other values.
+    /// Keeps only the first value of a repeated option, as Pacemaker does. Reports each later value
+    /// that differs from it.
     fn remove_repeated_options(&mut self, step: &mut Step) {
         for options in step.option_lists() {
             let mut first = BTreeMap::new();
@@ -168,8 +172,8 @@ impl Plan {
         self.groups = groups.map(str::to_owned).collect();
     }
 
-    /// Replaces rejected steps with remarks. `reasons` maps the index of each such step to its
-    /// error.
+    /// Replaces the steps that the cluster rejected with messages for the user. `reasons` maps the
+    /// index of each such step to its error.
     pub fn remove_rejected(&mut self, reasons: &BTreeMap<usize, impl ToString>) {
         for (at, reason) in reasons {
             let Some(planned) = self.steps.get(*at) else { continue };
@@ -185,7 +189,8 @@ impl Plan {
         self.remarks.sort();
     }
 
-    /// Adds a remark, unless the result has exceeded its limits.
+    /// Adds a message for the user about an input line, unless the import has exceeded its limit on
+    /// commands or memory.
     pub(crate) fn remark(
         &mut self,
         kind: RemarkKind,
@@ -226,13 +231,13 @@ impl Plan {
         self.remarks.iter().any(|remark| remark.kind == RemarkKind::NotUnderstood)
     }
 
-    /// Records that the old cluster had no fence device. If any service is imported, fencing will
-    /// be disabled.
+    /// Records that the imported cluster had no fence device. If any service is imported, fencing
+    /// will be disabled.
     pub(crate) fn note_no_fencing(&mut self, place: &SourceLocation) {
         self.without_fencing.get_or_insert_with(|| place.clone());
     }
 
-    /// Records the number of nodes in the old cluster.
+    /// Records the number of nodes in the imported cluster.
     pub(crate) fn note_node_count(&mut self, count: usize, place: &SourceLocation) {
         self.nodes.get_or_insert_with(|| (count, place.clone()));
     }
@@ -248,11 +253,11 @@ impl Plan {
         self.missing.contains_key(id)
     }
 
-    /// Replaces the steps that depend on a missing resource with remarks. Resources that those
-    /// steps would create count as missing too.
+    /// Replaces each step that depends on a resource that the user must create by hand with a
+    /// message to run its command later. Resources that those steps would create count as missing
+    /// too.
     fn postpone(&mut self) {
-        // This maps each missing id to the root cause, which is the resource that the user must
-        // create.
+        // Map each missing id to its root cause, which is the resource that the user must create.
         let missing = std::mem::take(&mut self.missing).into_iter();
         let mut causes: BTreeMap<String, (String, SourceLocation)> =
             missing.map(|(id, place)| (id.clone(), (id, place))).collect();
@@ -276,8 +281,8 @@ impl Plan {
         }
     }
 
-    /// Adds a remark that a lone node no longer starts the service. None of the old programs
-    /// required quorum.
+    /// Tells the user that a node that boots alone will not start resources, because the cluster
+    /// needs quorum. The programs that are imported from did not.
     fn report_lone_node(&mut self) {
         let assumed = self.without_fencing.clone().map(|place| (2, place));
         let (place, rule) = match self.nodes.take().or(assumed) {
@@ -296,7 +301,9 @@ impl Plan {
         self.remark(RemarkKind::Differs, &place, text);
     }
 
-    /// Finalizes the result, then sorts and deduplicates the remarks.
+    /// Completes the import: postpones steps that need a missing resource, disables fencing if
+    /// there was no fence device, and sorts and deduplicates the messages. If a size limit was
+    /// exceeded, rejects the whole input.
     pub(crate) fn finish(&mut self) {
         self.postpone();
         if !self.steps.is_empty() {
@@ -332,7 +339,8 @@ impl Plan {
         variables
     }
 
-    /// Formats the plan as a shell script, with the remarks as comments.
+    /// Formats the import as a shell script of `pcs` commands, with the messages for the user as
+    /// comments.
     pub fn to_text(&self) -> String {
         let mut text = String::new();
         let variables = self.variables();
@@ -358,7 +366,7 @@ impl Plan {
         text
     }
 
-    /// Formats the remarks, with a heading for each kind.
+    /// Formats the import's messages for the user, with a heading for each kind.
     pub fn remarks_text(&self) -> String {
         remarks_text(&self.remarks)
     }

@@ -20,7 +20,7 @@ impl fmt::Display for SourceLocation {
     }
 }
 
-/// The category of a remark, in descending order of importance.
+/// The category of an import's message to the user, in descending order of importance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum RemarkKind {
     /// A setting that may matter was not understood.
@@ -81,7 +81,7 @@ pub struct Remark {
     pub text: String,
 }
 
-/// Formats remarks, with a heading for each kind.
+/// Formats an import's messages for the user, with a heading for each kind.
 pub fn remarks_text(remarks: &[Remark]) -> String {
     let mut text = String::new();
     for kind in RemarkKind::ALL {

@@ -220,8 +220,8 @@ pub(crate) fn set_stickiness(id: &str, stickiness: u32, plan: &mut Plan) {
     plan.push(Step::SetMeta { resource: id.to_owned(), meta });
 }
 
-/// Returns the token for a timeout from the old configuration. A short one is reported, and
-/// replaced if it cannot work.
+/// Returns the corosync token timeout to use for the imported cluster's failure timeout `ms`. A
+/// short timeout is reported, and replaced if it is too short to work.
 fn usable_token(ms: u64, place: &SourceLocation, plan: &mut Plan) -> u64 {
     match ShortToken::of(ms) {
         None => ms,
@@ -240,22 +240,24 @@ fn usable_token(ms: u64, place: &SourceLocation, plan: &mut Plan) -> u64 {
     }
 }
 
-/// The links of a new cluster.
+/// The network links between the nodes of a new cluster.
 pub(crate) struct Links {
     /// Each node with its address on each link. If a node has no addresses, its name defines the
     /// only link.
     pub(crate) nodes: Vec<(String, Vec<String>)>,
     /// The number of links that the user specified with `NODE=ADDRESS`.
     pub(crate) named: usize,
-    /// `true` if the node names resolve to a further link besides the specified ones.
+    /// `true` if the addresses that the node names resolve to form an additional link, besides the
+    /// links that the user specified.
     pub(crate) names_are_link: bool,
 }
 
 impl Links {
-    /// Determines the links of the given nodes.
+    /// Determines the network links between the given nodes.
     ///
-    /// A user-specified address adds a link to the one given by the node's name. If it were the
-    /// only link, its loss would make both nodes start the service in the clients' network.
+    /// An address that the user specified becomes an additional link, next to the one that the
+    /// node's name resolves to. If it were the only link, its loss would make both nodes start the
+    /// service in the clients' network.
     pub(crate) fn of(
         members: &[String],
         names: &std::collections::BTreeMap<String, String>,
@@ -300,7 +302,8 @@ pub(crate) fn form_cluster(
 ) {
     plan.at(place);
     plan.note_node_count(nodes.len(), place);
-    // The address is passed because the name may not resolve.
+    // Authenticate to each node by its first address if it has one, because its name may not
+    // resolve.
     let hosts = nodes.iter().map(|(node, addresses)| {
         (node.clone(), addresses.first().filter(|address| *address != node).cloned())
     });
@@ -328,7 +331,7 @@ pub(crate) fn milliseconds(text: &str, unit_ms: f64) -> Option<u64> {
     };
     let number: f64 = text[..end].parse().ok()?;
     let value = (number * factor).round();
-    // No valid duration in these files exceeds a week.
+    // Reject a duration above one week, which no imported format has a use for.
     (0.0..=604_800_000.0).contains(&value).then(|| format!("{value:.0}").parse().ok())?
 }
 
@@ -365,9 +368,9 @@ mod tests {
         assert_eq!(agent("openvpn@server"), "systemd:openvpn@server");
         assert_eq!(agent("own"), "lsb:own");
         assert_eq!(agent("apache"), "systemd:apache");
-        let told: Vec<&str> = plan.remarks.iter().map(|remark| remark.text.as_str()).collect();
+        let output: Vec<&str> = plan.remarks.iter().map(|remark| remark.text.as_str()).collect();
         assert_eq!(
-            told,
+            output,
             [
                 "this host has no service 'apache'. Perhaps it is 'apache2': write that in the old file and repeat the import"
             ]

@@ -11,7 +11,8 @@ use crate::plan::Plan;
 use crate::remark::{RemarkKind, SourceLocation};
 use crate::step::{Constraint, Step};
 
-/// The agents for which resources with equal parameters control the same service.
+/// The agents of system services. Two resources control the same service if they use the same one
+/// of these agents with equal parameters.
 const SERVICES: [&str; 4] = ["systemd:", "lsb:", "ocf:heartbeat:apache", "ocf:heartbeat:Xinetd"];
 
 /// A service resource in a group.
@@ -23,7 +24,8 @@ struct Member {
 }
 
 impl Member {
-    /// If the step creates a service in a group, returns its agent with parameters, and the member.
+    /// If `step` creates a system service in a group, returns the agent and parameters that
+    /// identify the service, and its `Member` entry.
     fn read(at: usize, step: &Step) -> Option<(String, Self)> {
         let Step::CreateResource(request) = step else { return None };
         let (id, group) = new_member(step)?;
@@ -49,7 +51,8 @@ fn join_names(names: &[String]) -> String {
     }
 }
 
-/// Merges the resources that control the same service. Remarks are attributed to `place`.
+/// Replaces resources in different groups that control the same service with one clone. Messages
+/// for the user about this refer to the input location `place`.
 pub(crate) fn merge_shared_services(place: &SourceLocation, plan: &mut Plan) {
     let mut services: BTreeMap<String, Vec<Member>> = BTreeMap::new();
     for (at, planned) in plan.steps.iter().enumerate() {
@@ -62,7 +65,8 @@ pub(crate) fn merge_shared_services(place: &SourceLocation, plan: &mut Plan) {
     };
     let all = services.values().filter(|members| groups_of(members).len() > 1).flatten();
     let shared_ids: BTreeSet<&String> = all.map(|member| &member.id).collect();
-    // These are the members that remain in each group, with the indices of their steps.
+    // Collect each group's members that are not shared services, with the indices of the steps that
+    // create them.
     let mut staying: BTreeMap<String, Vec<(usize, String)>> = BTreeMap::new();
     for (at, planned) in plan.steps.iter().enumerate() {
         if let Some((id, group)) =
@@ -123,7 +127,8 @@ pub(crate) fn merge_shared_services(place: &SourceLocation, plan: &mut Plan) {
                 &[("kind", "Optional")],
             ));
         } else if !plan.is_missing(group) {
-            // The shared service was the group's only member.
+            // The shared service was the group's only member, so remove the steps that refer to the
+            // group.
             emptied.insert(group.as_str());
         }
     }

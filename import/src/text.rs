@@ -13,7 +13,7 @@ pub(crate) struct Line {
 }
 
 /// Decodes bytes according to their byte-order mark, else as UTF-16 or UTF-8, else as Windows-1252.
-/// The flag is `false` in the last case.
+/// Returns the text, and `false` if it fell back to Windows-1252.
 pub(crate) fn decode(bytes: &[u8]) -> (String, bool) {
     if let Some((encoding, _)) = Encoding::for_bom(bytes) {
         return (encoding.decode(bytes).0.into_owned(), true);
@@ -115,8 +115,8 @@ fn strip_line_numbers(lines: &mut [Line]) -> bool {
 fn is_prompt(line: &str) -> bool {
     const VIEWERS: [&str; 6] = ["cat ", "more ", "less ", "vi ", "vim ", "crm "];
     let line = line.trim_start();
-    // A mail address followed by a comment is not a prompt: it has neither a directory nor a
-    // command.
+    // Require a directory or a viewer command after `root@`, so that a mail address followed by a
+    // comment is not taken for a prompt.
     let is_of_root = line.split_once("# ").is_some_and(|(prompt, command)| {
         prompt.starts_with("root@")
             && (prompt.contains([':', '~', '/'])
@@ -131,8 +131,8 @@ fn is_prompt(line: &str) -> bool {
         || line.trim() == "copy code"
 }
 
-/// Replaces HTML entities, and replaces typographic and full-width characters outside quotes and
-/// comments, with their ASCII equivalents.
+/// Decodes HTML entities, and converts typographic and full-width characters to ASCII. Characters
+/// inside quotes and comments are not converted.
 fn normalize_characters(line: &str) -> String {
     if line.is_ascii() && !line.contains("&") {
         return line.to_owned();
@@ -218,7 +218,8 @@ pub(crate) fn shell_words(text: &str) -> Vec<String> {
     words
 }
 
-/// Removes a comment that starts with one of `marks` outside quotes.
+/// Strips the comment from a line. A comment starts at the first unquoted character that is in
+/// `marks`.
 pub(crate) fn without_comment<'a>(line: &'a str, marks: &[char]) -> &'a str {
     let mut quote: Option<char> = None;
     let mut escaped = false;

@@ -83,7 +83,8 @@ pub(crate) fn run(
     print_summary("A client asks all the time. Both servers answer", &client.stats(began));
 
     let mut since = Instant::now();
-    // SIGKILL is needed because processes started by the demo inherit blocked SIGINT and SIGTERM.
+    // End the web server with SIGKILL, because processes started by the demo inherit blocked SIGINT
+    // and SIGTERM.
     cluster.must(2, "kill -9 $(cat /run/www.pid)")?;
     wait_for_status(&cluster, home, "  down")?;
     pause(Duration::from_secs(1));

@@ -18,7 +18,7 @@ pub const PASSWORD: &str = "laboratory";
 const INSTALLED_AGENTS: [&str; 2] =
     ["/usr/lib/ocf/resource.d/heartbeat", "/usr/lib/ocf/resource.d/pacemaker"];
 
-/// The specification of a lab cluster.
+/// The specification of a test cluster on simulated hosts.
 #[derive(Clone, Debug)]
 pub struct ClusterPlan {
     /// The number of nodes.
@@ -34,7 +34,7 @@ pub struct ClusterPlan {
 /// The maximum number of boot attempts for a host that keeps losing power while it boots.
 const BOOTS_MAX: u32 = 10;
 
-/// A set of lab hosts that run Systole.
+/// A set of simulated hosts that run Systole.
 #[derive(Debug)]
 pub struct Cluster {
     /// The hosts and their network.
@@ -301,7 +301,8 @@ impl Cluster {
 impl Drop for Cluster {
     fn drop(&mut self) {
         for child in &mut self.daemons {
-            // The hosts are terminated anyway. This only cleans up their `nsenter` processes.
+            // Kill and reap the `nsenter` process through which pcsd was started. Errors are
+            // ignored, because the hosts are about to be terminated.
             let _gone = child.kill();
             let _reaped = child.wait();
         }

@@ -36,7 +36,8 @@ pub fn own_arguments() -> Vec<OsString> {
     std::env::args_os().skip(1).collect()
 }
 
-/// Runs `inside` in a new lab by re-executing this program there with `arguments`.
+/// Runs `inside` in a lab, a new set of Linux namespaces for simulated hosts, by re-executing this
+/// program there with `arguments`.
 ///
 /// `inside` returns `true` on success. If `keep_failed` is set, the hosts' disks are kept after a
 /// failure.

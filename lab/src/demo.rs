@@ -121,7 +121,7 @@ impl Show {
     }
 }
 
-/// Sets up the cluster with the commands from the usual guides.
+/// Sets up the demo cluster with the `pcs` commands that Pacemaker tutorials use.
 fn tutorial(show: &mut Show, token_ms: Option<u64>) -> Result<(), LabError> {
     let names = show.cluster.names();
     let token = token_ms.map(|ms| format!(" totem token={ms}")).unwrap_or_default();
@@ -159,7 +159,8 @@ fn tutorial(show: &mut Show, token_ms: Option<u64>) -> Result<(), LabError> {
              /etc/subuid, or run as root.)",
         );
     }
-    // This wait is not part of the demo, so it is not printed. The status below shows any failure.
+    // Wait for the resources to start, without printing this command. Its result is ignored,
+    // because the status below shows any failure.
     let _waited = show.cluster.run(0, "pcs status wait 20")?;
     show.type_on(0, "pcs status")?;
     Ok(())
@@ -190,7 +191,8 @@ fn fault(show: &mut Show, options: &Options, program: &Path) -> Result<bool, Lab
         return Ok(false);
     }
     if options.fault == Fault::Cut && count == 2 {
-        // Both nodes will try to fence each other, and the node that clients can reach must win.
+        // Delay the fencing of the node that stays connected. Both nodes will try to fence each
+        // other, and the one that clients can reach must win.
         let winner = show.cluster.lab.hosts()[observer].name().to_owned();
         let line = format!("pcs stonith update power pcmk_delay_base='{winner}:5s'");
         show.type_on(observer, &line)?;
@@ -367,8 +369,8 @@ fn end_on_interrupt() {
     }
 }
 
-/// Returns `true` if this user may use real-time scheduling, which the heartbeat thread will
-/// request.
+/// Returns `true` if this user may use real-time scheduling, which the node daemon requests for its
+/// heartbeat thread.
 fn can_have_real_time() -> bool {
     enter::find_program("chrt").is_some_and(|chrt| {
         std::process::Command::new(chrt)

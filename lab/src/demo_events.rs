@@ -15,7 +15,7 @@ use crate::error::LabError;
 /// The time within which identical events from different nodes count as one.
 const DEDUP_WINDOW: Duration = Duration::from_secs(1);
 
-/// Follows the events of all nodes except the one that will fail.
+/// Follows the cluster events of all nodes except the one on which the demo will inject its fault.
 pub(crate) struct Watchers {
     children: Mutex<Vec<Child>>,
     state: Arc<Mutex<WatchState>>,
@@ -73,7 +73,8 @@ impl Watchers {
         self.state.lock().unwrap_or_else(PoisonError::into_inner).began = Some(at);
     }
 
-    /// Prints an event from another source, such as the client.
+    /// Prints a line in the demo's event list for something that is not a cluster event, such as
+    /// the client getting an answer.
     pub(crate) fn note(&self, at: Instant, host: &str, text: &str) {
         self.state.lock().unwrap_or_else(PoisonError::into_inner).print(at, host, text);
     }

@@ -5,11 +5,11 @@ use std::os::unix::process::CommandExt as _;
 use std::path::Path;
 use std::process::{Command, ExitStatus};
 
-/// The environment variable that is set inside a lab, so that the program does not enter another
-/// one.
+/// The environment variable that is set inside a lab (the namespaces that hold the simulated
+/// hosts), so that the program does not enter another one.
 pub const INSIDE: &str = "SYSTOLE_LAB";
 
-/// Returns `true` if this process runs inside a lab.
+/// Returns `true` if this process runs inside a lab, the namespaces that hold the simulated hosts.
 pub fn is_inside() -> bool {
     std::env::var_os(INSIDE).is_some()
 }
@@ -24,7 +24,8 @@ pub fn is_root() -> bool {
     nix::unistd::geteuid().is_root()
 }
 
-/// The reason why a lab cannot be created on this machine. The message includes the remedy.
+/// The reason why the namespaces for simulated hosts cannot be created on this machine. The message
+/// includes the remedy.
 #[derive(Debug, thiserror::Error)]
 pub enum CannotEnter {
     /// A program of util-linux or iproute2 is missing.
@@ -93,8 +94,9 @@ pub fn directory() -> std::path::PathBuf {
     std::env::var_os(DIRECTORY).map_or_else(std::env::temp_dir, Into::into)
 }
 
-/// Runs a program, usually this one, in a new lab and waits for it. Killing this process terminates
-/// the whole lab. The hosts' disks are kept only if the program fails and `keep_failed` is set.
+/// Runs a program, usually this one, in new namespaces for simulated hosts and waits for it.
+/// Killing this process terminates everything in them. The hosts' disks are kept only if the
+/// program fails and `keep_failed` is set.
 ///
 /// # Errors
 /// Returns an error if `unshare` cannot be started, or the disk directory cannot be created or
@@ -137,8 +139,8 @@ fn run_in(program: &Path, arguments: &[OsString], directory: &Path) -> std::io::
     command.env(INSIDE, if is_root() { "root" } else { "user" });
     let path = std::env::var("PATH").unwrap_or_default();
     command.env("PATH", format!("{path}:/usr/sbin:/sbin:/usr/bin:/bin"));
-    // Ctrl-C signals the whole foreground group. The inner process must clean up while this one
-    // waits.
+    // Start the child in its own process group and forward signals to it. Ctrl-C signals the whole
+    // foreground group, but the child must clean up while this process waits.
     let mut child = command.process_group(0).spawn()?;
     let group = nix::unistd::Pid::from_raw(i32::try_from(child.id()).unwrap_or(0));
     let forward = forward_signals(group)?;
@@ -151,8 +153,8 @@ fn run_in(program: &Path, arguments: &[OsString], directory: &Path) -> std::io::
 /// lab down cleanly.
 #[derive(Debug)]
 struct SignalForwarder {
-    /// The previous signal mask. It is restored on drop, because the next lab would inherit the
-    /// blocked signals.
+    /// The previous signal mask. It is restored on drop, because later child processes would
+    /// otherwise inherit the blocked signals.
     former: nix::sys::signal::SigSet,
     stop: Option<std::sync::mpsc::Sender<()>>,
     thread: Option<std::thread::JoinHandle<()>>,
@@ -164,7 +166,8 @@ impl Drop for SignalForwarder {
         if let Some(thread) = self.thread.take() {
             let _ended = thread.join();
         }
-        // This fails only for an invalid set, and this set came from the kernel.
+        // Restore the signal mask. This fails only for an invalid set, and this set came from the
+        // kernel.
         let _restored = self.former.thread_set_mask();
     }
 }

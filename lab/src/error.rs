@@ -2,7 +2,7 @@
 
 use std::io;
 
-/// An error in the lab's own infrastructure.
+/// An error in setting up or controlling simulated hosts.
 #[derive(Debug, thiserror::Error)]
 pub enum LabError {
     /// A command failed.
@@ -15,7 +15,8 @@ pub enum LabError {
         #[source]
         source: io::Error,
     },
-    /// The test agent's journal shows a violated invariant.
+    /// The action log of the test agent `ocf:test:journal` shows a violated invariant, such as a
+    /// resource active on two hosts.
     #[error("{0}")]
     Journal(String),
     /// A host failed to boot.

@@ -20,8 +20,8 @@ use crate::error::{LabError, io_error};
 /// The boot timeout. A host normally boots within 100 ms.
 const BOOT_TIME_MAX: Duration = Duration::from_secs(10);
 
-/// Runs a program in the lab, outside any host, and returns its stdout. A non-zero exit status is
-/// an error.
+/// Runs a program outside the simulated hosts, in the namespaces that enclose them, and returns its
+/// stdout. A non-zero exit status is an error.
 pub fn run<S: AsRef<OsStr>>(program: &str, arguments: &[S]) -> Result<String, LabError> {
     let shown = || {
         arguments
@@ -73,13 +73,13 @@ pub struct Lab {
     directory: PathBuf,
 }
 
-/// One host, which its processes see as a separate machine.
+/// One simulated host, which its processes see as a separate machine.
 #[derive(Debug)]
 pub struct Host {
     plan: HostPlan,
     number: usize,
     directory: PathBuf,
-    /// The program whose `lab-init` becomes the host's first process.
+    /// The program that is run with the argument `lab-init` as the host's first process.
     program: PathBuf,
     running: Option<Running>,
     /// The number of boots. It is part of the network device names, because a dead host's devices
@@ -96,8 +96,8 @@ struct Running {
 impl Lab {
     /// Creates the bridges and boots the hosts. Must be called inside a lab (see [`crate::enter`]).
     ///
-    /// `program lab-init NAME DISK READY` must call [`crate::init::run`]. `directory` holds the
-    /// hosts' disks and should be new.
+    /// When `program` is run with the arguments `lab-init NAME DISK READY`, it must call
+    /// [`crate::init::run`]. `directory` holds the hosts' disks and should be new.
     pub fn new(plans: &[HostPlan], program: &Path, directory: &Path) -> Result<Self, LabError> {
         ip("link set lo up")?;
         let links = plans.iter().map(|plan| plan.addresses.len()).max().unwrap_or(0);
@@ -219,7 +219,8 @@ impl Host {
         self.running.as_ref().map(|running| running.init.as_raw())
     }
 
-    /// Returns the lab directory, which all hosts can access.
+    /// Returns the directory that holds the disks of all simulated hosts, and that all of them can
+    /// access.
     fn lab(&self) -> &Path {
         self.directory.parent().unwrap_or(Path::new("/"))
     }
@@ -431,7 +432,8 @@ impl Host {
         Ok(self.processes()?.into_iter().filter(like).collect())
     }
 
-    /// Kills the processes whose command line contains `words`, and returns their number.
+    /// Kills the processes whose command line contains `words`. Returns the number of matching
+    /// processes.
     ///
     /// # Errors
     /// Returns an error if `/proc` cannot be read.
@@ -533,9 +535,9 @@ impl Host {
     }
 }
 
-/// Returns `true` if an environment variable is passed on to hosts. Variables of the outer login
-/// session are not, because they refer to its home directory or start programs on the outer
-/// machine.
+/// Returns `true` if an environment variable is passed on to the lab's hosts. The variables of the
+/// user's login session are withheld, because they refer to the user's home directory or would
+/// start programs outside the lab.
 fn is_for_hosts(name: &OsStr) -> bool {
     let name = name.to_string_lossy();
     let shared = ["PATH", "TERM", "TZ", "LANG"].contains(&&*name) || name.starts_with("LC_");

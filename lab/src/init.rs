@@ -60,8 +60,8 @@ pub fn run(name: &str, disk: &Path, ready: &Path) -> Result<std::convert::Infall
     fresh("proc", "/proc")?;
     // Without a new sysfs, `/sys/class/net` would show the outer machine's devices.
     fresh("sysfs", "/sys")?;
-    // These paths may be under `/run` or `/var`, so they are opened before those directories are
-    // mounted over.
+    // Open the ready file and the needed directories now, because they may be under `/run` or
+    // `/var`, which are mounted over below.
     let ready_file = step("open the ready file", fs::OpenOptions::new().write(true).open(ready))?;
     let needed = needed_directories(disk)?;
     let disk = hold(disk)?;
@@ -87,8 +87,8 @@ pub fn run(name: &str, disk: &Path, ready: &Path) -> Result<std::convert::Infall
     step("say that the host is ready", io::Write::write_all(&mut &ready_file, b"ready\n"))?;
     drop(ready_file);
     loop {
-        // `WNOHANG` would spin. The call fails while the host has no other process, so sleep in
-        // that case.
+        // Block until a child exits, and reap it. The call fails while the host has no other
+        // process, so sleep in that case.
         match waitpid(None, Some(WaitPidFlag::empty())) {
             Ok(_reaped) => {}
             Err(_nobody) => pause(),
@@ -118,8 +118,9 @@ struct PreservedDirectory {
     held: PathBuf,
 }
 
-/// Opens the program's directory, the lab directory and the disks' directory if they are under a
-/// home directory or `/tmp`, which the host mounts over.
+/// Opens the directories that the host needs but would hide with its own mounts. These are the
+/// program's directory, the lab directory and the disks' directory, if they are under a home
+/// directory or `/tmp`.
 fn needed_directories(disk: &Path) -> Result<Vec<PreservedDirectory>, InitError> {
     let program = step("find the program", std::env::current_exe())?;
     let program = program.parent().unwrap_or(Path::new("/")).to_owned();

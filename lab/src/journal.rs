@@ -63,7 +63,7 @@ esac
 exit 0
 "#;
 
-/// One line of the journal.
+/// One line of the log in which the test agent records its actions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
     pub host: String,
@@ -87,9 +87,10 @@ pub struct Journal {
 }
 
 impl Journal {
-    /// Creates the journal and installs the agent for hosts that boot later.
+    /// Creates the shared action log and installs the agent `ocf:test:journal` for simulated hosts
+    /// that boot later.
     ///
-    /// The agent is installed in an overlay mount that is visible only in this lab.
+    /// The agent is installed in an overlay mount, so the real machine is not modified.
     pub fn install(directory: &Path) -> Result<Self, LabError> {
         let path = directory.join("journal");
         fs::write(&path, "").map_err(io_error("make the journal"))?;
@@ -98,7 +99,8 @@ impl Journal {
         Ok(Self { path })
     }
 
-    /// Installs the same agent as `ocf:test:roles`, which also advertises `promote` and `demote`.
+    /// Installs the script of `ocf:test:journal` under the name `ocf:test:roles`, under which it
+    /// also advertises `promote` and `demote`.
     pub fn install_promotable(&self) -> Result<(), LabError> {
         // The directory exists only in this lab's overlay, so the real machine is not modified.
         std::os::unix::fs::symlink("journal", Path::new(AGENTS).join("test/roles"))

@@ -125,12 +125,14 @@ impl PowerSwitch {
         fs::write(self.directory.join("slow"), format!("{}\n", time.as_secs_f64()))
     }
 
-    /// Makes the switch act this long after it has accepted a request, even if the agent has ended by then.
+    /// Makes the simulated power switch cut the power `delay` after it has accepted a request, even
+    /// if the fence agent has exited by then.
     pub fn act_late(&self, delay: Duration) -> std::io::Result<()> {
         fs::write(self.directory.join("late"), delay.as_millis().to_string())
     }
 
-    /// Appends `HOST TARGET fence begin` to a journal for each call of the agent, and `… end` when the switch acts.
+    /// Makes `fence_lab` append `HOST TARGET fence begin` to the file `journal` for each `off` or
+    /// `reboot` action. The switch appends `HOST TARGET fence end` when it cuts the power.
     pub fn record_in(&self, journal: &Path) -> std::io::Result<()> {
         std::os::unix::fs::symlink(journal, self.directory.join("journal"))
     }
@@ -156,8 +158,8 @@ pub fn directory(lab: &Path) -> PathBuf {
     lab.join("power")
 }
 
-/// Registers a booted host with the switch, given the PID of its init process and its network
-/// devices.
+/// Registers a booted host with the simulated power switch, given the PID of its init process and
+/// its network devices.
 pub fn connect(lab: &Path, host: &str, init: i32, devices: &[String]) -> std::io::Result<()> {
     let hosts = directory(lab).join("hosts");
     if !hosts.is_dir() {
@@ -166,13 +168,14 @@ pub fn connect(lab: &Path, host: &str, init: i32, devices: &[String]) -> std::io
     fs::write(hosts.join(host), format!("{init} {}\n", devices.join(" ")))
 }
 
-/// Returns `true` if the switch has powered off the host.
+/// Returns `true` if the simulated power switch has powered off the host.
 pub fn is_off(lab: &Path, host: &str) -> bool {
     let known = fs::read_to_string(directory(lab).join("hosts").join(host));
     known.is_ok_and(|text| text.is_empty())
 }
 
-/// Unregisters a host that has ended, because its PID may be reused.
+/// Unregisters a terminated host from the simulated power switch, because the PID of its init
+/// process may be reused.
 pub fn disconnect(lab: &Path, host: &str) {
     let file = directory(lab).join("hosts").join(host);
     if file.exists() {

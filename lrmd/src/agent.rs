@@ -62,7 +62,7 @@ pub(crate) fn locate(paths: &Paths, agent: &AgentSpec) -> Result<AgentLocation, 
         "systemd" => Err(format!(
             "{agent} needs systemd, which does not run on this node; use an ocf: or lsb: agent"
         )),
-        // Fence agents are run by `fence_device` instead.
+        // Reject fence agents here, because the module `fence_device` runs them.
         "stonith" => Err(format!("{agent} is a fence device")),
         other => Err(format!(
             "{agent}: resource class `{other}` is not known; use ocf, lsb, service or systemd"
@@ -262,7 +262,8 @@ pub(crate) fn outcome(
             OcfCode::NotInstalled.code(),
             format!("{agent} cannot run: its first line names no interpreter (`#!/bin/sh`)"),
         ),
-        // An `errno` of 0 means that the error came from the runner process, not from the OS.
+        // An `errno` of 0 marks a failure of the process that supervised the agent, not an error
+        // from the OS.
         Termination::NotStarted { errno: 0, reason } => {
             (ExecStatus::Error, OcfCode::UnknownError.code(), format!("{agent}: {reason}"))
         }
@@ -275,7 +276,8 @@ pub(crate) fn outcome(
     Outcome { status, rc, exit_reason, exec_time_ms, last_output }
 }
 
-/// Returns `true` if the runner or the executor killed the agent. Either may enforce the timeout.
+/// Returns `true` if the agent was killed, either at its timeout or on request. The executor also
+/// enforces timeouts by requesting a kill.
 pub(crate) fn is_killed(finished: &Finished) -> bool {
     matches!(finished.ending, Termination::TimedOut | Termination::Stopped)
 }

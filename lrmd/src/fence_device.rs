@@ -29,7 +29,7 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 /// the error message.
 const METADATA_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The devices that were started on this node in this incarnation of the executor.
+/// The fence devices that this executor process has started.
 #[derive(Debug, Default)]
 pub(crate) struct FenceDevices {
     started: Mutex<BTreeSet<ResourceId>>,
@@ -80,8 +80,9 @@ fn done(code: OcfCode) -> Outcome {
 
 /// Runs the monitor action of a device, with retries, within the operation's timeout.
 ///
-/// The fencer has priority at the device. If it leaves less than half of the timeout, the check is skipped and counts
-/// as a success: a device must not fail because it is fencing.
+/// The fencer has priority in using the device. If less than half of the timeout remains after
+/// waiting for the fencer, the check is skipped and counts as a success. A device must not be
+/// reported as failed just because it is busy fencing.
 async fn check(operation: &Operation, paths: &Paths, stop: impl Future<Output = ()>) -> Outcome {
     let number = |name: &str| operation.parameters.get(name)?.trim().parse::<i64>().ok();
     let mut tries_left = number("pcmk_monitor_retries").unwrap_or(TRIES.into());

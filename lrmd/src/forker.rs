@@ -63,15 +63,15 @@ impl Forker {
         {
             return Ok(RunnerPipe { pipe, forker: self.started });
         }
-        // The forker has not been started yet, or has exited.
+        // Start a new forker process, because none has been started yet or the last one has exited.
         let (_, socket) = self.process.insert(start(&self.program)?);
         self.started += 1;
         send_request(socket, directory, &writer)?;
         Ok(RunnerPipe { pipe, forker: self.started })
     }
 
-    /// Kills the forker that failed to fork this runner. The next request starts a new forker.
-    /// Existing runners are not affected.
+    /// Kills the helper process that received the fork request for `line` and did not answer. The
+    /// next request starts a new helper. Processes that it has already forked are not affected.
     pub(crate) fn kill_hung(&mut self, line: &RunnerPipe) {
         if self.started == line.forker
             && let Some((kill, _)) = self.process.take()
@@ -83,11 +83,12 @@ impl Forker {
     }
 }
 
-/// A pipe from a runner, which delivers the runner's PID and closes when the runner exits.
+/// A pipe from a runner (the process that supervises one agent run). It delivers the runner's PID
+/// and closes when the runner exits.
 #[derive(Debug)]
 pub(crate) struct RunnerPipe {
     pipe: pipe::Receiver,
-    /// The sequence number of the forker that received the request.
+    /// The sequence number of the helper process that was asked to fork this runner.
     forker: u64,
 }
 
@@ -162,8 +163,8 @@ struct Request {
 impl Request {
     fn run(mut self) -> ExitCode {
         exec::daemon::reset_signals();
-        // The write fails if the executor has exited. The next executor reads the PID from the
-        // operation's directory.
+        // Send this process's PID to the executor. The write fails if the executor has exited, in
+        // which case its successor reads the PID from the operation's directory.
         let _told = self.line.write_all(&std::process::id().to_ne_bytes());
         runner::run_request(self.directory)
     }
@@ -187,8 +188,8 @@ fn fork_on_request(socket: &OwnedFd) -> io::Result<Option<Request>> {
     loop {
         let mut descriptors = [PollFd::new(socket.as_fd(), PollFlags::POLLIN)];
         if poll(&mut descriptors, PollTimeout::from(IDLE_MS)) == Ok(0) {
-            // Queued requests can still be read. Later sends fail, which makes the executor start a
-            // new forker.
+            // The idle time has passed, so stop accepting requests. Queued requests can still be
+            // read. Later sends fail, which makes the executor start a new forker.
             shutdown(socket.as_raw_fd(), Shutdown::Read)?;
         }
         let Some(request) = next(socket)? else { return Ok(None) };

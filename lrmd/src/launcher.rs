@@ -29,11 +29,12 @@ use crate::unit_monitor;
 /// instead of a reload.
 const METADATA_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The timeout for forking a runner, long enough for a busy host.
+/// The timeout for forking a runner (the process that supervises one agent run), long enough for a
+/// busy host.
 const FORK_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The interval for polling a previous executor's runner, which this process cannot wait for
-/// directly.
+/// The interval for polling a runner (the process that supervises one agent run) started by a
+/// previous executor, which this process cannot wait for directly.
 const WATCH_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The maximum number of lines logged from each output stream of one execution.
@@ -47,7 +48,8 @@ pub(crate) struct Launcher {
     fence_devices: Arc<FenceDevices>,
     units: Arc<Units>,
     forker: Arc<Mutex<Forker>>,
-    /// The host's IP addresses for quick monitors, or `None` if every monitor must run its agent.
+    /// The host's IP addresses, used to answer `IPaddr2` monitors without running the agent. `None`
+    /// if every monitor must run its agent.
     addresses: Option<Arc<Mutex<AddressCache>>>,
     events: mpsc::Sender<Event>,
     kills: BTreeMap<Token, Arc<Notify>>,
@@ -227,7 +229,8 @@ impl Task {
         });
         let traits = self.fetch_traits(&located);
         let finished = match call.runner() {
-            // No runner has claimed the request yet. The first runner to claim it runs it.
+            // No runner process has claimed the operation yet, so start one. Only the first runner
+            // to claim an operation runs it.
             Ok(None) => self.await_runner(&call).await,
             Ok(Some(_)) | Err(_) => self.watch_runner(&call).await,
         };
@@ -310,18 +313,21 @@ impl Task {
         finished
     }
 
-    /// Starts a runner and waits for it. Returns `false` if no runner has claimed the request or
-    /// ever will, so the caller may safely run it.
+    /// Starts a runner process for the operation in `call` and waits for it. Returns `false` if no
+    /// runner has claimed the operation or ever will, so the caller may safely run the agent
+    /// itself.
     async fn run_runner(&self, call: &OperationDir) -> bool {
-        // Claim the request to lock out a late runner. If the claim cannot be written, a late
-        // runner cannot write one either.
+        // If no runner has claimed the operation, claim it for this process, so that a runner that
+        // starts late cannot run it too. If the claim cannot be written, such a runner cannot write
+        // one either.
         self.fork_runner(call).await || matches!(call.claim(Runner::own()), Ok(false))
     }
 
-    /// Forks a runner and waits for it to exit. Returns `false` if the request is still unclaimed.
+    /// Forks a runner process for the operation in `call` and waits for it to exit. Returns `false`
+    /// if no runner has claimed the operation.
     async fn fork_runner(&self, call: &OperationDir) -> bool {
-        /// The number of attempts. A forker may be killed or hang before it forks, in which case a
-        /// new one is started.
+        /// The number of attempts to fork. The helper process that forks may be killed or hang, in
+        /// which case a new one is started.
         const ATTEMPTS: usize = 2;
         for _ in 0..ATTEMPTS {
             let forked = match self.forker.lock() {
@@ -360,16 +366,17 @@ impl Task {
                 // next.
                 self.kill.notify_one();
             }
-            // If the claim is unreadable, the operation may have run, so it must not run again.
+            // Treat an unreadable claim file as claimed, because the operation may have run and
+            // must not run again.
             return !matches!(call.runner(), Ok(None));
         }
         false
     }
 
-    /// Runs a request that a previous executor left unclaimed.
+    /// Runs an operation that a previous executor prepared but that no runner process has claimed.
     ///
-    /// If that executor's runner is still starting, both runners race for the claim and only one
-    /// runs the request.
+    /// If that executor's runner is still starting, it races with the new runner for the claim, and
+    /// only one of them runs the operation.
     async fn await_runner(&self, call: &OperationDir) -> Finished {
         if self.run_runner(call).await {
             self.watch_runner(call).await
@@ -401,8 +408,8 @@ impl Task {
     }
 }
 
-/// Returns the failure for a runner that died without writing a result, and kills its orphaned
-/// agent.
+/// Returns a failed result for an operation whose supervising process (runner) died without writing
+/// one, and kills the orphaned agent.
 fn handle_lost_runner(call: &OperationDir) -> Finished {
     let agent = call.agent().ok().flatten().filter(|agent| agent.is_alive());
     if let Some(agent) = agent {
@@ -428,7 +435,8 @@ fn log_output(operation: &Operation, finished: &Finished, outcome: &Outcome) {
             .lines()
             .map(str::trim_end)
             .filter(|line| !line.is_empty() && !line.contains(exec::EXIT_REASON_PREFIX));
-        // The last lines of a killed agent show where it hung.
+        // If the agent was killed, log its last lines instead of its first, because they show where
+        // it hung.
         let skipped =
             if is_killed { lines.clone().count().saturating_sub(LOG_LINES_MAX) } else { 0 };
         for line in lines.skip(skipped).take(LOG_LINES_MAX) {

@@ -21,7 +21,7 @@ impl Load {
         Self { cores, due: Monotonic::default() }
     }
 
-    /// Returns the one-minute load average in percent of the cores, or `None` if the next read is
+    /// Returns the one-minute load average per core as a percentage, or `None` if the next read is
     /// not due yet.
     pub(crate) fn read(&mut self, now: Monotonic) -> Option<u32> {
         if now < self.due {

@@ -103,7 +103,8 @@ fn service_metadata(kind: &str) -> String {
     )
 }
 
-/// Parses an agent's traits from its metadata.
+/// Parses the properties that the executor needs from an agent's metadata: its reload action and
+/// which parameters are unique, reloadable or private.
 pub fn traits(agent: &AgentSpec, metadata: &str) -> Result<AgentTraits, MetadataError> {
     let root = cib::parse(metadata.trim_start())
         .map_err(|source| MetadataError::NotXml { agent: agent.clone(), source })?;
@@ -133,23 +134,24 @@ fn is_true(value: Option<&str>) -> bool {
     value.is_some_and(model::is_true)
 }
 
-/// An agent's cached traits, valid until the agent file changes.
+/// The cached metadata properties of an agent, valid until the agent file changes.
 #[derive(Clone, Debug)]
 struct CachedTraits {
     file: Option<(PathBuf, SystemTime)>,
     traits: Arc<AgentTraits>,
 }
 
-/// A cache of agent traits.
+/// A cache of the properties parsed from each agent's metadata.
 #[derive(Debug, Default)]
 pub(crate) struct Cache {
     known: Mutex<BTreeMap<AgentSpec, CachedTraits>>,
 }
 
 impl Cache {
-    /// Returns an agent's traits, fetching its metadata if the agent file has changed.
+    /// Returns the properties parsed from an agent's metadata, fetching the metadata again if the
+    /// agent file has changed.
     ///
-    /// If the metadata is unusable, logs one warning and caches the default traits.
+    /// If the metadata is unusable, logs one warning and caches default properties.
     pub(crate) async fn traits(
         &self,
         paths: &Paths,

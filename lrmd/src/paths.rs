@@ -25,7 +25,8 @@ pub struct Paths {
     pub tools: PathBuf,
 }
 
-/// The name of the file with the highest authority, beside the executor's socket.
+/// The name of the file, next to the executor's socket, that stores the newest DC election term
+/// seen, so that a restarted executor still rejects commands from an older DC.
 pub const AUTHORITY_FILE: &str = "authority.json";
 
 /// The default directory of the command-line tools.
@@ -78,12 +79,14 @@ impl Paths {
         self.run.join("boot-id")
     }
 
-    /// Returns the file with the highest authority that an executor has seen in this boot.
+    /// Returns the file that stores the newest DC election term that an executor has seen since the
+    /// host booted.
     pub fn authority(&self) -> PathBuf {
         self.run.join(AUTHORITY_FILE)
     }
 
-    /// Returns the directory that has one subdirectory for each operation under a runner.
+    /// Returns the directory that has one subdirectory for each operation supervised by a
+    /// `systole op-runner` process.
     pub fn operations(&self) -> PathBuf {
         self.run.join("ops")
     }

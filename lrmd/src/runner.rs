@@ -25,7 +25,7 @@ pub fn main(directory: Option<PathBuf>) -> ExitCode {
     }
 }
 
-/// Runs the request in a directory.
+/// Runs the operation described in `directory` and writes its result there.
 pub(crate) fn run_request(directory: PathBuf) -> ExitCode {
     match run(&OperationDir::at(directory)) {
         Ok(()) => ExitCode::SUCCESS,

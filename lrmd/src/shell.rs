@@ -36,8 +36,8 @@ pub struct Config {
     /// The maximum number of concurrent processes (`PCMK_node_action_limit`), or `None` to use the
     /// cluster's setting.
     pub processes_max: Option<usize>,
-    /// `true` if a recurring monitor may skip its agent when the executor can check the resource
-    /// directly.
+    /// `true` if a recurring monitor may check the resource directly, where possible, instead of
+    /// running the agent.
     pub quick_monitors: bool,
 }
 
@@ -53,7 +53,7 @@ pub enum LrmdError {
     /// Another executor is already running.
     #[error("another lrmd holds {path}; stop that one first")]
     Running {
-        /// The lock file.
+        /// The lock file that the other executor holds.
         path: PathBuf,
     },
     /// A file or directory cannot be used.
@@ -111,7 +111,8 @@ pub async fn serve(config: Config) -> Result<(), LrmdError> {
         load,
     };
     shell.resume()?;
-    // Listen only after recovery, so that commands see all state from the previous executor.
+    // Open the socket only after the previous executor's state has been loaded, so that the first
+    // command already sees all of it.
     let listener = listen(&paths.socket())?;
     let mut server = tokio::spawn(server::run(listener, inputs));
     tracing::info!("the executor has started");
@@ -236,7 +237,8 @@ impl Shell {
                     let operation = Arc::new(request.operation);
                     self.event(Event::Recovered { call_id, operation, ran_ms });
                 }
-                // The request was never written, so the operation never started.
+                // Remove a directory without `request.json`. The previous executor died before
+                // writing that file, so the operation never started.
                 Ok(None) => launcher::discard(&self.paths, call_id),
                 Err(error) => {
                     let file = call.directory().join("request.json");
@@ -261,8 +263,9 @@ impl Shell {
             Input::DaemonConnected { daemon, reports } => {
                 tracing::debug!(daemon, "the node daemon has connected");
                 self.daemon = Some((daemon, reports));
-                // Read the file only now, because a node daemon with an empty replicated log
-                // removes it before connecting.
+                // Load the stored election term of the last DC. This is done on connection and not
+                // at startup, because a node daemon whose replicated log is empty deletes the
+                // stored term before it connects.
                 match state_files::stored_authority(&self.paths) {
                     Ok(Some(authority)) => self.event(Event::StoredAuthority(authority)),
                     Ok(None) => {}
@@ -277,7 +280,8 @@ impl Shell {
             }
             Input::DaemonCommand { .. } => {}
             Input::DaemonDisconnected { daemon } if self.is_current(daemon) => {
-                // The exit reason is logged by pcsd, which started the node daemon.
+                // Log only the disconnection. If the node daemon has exited, pcsd, which started
+                // it, logs the reason.
                 tracing::info!("the node daemon has disconnected; resources and monitors continue");
                 self.daemon = None;
                 self.event(Event::Disconnected);
@@ -285,7 +289,7 @@ impl Shell {
             Input::DaemonDisconnected { .. } => {}
             Input::RepetitionsQuery { resource, answer } => {
                 let (now, wall) = (Monotonic(monotonic_ms()), wall_time());
-                // The client may have disconnected.
+                // Ignore a send error, because the client may have disconnected.
                 let _told = answer.send(self.executor.repetitions(now, wall, &resource));
             }
         }
@@ -373,7 +377,7 @@ fn log(level: Level, resource: Option<&model::ResourceId>, text: &str) {
     }
 }
 
-/// Returns the capacity of the report channel.
+/// Returns the capacity of the channel that carries the executor's reports to the node daemon.
 pub(crate) fn reports_max() -> usize {
     REPORTS_MAX
 }

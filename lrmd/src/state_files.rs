@@ -1,5 +1,5 @@
-//! Executor state in `/run/systole` that survives a restart: operations in progress, start
-//! parameters and the highest authority.
+//! Executor state in `/run/systole` that survives a restart: operations in progress, the parameters
+//! that resources were started with, and the newest DC election term seen.
 
 use std::fs;
 use std::io;
@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use crate::core::Started;
 use crate::paths::Paths;
 
-/// The operation that a runner must execute.
+/// An operation handed to a runner, the separate process that supervises one agent run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Request {
     pub(crate) call_id: i64,
@@ -24,7 +24,8 @@ pub(crate) struct Request {
     pub(crate) began_ms: u64,
 }
 
-/// The identity of a runner or agent process: its PID and start time.
+/// The identity of an agent process, or of the runner process that supervises it: its PID and start
+/// time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Runner {
     pub(crate) pid: u32,
@@ -87,8 +88,8 @@ impl OperationDir {
         read_json(&self.directory.join("request.json"))
     }
 
-    /// Claims the request for `runner`. Returns `false` if it is already claimed, so that a request
-    /// runs only once.
+    /// Records that the process `runner` executes this directory's operation. Returns `false` if a
+    /// process has already claimed the operation, so that it runs only once.
     pub(crate) fn claim(&self, runner: Runner) -> io::Result<bool> {
         let draft = self.directory.join(format!("runner.{}", runner.pid));
         write_json(&draft, &runner)?;
@@ -195,12 +196,13 @@ pub(crate) fn stored_start_parameters(paths: &Paths) -> Vec<(ResourceId, Started
     all
 }
 
-/// Stores the highest authority for the next executor.
+/// Stores the newest DC election term seen, so that a restarted executor still rejects commands
+/// from an older DC.
 pub(crate) fn store_authority(paths: &Paths, authority: Authority) -> io::Result<()> {
     write_json(&paths.authority(), &authority)
 }
 
-/// Returns the authority that an earlier executor has stored.
+/// Returns the DC election term that an earlier executor has stored, if any.
 pub(crate) fn stored_authority(paths: &Paths) -> io::Result<Option<Authority>> {
     read_json(&paths.authority())
 }

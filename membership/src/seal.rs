@@ -1,9 +1,9 @@
 //! Encrypts and authenticates packets with the cluster key, and rejects replays.
 //!
 //! A packet is a plaintext header followed by an AEAD-encrypted payload. The header is
-//! authenticated too. Each incarnation of each sender has its own key, derived from the authkey
-//! with HKDF-SHA-256. The nonce is a counter, so it is never reused with the same key, even after a
-//! reboot. This module performs no I/O.
+//! authenticated too. Each run (incarnation) of each sender's daemon has its own key, derived from
+//! the authkey with HKDF-SHA-256. The nonce is a counter, so it is never reused with the same key,
+//! even after a reboot. This module performs no I/O.
 
 use model::group::LinkId;
 use std::collections::BTreeMap;
@@ -21,13 +21,14 @@ const MAGIC: [u8; 4] = *b"SyH1";
 /// The size of the header: magic, cipher, link, cluster, key ID, sender, incarnation and counter.
 const HEADER_BYTES: usize = 4 + 1 + 1 + 8 + 4 + 4 + 8 + 8;
 
-/// The number of bytes that sealing adds to a payload.
+/// The number of bytes that the header and the authentication tag add to a payload.
 pub const SEAL_BYTES: usize = HEADER_BYTES + 16;
 
 /// The minimum key length in bytes.
 pub const KEY_BYTES_MIN: usize = 16;
 
-/// The number of incarnations remembered per sender: the current one, the previous one and a spare.
+/// The number of daemon runs per sender whose keys and replay windows are remembered: the current
+/// one, the previous one and a spare.
 const INCARNATIONS_MAX: usize = 3;
 
 /// The AEAD cipher used to seal packets.
@@ -175,7 +176,7 @@ impl Keyring {
     }
 }
 
-/// Encrypts the packets that one incarnation of a node sends.
+/// Encrypts the packets that one run of a node daemon sends.
 #[derive(Debug)]
 pub struct Sealer {
     header: [u8; HEADER_BYTES],
@@ -186,7 +187,7 @@ pub struct Sealer {
 }
 
 impl Sealer {
-    /// Creates a sealer. Create only one per incarnation, or nonces would be reused.
+    /// Creates a sealer. Create only one per run of the daemon, or nonces would be reused.
     pub fn new(keyring: &Keyring, sender: NodeId, incarnation: Incarnation) -> Self {
         let mut header = [0; HEADER_BYTES];
         header[..4].copy_from_slice(&MAGIC);
@@ -207,7 +208,7 @@ impl Sealer {
         self.key = keyring.current.derive_sender_key(keyring.cipher, self.sender, self.incarnation);
     }
 
-    /// Seals a payload for a link.
+    /// Encrypts `payload` and returns the complete packet to send on `link`.
     pub fn seal(&mut self, link: LinkId, payload: &[u8]) -> Vec<u8> {
         self.counter += 1;
         let mut header = self.header;
@@ -239,7 +240,7 @@ fn nonce(counter: u64) -> Nonce {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Opened<'a> {
     pub sender: NodeId,
-    /// The sender's incarnation.
+    /// Identifies the run of the sender's node daemon.
     pub incarnation: Incarnation,
     /// The link that the packet was sealed for.
     pub link: LinkId,

@@ -109,8 +109,8 @@ impl OperationName {
         self.interval_ms == 0 && !matches!(self.action, Stop | Demote | Notify | Monitor)
     }
 
-    /// Returns `true` if the operation cancels the resource's recurring operations, which would
-    /// otherwise check for an outdated state.
+    /// Returns `true` if the operation cancels the resource's recurring operations. They would
+    /// otherwise keep expecting the state that the resource had before.
     pub fn cancels_recurring(&self) -> bool {
         self.interval_ms == 0 && !matches!(self.action, AgentAction::Monitor | AgentAction::Notify)
     }
@@ -148,9 +148,9 @@ mod tests {
             ("notify", false, false),
             ("backup", true, true),
         ] {
-            let told = |name: OperationName| (name.may_activate(), name.cancels_recurring());
-            assert_eq!(told(OperationName::new(action, 0)), (activates, ends), "{action}");
-            assert_eq!(told(OperationName::new(action, 10_000)), (false, false), "{action}");
+            let effects = |name: OperationName| (name.may_activate(), name.cancels_recurring());
+            assert_eq!(effects(OperationName::new(action, 0)), (activates, ends), "{action}");
+            assert_eq!(effects(OperationName::new(action, 10_000)), (false, false), "{action}");
         }
     }
 

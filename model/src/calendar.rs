@@ -77,7 +77,7 @@ const CYCLE_YEARS: i64 = 400;
 /// further.
 #[derive(Clone, Copy)]
 struct Day {
-    /// The equivalent date within the 400-year cycle that starts in 1970.
+    /// The date with the same position in the 400-year calendar cycle that starts in 1970.
     date: Date,
     cycles: i64,
 }
@@ -89,7 +89,7 @@ impl Day {
         Self { date, cycles: days.div_euclid(CYCLE_DAYS) }
     }
 
-    /// Converts a year within the base cycle to the actual year.
+    /// Converts a year within the 400-year cycle that starts in 1970 to the actual year.
     fn year(self, in_cycle: i16) -> i64 {
         i64::from(in_cycle) + self.cycles * CYCLE_YEARS
     }

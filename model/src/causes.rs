@@ -47,11 +47,14 @@ mod tests {
 
     #[test]
     fn each_cause_appears_once_in_an_error_chain() {
-        let told = |texts: [&'static str; 3]| {
+        let format_chain = |texts: [&'static str; 3]| {
             let inner = Failure(texts[1], Some(Box::new(Failure(texts[2], None))));
             with_causes(&Failure(texts[0], Some(Box::new(inner))))
         };
-        assert_eq!(told(["no log", "cannot write", "full"]), "no log: cannot write: full");
-        assert_eq!(told(["no log", "cannot write (full)", "full"]), "no log: cannot write (full)");
+        assert_eq!(format_chain(["no log", "cannot write", "full"]), "no log: cannot write: full");
+        assert_eq!(
+            format_chain(["no log", "cannot write (full)", "full"]),
+            "no log: cannot write (full)"
+        );
     }
 }

@@ -41,7 +41,7 @@ codes! {
     OcfCode: i32 {
         /// The action succeeded, or the resource is running.
         Ok = 0 => "ok",
-        /// Soft error.
+        /// A generic error, which Pacemaker treats as a soft failure.
         UnknownError = 1 => "error",
         /// Wrong parameters on this node.
         InvalidParam = 2 => "invalid parameter",
@@ -51,7 +51,7 @@ codes! {
         InsufficientPriv = 4 => "insufficient privileges",
         /// A dependency of the agent is missing on this node.
         NotInstalled = 5 => "not installed",
-        /// Wrong configuration, on every node.
+        /// The resource's configuration is invalid, so it cannot run on any node.
         NotConfigured = 6 => "not configured",
         /// Cleanly stopped.
         NotRunning = 7 => "not running",

@@ -62,7 +62,7 @@ pub struct NodeStatus {
     pub silent_ms: Option<u64>,
     /// The node's boot ID, if known.
     pub boot: Option<BootId>,
-    /// The incarnation of the node's daemon, if known.
+    /// Identifies the current run of the node's daemon, if known.
     pub incarnation: Option<Incarnation>,
     /// The `config_version` in the node's corosync.conf, if known.
     pub conf_version: Option<u64>,

@@ -1,4 +1,5 @@
-//! Identifiers of nodes, resources, boots and daemon runs, and the authority that orders commands.
+//! Identifiers of nodes, resources, boots and daemon runs, and the number that orders the commands
+//! of successive DCs.
 
 use std::fmt;
 use std::str::FromStr;
@@ -143,21 +144,22 @@ pub struct Incarnation(pub u64);
 )]
 pub struct Generation(pub u64);
 
-/// A raft term within a generation.
+/// A Raft term. Terms are comparable only within one `Generation` of the log.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 pub struct Term(pub u64);
 
-/// The fencing token of an executor command, ordered by (generation, term, sequence).
+/// The number under which a DC gives a command, ordered by (generation, term, sequence).
 ///
-/// An executor remembers the highest authority it has seen and rejects commands with a lower one.
-/// Join commands use sequence 0.
+/// An executor remembers the highest one that it has seen and rejects commands with a lower one, so
+/// a former DC cannot act. Join commands use sequence 0.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 pub struct Authority {
-    /// The generation of the replicated log.
+    /// The generation of the replicated log, which increases whenever its voters are changed by
+    /// force.
     pub generation: Generation,
     /// The DC's raft term.
     pub term: Term,

@@ -1,4 +1,5 @@
-//! Mail addresses as an administrator types them. `pcs` checks them with the parser that the mail alert uses.
+//! Parses mail addresses that an administrator has entered. `pcs` and the mail alert both use this
+//! parser.
 
 use std::net::IpAddr;
 

@@ -44,8 +44,8 @@ pub struct Operation {
     pub timeout_ms: u64,
     /// The delay before the first execution.
     pub start_delay_ms: u64,
-    /// All attributes of the graph's `<attributes>` element: parameters under their own names,
-    /// meta attributes under `CRM_meta_…`, and `crm_feature_set`.
+    /// All attributes of the action's `<attributes>` element in the transition graph: parameters
+    /// under their own names, meta attributes under `CRM_meta_…`, and `crm_feature_set`.
     pub parameters: BTreeMap<String, String>,
     /// The key of this action in its transition: `ACTION:TRANSITION:TARGET_RC:UUID`.
     pub transition_key: String,
@@ -77,7 +77,8 @@ fn label(action: &AgentAction, interval_ms: u64, resource: &ResourceId) -> Strin
     }
 }
 
-/// The transition key of a stop that an executor runs without a plan. It expects the return code 0.
+/// The transition key of a stop that an executor runs on its own, outside any transition. It
+/// expects the return code 0.
 pub const UNPLANNED_TRANSITION_KEY: &str = "0:0:0:00000000-0000-0000-0000-000000000000";
 
 /// A parsed transition key: `ACTION:TRANSITION:TARGET_RC:UUID`.
@@ -208,8 +209,8 @@ impl OpRecord {
 /// The cluster properties that apply to every executor.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ExecutorPolicy {
-    /// The time after which an executor without a node daemon stops its resources. It is one token
-    /// timeout with `stonith-enabled=false`, and `None` (never) if fencing is enabled.
+    /// The time after which an executor that has lost its node daemon stops its resources. It is
+    /// one token timeout with `stonith-enabled=false`, and `None` (never) if fencing is enabled.
     pub stop_without_daemon_ms: Option<u64>,
     /// The maximum number of concurrent agents (`node-action-limit`). If `None`, the limit depends
     /// on the number of cores.
@@ -221,12 +222,12 @@ pub struct ExecutorPolicy {
 
 /// A command from a node daemon to its local executor.
 ///
-/// If a command's authority is lower than the highest that the executor has seen, the executor
-/// responds with `Refused`.
+/// The `authority` of a command orders the commands of successive DCs. If it is lower than the
+/// highest that the executor has seen, the executor responds with `Refused`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ExecutorCommand {
-    /// Raises the highest seen authority to `authority` and requests the full history
-    /// (`ExecutorReport::History`).
+    /// Requests the full operation history (`ExecutorReport::History`) for a DC. From now on, the
+    /// executor refuses commands numbered below `authority`.
     Join { authority: Authority },
     /// Runs an operation. If an operation with the same transition key is in flight, it is reused
     /// instead of run again.
@@ -247,16 +248,17 @@ pub enum ExecutorCommand {
     /// Acknowledges all results up to this report number, so that the executor does not resend
     /// them.
     Acknowledge { through: u64 },
-    /// Updates the quorum state. While `quorate` is `false`, a coordinator that is not the raft
-    /// leader may send stop, demote, notify and monitor operations.
+    /// Updates the quorum state. While `quorate` is `false`, the node that controls the partition
+    /// may send stop, demote, notify and monitor operations even though it is not the Raft leader.
     Quorate { quorate: bool },
     /// Updates the executor's settings from the cluster properties.
     Policy(ExecutorPolicy),
-    /// Stops all resources because the replicated log that this node followed has been superseded.
-    /// The executor responds to a join only after everything has stopped.
+    /// Stops all resources, because this node has discarded its replicated log in favor of another
+    /// partition's. The executor responds to `Join` only after everything has stopped.
     ///
-    /// Authorities of different logs are not comparable, so the executor resets its highest
-    /// authority unless `keeps_authority` indicates that it already belongs to the new log.
+    /// The `Authority` numbers of different logs are not comparable, so the executor forgets the
+    /// highest one that it has seen, unless `keeps_authority` says that it already belongs to the
+    /// new log.
     ///
     /// If `only` is set, only those resources stop. An older executor ignores `only`.
     GiveWay { keeps_authority: bool, only: Option<Vec<ResourceId>> },
@@ -271,7 +273,8 @@ pub enum ExecutorReport {
     /// An operation result, resent after each reconnection until it is acknowledged. `report` is a
     /// consecutive sequence number.
     Result { report: u64, record: OpRecord },
-    /// A command was rejected because its authority is lower than the highest seen.
+    /// A command was rejected as outdated, because its `authority` is lower than the highest that
+    /// the executor has seen.
     Refused { authority: Authority, highest: Authority, transition_key: String },
 }
 

@@ -95,17 +95,19 @@ paths! {
     node_pid = "run/systole/node.pid";
     /// The file with the executor's process ID and start time, as recorded by its supervisor.
     lrmd_pid = "run/systole/lrmd.pid";
-    /// The directory in which runner processes keep one subdirectory per operation call.
+    /// The directory with one subdirectory per resource agent call, kept by the helper process that
+    /// runs the agent.
     ops_dir = "run/systole/ops";
-    /// The directory in which runner processes keep fence agent calls and their results.
+    /// The directory in which the helper processes that run fence agents keep each call and its
+    /// result.
     fence_runs_dir = "run/systole/fence-runs";
     /// The directory for agents' state files (`HA_RSCTMP`), which is cleared at boot.
     resource_agents_run_dir = "run/resource-agents";
 
     /// The directory for the CIB, its history and the replicated log.
     cib_dir = "var/lib/pacemaker/cib";
-    /// A marker file from `pcs cluster setup` that allows a node with an empty store to create a
-    /// new replicated log.
+    /// A marker file from `pcs cluster setup` that allows a node without a replicated log to create
+    /// a new one.
     birth_mark = "var/lib/pacemaker/cib/birth";
     /// The directory for the cluster's event history.
     events_dir = "var/lib/pacemaker/events";

@@ -1,23 +1,25 @@
-//! The reported state of real servers, as returned by the director and stored in node attributes.
+//! The state of a load balancer's back-end servers ("real servers" in LVS terms), as reported by
+//! the load balancer (the "director") and stored in node attributes.
 
 use std::ops::AddAssign;
 
 use serde::{Deserialize, Serialize};
 
-/// The prefix of the node attributes that hold server states. The director's id and the server's
-/// name follow it.
+/// The prefix of the node attributes that hold the states of a load balancer's back-end servers.
+/// The load balancer's ID and the server's name follow it.
 pub const ATTRIBUTE: &str = "director-";
 
-/// The advice for a firewall that drops the clients' connections.
+/// The advice shown when a firewall drops the connections that the load balancer forwards.
 pub const FIREWALL_REMEDY: &str = "on each director, add the rule 'ct status dnat accept' to that chain, or with ufw: \
                                    ufw route allow to SERVER";
 
-/// Returns the name of the node attribute that describes a firewall which drops a director's connections.
+/// Returns the name of the node attribute that reports a firewall dropping the connections of the
+/// load balancer `director`.
 pub fn firewall_attribute(director: &str) -> String {
     format!("{ATTRIBUTE}{director}-firewall")
 }
 
-/// The reported health of a real server.
+/// The reported health of a load balancer's back-end server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum State {
@@ -32,7 +34,8 @@ pub enum State {
 pub struct Rates {
     /// New connections per second.
     pub connections: u64,
-    /// Bytes per second in both directions. Responses count only if they pass through the director.
+    /// Bytes per second in both directions. Responses count only if they pass through the load
+    /// balancer.
     pub bytes: u64,
 }
 
@@ -43,7 +46,7 @@ impl AddAssign for Rates {
     }
 }
 
-/// The status of a real server, as reported by its director.
+/// The status of a back-end server, as reported by its load balancer.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Server {
     /// The server's address, with the port if one is configured.

@@ -15,13 +15,14 @@ thread_local! {
 pub enum Safeguard {
     /// A fenced node is unfenced only after it has rebooted or has stopped all its resources.
     UnfenceAfterStop,
-    /// Resources that a node left running after a graceful stop do not start elsewhere.
+    /// Resources that a node left running when its cluster services stopped gracefully do not start
+    /// elsewhere.
     LeftRunning,
-    /// A node gets no resources while a fence agent acts on it, and a successful fencing applies to
-    /// the boot that was actually fenced.
+    /// A node gets no resources while a fence agent acts on it. A successful fencing is recorded
+    /// for the boot of the node that the agent actually ended.
     HoldWhileFencing,
-    /// Before each fencing attempt, the fencing is cancelled if the target's heartbeats have
-    /// resumed.
+    /// A pending fencing is cancelled if the target's heartbeats have resumed. This is checked
+    /// before each attempt.
     SpareHeardNode,
     /// An executor that does not respond is restarted. If that does not help, its node is fenced.
     ExecutorDeadline,
@@ -31,12 +32,14 @@ pub enum Safeguard {
     IsolatedNodeAbstains,
     /// A node that was paused waits for one token timeout before it declares a peer lost.
     PausedNodeListens,
-    /// A restarted executor remembers the highest authority that it has seen.
+    /// A restarted executor remembers the highest DC term that it has seen, so it still refuses
+    /// commands from a former DC.
     StoredAuthority,
     /// In a two-node cluster, the tie breaker passes to the remaining node when the other node
     /// leaves gracefully.
     TieBreakerHandover,
-    /// A node withdraws its last problem from the other members when the problem is over.
+    /// When the last problem that a node reported to the other members is over, the node tells them
+    /// so.
     ProblemWithdrawal,
 }
 

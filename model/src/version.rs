@@ -1,6 +1,7 @@
 //! The version of the running program.
 //!
-//! Only the program's own crate knows the commit, so that a commit does not recompile all the others.
+//! The binary crate sets it at startup. Only that crate knows the Git commit, so that a new commit
+//! does not recompile all the other crates.
 
 use std::sync::OnceLock;
 

@@ -1,4 +1,4 @@
-//! Membership views: the member nodes, their boots and incarnations, and the quorum state.
+//! Membership views: the member nodes, their boot IDs and daemon run IDs, and the quorum state.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,7 @@ pub struct Member {
     pub name: NodeName,
     /// The boot ID reported by the node's executor.
     pub boot: BootId,
-    /// The incarnation of the node's daemon.
+    /// Identifies the current run of the node's daemon.
     pub incarnation: Incarnation,
 }
 
@@ -35,7 +35,8 @@ impl View {
         self.members.get(&node).is_some_and(|m| m.boot == boot)
     }
 
-    /// Returns the lowest member ID. That node coordinates a partition without quorum.
+    /// Returns the lowest member ID. In a partition without quorum, that node takes the place of
+    /// the DC.
     pub fn lowest(&self) -> Option<NodeId> {
         self.members.keys().next().copied()
     }

@@ -104,7 +104,8 @@ pub(crate) fn action_from_wire(action: tools::Action) -> Option<(Caller, Action)
         Kind::ForgetFencings(forget) => {
             Action::ForgetFencings { target: Some(forget.target).filter(|name| !name.is_empty()) }
         }
-        // The I/O layer handles reloads before this conversion.
+        // A reload has no `Action`, because the server for local tools handles it before this
+        // conversion.
         Kind::Reload(_) => return None,
     };
     Some((caller_from_wire(action.caller), kind))

@@ -1,5 +1,5 @@
-//! A standalone `pcs` binary. It builds faster than the whole program, which helps when checking
-//! recorded commands.
+//! A standalone `pcs` binary. It builds faster than the whole program, which helps when comparing
+//! its output with recordings of the original pcs.
 #![allow(clippy::exit, reason = "an exit status is what a command ends with")]
 
 fn main() {

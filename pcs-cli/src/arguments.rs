@@ -97,7 +97,7 @@ const SHORT_VALUED: [(char, &str); 4] = [('f', "-f"), ('o', "-o"), ('p', "-p"), 
 pub(crate) struct Arguments {
     /// The positional arguments.
     pub(crate) words: Vec<String>,
-    /// The arguments that start with a dash but were parsed as negative numbers.
+    /// The arguments that start with a dash but were parsed as negative numbers instead of options.
     pub(crate) numbers: Vec<String>,
     /// The values of the repeatable `-o` option.
     pub(crate) assigned: Vec<String>,

@@ -16,7 +16,7 @@ use crate::words::sorted_pairs as pairs;
 use client::peers::send_request;
 use client::replace::replace_with_mode;
 
-/// The key length, which is the maximum that booth allows.
+/// The length of a generated booth authentication key, which is the maximum that booth allows.
 const KEY_BYTES: usize = 64;
 
 fn usage<T>(command: &'static str) -> Cli<T> {
@@ -59,7 +59,7 @@ struct Instance {
 }
 
 impl Instance {
-    /// Determines the instance from `--name`, `--booth-conf` and `--booth-key`.
+    /// Determines the booth instance from `--name`, `--booth-conf` and `--booth-key`.
     fn of(context: &Context) -> Cli<Self> {
         let name = context.arguments.value("--name").unwrap_or("booth").to_owned();
         if !booth::is_instance_name(&name) {
@@ -102,7 +102,8 @@ impl Instance {
         write(&self.config, config.to_text().as_bytes(), 0o644)
     }
 
-    /// Returns the configuration path as it appears in the instance's cluster resources.
+    /// Returns the path of the booth configuration as it appears in the parameters of booth's
+    /// cluster resources.
     fn resource_config_path(&self) -> String {
         format!("/etc/booth/{}.conf", self.name)
     }
@@ -170,8 +171,8 @@ fn setup(context: &mut Context, words: &[String]) -> Cli {
     let config =
         context.with_reports(|reports| Config::new(&sites, &arbitrators, &key_name, reports))?;
     for (what, path) in [("key", &instance.key), ("config", &instance.config)] {
-        // Explicitly named files may be overwritten, but files in booth's default directory may be
-        // in use.
+        // Refuse to overwrite a file in booth's default directory, because it may be in use.
+        // Explicitly named files may be overwritten.
         if path.exists() && !context.force() && !context.has("--booth-conf") {
             print_error(&format!(
                 "Error: Booth {what} file '{}' already exists, use --force to override",
@@ -424,7 +425,7 @@ pub(crate) fn status(context: &mut Context, words: &[String]) -> Cli {
     Ok(())
 }
 
-/// Starts, stops, enables or disables the service of an arbitrator.
+/// Starts, stops, enables or disables the systemd service of a booth arbitrator.
 fn service(context: &mut Context, verb: &str, words: &[String]) -> Cli {
     context.supports(&["--name"])?;
     if !words.is_empty() {

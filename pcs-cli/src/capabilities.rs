@@ -5,7 +5,7 @@
 //! Capabilities for fence actions, SBD, quorum devices, bundles, tickets and remote nodes on a
 //! running cluster are added together with their implementation.
 
-/// The capability names, sorted.
+/// The capability names that `pcs --version --full` prints, sorted.
 pub const CAPABILITIES: &[&str] = &[
     "cluster.config.backup-local",
     "cluster.config.restore-cluster",

@@ -1,7 +1,7 @@
 //! The `pcs completion` command, which prints shell completion scripts and computes completions.
 //!
-//! The scripts pass the typed words back to pcs, which finds the candidates in the usage table and
-//! the CIB.
+//! The scripts pass the typed words back to pcs, which finds the candidates in its table of command
+//! usages and in the CIB.
 
 use std::collections::BTreeMap;
 
@@ -132,8 +132,8 @@ fn words_of(text: &str) -> impl Iterator<Item = &str> {
     text.split_whitespace()
 }
 
-/// Returns `true` if `typed` and the command `name` match as far as both go. A placeholder such as
-/// `<id>` matches any word.
+/// Returns `true` if the words in `typed` match those of the command `name`, up to the length of
+/// the shorter list. A placeholder such as `<id>` matches any word.
 fn matches_command(typed: &[&str], name: &[&str]) -> bool {
     typed.iter().zip(name).all(|(typed, word)| typed == word || word.starts_with('<'))
 }
@@ -204,7 +204,8 @@ fn arguments(
     }
     let wants = |place: &str| arguments.contains(place);
     if wants("<agent>") || wants("]<agent>") {
-        // The agent follows the ID if the command takes one.
+        // Find the position of the agent argument: it follows the resource ID if the command takes
+        // one.
         let place = usize::from(arguments.starts_with("<id>"));
         if given.len() == place {
             found.extend(agents(context.agents(), area == "stonith", current));
@@ -354,7 +355,8 @@ fn agents(agents: &Agents, stonith: bool, current: &str) -> Candidates {
 /// Returns an agent's parameter names, each followed by `=`.
 fn parameters(agents: &Agents, agent: &str, stonith: bool) -> Candidates {
     let name = if stonith { Some(AgentName::stonith(agent)) } else { AgentName::parse(agent) };
-    // `resource create` accepts an agent name without standard and provider.
+    // Look up a bare agent name among the installed agents, because `resource create` accepts a
+    // name without standard and provider.
     let name = name.or_else(|| {
         let mut installed =
             self::agents(agents, false, "").into_keys().filter_map(|name| AgentName::parse(&name));

@@ -51,7 +51,8 @@ impl From<HostsError> for Failure {
 }
 
 impl Failure {
-    /// Returns the failure for an error on hosts. Prints the error if it has several messages.
+    /// Converts the error of an operation on cluster hosts to a `Failure`. Prints the error
+    /// immediately if it has several messages.
     fn of_hosts(error: &HostsError) -> Self {
         let print = |message: &dyn std::fmt::Display| print_error(&format!("Error: {message}"));
         let has_summary = match error {
@@ -101,7 +102,7 @@ pub(crate) struct Context {
     pub(crate) terse: bool,
 }
 
-/// Describes this host according to the environment variables.
+/// Returns the paths and settings of this host, taking environment variables into account.
 pub(crate) fn local_host() -> Host {
     let relocated = std::env::var_os("PCS.SETTINGS.corosync_conf_file");
     Host {
@@ -147,7 +148,8 @@ impl Context {
         }
     }
 
-    /// Makes the session follow a change of the option `-f`.
+    /// Points the session at the CIB file named by `-f`, or at the running cluster without `-f`.
+    /// Call this after changing that option.
     pub(crate) fn update_source(&mut self) {
         self.session.set_source(source(&self.arguments));
     }
@@ -334,7 +336,7 @@ impl Context {
             Failure::Usage { area, command } => {
                 let words = self.arguments.words.get(1..).unwrap_or_default();
                 print_error(usage::of_words(area, command, words).trim_end());
-                // The hint comes after the usage text so that it does not scroll out of sight.
+                // Print the hint after the usage text, so that it does not scroll out of sight.
                 if let Some(command) = usage::suggest(&self.arguments.words) {
                     self.remark(&format!("did you mean '{command}'?"));
                 }

@@ -65,7 +65,8 @@ pub(crate) fn apply(context: &mut Context, words: &[String]) -> Cli {
     let ((before, after), ()) = context.attempt(|env| desired::apply(env, &wanted))?;
     let patch = cib::patch::diff_unversioned(&before, &after);
     if patch.children().next().is_none() {
-        // The CIBs differ at most in details such as comments.
+        // Report that there is nothing to do. The current and desired CIBs differ at most in
+        // details such as comments.
         context.push(&before, &before)?;
         context.print("Nothing to do: the configuration is as desired");
         return Ok(());

@@ -14,7 +14,7 @@ fn usage<T>(command: &'static str) -> Cli<T> {
     Err(Failure::Usage { area: "dr", command })
 }
 
-/// The role of a site.
+/// The role of a site in disaster recovery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
 enum Role {

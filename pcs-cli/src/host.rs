@@ -120,7 +120,8 @@ fn deauth(context: &mut Context, words: &[String]) -> Cli {
     }
     let change =
         KnownHostsChange { known_hosts_add: BTreeMap::new(), known_hosts_remove: names.clone() };
-    // Update the members first, because the requests need the tokens that are being removed.
+    // Update the other cluster members before this host, because the requests to them need the
+    // tokens that are being removed.
     context.call(|session| session.send_known_hosts_change(&known, &change))?;
     hosts::update_known_hosts(BTreeMap::new(), names)
 }

@@ -33,7 +33,8 @@ pub(crate) fn wait_limit(context: &Context) -> Cli<Option<Duration>> {
     }
 }
 
-/// Parses the `--wait` of a command that starts nodes only with `--start`.
+/// Parses `--wait` for a command that has a `--start` option. Returns an error if `--wait` is given
+/// without `--start`.
 pub(crate) fn wait_after_start(context: &Context) -> Cli<Option<Duration>> {
     let wait = wait_limit(context)?;
     if wait.is_some() && !context.has("--start") {
@@ -113,7 +114,7 @@ pub(crate) fn prompt_line(prompt: &str, secret: bool) -> Cli<String> {
     let terminal = input.is_terminal();
     if terminal {
         let mut stderr = std::io::stderr().lock();
-        // The input is valid even if the prompt cannot be written.
+        // Ignore write errors, because the input can be read even without a prompt.
         drop(write!(stderr, "{prompt}: ").and_then(|()| stderr.flush()));
     }
     let former = if secret && terminal { disable_echo() } else { None };

@@ -58,7 +58,8 @@ fn read(words: &[String]) -> Result<ImportInput, ImportError> {
 
 fn print(context: &mut Context, outcome: &ImportOutcome) -> Cli {
     let plan = &outcome.plan;
-    // With `--plan`, the standard output is the plan.
+    // Print no text with `--plan`, because standard output is then reserved for the predicted
+    // changes.
     let prints_text = !context.is_plan() && !context.as_json(|| outcome)?;
     let Some(applied) = &outcome.applied else {
         if prints_text {
@@ -70,7 +71,7 @@ fn print(context: &mut Context, outcome: &ImportOutcome) -> Cli {
         context.print(&format!("Configured by {} commands; see 'pcs config'", applied.steps));
     }
     applied.skipped_text().iter().for_each(|paragraph| print_error(paragraph));
-    // The remarks come last, because they list the remaining manual work.
+    // Print the importer's remarks last, because they list the manual work that remains.
     if !plan.remarks.is_empty() {
         print_error(plan.remarks_text().trim_end());
     }

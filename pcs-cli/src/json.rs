@@ -48,7 +48,8 @@ fn escape(text: &str) -> String {
 fn write(value: &impl Serialize, formatter: impl Formatter) -> String {
     let mut out = Vec::new();
     let written = value.serialize(&mut Serializer::with_formatter(&mut out, formatter));
-    // The serialized types have only string keys and infallible `Serialize` implementations.
+    // Serialization cannot fail, because the types have only string keys and infallible `Serialize`
+    // implementations.
     debug_assert!(written.is_ok());
     escape(&String::from_utf8_lossy(&out))
 }

@@ -122,7 +122,8 @@ fn dispatch(context: &mut Context) -> Cli {
         return Ok(());
     }
     let run: Command = match area.as_str() {
-        // `apply` checks the version itself, because its `-f` may name the input.
+        // Skip the `--if-version` check below. `apply` does it itself, because its `-f` may name
+        // the desired configuration instead of a CIB file.
         "apply" => return desired::apply(context, rest),
         "cluster" => cluster::run,
         "export" => desired::export,

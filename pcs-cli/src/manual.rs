@@ -1,4 +1,5 @@
-//! Generates the pcs man page from the usage table, for `systole install-manual DIRECTORY`.
+//! Generates the pcs man page from the table of command usages, for
+//! `systole install-manual DIRECTORY`.
 
 use crate::usage;
 use crate::usage::{AREAS, GLOBAL};

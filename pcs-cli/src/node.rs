@@ -84,7 +84,8 @@ fn attribute(context: &mut Context, words: &[String]) -> Cli {
 
 /// Returns `true` if an option is given that is valid only for showing values.
 fn has_display_option(context: &Context) -> bool {
-    // With `--plan`, the format applies to the plan of a change.
+    // `--output-format` does not count with `--plan`, where it selects the format of the predicted
+    // changes.
     context.has("--name") || (context.has("--output-format") && !context.is_plan())
 }
 

@@ -7,7 +7,8 @@ use crate::words::Pairs;
 
 /// Warns if `parameters` give an IP address resource the address of a node.
 pub(crate) fn warn_if_node_address(context: &mut Context, id: &str, parameters: &Pairs) -> Cli {
-    // Most resources have no address, and need no second read of the configuration.
+    // Return early without an `ip` parameter, so that most resources avoid a second read of the
+    // configuration.
     if pcs::nvset::get(parameters, "ip").is_none() {
         return Ok(());
     }

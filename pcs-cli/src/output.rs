@@ -1,4 +1,4 @@
-//! Messages on stderr, including the progress of the library.
+//! Prints messages to stderr, including the progress reports of the `admin` library.
 
 use std::io::Write as _;
 
@@ -11,19 +11,22 @@ use crate::colour;
 /// Prints a line to stderr.
 pub(crate) fn print_error(text: &str) {
     if cfg!(test) {
-        // The tests run thousands of random commands, whose messages would hide the test's own.
+        // Print nothing in unit tests. They run thousands of random commands, whose messages would
+        // hide the test's own.
         return;
     }
     let mut stderr = std::io::stderr().lock();
     let text = if colour::is_enabled(&stderr) { colour::message(text) } else { text.to_owned() };
-    // An error of stderr cannot be reported anywhere.
+    // Ignore a failed write to stderr, because there is nowhere to report it.
     let _ignored = writeln!(stderr, "{text}");
 }
 
-/// Prints the library's progress to stderr, and defers interrupts during temporary changes.
+/// Prints the `admin` library's progress to stderr, and defers interrupt signals while a temporary
+/// change to the cluster is in place.
 #[derive(Debug)]
 pub(crate) struct Printer {
-    /// `true` if a person reads the output. A script does not need the progress of a wait.
+    /// `true` if a person reads the output. Only then are the cluster's pending actions shown while
+    /// a command waits.
     pub(crate) is_interactive: bool,
 }
 

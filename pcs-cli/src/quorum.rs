@@ -46,7 +46,8 @@ fn expected_votes(context: &mut Context, words: &[String]) -> Cli {
     let votes: u32 = votes.parse().unwrap_or_default();
     let quorum = context.live()?.info().or_else(|e| fail(e.to_string()))?.membership.quorum;
     let needed = votes / 2 + 1;
-    // Expecting fewer votes than are present could make two partitions quorate at once.
+    // Refuse to expect fewer votes than are present, because two partitions could then be quorate
+    // at once.
     if votes < quorum.total {
         return fail(format!(
             "Unable to set expected votes: the members of this partition have {} votes, fewer cannot \
@@ -73,8 +74,8 @@ fn act(context: &mut Context, kind: Kind, attempt: &str) -> Cli {
     fail(format!("{attempt}: {}", outcome.message))
 }
 
-/// Runs `pcs quorum unblock`, which stops waiting for missing nodes once they are fenced or the
-/// user confirms that they are off.
+/// Runs `pcs quorum unblock`. The cluster stops waiting for the missing nodes once they are fenced
+/// or the user confirms that they are off.
 fn unblock(context: &mut Context) -> Cli {
     context.supports(&["--force", "--yes"])?;
     let info = context.live()?.info().or_else(|error| fail(error.to_string()))?;
@@ -112,18 +113,19 @@ fn unblock(context: &mut Context) -> Cli {
     Ok(())
 }
 
-/// Returns the reason to refuse `unblock` if at least half of the voters are missing, because those
-/// may still be running the cluster.
+/// Returns a reason to refuse `pcs quorum unblock` if at least half of the nodes that replicate the
+/// configuration are missing, because those may still be running the cluster.
 fn unblock_refusal(info: &LiveInfo) -> Option<String> {
     let is_here = |name: &&String| info.nodes.iter().any(|n| n.name == **name && n.member);
     let voters = &info.log.voters;
     let missing: Vec<&str> =
         voters.iter().filter(|name| !is_here(name)).map(String::as_str).collect();
-    // In a two-node cluster, the surviving node asks the user for confirmation instead.
+    // Never refuse in a two-node cluster. There the user is asked for confirmation instead.
     if voters.len() <= 2 || missing.len() * 2 < voters.len() {
         return None;
     }
-    // The suggested command omits voters that have already been removed from the cluster.
+    // List only configured nodes in the suggested `pcs quorum recover` command. A missing voter may
+    // already have been removed from the cluster.
     let lost = info.nodes.iter().filter(|node| !node.member);
     let lost: Vec<&str> = lost.map(|node| node.name.as_str()).collect();
     Some(format!(
@@ -303,8 +305,8 @@ fn device_options(context: &Context, besides: &[&str]) -> Cli {
     context.supports(&options)
 }
 
-/// Fails unless `--corosync_conf` is given. The cluster never contacts a quorum device, so the
-/// device's votes would always be missing.
+/// Fails unless `--corosync_conf` is given. A quorum device may be configured only in a file,
+/// because the running cluster never contacts one and would always lack its votes.
 fn require_conf_file(context: &Context) -> Cli {
     if context.has("--corosync_conf") {
         return Ok(());

@@ -6,7 +6,8 @@ use crate::arguments::{Arguments, FLAGS, VALUED};
 use crate::context::{Context, Failure};
 use crate::usage;
 
-/// The initial CIBs: one with every kind of element, and two empty ones.
+/// The CIBs that the tested commands start from: one with every kind of element, and two empty
+/// ones.
 const DOCUMENTS: [&str; 3] = [
     r#"<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0"><configuration><crm_config><cluster_property_set id="p"><nvpair id="p1" name="stonith-enabled" value="false"/></cluster_property_set></crm_config><nodes><node id="1" uname="n1"><instance_attributes id="nodes-1"><nvpair id="nodes-1-standby" name="standby" value="on"/></instance_attributes></node><node id="2" uname="n2"/></nodes><resources><primitive id="A" class="ocf" provider="heartbeat" type="Dummy"><operations><op id="A-monitor" name="monitor" interval="10s"/></operations></primitive><group id="G"><primitive id="B" class="ocf" provider="heartbeat" type="Dummy"><meta_attributes id="B-m"><nvpair id="B-m-1" name="target-role" value="Stopped"/></meta_attributes></primitive></group><clone id="C-clone"><primitive id="C" class="ocf" provider="pacemaker" type="Stateful"/></clone><bundle id="U"><podman image="i" replicas="2"/><network ip-range-start="10.0.0.1"/><primitive id="D" class="ocf" provider="heartbeat" type="Dummy"/></bundle><primitive id="F" class="stonith" type="fence_x"/></resources><constraints><rsc_location id="l1" rsc="A" node="n1" score="5"/><rsc_location id="l2" rsc="B"><rule id="r1" score="1"><expression id="e1" attribute="x" operation="eq" value="1"/></rule></rsc_location><rsc_order id="o1" first="A" then="G"/><rsc_colocation id="k1"><resource_set id="s1"><resource_ref id="A"/><resource_ref id="C"/></resource_set></rsc_colocation><rsc_ticket id="t1" rsc="A" ticket="T"/></constraints><fencing-topology><fencing-level id="fl1" target="n1" index="1" devices="F"/></fencing-topology><acls><acl_role id="w"><acl_permission id="w1" kind="read" xpath="/cib"/></acl_role><acl_target id="u"><role id="w"/></acl_target></acls><tags><tag id="tag1"><obj_ref id="A"/></tag></tags><alerts><alert id="al" path="/x"><recipient id="al-r" value="v"/></alert></alerts></configuration><status><node_state id="1" uname="n1" crmd="online" join="member" in_ccm="true"><lrm id="1"><lrm_resources><lrm_resource id="A" class="ocf" provider="heartbeat" type="Dummy"><lrm_rsc_op id="A_last_0" operation="start" call-id="3" rc-code="0" op-status="0" interval="0" transition-key="1:1:0:u"/></lrm_resource></lrm_resources></lrm></node_state></status></cib>"#,
     r#"<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0"><configuration><crm_config/><nodes/><resources/><constraints/></configuration><status/></cib>"#,
@@ -63,7 +64,8 @@ fn is_harmless(words: &[String]) -> bool {
 const EXCLUDED_OPTIONS: [&str; 5] =
     ["--watch", "--agent-validation", "--file", "--booth-conf", "--booth-key"];
 
-/// Words that are meaningful to at least one command.
+/// Arguments that are meaningful to at least one `pcs` command, for generating random command
+/// lines.
 const WORDS: [&str; 62] = [
     "A",
     "B",
@@ -148,7 +150,7 @@ fn word() -> impl Strategy<Value = String> {
     ]
 }
 
-/// Generates a command from the usage table, followed by random arguments.
+/// Generates a command line: a `pcs` command that the help lists, followed by random arguments.
 fn line() -> impl Strategy<Value = Vec<String>> {
     let rows: Vec<Vec<String>> = usage::commands()
         .map(|row| [row.0].into_iter().chain(row.1.split(' ')))
@@ -191,7 +193,8 @@ fn with_random_values() -> impl Strategy<Value = String> {
     proptest::collection::vec(change, 1..6).prop_map(|changes| {
         let mut parts: Vec<String> = DOCUMENTS[0].split('"').map(str::to_owned).collect();
         for (at, value) in changes {
-            // The parts with odd indices are the quoted values.
+            // The text was split at double quotes, so pick a part with an odd index, which is an
+            // attribute value.
             let at = 1 + 2 * at.index(parts.len() / 2);
             parts[at] = value;
         }
@@ -199,7 +202,7 @@ fn with_random_values() -> impl Strategy<Value = String> {
     })
 }
 
-/// The result of a command.
+/// The outcome of running a generated `pcs` command line in a test.
 #[derive(Debug, PartialEq, Eq)]
 enum RunResult {
     /// The command was skipped, because it could affect more than the test's files.
@@ -222,8 +225,8 @@ fn run(words: &[String], document: &str) -> RunResult {
     std::fs::write(&file, document).expect("a file");
     let mut arguments = parsed;
     arguments.set("-f", &file.display().to_string());
-    // Without `--corosync_conf`, these commands would read this machine's corosync.conf. Other
-    // commands reject the option.
+    // Point `pcs cluster` and `pcs quorum` at a temporary corosync.conf. Otherwise they would read
+    // this machine's file. Other commands reject the option.
     if arguments.words.first().is_some_and(|area| ["cluster", "quorum"].contains(&area.as_str())) {
         let conf = directory.path().join("corosync.conf").display().to_string();
         arguments.set("--corosync_conf", &conf);

@@ -1,4 +1,4 @@
-//! The values of options that take a time.
+//! Parses the values of command-line options that take a point in time, such as `--from`.
 
 use jiff::Timestamp;
 use status::typed_time;

@@ -49,7 +49,8 @@ pub(crate) fn reject_unknown(options: &Pairs, known: &[&str]) -> Cli {
     fail(format!("Unknown option{many} {}", pcs::text::quoted(unknown)))
 }
 
-/// Removes empty words, which a script may pass through an empty `"$options"`.
+/// Removes empty arguments, which a shell script passes when it quotes an empty variable, as in
+/// `"$options"`.
 pub(crate) fn without_empty(words: &[String]) -> Vec<String> {
     words.iter().filter(|word| !word.is_empty()).cloned().collect()
 }
@@ -57,8 +58,8 @@ pub(crate) fn without_empty(words: &[String]) -> Vec<String> {
 /// Renamed options, as `(old name, new name)`.
 const RENAMED: [(&str, &str); 1] = [("masters", "promoted-max")];
 
-/// Normalizes the case of `role` and `on-fail` values, and replaces deprecated role and option
-/// names with a warning.
+/// Normalizes the case of `role` and `on-fail` values. Also replaces deprecated role and option
+/// names with the current ones, and prints a warning about them.
 pub(crate) fn modernise(pairs: &mut Pairs) {
     let named = |pairs: &Pairs, name: &str| pairs.iter().any(|(known, _)| known == name);
     for (old, today) in RENAMED {
@@ -193,7 +194,8 @@ pub(crate) fn operations(sections: &[Vec<String>]) -> Cli<Vec<Pairs>> {
     groups.iter().map(|group| modern_pairs(group)).collect()
 }
 
-/// Parses operations, and accepts an operation without options.
+/// Parses resource operations, each a name followed by `name=value` options. Unlike `operations`,
+/// accepts an operation without options.
 pub(crate) fn loose_operations(words: &[String]) -> Cli<Vec<Pairs>> {
     let mut groups: Vec<Vec<String>> = Vec::new();
     for word in words {

@@ -27,7 +27,7 @@ const KINDS: [&str; 3] = ["deny", "read", "write"];
 pub enum SubjectKind {
     User,
     Group,
-    /// A user or, if no such user exists, a group.
+    /// Either kind. The name is looked up as a user first, and then as a group.
     Either,
 }
 
@@ -205,7 +205,7 @@ pub fn create_role(
 }
 
 /// Deletes a role and unassigns it from all users and groups. With `with_empty_holders`, also
-/// deletes those left without a role.
+/// deletes the users and groups that are left without a role.
 pub fn delete_role(env: &mut Environment<'_>, id: &str, with_empty_holders: bool) -> Outcome {
     if find(&env.cib, "acl_role", id).is_none() {
         return Err(Failed::because(not_found(&env.cib, id, "ACL role")));

@@ -26,7 +26,8 @@ impl AgentName {
         let (standard, provider, kind) = match *parts.as_slice() {
             ["ocf", provider, kind] => ("ocf", Some(provider), kind),
             ["ocf", _] => return None,
-            // The instance name of a systemd unit may contain colons.
+            // Keep everything after the standard as the type, because the instance name of a
+            // systemd unit may contain colons.
             [standard @ ("systemd" | "service"), name, ..]
                 if parts.len() > 2 && name.contains('@') =>
             {

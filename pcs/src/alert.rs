@@ -17,7 +17,7 @@ pub struct Alert {
     pub path: String,
     pub description: Option<String>,
     pub recipients: Vec<Recipient>,
-    /// The event filter, if any.
+    /// The kinds of events that trigger the alert, if they are restricted.
     pub select: Option<Select>,
     pub meta_attributes: Vec<SetView>,
     pub instance_attributes: Vec<SetView>,
@@ -43,7 +43,7 @@ pub struct Select {
     pub resources: bool,
     /// `true` to alert when node attributes change.
     pub attributes: bool,
-    /// The names of the selected node attributes.
+    /// The names of the node attributes whose changes trigger the alert.
     pub attributes_select: Vec<String>,
 }
 
@@ -119,7 +119,8 @@ fn change(env: &mut Environment<'_>, id: &str, values: &AlertSettings, main: &st
     if let Some(element) = env.cib.find_id_mut(id) {
         for name in [main, "description"] {
             match nvset::get(&values.options, name) {
-                // The required attribute cannot be removed.
+                // Ignore an empty `path` or `value`, because that attribute is required and cannot
+                // be removed.
                 Some("") if name == main => {}
                 Some("") => drop(element.unset(name)),
                 Some(value) => element.set(name, value),
@@ -180,7 +181,8 @@ fn path_of(cib: &Element, alert: &str) -> String {
     find(cib, alert, "alert").and_then(|alert| alert.get("path")).unwrap_or_default().to_owned()
 }
 
-/// Returns `(None, options)` for the alert itself, and `(Some(value), options)` for each recipient.
+/// Returns the instance attributes of an alert and of its recipients: `(None, attributes)` for the
+/// alert itself, and `(Some(address), attributes)` for each recipient.
 fn stored_values(cib: &Element, alert: &str) -> Vec<(Option<String>, Pairs)> {
     let Some(alert) = find(cib, alert, "alert") else { return Vec::new() };
     let values = |owner: &Element| {
@@ -239,7 +241,8 @@ pub fn update(env: &mut Environment<'_>, id: &str, values: &AlertSettings) -> Ou
     }
     change(env, id, values, "path");
     let path = path_of(&env.cib, id);
-    // If the agent changes, all stored values must be valid for the new agent.
+    // If `path` selects a new alert agent, validate all stored recipients and options against it.
+    // Otherwise validate only the options that were given.
     let changed = match values.get("path") {
         Some(_) => stored_values(&env.cib, id),
         None => vec![(None, values.parameters.clone())],

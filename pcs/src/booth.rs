@@ -12,7 +12,7 @@ use crate::report::{Failed, Outcome, Report, Severity};
 use crate::resource::create::{self, Target};
 use crate::resource::group::InsertPosition;
 
-/// The global options, which are not allowed in a ticket.
+/// The global options of a booth configuration, which are not allowed in a ticket section.
 const GLOBAL_OPTIONS: [&str; 9] = [
     "arbitrator",
     "authfile",
@@ -32,7 +32,8 @@ const ENABLE_AUTHFILE: &str = "enable-authfile";
 /// The maximum length of a ticket name in booth's protocol.
 const TICKET_NAME_MAX: usize = 63;
 
-/// Returns `true` if `name` is a valid instance name. The name must be safe to use in a file name.
+/// Returns `true` if `name` is valid for a booth instance. The name must be safe to use in a file
+/// name.
 pub fn is_instance_name(name: &str) -> bool {
     let good = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
     !name.is_empty() && !name.starts_with('.') && name.chars().all(good)
@@ -105,10 +106,11 @@ impl Config {
         text
     }
 
-    /// Creates a configuration for the given peers.
+    /// Creates a booth configuration for the given sites and arbitrators.
     ///
     /// # Errors
-    /// Returns an error for fewer than two sites, an even number of peers, or duplicate addresses.
+    /// Returns an error for fewer than two sites, an even total of sites and arbitrators, or
+    /// duplicate addresses.
     pub fn new(
         sites: &[String],
         arbitrators: &[String],
@@ -298,7 +300,8 @@ pub fn resources(
             members.iter().filter(|e| is_address(e)),
         );
         let addresses: Vec<&&Element> = addresses.collect();
-        // Keep the address if other resources in the group may use it.
+        // Include the IP address only if the group has nothing but it and the booth resource. Other
+        // members might use the address.
         if services == 1 && addresses.len() == 1 && members.len() == 2 {
             ids.extend(addresses[0].id().map(str::to_owned));
         }

@@ -2,7 +2,8 @@
 
 use crate::metadata::{OptionClass, Parameter};
 
-/// `(name, type, default, choices, advanced, description)`. The choices are separated by `|`.
+/// The metadata of one built-in option: `(name, type, default, choices, advanced, description)`.
+/// The choices are separated by `|`.
 type Row = (&'static str, &'static str, &'static str, &'static str, bool, &'static str);
 
 const CLUSTER: &[Row] = &[
@@ -427,7 +428,8 @@ fn parameter(row: &Row) -> Parameter {
     }
 }
 
-/// Returns the options of a class.
+/// Returns the metadata of the built-in cluster properties, resource meta attributes or fence
+/// device options, depending on `class`.
 pub fn options(class: OptionClass) -> Vec<Parameter> {
     match class {
         OptionClass::Cluster => CLUSTER.iter().map(parameter).collect(),

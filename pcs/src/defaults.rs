@@ -78,10 +78,11 @@ impl Defaults {
     }
 }
 
-/// Updates the only set of defaults, creating it if necessary.
+/// Updates the resource or operation defaults, creating a `meta_attributes` set for them if there
+/// is none.
 ///
 /// # Errors
-/// Returns an error if there are several sets.
+/// Returns an error if there are several such sets.
 pub fn update(env: &mut Environment<'_>, kind: Kind, pairs: &Pairs) -> Outcome {
     if pairs.is_empty() {
         return Ok(());
@@ -189,8 +190,8 @@ fn parse_rule(env: &mut Environment<'_>, text: &str, kind: Kind) -> Option<Expre
     Some(expression)
 }
 
-/// Warns about unknown meta attributes if `rule` limits the set to primitives. Otherwise warns that
-/// they are not validated.
+/// Warns about unknown meta attributes if `rule` limits a set of defaults to primitives. Otherwise
+/// warns that the meta attributes cannot be validated.
 fn warn_meta(env: &mut Environment<'_>, meta: &Pairs, rule: Option<&Expression>) {
     if meta.is_empty() {
         return;

@@ -75,8 +75,8 @@ pub fn export(cib: &Element) -> Element {
                 }
             }
             "nodes" => {
-                // Node ids come from corosync and differ between clusters, so nodes are identified
-                // by name.
+                // Drop the node ids, which come from corosync and differ between clusters. The file
+                // identifies nodes by name.
                 for node in section.children_mut().filter(|node| node.name() == "node") {
                     node.unset("id");
                 }
@@ -122,7 +122,7 @@ pub fn apply(env: &mut Environment<'_>, desired: &Element) -> Outcome {
         };
         let is_empty = is_nothing(&section);
         if is_empty && current.as_ref().is_none_or(is_nothing) {
-            // An empty section is equivalent to a missing one, so nothing changes.
+            // Leave the CIB unchanged, because an empty section is equivalent to a missing one.
             continue;
         }
         if is_empty && !REQUIRED_SECTIONS.contains(&section.name()) {
@@ -272,7 +272,6 @@ pub enum ShapeError {
 }
 
 /// Parses the output of [`to_json`].
-///
 pub fn from_json(value: &Value) -> Result<Element, ShapeError> {
     match content(value, "the file")? {
         Content::Element(element) => Ok(element.as_ref().clone()),

@@ -1,4 +1,5 @@
-//! Load balancers. A director and its virtual addresses are ordinary resources in one group.
+//! Load balancers, called *directors*. A director and its virtual addresses are ordinary resources
+//! in one group.
 
 use std::net::IpAddr;
 
@@ -12,11 +13,11 @@ use crate::resource::create::{self, Target};
 use crate::resource::group::{self, InsertPosition};
 use crate::resource::{delete, parent, primitives, update};
 
-/// The resource agent of a director.
+/// The resource agent of a load balancer.
 pub const AGENT: &str = "ocf:systole:director";
 const ADDRESS_AGENT: &str = "ocf:heartbeat:IPaddr2";
 
-/// The settings of a new director.
+/// The settings of a new load balancer.
 #[derive(Clone, Debug, Default)]
 pub struct Request {
     pub id: String,
@@ -24,20 +25,20 @@ pub struct Request {
     pub addresses: Vec<IpAddr>,
     /// The parameters for any IP address resources that must be created.
     pub address_parameters: Pairs,
-    /// The parameters of the director resource.
+    /// The parameters of the load balancer resource.
     pub parameters: Pairs,
-    /// `true` to turn forceable errors into warnings.
+    /// `true` to turn errors that `--force` can override into warnings.
     pub force: bool,
 }
 
-/// A configured director.
+/// A load balancer resource in the configuration.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
 pub struct Director {
     pub id: String,
     pub parameters: std::collections::BTreeMap<String, String>,
 }
 
-/// Returns all directors.
+/// Returns all load balancer resources.
 pub fn directors(cib: &Element) -> Vec<Director> {
     let all = primitives(cib).filter(|primitive| AgentName::of(primitive).to_string() == AGENT);
     all.map(|primitive| Director {
@@ -61,8 +62,8 @@ fn address(cib: &Element, ip: IpAddr) -> Option<String> {
     primitives(cib).find(is_it).and_then(|primitive| primitive.id()).map(str::to_owned)
 }
 
-/// Creates a director and any missing IP address resources in one group. The director starts before
-/// the addresses, so that no client is refused.
+/// Creates a load balancer and any missing IP address resources in one group. The load balancer
+/// starts before the addresses, so that no client is refused.
 pub fn create(env: &mut Environment<'_>, request: &Request) -> Outcome {
     let known = request.addresses.iter().filter_map(|ip| address(&env.cib, *ip));
     let known: Vec<String> = known.collect();
@@ -125,7 +126,7 @@ fn resource(
     create::create(env, &request)
 }
 
-/// Updates the parameters of a director.
+/// Updates the parameters of a load balancer resource.
 pub fn change(env: &mut Environment<'_>, id: &str, parameters: Pairs, force: bool) -> Outcome {
     let id = id.to_owned();
     let request = update::Request { id, parameters, force, ..update::Request::default() };
@@ -138,8 +139,8 @@ pub fn virtual_ip(address: &str) -> Option<IpAddr> {
     address.rsplit_once(':')?.0.trim_matches(['[', ']']).parse().ok()
 }
 
-/// Returns the ids to delete with a director: its own, and those of its generated address resources
-/// that no other director uses.
+/// Returns the ids of the resources to delete with a load balancer: its own, and those of its
+/// generated address resources that no other load balancer uses.
 pub fn parts(cib: &Element, director: &Director) -> Vec<String> {
     let others = directors(cib);
     let others = others.iter().filter(|other| other.id != director.id);
@@ -158,7 +159,7 @@ pub fn parts(cib: &Element, director: &Director) -> Vec<String> {
     std::iter::once(director.id.clone()).chain(addresses).collect()
 }
 
-/// Deletes the resources returned by `parts`.
+/// Deletes a load balancer and its address resources, given their ids in `parts`.
 pub fn remove(env: &mut Environment<'_>, parts: &[String], force: bool) -> Outcome {
     delete::delete(env, parts, false, force)
 }

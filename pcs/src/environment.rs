@@ -6,7 +6,8 @@ use crate::message::Message;
 use crate::metadata::AgentSource;
 use crate::report::{Failed, Outcome, Report, Severity};
 
-/// The CIB that a command works on, its source of agent metadata, and the reports it has produced.
+/// The CIB that a command works on, its source of agent metadata, and the errors, warnings and
+/// notes that it has produced.
 #[derive(Debug)]
 pub struct Environment<'a> {
     /// The CIB. A command modifies it in place, and the caller keeps the result only if the command
@@ -16,7 +17,7 @@ pub struct Environment<'a> {
     pub agents: &'a dyn AgentSource,
     /// `true` if the CIB comes from the running cluster rather than from a file.
     pub live: bool,
-    /// The reports produced so far, in order.
+    /// The errors, warnings and notes produced so far, in order.
     pub reports: Vec<Report>,
 }
 
@@ -25,7 +26,7 @@ impl<'a> Environment<'a> {
         Self { cib, agents, live, reports: Vec::new() }
     }
 
-    /// Adds a report.
+    /// Records an error, warning or note.
     pub fn report(&mut self, report: Report) {
         self.reports.push(report);
     }

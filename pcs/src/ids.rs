@@ -68,8 +68,8 @@ fn has_own_id(element: &Element, in_acls: bool) -> bool {
     }
 }
 
-/// Calls `predicate` on each id outside the status section until it returns `true`. Returns `true`
-/// if it did.
+/// Calls `predicate` on each id outside the status section, and stops at the first match. Returns
+/// `true` if any id matched.
 fn visit<'a>(
     element: &'a Element,
     in_acls: bool,
@@ -80,7 +80,8 @@ fn visit<'a>(
     }
     let in_acls = in_acls || matches!(element.name(), "acl_target" | "acl_group");
     let own = element.id().filter(|_| has_own_id(element, in_acls));
-    // A guest node's name is also the id of its implicit connection resource.
+    // Treat a guest node's name as an id, because it is the id of the node's implicit connection
+    // resource.
     let is_guest = element.name() == "nvpair" && element.get("name") == Some("remote-node");
     let guest = if is_guest { element.get("value") } else { None };
     own.is_some_and(&mut *predicate)
@@ -116,7 +117,8 @@ pub fn free(cib: &Element, wanted: &str) -> String {
 
 /// Like `free`, but also avoids the ids in `reserved`.
 pub fn free_besides(cib: &Element, wanted: &str, reserved: &[String]) -> String {
-    // The id is usually free, so avoid collecting all ids of a large CIB.
+    // Check `wanted` on its own first. It is usually free, which avoids collecting all ids of a
+    // large CIB.
     if !reserved.iter().any(|r| r == wanted) && !exists(cib, wanted) {
         return wanted.to_owned();
     }

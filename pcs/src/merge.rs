@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use cib::{Element, patch};
 
-/// The attributes that refer to another element.
+/// The XML attributes whose value is the id of another element.
 const LINKS: [&str; 7] = ["rsc", "with-rsc", "first", "then", "id-ref", "template", "devices"];
 
 /// The elements whose `id` refers to another element.
@@ -46,7 +46,8 @@ impl ChangeSet {
                     self.created.push(format!("{path}/{}", step(element)));
                     for element in element.descendants() {
                         self.refer(element.attributes());
-                        // The `id` of a reference belongs to the referenced element.
+                        // Record the `id` of a reference element as a reference, because it names
+                        // another element.
                         let list = if REFERENCES.contains(&element.name()) {
                             &mut self.referred
                         } else {
@@ -128,7 +129,8 @@ fn matching_child<'a>(element: &'a Element, other: &Element) -> Option<&'a Eleme
     element.children().find(|c| c.name() == other.name() && c.id() == other.id())
 }
 
-/// Returns `base` plus an empty copy of each container that both changes created.
+/// Returns `base` plus an empty copy of each container element, such as `constraints`, that both
+/// `ours` and `theirs` have added.
 fn with_common_containers(base: &Element, ours: &Element, theirs: &Element) -> Element {
     let mut base = base.clone();
     for our in ours.children().filter(|child| CONTAINERS.contains(&child.name())) {
@@ -156,7 +158,7 @@ pub fn onto(base: &Element, wanted: &Element, now: &Element) -> Result<Element, 
     let (ours, theirs) = (ChangeSet::between(base, wanted), ChangeSet::between(base, now));
     let mut conflicts: Vec<String> = Vec::new();
     for (place, value) in &ours.attributes {
-        // The root element's version counters are not a conflict.
+        // Ignore the root element, whose version counters are not a conflict.
         if place.0 != "/cib" && theirs.attributes.get(place).is_some_and(|other| other != value) {
             conflicts.push(name_of(&place.0));
         }
@@ -185,7 +187,7 @@ pub fn onto(base: &Element, wanted: &Element, now: &Element) -> Result<Element, 
     }
     let change = patch::diff_unversioned(base, wanted);
     let mut merged = patch::apply(now, &change).map_err(|error| vec![error.to_string()])?;
-    // The root attributes, such as the version counters, come from the current CIB.
+    // Take the root attributes, such as the version counters, from the current CIB.
     merged.copy_attributes(now);
     if let Some(schema) =
         wanted.get("validate-with").filter(|schema| base.get("validate-with") != Some(*schema))

@@ -16,7 +16,8 @@ use crate::text::{
     quoted_or, quoted_with, use_instead, with_kind,
 };
 
-/// The message of a report. In JSON, the variant name is the code and the fields are the payload.
+/// An error, warning or note that a command reports. In JSON, the variant name is the code and the
+/// fields are the payload.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, thiserror::Error)]
 #[serde(tag = "code", content = "payload", rename_all = "SCREAMING_SNAKE_CASE")]
 #[allow(missing_docs, reason = "each text says what its message and fields are")]
@@ -442,7 +443,7 @@ pub enum Message {
     )]
     BundleFull { bundle: String, resource: String },
 
-    // --- desired files ---
+    // --- desired-state files (`pcs apply`) ---
     #[error(
         "a desired configuration begins with <cib> or <configuration>, this one begins with <{root}>; 'pcs export' makes one"
     )]

@@ -153,7 +153,8 @@ impl AgentMetadata {
             actions: agent.child("actions").map(actions).unwrap_or_default(),
             lists_all_actions: child_text(agent, "version").is_some_and(|v| v.trim() == "1.1"),
         };
-        // The agents of these providers use the OCF shell library, which supports tracing.
+        // Add the tracing parameters for these providers, because their agents use the OCF shell
+        // library, which supports tracing.
         if matches!(name.provider.as_deref(), Some("heartbeat" | "pacemaker" | "systole")) {
             metadata.add_tracing();
         }
@@ -346,7 +347,7 @@ fn actions(list: &Element) -> Vec<Action> {
                 name: get("name")?,
                 timeout: get("timeout"),
                 interval: get("interval"),
-                // OCF 1.0 agents use the deprecated role names.
+                // Convert the deprecated role names that OCF 1.0 agents use.
                 role: get("role").map(|role| crate::role::role(&role).0),
                 start_delay: get("start-delay"),
                 depth: get("depth").filter(|depth| depth != "0"),

@@ -112,8 +112,8 @@ fn ensure_node(env: &mut Environment<'_>, name: &str) -> Option<String> {
         return None;
     }
     let id = ids::free(&env.cib, name);
-    // Pacemaker requires a remote node's id to equal its name, even though its resource already has
-    // that id.
+    // Use the name as the id even though the node's connection resource already has that id,
+    // because Pacemaker requires a remote node's id to equal its name.
     let id = if id.starts_with(name) { name.to_owned() } else { id };
     let node =
         Element::new("node").with("id", id.as_str()).with("type", "remote").with("uname", name);

@@ -68,7 +68,8 @@ impl Environment<'_> {
         }
         self.check_intervals(operations);
         if !self.has_errors() {
-            // The original pcs leaves `start-delay` to schema validation, so check it last.
+            // Check `start-delay` last, because the original pcs only catches it later, in schema
+            // validation.
             for delay in operations.iter().filter_map(|pairs| nvset::get(pairs, "start-delay")) {
                 self.check_value("start-delay", delay, options::is_timeout(delay), TIMES);
             }
@@ -232,8 +233,9 @@ pub fn complete(
     (all, changed)
 }
 
-/// Increases the interval of each recommended operation by whole seconds until it is unique. The
-/// first `typed` operations are the user's and stay unchanged.
+/// Makes the intervals of operations with the same name unique by adding whole seconds. The first
+/// `typed` operations were given by the user and stay unchanged. Returns the changed monitor
+/// intervals as `(old, new)`.
 fn distinct_intervals(all: &mut [Pairs], typed: usize) -> Vec<(String, String)> {
     let mut changed = Vec::new();
     let mut seen: Vec<(String, u64)> = Vec::new();

@@ -60,14 +60,15 @@ impl Consequence {
     }
 }
 
-/// One step of a command: a CIB change and the cluster's actions until it is idle again.
+/// The predicted effect of one step of a command: a CIB change, and the cluster's actions until it
+/// is idle again.
 #[derive(Clone, Debug, Serialize)]
 pub struct Stage {
     /// The changes to the configuration.
     pub configuration: Vec<ElementChange>,
     /// The actions that the change causes.
     pub actions: Vec<Consequence>,
-    /// The actions that are planned with or without the change.
+    /// The actions that are planned regardless of the change.
     pub anyway: Vec<Consequence>,
     /// The currently planned actions that the change cancels.
     pub prevented: Vec<Consequence>,
@@ -202,8 +203,8 @@ fn collect<'a>(element: &'a Element, around: Option<&'a str>, found: &mut Elemen
     element.children().for_each(|child| collect(child, id.or(around), found));
 }
 
-/// Collects the elements of two corresponding subtrees into `old` and `new`. Skips shared children,
-/// which make up most of a copy-on-write CIB.
+/// Collects the elements of two corresponding subtrees into `old` and `new`. Skips children that
+/// both trees share by pointer, which make up most of a copy-on-write CIB.
 fn collect_unshared<'a>(
     (before, after): (&'a Element, &'a Element),
     around: Option<&'a str>,
@@ -301,7 +302,8 @@ fn is_set(element: &Element) -> bool {
     sets.contains(&element.name())
 }
 
-/// Returns the name of the node, resource or section that has an `nvpair` or a set of them.
+/// Returns the name of the node, resource or section to which `element`, an `nvpair` or a set of
+/// them, belongs.
 fn owner(document: &Element, ancestors: &[&Element], element: &Element) -> Option<String> {
     if let Some(holder) = ancestors.iter().rfind(|one| !is_set(one)) {
         return holder.get("uname").or_else(|| holder.id()).map(str::to_owned);
@@ -369,7 +371,7 @@ mod tests {
         assert!(differences(&after, &after).is_empty());
     }
 
-    /// Skipping shared subtrees must not hide any change.
+    /// The comparison skips subtrees that both documents share. It must still find every change.
     #[test]
     fn a_changed_copy_differs_as_two_documents_do() {
         let before = cib::parse(

@@ -76,11 +76,11 @@ impl<'a> Times<'a> {
         let Some(ms) = entry.get("exec-time").and_then(|text| text.parse::<u64>().ok()) else {
             return;
         };
-        // Simulated operations have no real duration.
+        // Skip simulated operations, which have no real duration.
         if entry.get("crm-debug-origin") == Some("crm_simulate") {
             return;
         }
-        // Failed and pending operations have no meaningful duration.
+        // Skip failed and pending operations, which have no meaningful duration.
         if entry.get("op-status").is_some_and(|status| status != "0") {
             return;
         }
@@ -125,7 +125,8 @@ struct Operation {
     inputs: Vec<String>,
 }
 
-/// The start and end time of each operation in a transition graph, assuming unlimited parallelism.
+/// The estimated start and end time of each operation in a transition graph, assuming unlimited
+/// parallelism.
 #[derive(Debug, Default)]
 pub struct Schedule {
     operations: Vec<Operation>,
@@ -153,7 +154,8 @@ impl Schedule {
         schedule
     }
 
-    /// Computes the spans. Each operation starts when all its inputs have ended.
+    /// Computes the start and end time of each operation. An operation starts when all its inputs
+    /// have ended.
     fn compute_spans(&mut self) {
         let known: BTreeSet<&str> = self.operations.iter().map(|o| o.id.as_str()).collect();
         let mut left: Vec<&Operation> = self.operations.iter().collect();
@@ -172,8 +174,8 @@ impl Schedule {
                 spans.insert(operation.id.clone(), (begin, end));
                 false
             });
-            // If there is no progress, the remaining operations depend on a cycle and would never
-            // run.
+            // Stop when all operations are scheduled or none was added. In the latter case the rest
+            // depend on a cycle and would never run.
             if left.is_empty() || left.len() == before {
                 break;
             }
@@ -219,8 +221,8 @@ fn operation(action: &Element, inputs: Vec<String>, times: &Times<'_>) -> Operat
     let is_quick = matches!(task.as_str(), "cancel" | "delete" | "clear_failcount" | "notify");
     let ms = match action.name() {
         "rsc_op" if is_quick => Some(0),
-        // Nothing waits for the first run of a recurring monitor, so an unknown duration is not
-        // worth reporting.
+        // Count a monitor of unknown duration as 0 instead of reporting it, because nothing waits
+        // for its first run.
         "rsc_op" if task == "monitor" => {
             Some(times.get(&resource, agent, &task, &node).unwrap_or(0))
         }

@@ -32,8 +32,8 @@ pub fn resolved<'a>(cib: &Element, element: &'a Element) -> Cow<'a, Element> {
     Cow::Owned(whole)
 }
 
-/// Replaces a resource's references with copies of their targets, so that a later change affects
-/// only this resource.
+/// Replaces a resource's `id-ref` references with copies of the elements that they refer to, so
+/// that a later change affects only this resource.
 pub fn inline_references(cib: &mut Element, owner: &str) {
     let Some(element) = cib.find_id(owner) else { return };
     let refers = |part: &Element| PARTS.contains(&part.name()) && part.get("id-ref").is_some();

@@ -57,7 +57,8 @@ pub fn addresses(cib: &Element) -> Vec<String> {
 
 /// Reports an error if the name or address of a new node is already in use.
 pub(crate) fn check_free(env: &mut Environment<'_>, name: Option<&str>, address: Option<&str>) {
-    // A guest node without an address uses its name as the address.
+    // If no address is given, also check the name against the addresses in use, because the name
+    // then serves as the address.
     let is_address =
         |name: &str| address.is_none() && addresses(&env.cib).iter().any(|a| a == name);
     let is_taken = |name: &&str| {
@@ -94,7 +95,8 @@ pub fn add_remote(
     request: &Request,
 ) -> Outcome {
     let address = begin(env, name, address);
-    // The `server` option is invalid here. Report that even if the name causes other errors.
+    // If the `server` option is given, run the creation now only to report that option as invalid.
+    // Errors about the name would otherwise hide it.
     let placed_twice = nvset::get(&request.parameters, "server").is_some();
     let refused =
         if placed_twice { create::create_remote(env, name, &address, request) } else { Ok(()) };
@@ -182,7 +184,7 @@ fn purge(env: &mut Environment<'_>, names: &[String]) {
     env.section("nodes").retain_children(|node| !remote(node));
 }
 
-/// Reports a forceable error if `text` matches more than one node.
+/// Reports an error, which `force` turns into a warning, if `text` matches more than one node.
 fn check_one_match(env: &mut Environment<'_>, text: &str, resources: Vec<String>, force: bool) {
     if resources.len() > 1 {
         env.forceable(Message::SeveralNodesMatch { node: text.into(), resources }, force);

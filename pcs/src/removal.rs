@@ -92,8 +92,8 @@ impl Removal {
             if self.gone.contains(id) || kind(element).is_none() {
                 return;
             }
-            // Only resources are added for being inside a removed parent, because a reference has
-            // the id of its target.
+            // Mark a child of a removed parent only if it is a resource. A reference element has
+            // the id of its target, which must not be removed with it.
             let inside = holder.is_some_and(|h| kind(h).is_some() && self.is_removed(h.id()));
             if (inside && resource::is_resource(element)) || self.depends_on_removed(element) {
                 more.push(id);

@@ -53,7 +53,7 @@ pub fn rename_node(env: &mut Environment<'_>, old: &str, new: &str) -> Outcome {
         env.warn(RenameMessage::MayBeInAcls.into());
     }
     if nothing_to_do {
-        // This is not an error, so that scripts can repeat the command.
+        // Report this as a note rather than an error, so that scripts can repeat the command.
         env.info(RenameMessage::NothingToDo.into());
     }
     Ok(())

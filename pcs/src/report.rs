@@ -44,7 +44,6 @@ impl Report {
         Self { severity: Severity::Warning, message, forceable: false }
     }
 
-    /// Creates a deprecation warning.
     pub fn deprecation(message: Message) -> Self {
         Self { severity: Severity::Deprecation, message, forceable: false }
     }
@@ -79,11 +78,13 @@ impl Report {
 /// The error of a failed command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Failed {
-    /// The errors are in the reports. The CLI adds the closing line "Errors have occurred".
+    /// The errors have already been recorded as reports. The CLI adds the closing line "Errors have
+    /// occurred".
     Reported,
-    /// The errors are in the reports. The CLI adds no closing line.
+    /// The errors have already been recorded as reports. The CLI adds no closing line.
     ReportedWithoutSummary,
-    /// A single error that is not in the reports. The CLI prints it without a closing line.
+    /// A single error that has not been recorded as a report. The CLI prints it without a closing
+    /// line.
     Because(Box<Report>),
 }
 

@@ -250,7 +250,7 @@ pub enum Expression {
     DateSpec(Vec<(String, String)>),
     /// A test for an operation's name and interval.
     Operation { name: String, interval: Option<String> },
-    /// A test for a resource's agent.
+    /// A condition that matches resources by their agent.
     Resource {
         standard: Option<String>,
         provider: Option<String>,
@@ -283,7 +283,7 @@ fn conditions(element: &Element) -> String {
         .attributes()
         .filter(|(key, value)| match (element.name(), *key) {
             (_, "id") => false,
-            // `string` is treated as the default type.
+            // Leave out `type="string"`, so that it compares equal to the default type.
             ("expression", "type") => *value != "string",
             ("rule", key) => key == "boolean-op" && *value != "and" && parts.len() > 1,
             _ => true,

@@ -4,7 +4,7 @@ use model::calendar::{Duration, Moment};
 
 use crate::rule::{DatePart, RuleView};
 
-/// The position of a point in time relative to a rule's period.
+/// The state of a time-based rule at a given time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Effect {
     /// The rule is not in effect yet.
@@ -17,7 +17,7 @@ pub enum Effect {
     Outside,
 }
 
-/// The reason why it cannot be determined whether a rule is in effect.
+/// The reason why the check cannot tell whether a rule is in effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum UnknownEffect {
     /// The rule has no date expression.
@@ -31,7 +31,7 @@ pub enum UnknownEffect {
     Recurring,
 }
 
-/// Returns the position of `now` relative to a rule's period.
+/// Returns whether `now` is before, within or after the period in which a rule applies.
 ///
 /// # Errors
 /// Returns an error if the rule does not describe a single period.

@@ -81,8 +81,8 @@ impl Parser {
         RuleError { column: self.tokens.get(self.at).map_or(self.end, |token| token.column) }
     }
 
-    /// Returns an error positioned `length` characters into the current token, or at its end if the
-    /// token is shorter.
+    /// Returns an error that points `length` characters into the current token. If the token is
+    /// shorter, the error points to the token's end.
     fn error_inside(&self, length: usize) -> RuleError {
         match self.tokens.get(self.at) {
             Some(token) if length < token.text.chars().count() => {
@@ -130,7 +130,7 @@ impl Parser {
     /// remaining tokens.
     fn joined(&mut self) -> Result<Expression, RuleError> {
         let mut whole = self.simple()?;
-        // This is the operator of the list built by this loop. Only that list is extended, so
+        // Track the operator of the list that this loop has built. Only that list is extended, so
         // parenthesized groups stay separate.
         let mut gathered = None;
         while let Some(joint) = self.keyword(0, &["and", "or"]) {

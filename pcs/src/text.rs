@@ -3,7 +3,7 @@
 /// A placeholder for the `--force` hint in a message. Without a placeholder, the hint is appended.
 pub(crate) const FORCE_MARK: &str = "\u{1}";
 
-/// A placeholder for the `--force` hint in parentheses.
+/// A placeholder in a message for a `--force` hint that is written in parentheses.
 pub(crate) const FORCE_NOTE: &str = "\u{2}";
 
 /// Formats words as a quoted, sorted list without duplicates: `'a', 'b'`.

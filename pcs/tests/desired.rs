@@ -48,7 +48,8 @@ fn documents() -> Vec<(String, Element)> {
                 std::env::var_os("SYSTOLE_NO_SKIPS").is_none(),
                 "the corpus {place} is missing"
             );
-            // The test harness does not capture direct writes to stderr, so the message is visible.
+            // Write the notice directly to stderr, which the test harness does not capture, so that
+            // it is visible.
             writeln!(std::io::stderr(), "skipped: the corpus {place} is missing").expect("stderr");
             continue;
         };
@@ -83,7 +84,7 @@ fn applying_an_export_converges_and_is_idempotent() {
     for pair in documents.windows(2) {
         let ((name, from), (_, to)) = (&pair[0], &pair[1]);
         let mut wanted = desired::export(from);
-        // An applied file cannot change the set of nodes.
+        // Drop the `nodes` section, because applying a file cannot change the set of nodes.
         if let Some(configuration) = wanted.child_mut("configuration") {
             configuration.retain_children(|section| section.name() != "nodes");
         }

@@ -10,7 +10,7 @@ pub enum RequestError {
     /// A field of the request is missing or invalid.
     #[error("{0}")]
     Invalid(String),
-    /// The request is valid, but the state of the host or the rights of the sender rule it out.
+    /// The request is valid, but the host's state or the sender's permissions do not allow it.
     #[error("{0}")]
     Refused(String),
     #[error("the cluster does not run on this host")]
@@ -21,7 +21,7 @@ pub enum RequestError {
 }
 
 impl RequestError {
-    /// Creates a failure of this host from an error and its causes.
+    /// Creates a `Host` error whose text includes `error` and its causes.
     pub(crate) fn host(error: impl std::error::Error + 'static) -> Self {
         Self::Host(model::with_causes(&error))
     }

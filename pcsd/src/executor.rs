@@ -10,7 +10,8 @@ use wire::hands::{RepetitionsRequest, repetitions_reply};
 
 use crate::error::RequestError;
 
-/// The request timeout. The executor responds from memory, so a longer delay means that it hangs.
+/// The timeout of a request to the executor. The executor responds from memory, so a longer delay
+/// means that it hangs.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Returns the timing of a resource's recurring operations on this host.

@@ -69,8 +69,8 @@ fn done(code: FileCode) -> FileOutcome {
 pub(crate) fn put(paths: &Paths, request: &FileRequest) -> FileOutcome {
     let content = match STANDARD.decode(&request.data) {
         Ok(content) => content,
-        // Third-party clients send this file unencoded. This is unambiguous, because a
-        // corosync.conf is never valid base64.
+        // Accept a corosync.conf that is not base64-encoded, as third-party clients send it. This
+        // is unambiguous, because a corosync.conf is never valid base64.
         Err(_) if request.kind == FileKind::CorosyncConf => request.data.clone().into_bytes(),
         Err(_) => {
             return FileOutcome {

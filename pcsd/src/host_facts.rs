@@ -30,7 +30,7 @@ pub(crate) fn collect(paths: &Paths, agents: &str) -> HostFacts {
     }
 }
 
-/// Returns a digest of the cluster key that is too short to identify the key.
+/// Returns a short digest of the cluster key. The digest is too short to identify the key.
 fn key_digest(paths: &Paths) -> Option<String> {
     let conf = corosync_conf::load(&std::fs::read(paths.corosync_conf()).ok()?, "").ok()?;
     let file = match (&conf.totem.keyfile, &conf.totem.key) {

@@ -38,15 +38,17 @@ const DISCARDED_MAX: u64 = 64 << 10;
 /// large cluster.
 const CONNECTIONS_MAX: usize = 256;
 
-/// The connection limit per source, so that one source cannot use up all connections.
+/// The connection limit per remote address or local user, so that one client cannot use up all
+/// connections.
 const CONNECTIONS_PER_SOURCE_MAX: usize = CONNECTIONS_MAX / 2;
 
-/// Counts the open connections of each source.
+/// Counts the open connections of each remote address or local user.
 #[derive(Debug, Default)]
 struct Sources(BTreeMap<Source, Weak<()>>);
 
 impl Sources {
-    /// Returns a guard that a new connection holds while it is open, or `None` if its source has too many.
+    /// Returns a guard that a new connection holds while it is open, or `None` if its address or
+    /// user has too many connections. Local root has no limit.
     fn admit(&mut self, source: Source) -> Option<Arc<()>> {
         self.0.retain(|_, guard| guard.strong_count() > 0);
         let guard = self.0.get(&source).and_then(Weak::upgrade).unwrap_or_default();
@@ -60,7 +62,7 @@ impl Sources {
 /// a connection slot.
 const CLIENT_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Opens the TCP port, for both families when the address is `::`.
+/// Opens the TCP port. Listens on both IPv4 and IPv6 if the address is `::`.
 pub(crate) fn listen(address: SocketAddr) -> std::io::Result<TcpListener> {
     let bind = |address: SocketAddr| {
         let socket = Socket::new(Domain::for_address(address), Type::STREAM, Some(Protocol::TCP))?;
@@ -210,7 +212,8 @@ async fn answer(request: Request<Incoming>, source: Source, remote: &Arc<Remote>
     remote.handle(admitted, Client::of(&head.headers), form).await
 }
 
-/// Reads a body of at most `max` bytes. Each frame is copied, because even a tiny one keeps a whole read buffer alive.
+/// Reads a request body of at most `max` bytes. Each frame is copied and dropped, because holding
+/// even a tiny frame would keep a whole read buffer allocated.
 async fn read_body(body: Incoming, max: usize) -> Option<Vec<u8>> {
     let (mut body, mut bytes) = (Limited::new(body, max), Vec::new());
     while let Some(frame) = body.frame().await {

@@ -134,7 +134,8 @@ fn start(paths: Paths, settings: &settings::Settings) -> Result<(), StartError> 
         .build()
         .map_err(StartError::Runtime)?;
     let ended = runtime.block_on(run(paths, settings, shown));
-    // A hung user database lookup must not block the exit.
+    // Wait only briefly for other threads, so that a hung user database lookup cannot block the
+    // exit.
     runtime.shutdown_timeout(SHUTDOWN_TIMEOUT);
     ended
 }
@@ -161,9 +162,11 @@ async fn run(
         })?;
         listeners.push(listener);
     }
-    // Only the pcsd that holds the port may touch the socket and the daemons.
+    // Bind the local socket only after the TCP port is ours. A second pcsd fails on the port, and
+    // so never touches this socket or the cluster daemons.
     let local = http::listen_local(&paths.pcsd_socket())?;
-    // The node daemon also applies group access, but it may be stopped during a package upgrade.
+    // If ACLs are enabled, revoke the group `haclient`'s access to logs and scheduler inputs. The
+    // node daemon does this too, but it may be stopped during a package upgrade.
     if users::access_lists::stored_configuration(&paths)
         .is_ok_and(|stored| stored.as_ref().is_some_and(cib::acl::enabled))
     {

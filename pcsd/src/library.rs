@@ -1,4 +1,4 @@
-//! Calls of the `admin` library on behalf of the sender of a request.
+//! Calls the `admin` library on behalf of the user who sent a request.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,20 +13,23 @@ use tokio::sync::{Semaphore, oneshot};
 
 use crate::error::RequestError;
 
-/// The timeout of a call, including its wait for a thread. A running node daemon responds
-/// immediately.
+/// The timeout of one call into the `admin` library, including its wait for a free thread. A
+/// running node daemon responds immediately.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The maximum number of concurrent calls. A call keeps its thread while the node daemon hangs.
+/// The maximum number of concurrent calls into the `admin` library. Each call keeps its thread for
+/// as long as the node daemon hangs.
 const THREADS_MAX: usize = 8;
 
-/// The stack size of a call, which is that of a main thread, because it may run the scheduler.
+/// The stack size of a thread that calls the `admin` library. It equals that of a main thread,
+/// because the call may run the scheduler.
 const STACK_BYTES: usize = 8 << 20;
 
 /// The name under which the cluster records pcsd's changes.
 const TOOL: &str = "pcsd";
 
-/// A runner of library calls. The node daemon applies the access lists of the user of each call.
+/// Runs operations of the `admin` library on separate threads, each on behalf of a user whose ACLs
+/// the node daemon applies.
 #[derive(Debug)]
 pub(crate) struct Library {
     paths: Paths,
@@ -63,7 +66,8 @@ impl Library {
     /// Removes the cluster property `stonith-watchdog-timeout`.
     pub(crate) async fn remove_watchdog_timeout(&self, user: &str) -> Result<(), RequestError> {
         let pairs = vec![("stonith-watchdog-timeout".to_owned(), String::new())];
-        // The change is forced, because the property need not be set, and so the SBD mode is irrelevant.
+        // Force the change, because the property may not be set. A forced change ignores the SBD
+        // mode, so `Sbd::Off` is only a placeholder.
         self.call(user, move |session| {
             session.change(|env| property::set(env, &pairs, true, Sbd::Off))
         })
@@ -82,7 +86,7 @@ impl Library {
             let (sender, receiver) = oneshot::channel();
             let run = move || {
                 let result = operation(&mut Session::new(Source::Cluster, host));
-                // The request may have timed out.
+                // Ignore a send error, because the request may have timed out.
                 let _sent = sender.send(result.map_err(RequestError::from));
                 drop(permit);
             };
@@ -99,7 +103,8 @@ impl Library {
         Host {
             paths: self.paths.clone(),
             endpoint: Endpoint::new(self.paths.node_socket(), TOOL).with_user(user),
-            // The tokens for other hosts have all permissions, so ordinary users get none.
+            // Hide the known-hosts file from users who are subject to ACLs, because its tokens give
+            // full permissions on other hosts.
             known_hosts_file: (!cib::acl::is_exempt(user)).then(|| "/dev/null".into()),
             ..Host::new(TOOL)
         }

@@ -29,8 +29,8 @@ fn caller(user: &str) -> Option<Caller> {
     Some(Caller { user: user.to_owned(), client: "pcsd".to_owned(), groups: Vec::new() })
 }
 
-/// The caller for start, stop and reload requests. These are authorized by `pcs_settings.conf`, not
-/// by ACLs.
+/// The user name under which pcsd sends start, stop and reload requests to the node daemon. These
+/// are authorized by `pcs_settings.conf`, not by ACLs.
 const ROOT: &str = "root";
 
 /// Requests that the node daemon stop the local resources and leave the cluster. Returns once the
@@ -86,8 +86,8 @@ pub(crate) async fn section(socket: &Path, name: &str) -> Result<Element, Reques
         .unwrap_or_else(|_| Err(RequestError::daemon_timeout()))
 }
 
-/// Returns this node's progress in joining the cluster. The reason for waiting names only resources
-/// that `user` may see.
+/// Returns this node's progress in joining the cluster. If the node is still waiting, the reason
+/// given names only resources that `user` may see.
 pub(crate) async fn join_state(paths: &Paths, user: &str) -> JoinState {
     let socket = paths.node_socket();
     let known = async {

@@ -29,8 +29,9 @@ impl Client {
 
     /// Returns the HTTP status code for a failed request.
     ///
-    /// The original pcsd reports all failures with status 400, so other clients get that code. All
-    /// versions of Systole's `pcs` show the body of a response with status 500.
+    /// Third-party clients always get 400, because the original pcsd reports all failures with that
+    /// status. Systole's `pcs` gets 500 for a host error, because all of its versions show the
+    /// response body for that status.
     pub(crate) fn status_code(self, error: &RequestError) -> u16 {
         match (self, error) {
             (Self::Ours, RequestError::Host(_)) => 500,
@@ -51,7 +52,7 @@ fn quorum_text(info: Option<&LiveInfo>) -> String {
     corosync_text::quorum(&info.membership, style, &status::summary_text::now())
 }
 
-/// Converts the result of a reload to the format that third-party clients expect.
+/// Converts the result of reloading corosync.conf to the format that third-party clients expect.
 pub(crate) fn reload_outcome(result: Result<String, RequestError>) -> Outcome {
     let (code, message) = match result {
         Ok(text) if text.is_empty() => (OutcomeCode::NotRunning, text),
@@ -84,9 +85,9 @@ mod tests {
 
     #[test]
     fn a_reload_result_is_reported_as_a_code() {
-        let told = |result| serde_json::to_string(&reload_outcome(result)).unwrap();
-        assert_eq!(told(Ok(String::new())), r#"{"code":"not_running","message":""}"#);
-        assert_eq!(told(Ok("done".to_owned())), r#"{"code":"reloaded","message":""}"#);
-        assert_eq!(told(Err(RequestError::invalid("no"))), r#"{"code":"failed","message":"no"}"#);
+        let output = |result| serde_json::to_string(&reload_outcome(result)).unwrap();
+        assert_eq!(output(Ok(String::new())), r#"{"code":"not_running","message":""}"#);
+        assert_eq!(output(Ok("done".to_owned())), r#"{"code":"reloaded","message":""}"#);
+        assert_eq!(output(Err(RequestError::invalid("no"))), r#"{"code":"failed","message":"no"}"#);
     }
 }

@@ -44,9 +44,10 @@ const DESTROY_TIMEOUT: Duration = Duration::from_secs(120);
 /// The sender of a request and the credentials in its headers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Origin {
-    /// The other end of the connection.
+    /// The remote address or local user that sent the request.
     pub(crate) source: Source,
-    /// The token from the cookie. A local process has one after `pcs client local-auth`.
+    /// The authentication token from the request's cookie. A local process has one after
+    /// `pcs client local-auth`.
     pub(crate) token: Option<String>,
     /// The user in the cookie `CIB_user`. Only root and hacluster may act for another user.
     pub(crate) acts_for: Option<String>,
@@ -161,8 +162,8 @@ impl Remote {
         form: Form,
     ) -> Reply {
         if admitted.request == Request::Auth {
-            // A login is not spawned as a task, so that a queued login is cancelled when its
-            // connection closes.
+            // Handle a login directly instead of in a spawned task, so that a queued login is
+            // cancelled when its connection closes.
             return self.issue_token(admitted.source, &form).await;
         }
         // Run the request in a task, so that a client disconnect cannot leave it half done.
@@ -219,8 +220,8 @@ impl Remote {
             Request::GetCorosyncConf => self.get_corosync_conf(),
             Request::SetCorosyncConf => self.set_corosync_conf(form).await,
             Request::ReloadCorosyncConf => {
-                // Third-party clients contact only one host and expect it to pass the reload on, as
-                // corosync does.
+                // Reload on all hosts for a third-party client. Such clients contact only one host
+                // and expect it to pass the reload on, as corosync does.
                 let all = form.flag("all") || client == Client::Other;
                 let reloaded = node_daemon::reload(&self.paths, all).await;
                 match client {
@@ -253,8 +254,8 @@ impl Remote {
             Request::SetSbdConfig => self.set_sbd(form).await,
             Request::SbdEnable => self.enable_sbd(true).await,
             Request::SbdDisable => self.enable_sbd(false).await,
-            // Nothing needs to change, because a node without sbd is never assumed to have fenced
-            // itself.
+            // Accept the request to set `stonith-watchdog-timeout` to 0, but change nothing. That
+            // is safe, because a node without sbd is never assumed to have fenced itself.
             Request::ZeroWatchdogTimeout => Ok(String::new()),
             Request::RemoveWatchdogTimeout => self.remove_watchdog_timeout(user).await,
             Request::ClusterStatus => {
@@ -374,7 +375,8 @@ impl Remote {
             tracing::warn!("the cluster did not stop in time; killing its daemons to destroy it");
             self.services.stop(&self.paths, false, true).await.map_err(RequestError::Host)?;
         }
-        // A cluster that is about to be restored keeps its autostart settings.
+        // Disable the start of the cluster and sbd at boot, unless the cluster is being destroyed
+        // only to be restored from a backup.
         if !form.flag("restores") {
             self.services.enable(&self.paths, false).await.map_err(RequestError::Host)?;
             if let Err(error) = self.services.enable_sbd(false).await {

@@ -11,12 +11,13 @@ use crate::form::Form;
 /// The timeout for building a report, which can include large logs.
 const TIMEOUT: Duration = Duration::from_secs(240);
 
-/// The path of this program, which also works after an upgrade.
+/// The path of the running executable, which stays valid after an upgrade replaces the file.
 const PROGRAM: &str = "/proc/self/exe";
 
-/// Builds the archive and returns it in base64. The access lists of `user` apply.
+/// Builds this host's archive for `pcs cluster report` and returns it in base64. The ACLs of `user`
+/// apply.
 ///
-/// A child process does the work, so that pcsd can end it at the timeout and does not keep the
+/// A child process does the work, so that pcsd can kill it at the timeout and does not keep the
 /// memory of large logs.
 pub(crate) async fn build(user: &str, form: &Form) -> Result<String, RequestError> {
     let mut command = tokio::process::Command::new(PROGRAM);

@@ -63,7 +63,8 @@ impl Process {
                 child.wait().await.map_or_else(|error| error.to_string(), |end| end.to_string())
             }
             Self::Adopted(ended) => {
-                // Only the parent process can get the exit status.
+                // Wait for the adopted process to exit. Its exit status is unknown, because only
+                // its parent can read that.
                 let _ended = ended.await;
                 "unknown".to_owned()
             }
@@ -208,7 +209,8 @@ impl SbdDaemon {
                 if !self.is_wanted.load(Ordering::Acquire) {
                     return;
                 }
-                // An administrator may have started sbd manually in the meantime.
+                // Adopt an sbd that an administrator has started in the meantime. Otherwise spawn a
+                // new one.
                 let started = match self.running() {
                     Some(process) => process.map_err(|error| error.to_string()),
                     None => self.spawn().map(Process::Child),
@@ -266,7 +268,8 @@ mod tests {
         .unwrap();
         let daemon = SbdDaemon::new(paths.clone(), program);
         daemon.enable(true).unwrap();
-        // A real sbd keeps its pid file locked for as long as it runs.
+        // Simulate the sbd of an earlier pcsd with a sleeping process and a locked pid file. A real
+        // sbd holds that lock for as long as it runs.
         let mut earlier = Command::new("sleep").arg("600").kill_on_drop(true).spawn().unwrap();
         let pid_file = paths.at("/run/sbd.pid");
         fs::create_dir_all(pid_file.parent().unwrap()).unwrap();

@@ -9,7 +9,7 @@ use crate::error::RequestError;
 use crate::form::Form;
 use crate::store::{self, PUBLIC};
 
-/// Checks the watchdog device and the disks that a request names for use by sbd.
+/// Checks whether sbd can use the watchdog device and the disks named in the request.
 pub(crate) fn state(paths: &Paths, sbd: SbdService, form: &Form) -> Result<SbdState, RequestError> {
     let watchdog = Some(form.get("watchdog")).filter(|path| !path.is_empty()).map(|path| {
         let (exist, is_supported) =
@@ -29,7 +29,9 @@ pub(crate) fn state(paths: &Paths, sbd: SbdService, form: &Form) -> Result<SbdSt
     Ok(SbdState { sbd, watchdog, device_list: disks.into_iter().map(disk).collect() })
 }
 
-/// Returns facts about sbd, or `None` if it is not running or its settings cannot be read.
+/// Returns the settings of this host's running sbd that matter for diagnostics: whether it uses
+/// disks, a watchdog that cannot be disarmed, and ignored options. Returns `None` if sbd is not
+/// running or its settings cannot be read.
 pub(crate) fn facts(paths: &Paths) -> Option<SbdFacts> {
     sbd::process_id(paths)?;
     let settings = sbd::settings::Settings::of_host(paths, &sbd::Options::default()).ok()?;

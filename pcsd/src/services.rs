@@ -13,8 +13,8 @@ use crate::supervisor::Supervisor;
 use crate::supervisor::core::Daemon;
 use crate::systemd::{EXECUTOR_UNIT, PCSD_UNIT, SBD_UNIT, Systemd, UNIT};
 
-/// The number of autostart attempts. Together they last about a minute, which is enough for the
-/// network to come up.
+/// The number of attempts to start the cluster at boot. Together they last about a minute, which is
+/// enough for the network to come up.
 const AUTOSTART_ATTEMPTS: u32 = 12;
 const AUTOSTART_PAUSE: Duration = Duration::from_secs(5);
 
@@ -75,8 +75,8 @@ impl Services {
             Self::Systemd(systemd) if force => systemd.kill().await,
             Self::Systemd(systemd) => {
                 let states = systemd.states(&[UNIT]).await.unwrap_or_default();
-                // Send the leave request directly, because stopping the unit cannot pass on that
-                // every node is being stopped.
+                // Ask the node daemon to leave before stopping its unit, because `systemctl stop`
+                // cannot tell it that every node is being stopped.
                 if states.values().any(|state| state.running)
                     && let Err(error) = crate::node_daemon::leave(&paths.node_socket(), all).await
                 {
@@ -250,7 +250,7 @@ mod tests {
             std::fs::create_dir_all(directory).unwrap();
         }
         std::fs::write(&marker, "").unwrap();
-        // This daemon never becomes ready.
+        // Replace both daemons with a script that never reports that it is ready.
         let program = root.path().join("daemon");
         let script = format!("#!/bin/sh\necho $1 >> {}\nexec sleep 600\n", begun.display());
         exec::files::write_program(&program, script).unwrap();

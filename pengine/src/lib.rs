@@ -59,7 +59,7 @@ pub fn schedule_into<M: Markup>(
     graph::writer::build(decide(input, now, options, record), options, graph)
 }
 
-/// Runs all phases except for writing the graph.
+/// Runs the scheduler up to the ordering of actions, without writing the transition graph.
 fn decide(
     input: &Element,
     now: WallTime,

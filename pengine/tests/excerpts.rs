@@ -1,6 +1,7 @@
-//! Tests that an excerpt gives the same results as the full CIB.
+//! Tests that an excerpt, a CIB reduced to what one query needs, gives the same results as the full
+//! CIB.
 //!
-//! The inputs are the golden cases, each extended with some healthy resources.
+//! The inputs are the cases in `tests/golden`, each extended with some healthy resources.
 //! `SYSTOLE_DOCUMENTS=DIR` adds the XML files of a directory.
 
 #![allow(clippy::unwrap_used, reason = "helpers of tests")]
@@ -202,7 +203,7 @@ fn nothing_is_left_out_that_a_resource_depends_on() {
     for id in ["A", "D", "M", "G"] {
         assert_eq!(left(id).as_deref(), Some("ADG134"), "{id}");
     }
-    // There is no excerpt for resources tied to a clone, or for an unknown resource.
+    // The CIB cannot be reduced for a resource that is tied to a clone, or for an unknown resource.
     for id in ["K", "L", "E", "X"] {
         assert_eq!(left(id), None, "{id}");
     }

@@ -200,7 +200,7 @@ fn sums_are_the_scores_of_the_listing_in_every_case_of_the_corpus() {
             let of_all = explained.resources.iter().filter(|one| match about {
                 ExplainScope::Resource(id) => explained.of(id).contains(one),
                 ExplainScope::ResourceAndStopped(id) => {
-                    // The scope also has the instances of some clones.
+                    // This scope also includes the instances of some clones.
                     let is_instance = !one.inside.is_empty()
                         && some.resources.iter().any(|other| other.resource == one.resource);
                     !one.will_run()

@@ -70,7 +70,8 @@ fn check(case: &Path, bless: bool) -> Result<(), Failed> {
     if !objections.is_empty() {
         return Err(format!("the plan checker objects:\n{}", objections.join("\n")).into());
     }
-    // The scheduler takes shortcuts if scores are not listed, and they must not change the plan.
+    // Schedule again without recording scores. The scheduler then takes shortcuts, which must not
+    // change the plan.
     let unlisted = Options { scores: false, ..options };
     let unlisted = pengine::schedule(&document, now, &unlisted);
     if unlisted.graph.to_xml() != plan.graph.to_xml() {
@@ -140,7 +141,7 @@ fn text_of(plan: &Plan) -> String {
     out
 }
 
-/// Condenses the scores listing to one line per resource and assignment step.
+/// Condenses the `--show-scores` output to one line per resource and assignment step.
 fn scores(plan: &Plan) -> Vec<String> {
     let mut lines: Vec<(String, String)> = Vec::new();
     for line in &plan.scores {

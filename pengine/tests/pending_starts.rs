@@ -12,7 +12,8 @@ fn clone(inner: &str, meta: &str) -> String {
     format!(r#"<clone id="all"><meta_attributes id="m">{meta}</meta_attributes>{inner}</clone>"#)
 }
 
-/// Plans for two nodes: `db` is starting on n1, and `on_n2` is its last operation on n2.
+/// Schedules a two-node cluster in which `db` is starting on n1. `on_n2` is the last operation of
+/// `db` on n2.
 fn plan(resources: &str, order: &str, on_n2: &str, options: Options) -> pengine::Plan {
     let history = |id: &str, operation: &str| {
         let (task, call, code, status) = match operation {
@@ -49,7 +50,8 @@ fn plan(resources: &str, order: &str, on_n2: &str, options: Options) -> pengine:
     pengine::schedule(&cib::parse(&cib).expect("the CIB is well-formed"), WallTime(0), &options)
 }
 
-/// Returns `true` if the action that begins with `then` waits for the start of `db` on n1.
+/// Returns `true` if the action whose name begins with `then` waits, directly or indirectly, for
+/// the start of `db` on n1.
 fn waits_for_start(plan: &pengine::Plan, then: &str) -> bool {
     assert!(plan.dot.contains(&format!("\"{then}")), "{then} is not planned:\n{}", plan.dot);
     let edges = plan.dot.lines().filter_map(|line| {

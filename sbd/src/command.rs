@@ -36,8 +36,8 @@ Without -d it uses the disks that SBD_DEVICE names in /etc/default/sbd.
 /// The interval at which `ping` polls for the response.
 const PING_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// The exit status of a daemon that fails while other nodes rely on it. `sbd.service` restarts it, but not after
-/// status 1.
+/// The exit status of the sbd daemon if it fails while other nodes rely on it to reset this host.
+/// `sbd.service` restarts the daemon after this status, but not after status 1.
 const RESTART_STATUS: i32 = 75;
 
 /// Runs `sbd` and returns its exit status.
@@ -152,7 +152,8 @@ fn test_watchdog(paths: &Paths, path: &Path) -> Result<(), String> {
     Err(crate::watchdog::test(paths, path))
 }
 
-/// Runs the daemon, which monitors the disk mailboxes until it is signalled to exit.
+/// Runs the sbd daemon, which watches this node's slots on the shared disks for messages until it
+/// is signalled to exit.
 fn watch(paths: &Paths, options: &Options) -> Result<(), String> {
     exec::daemon::begin(c"sbd");
     // Block signals before logging spawns threads. A thread that does not block them would

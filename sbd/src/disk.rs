@@ -93,8 +93,8 @@ impl Disk {
         Self::open_again(path, &IsBusy::default())
     }
 
-    /// Opens a block device unless an earlier request to it still hangs. Each hanging request holds
-    /// a thread and a file descriptor.
+    /// Opens a block device, unless an earlier request to it is still hanging. This keeps hanging
+    /// requests from piling up, as each one holds a thread and a file descriptor.
     ///
     /// # Errors
     /// Returns an error if the device is missing, is not a block device, or does not respond.
@@ -224,7 +224,7 @@ fn run_with_timeout<T: Send + 'static>(
     let worker = thread::Builder::new().name("sbd-disk".to_owned()).spawn(move || {
         let result = work();
         done.store(false, Ordering::Release);
-        // The caller may have timed out.
+        // Ignore a send error, which means that the caller has timed out.
         let _told = send.send(result);
     });
     if let Err(error) = worker {
@@ -242,7 +242,8 @@ struct Aligned {
 
 impl Aligned {
     fn new(size: u32) -> Self {
-        // `usize` has at least 32 bits on all supported platforms.
+        // The conversion cannot fail, because `usize` has at least 32 bits on all supported
+        // platforms.
         let size = usize::try_from(size).unwrap_or(0);
         Self { room: vec![0; 2 * size], size }
     }

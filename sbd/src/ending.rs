@@ -34,7 +34,8 @@ const FIRST_NAMESPACE: &str = "pid:[4026531836]";
 enum Method {
     /// The kernel resets the machine at once.
     Reset,
-    /// The kernel shuts the devices down, which may hang, and switches the machine off.
+    /// The kernel shuts down the devices and then switches the machine off. Shutting down the
+    /// devices may hang.
     PowerOff,
     /// The kernel panics at once, and the crash kernel saves a dump.
     Crash,
@@ -57,7 +58,8 @@ impl Method {
     }
 }
 
-/// Returns the number of seconds by which `ending` may take longer than a reset.
+/// Returns how many seconds longer than a reset it may take to bring the host down in the way given
+/// by `ending`.
 pub(crate) fn delay_seconds(ending: Ending) -> u32 {
     match ending {
         Ending::Reboot | Ending::Crashdump => 0,
@@ -65,7 +67,8 @@ pub(crate) fn delay_seconds(ending: Ending) -> u32 {
     }
 }
 
-/// Returns `true` if a panic would save a dump. Otherwise the host would only hang.
+/// Returns `true` if a crash kernel is loaded. Without one, a kernel panic saves no dump and only
+/// hangs the host.
 pub(crate) fn has_crash_kernel() -> bool {
     fs::read_to_string(CRASH_KERNEL).is_ok_and(|text| text.trim() == "1")
 }
@@ -78,7 +81,7 @@ pub(crate) fn end_host(ending: Ending, flush: bool) -> io::Error {
         let (send, receive) = mpsc::channel();
         let flushing = thread::Builder::new().name("sbd-flush".to_owned()).spawn(move || {
             nix::unistd::sync();
-            // The caller may have timed out.
+            // Ignore a send error, which means that the caller has timed out.
             let _told = send.send(());
         });
         if flushing.is_ok() {
@@ -102,7 +105,7 @@ fn has_own_machine(namespace: &Path, is_test: bool) -> bool {
     namespace == Path::new(FIRST_NAMESPACE) && !is_test
 }
 
-/// Returns the methods to try, in order.
+/// Returns the methods of taking the host down, in the order in which to try them.
 fn methods(ending: Ending, has_own_machine: bool) -> &'static [Method] {
     match ending {
         _ if !has_own_machine => &[Method::Syscall],
@@ -118,7 +121,7 @@ fn try_method(way: Method, ending: Ending) -> io::Result<()> {
         Method::Crash => send_sysrq(b"c"),
         Method::PowerOff => {
             send_sysrq(b"o")?;
-            // The kernel powers off asynchronously.
+            // Wait before trying the next method, because the kernel powers off asynchronously.
             pause(Duration::from_secs(POWER_OFF_SECONDS.into()));
             Ok(())
         }

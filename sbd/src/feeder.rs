@@ -1,7 +1,9 @@
-//! Feeds a watchdog that cannot be switched off (`nowayout`) while the cluster is stopped.
+//! Keeps feeding the watchdog while the cluster is stopped, if the watchdog cannot be switched off
+//! (`nowayout`).
 //!
-//! sbd hands the open device to a small process, and the next sbd ends that process. The kernel lets only one
-//! process open a watchdog, so the feeder cannot keep a host alive whose sbd has armed it.
+//! When sbd exits, it hands the open device to a small feeder process. The next sbd terminates that
+//! process. The kernel lets only one process open a watchdog, so once sbd has armed it, the feeder
+//! cannot prevent a reset.
 
 use std::convert::Infallible;
 use std::fs::{self, File, OpenOptions};
@@ -20,16 +22,18 @@ use nix::unistd::Pid;
 use crate::pause::pause;
 use crate::pid_file;
 
-/// The `sbd` subcommand that runs the feeder.
+/// The `sbd` subcommand that feeds a watchdog while the sbd daemon is stopped.
 pub(crate) const COMMAND: &str = "feed-watchdog";
 
-/// The interval between feeds. It is shorter than the minimum watchdog timeout of one second.
+/// The interval at which the watchdog is fed. It is shorter than the minimum watchdog timeout of
+/// one second.
 const FEED_INTERVAL: Duration = Duration::from_millis(400);
 
 /// A handle to the process that feeds a watchdog while sbd is stopped.
 #[derive(Clone, Debug)]
 pub(crate) struct Feeder {
-    /// The PID file, which is locked while the feeder runs. The file exists until the next boot.
+    /// The PID file, which the feeding process keeps locked while it runs. The file exists until
+    /// the next boot.
     pid_file: PathBuf,
 }
 
@@ -39,12 +43,13 @@ impl Feeder {
         Self { pid_file: paths.run_dir().join(format!("sbd-feeder-{name}.pid")) }
     }
 
-    /// Returns `true` if the watchdog has needed a feeder in this boot.
+    /// Returns `true` if a process had to be started since boot to feed this watchdog while sbd was
+    /// stopped.
     pub(crate) fn was_needed(&self) -> bool {
         self.pid_file.exists()
     }
 
-    /// Starts the feeder on the open `device`.
+    /// Starts a process that keeps feeding the open watchdog `device`.
     pub(crate) fn start(&self, device: File) -> io::Result<()> {
         fs::create_dir_all(self.pid_file.parent().unwrap_or(Path::new("/")))?;
         let mut options = OpenOptions::new();
@@ -56,12 +61,12 @@ impl Feeder {
         // This path works even if an upgrade has replaced the program's file.
         let mut command = Command::new("/proc/self/exe");
         command.arg0("sbd").arg(COMMAND).current_dir("/").process_group(0);
-        // The feeder inherits the lock with its standard output.
+        // Pass the locked PID file as standard output, so that the child process inherits the lock.
         command.stdin(device).stdout(file.try_clone()?).stderr(Stdio::null());
         writeln!(file, "{}", command.spawn()?.id())
     }
 
-    /// Kills the feeder. Returns `false` if no feeder is running.
+    /// Kills the process that feeds the watchdog. Returns `false` if it is not running.
     pub(crate) fn stop(&self) -> bool {
         let holder = pid_file::holder(&self.pid_file);
         holder.is_some_and(|process| kill(Pid::from_raw(process), Signal::SIGKILL).is_ok())
@@ -72,7 +77,8 @@ impl Feeder {
 pub(crate) fn run() -> io::Result<Infallible> {
     exec::daemon::begin(c"sbd-feeder");
     let mut device = File::from(io::stdin().as_fd().try_clone_to_owned()?);
-    // These calls only make a late feed less likely, so they may fail.
+    // Ignore failures of these calls, because they only make it less likely that the watchdog is
+    // fed late.
     realtime::lock_memory();
     realtime::make_real_time();
     loop {

@@ -29,7 +29,7 @@ pub struct Timeouts {
     pub allocate: u32,
     /// The interval between two reads of the mailbox.
     pub interval: u32,
-    /// The time after which a message is assumed to have taken effect.
+    /// The time after which a node is assumed to have acted on a message in its mailbox.
     pub msgwait: u32,
 }
 
@@ -208,7 +208,7 @@ impl fmt::Display for Message {
     }
 }
 
-/// A word that is not the name of a [`Message`].
+/// The error returned for a word that is not the name of a [`Message`].
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("`{0}` is no message; there are test, reset, off, crashdump, exit and clear")]
 pub struct UnknownMessage(String);

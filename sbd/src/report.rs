@@ -20,13 +20,14 @@ pub fn socket(paths: &Paths) -> PathBuf {
     paths.run_dir().join("sbd.sock")
 }
 
-/// Returns the path of the file that exists while the other nodes rely on this host to fence
-/// itself.
+/// Returns the path of the guard file. The file exists as long as the other nodes rely on this host
+/// to fence itself.
 fn guard_file(paths: &Paths) -> PathBuf {
     paths.run_dir().join("sbd-guard")
 }
 
-/// Records how this host fences itself. `None` records that the other nodes no longer rely on that.
+/// Records how this host fences itself. `None` means that the other nodes no longer rely on this
+/// host to fence itself.
 pub(crate) fn record_protection(paths: &Paths, guard: Option<Protection>) -> io::Result<()> {
     let file = guard_file(paths);
     let text = match guard {
@@ -40,19 +41,20 @@ pub(crate) fn record_protection(paths: &Paths, guard: Option<Protection>) -> io:
     files::replace(&file, text.as_bytes(), STATE_FILE_OPTIONS)
 }
 
-/// Returns `true` if an sbd daemon has recorded in this boot that the other nodes rely on it.
+/// Returns `true` if an sbd daemon has recorded since boot that the other nodes rely on this host
+/// to fence itself.
 pub(crate) fn is_relied_on(paths: &Paths) -> bool {
     guard_file(paths).exists()
 }
 
-/// Returns the path of the file that preserves [`crate::core::Protection::last_proof`] across restarts
-/// of the daemon.
+/// Returns the path of the file that stores, across restarts of the sbd daemon, the last time at
+/// which this node was known to be allowed to run.
 fn proof_file(paths: &Paths) -> PathBuf {
     paths.run_dir().join("sbd-proof")
 }
 
-/// Stores the time of the last proof that this node may run. If the write fails, removes the old
-/// value.
+/// Stores the last time at which this node was known to be allowed to run. Removes the old value if
+/// `proof` is `None` or the write fails.
 pub(crate) fn store_proof(paths: &Paths, proof: Option<Monotonic>) {
     let file = proof_file(paths);
     if proof.is_none_or(|at| {
@@ -89,12 +91,13 @@ pub fn guard(paths: &Paths) -> Option<Protection> {
     }))
 }
 
-/// Returns the path of the file that lists the running nodes that watch no sbd disk.
+/// Returns the path of the file that lists the nodes that are running but do not watch any sbd
+/// disk.
 fn unguarded_file(paths: &Paths) -> PathBuf {
     paths.run_dir().join("sbd-unguarded")
 }
 
-/// Records the cluster nodes that run no sbd daemon and would ignore a message.
+/// Records the cluster nodes that run no sbd daemon and would ignore a fencing message.
 ///
 /// # Errors
 /// Returns an error if the file cannot be written.
@@ -144,7 +147,8 @@ pub fn send_state(paths: &Paths, state: &ClusterState) -> io::Result<()> {
 /// Notifies the sbd daemon that this node has left the cluster. Returns `true` if the daemon has
 /// recorded that, or if there is no daemon.
 pub fn send_left(paths: &Paths) -> bool {
-    // If the socket buffer is full, the daemon has yet to read older reports.
+    // Treat a full socket buffer as not yet recorded, because the daemon still has to read older
+    // reports.
     let is_full = send_state(paths, &ClusterState::Left)
         .is_err_and(|error| error.kind() == io::ErrorKind::WouldBlock);
     !is_full && !is_relied_on(paths)

@@ -19,7 +19,8 @@ const WATCHDOG_TIMEOUT: u32 = 5;
 /// Seconds that the daemon waits for its disks at start, unless `-s` is given.
 const START_TIMEOUT: u32 = 120;
 
-/// Settings that are always in effect. The node daemon always starts after sbd.
+/// Settings that are accepted without a warning, because their behavior is always on: the node
+/// daemon always starts after sbd.
 const ALWAYS_OBEYED: [&str; 1] = ["SBD_SYNC_RESOURCE_STARTUP"];
 
 /// An invalid variable in the settings file.
@@ -60,12 +61,12 @@ pub struct TimeoutAction {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Delay {
     None,
-    /// Waits until a fencing of this node that is still in progress has been confirmed.
+    /// Waits long enough for any ongoing fencing of this node to be confirmed.
     Safe,
     Seconds(u32),
 }
 
-/// The settings that commands need: the disks, and this node's name on them.
+/// The settings that `sbd` commands need: the shared disks, and this node's name on them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Mailboxes {
     pub disks: Vec<PathBuf>,
@@ -92,7 +93,7 @@ pub struct Settings {
     /// Seconds that the daemon waits for its disks at start.
     pub start_timeout: u32,
     pub pid_file: Option<PathBuf>,
-    /// The settings and options that have no effect, as they are written.
+    /// The settings and options that have no effect, exactly as the user wrote them.
     pub ignored: Vec<String>,
 }
 
@@ -159,9 +160,11 @@ impl<'a> Variables<'a> {
         Ok(Mailboxes { disks, node: node.to_owned() })
     }
 
-    /// Returns the remaining settings that have no effect.
+    /// Returns the `SBD_*` settings that are left over after parsing and have no effect, each as
+    /// `NAME=value`.
     fn ignored(mut self) -> impl Iterator<Item = String> {
-        // sbd stays in its cgroup, which is what "no" asks for and "auto" allows.
+        // Accept `SBD_MOVE_TO_ROOT_CGROUP=no` and `auto` silently. sbd always stays in its cgroup,
+        // which both values allow.
         let stays = |name: &str, value: &str| {
             name == "SBD_MOVE_TO_ROOT_CGROUP" && !model::is_true(value.trim())
         };
@@ -215,7 +218,8 @@ impl Settings {
         let letters = stored.ignored.iter().chain(&options.ignored);
         let mut ignored: Vec<String> = letters.map(|letter| format!("-{letter}")).collect();
         if !uses_quorum && disks.is_empty() {
-            // Without disks, only quorum can show whether this node may run.
+            // Report `SBD_PACEMAKER=no` as ignored. Without disks, only quorum can show whether
+            // this node may run.
             ignored.push("SBD_PACEMAKER=no".to_owned());
         }
         let starts_clean = match variables.take("SBD_STARTMODE") {

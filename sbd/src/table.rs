@@ -165,7 +165,8 @@ pub fn deliver(
                 left = msgwait;
             }
             Ok(_) => {}
-            // The message was already verified, and the target reads the disk over its own path.
+            // On a read error, just wait out the remaining time. The message was already read back
+            // once, and the target has its own path to the disk.
             Err(_) => {
                 wait(left);
                 break;
@@ -190,8 +191,8 @@ pub fn acknowledge(disk: &Disk, slot: u8, read: &Mail) -> Result<(), DiskError> 
 pub fn write_mail(disk: &Disk, slot: u8, message: Message, from: &str) -> Result<(), DiskError> {
     disk.write(mailbox_sector(slot), &encode_mail(message, from))?;
     let found = mail(disk, slot)?.message;
-    // A running node clears a test message immediately, and two nodes may fence the same node
-    // concurrently.
+    // Accept a different message on reading back in two cases: a running node clears a test message
+    // immediately, and two nodes may fence the same node concurrently.
     let is_as_good = |found: Message| {
         found == message || message == Message::Test || (found.ends_node() && message.ends_node())
     };
@@ -321,9 +322,9 @@ mod tests {
             waited += seconds;
             match waited {
                 2 => write_mail(&disk, 1, Message::Test, "node3").expect("a test"),
-                // This is the value that `acknowledge` writes.
+                // Simulate the acknowledgement of the test message, as `acknowledge` writes it.
                 5 => write_mail(&disk, 1, Message::Clear, "").expect("its answer"),
-                // The node has rebooted.
+                // Simulate a reboot of the target, which clears its mailbox under its own name.
                 7 => write_mail(&disk, 1, Message::Clear, "node2").expect("a start"),
                 _ => {}
             }

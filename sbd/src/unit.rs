@@ -1,14 +1,15 @@
 //! Keeps a node from joining when `sbd.service` is enabled but has not started.
 //!
-//! systemd cannot do this: `Requires=` would also pass each automatic restart of sbd on to the node daemon.
-//! Without systemd, pcsd starts the node daemon only after sbd.
+//! A systemd dependency cannot do this, because with `Requires=` each automatic restart of sbd
+//! would also restart the node daemon. Without systemd, pcsd starts the node daemon only after sbd.
 
 use std::fs;
 use std::process::{Command, Stdio};
 
 use model::Paths;
 
-/// The directories in which `systemctl enable` makes links. The conditions in `sbd.service` name the same ones.
+/// The directories in which `systemctl enable` creates links. The conditions in `sbd.service` check
+/// the same directories.
 const LINK_DIRECTORIES: [&str; 2] = ["/etc/systemd/system", "/run/systemd/system"];
 
 const UNIT: &str = "sbd.service";
@@ -41,7 +42,8 @@ fn check_with(
     show: impl FnOnce() -> std::io::Result<String>,
 ) -> Result<(), NotStarted> {
     let has_systemd = paths.at("/run/systemd/system").is_dir();
-    // A member whose node daemon restarts must be back at once, even if sbd is restarting too.
+    // Skip the check without systemd, if sbd is disabled, or if sbd already protects this member. A
+    // member whose node daemon restarts must rejoin at once, even if sbd is restarting too.
     if !has_systemd || !is_enabled(paths) || crate::report::is_relied_on(paths) {
         return Ok(());
     }

@@ -66,7 +66,7 @@ pub(crate) fn run(paths: &Paths, options: &Options, signals: SigSet) -> Result<(
     make_directory(&paths.run_dir(), 0o755, Owner::Writer).map_err(make)?;
     let pid_file = paths.at(PID_FILE);
     let _locked = write_pid(&pid_file)?;
-    // pcsd relies on the default PID file, so `-p` only adds a second one.
+    // Write the PID file given with `-p` in addition to the default one, on which pcsd relies.
     let additional = settings.pid_file.as_ref().filter(|path| !is_same_file(path, &pid_file));
     let _additional = additional.map(|path| write_pid(path)).transpose()?;
     if let Err(error) =
@@ -100,7 +100,7 @@ pub(crate) fn run(paths: &Paths, options: &Options, signals: SigSet) -> Result<(
     tracing::info!("sbd starts for node {} with {}", settings.node, devices(settings));
     let ended = guard(settings, paths, &inputs);
     for path in additional.into_iter().chain([&pid_file]) {
-        // Allow the next daemon to start.
+        // Remove the PID files so that the next daemon can start.
         let _removed = fs::remove_file(path);
     }
     ended
@@ -233,7 +233,8 @@ fn guard(settings: &Settings, paths: &Paths, inputs: &Receiver<Event>) -> Result
     }
     let ready = || exec::notify::ready("watches its disks and its cluster");
     if resumed.is_some() {
-        // The node daemon may be restarting too. It starts after sbd is ready, and sbd needs its report.
+        // After a restart, report readiness at once. The node daemon may be restarting too and
+        // starts only when sbd is ready, while sbd needs its quorum reports.
         ready();
     }
     let start_timeout = settings.start_timeout.max(START_TIMEOUT_MIN);
@@ -252,8 +253,8 @@ fn guard(settings: &Settings, paths: &Paths, inputs: &Receiver<Event>) -> Result
             ));
         }
         guard.handle(now(), event, &mut out);
-        // The time of the last proof only needs to survive a restart while other nodes rely on this
-        // host.
+        // Persist the last time at which this node was known to be allowed to run. A restarted
+        // daemon needs it only while other nodes rely on this host to fence itself.
         let is_needed = guard.is_relied_on() && guard.last_proof() > stored_proof;
         if is_needed {
             stored_proof = guard.last_proof();
@@ -268,7 +269,8 @@ fn guard(settings: &Settings, paths: &Paths, inputs: &Receiver<Event>) -> Result
                         None => None,
                     };
                     if is_relied_on {
-                        // The watchdog timeout may have changed across the restart.
+                        // Record again how soon this host fences itself, because the watchdog
+                        // timeout may have changed across the restart.
                         record_relied_on(settings, paths, true, watchdog.as_ref());
                     }
                     let disks = settings.disks.clone();
@@ -359,7 +361,8 @@ struct Mailbox {
     node: String,
     starts_clean: bool,
     run: PathBuf,
-    /// The busy flag, shared across retries so that a hanging disk gets no further requests.
+    /// Set while a request to the disk is in progress. It is shared across retries, so that a
+    /// hanging disk gets no further requests.
     is_busy: IsBusy,
 }
 
@@ -388,7 +391,7 @@ impl Mailbox {
             self.read(&disk, &header, slot, events)?;
             let read = Event::DiskRead { disk: self.number, at, timeouts };
             if events.send(read).is_err() {
-                // The main thread has finished, so the process is about to exit.
+                // Block this thread. The main thread has finished, so the process is about to exit.
                 thread::park();
             }
             pause(timeouts.pause());
@@ -465,7 +468,7 @@ impl Mailbox {
             }
         };
         if let Some(event) = event {
-            // Sending only fails if the process is exiting.
+            // Ignore a send error, which only occurs if the process is exiting.
             let _told = events.send(event);
         }
         Ok(())

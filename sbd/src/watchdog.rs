@@ -22,8 +22,8 @@ const CLASS: &str = "/sys/class/watchdog";
 /// The watchdog timeout used by `test`.
 const TEST_SECONDS: u32 = 5;
 
-/// The timeouts to try, longest first, when the feeder takes over a watchdog. Hardware may reject
-/// long timeouts.
+/// The timeouts to try, longest first, for a watchdog that cannot be disabled and is fed by a
+/// helper process while sbd is stopped. Hardware may reject long timeouts.
 const IDLE_SECONDS: [u32; 4] = [600, 240, 60, 30];
 
 /// The ioctl that sets the watchdog timeout in seconds (`WDIOC_SETTIMEOUT`).
@@ -35,7 +35,8 @@ const SET_OPTIONS: ioctl::Opcode = ioctl::opcode::read::<i32>(b'W', 4);
 /// The option that disables a watchdog (`WDIOS_DISABLECARD`).
 const DISABLE: i32 = 1;
 
-/// The number of attempts to open the device while a killed feeder still holds it.
+/// The number of attempts to open a watchdog that is still held by the helper process that fed it
+/// and was just killed.
 const OPEN_ATTEMPTS: u32 = 100;
 const OPEN_PAUSE: Duration = Duration::from_millis(10);
 
@@ -45,15 +46,17 @@ pub(crate) struct Watchdog {
     path: PathBuf,
     device: File,
     feeder: Feeder,
-    /// The actual timeout. The hardware may not support the requested value.
+    /// The actual timeout, which may differ from the requested one if the hardware does not support
+    /// that value.
     seconds: u32,
 }
 
 impl Watchdog {
-    /// Arms a watchdog with a timeout of at most `seconds`, which is how long the other nodes wait.
+    /// Arms a watchdog with a timeout of at most `seconds`, which is how long the other nodes wait
+    /// for this host to reset.
     ///
-    /// If `is_relied_on` is `true`, a longer actual timeout is accepted, and the caller must report
-    /// it to the other nodes.
+    /// `is_relied_on` is `true` if they already count on this watchdog. A longer actual timeout is
+    /// then accepted, and the caller must report it to them.
     ///
     /// # Errors
     /// Returns an error if the device is missing or in use, or if its actual timeout is too long.
@@ -133,7 +136,8 @@ impl Watchdog {
         fed.map_err(|error| format!("the watchdog {} is not fed: {error}", self.path.display()))
     }
 
-    /// Disables the watchdog. If it cannot be disabled, hands it over to a feeder process.
+    /// Disables the watchdog. If it cannot be disabled, hands it over to a helper process that
+    /// keeps feeding it.
     ///
     /// # Errors
     /// Returns an error if the watchdog stays armed and will reset the host.
@@ -144,8 +148,8 @@ impl Watchdog {
         if !has_nowayout(&self.path) && disable(&self.device) != Err(Errno::BUSY) {
             return self.device.write_all(b"V").map_err(stays_on);
         }
-        // Use the longest timeout, because systemd kills the feeder at shutdown and the shutdown
-        // must finish before the watchdog fires.
+        // Set the longest timeout that the device accepts. systemd kills the feeding process at
+        // shutdown, and the shutdown must finish before the watchdog fires.
         let _longest = IDLE_SECONDS
             .into_iter()
             .filter(|seconds| *seconds > self.seconds)
@@ -159,7 +163,7 @@ impl Watchdog {
     }
 }
 
-/// Opens a watchdog, and takes it over from its feeder if it has one.
+/// Opens a watchdog. If a helper process is feeding it, kills that process first.
 fn open(path: &Path, feeder: &Feeder) -> io::Result<File> {
     let open = || OpenOptions::new().write(true).open(path);
     let retries = if feeder.stop() { OPEN_ATTEMPTS } else { 0 };
@@ -202,7 +206,8 @@ fn has_nowayout(path: &Path) -> bool {
     fs::read_to_string(attribute).is_ok_and(|text| text.trim() == "1")
 }
 
-/// Returns `true` if a watchdog is known to stay on once it was opened. It does not open the watchdog.
+/// Returns `true` if the watchdog is known to be impossible to stop once it has been opened. This
+/// function does not open the watchdog.
 pub fn is_nowayout(paths: &Paths, path: &Path) -> bool {
     has_nowayout(path) || Feeder::new(paths, &kernel_name(path)).was_needed()
 }

@@ -82,7 +82,8 @@ fn instance_display(instance: &ResourceStatus, one_by_one: bool) -> InstanceDisp
         let leftover = instance.orphaned && !instance.active;
         return if leftover { InstanceDisplay::Hidden } else { InstanceDisplay::InFull };
     }
-    // A pending operation of a group member does not make the group pending.
+    // Check only the instance's own pending operation. One on a group member does not make the
+    // group pending.
     let pending = instance.pending.is_some();
     if !instance.active && !pending {
         return InstanceDisplay::Hidden;

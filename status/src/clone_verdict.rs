@@ -22,7 +22,7 @@ use crate::root_cause::remedy_lines;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct CloneSummary {
     pub id: String,
-    /// The nodes on which an instance is to run.
+    /// The nodes on which the scheduler has placed an instance.
     pub nodes: Vec<String>,
     pub without_instance: Vec<MissingInstance>,
     /// `None` if the clone is not promotable.
@@ -37,10 +37,10 @@ pub struct MissingInstance {
     pub remedies: Vec<Remedy>,
 }
 
-/// The choice of a clone's promoted instances.
+/// A summary of which instances of a clone the scheduler chose to promote.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct PromotionSummary {
-    /// The nodes whose instances are to be promoted.
+    /// The nodes whose instances the scheduler has chosen for the promoted role.
     pub promoted: Vec<String>,
     /// The node with the highest promotion score among those whose instance is not to be promoted.
     pub runner_up: Option<String>,

@@ -250,7 +250,8 @@ pub fn cmap(conf: &Conf, status: &GroupStatus) -> Vec<CmapEntry> {
 }
 
 fn settings(prefix: &str, section: &Section, all: &mut Vec<CmapEntry>) {
-    // The link number is already part of the key path, and the encryption key is secret.
+    // Leave out the link number, which is already part of the key path, and the encryption key,
+    // which is secret.
     let hidden = ["linknumber", "ringnumber", "key"];
     for setting in section.settings().filter(|setting| !hidden.contains(&setting.key.as_str())) {
         // If a key is repeated, the last value wins.

@@ -76,7 +76,8 @@ fn chain<'a>(
     all.take_while(|one| seen.insert(&one.resource)).collect()
 }
 
-/// Returns the scores on the node that a resource leaves.
+/// Returns the resource's scores on its current node, or `None` if the resource is not leaving that
+/// node.
 pub(crate) fn departure(subject: &Explanation) -> Option<&NodeScoreBreakdown> {
     let from = subject.active_on.first().filter(|node| Some(*node) != subject.target.as_ref())?;
     subject.nodes.iter().find(|account| account.node == *from)

@@ -1,5 +1,5 @@
-//! Statistics on operation durations. Those of monitors come from the executor, and those of other
-//! operations come from recorded events.
+//! Statistics on operation durations. The executor reports the durations of monitors. The durations
+//! of other operations come from recorded events.
 
 use std::collections::BTreeMap;
 
@@ -107,7 +107,7 @@ pub fn durations(id: &str, events: &[Event]) -> Vec<Durations> {
 /// Formats the typical duration of each operation that ran more than once. Returns `None` if there
 /// is no such operation.
 pub fn typical_durations_line(durations: &[Durations]) -> Option<String> {
-    let told: Vec<String> = durations
+    let parts: Vec<String> = durations
         .iter()
         .filter(|one| one.runs > 1)
         .map(|one| {
@@ -115,7 +115,7 @@ pub fn typical_durations_line(durations: &[Durations]) -> Option<String> {
             format!("{} {usual} (at most {longest})", one.action)
         })
         .collect();
-    (!told.is_empty()).then(|| format!("Usually: {}", told.join(", ")))
+    (!parts.is_empty()).then(|| format!("Usually: {}", parts.join(", ")))
 }
 
 #[cfg(test)]
@@ -142,10 +142,10 @@ mod tests {
     fn a_monitor_has_its_last_run_its_next_one_and_its_durations() {
         let (last, next) = (clock::time_of_day(5_000), clock::time_of_day(15_000));
         let takes = "  Last result: ok. Usually 12ms, longest 40ms; time limit 20s".to_owned();
-        let told = monitor().lines(Some("ok"));
+        let actual = monitor().lines(Some("ok"));
         let first = format!("On n1, monitor every 10s: last at {last}, next at {next}");
-        assert_eq!(told, [first, takes.clone()]);
-        assert!(told.iter().all(|line| line.len() < 78), "{told:?}");
+        assert_eq!(actual, [first, takes.clone()]);
+        assert!(actual.iter().all(|line| line.len() < 78), "{actual:?}");
         let runs = RecurringOperation { next_ms: None, ..monitor() }.lines(Some("ok"));
         assert_eq!(runs, [format!("On n1, monitor every 10s: last at {last}, under way"), takes]);
         let fresh =
@@ -180,18 +180,18 @@ mod tests {
             event("web", "monitor", 0, true, 7),
             event("db", "start", 0, true, 1),
         ];
-        let told = durations("web", &events);
+        let actual = durations("web", &events);
         let of = |action: &str, runs, usual_ms, longest_ms| Durations {
             action: action.to_owned(),
             runs,
             usual_ms,
             longest_ms,
         };
-        assert_eq!(told, [of("start", 3, 300, 5_000), of("stop", 1, 9, 9)]);
+        assert_eq!(actual, [of("start", 3, 300, 5_000), of("stop", 1, 9, 9)]);
         assert_eq!(
-            typical_durations_line(&told).as_deref(),
+            typical_durations_line(&actual).as_deref(),
             Some("Usually: start 300ms (at most 5s)")
         );
-        assert_eq!(typical_durations_line(&told[1..]), None);
+        assert_eq!(typical_durations_line(&actual[1..]), None);
     }
 }

@@ -16,13 +16,15 @@ pub const FILES: u32 = 4;
 /// The number of bytes that are searched at a time.
 const CHUNK_SIZE: usize = 256 << 10;
 
-/// The number of newest plans in a file whose triggers are read.
+/// The maximum number of scheduler runs per file, newest first, for which the events that triggered
+/// them are also read.
 const TRIGGERED_PLANS_MAX: usize = 32;
 
-/// The number of bytes before a plan that are searched for its triggers.
+/// The number of bytes before a scheduler run's event that are searched for the events that
+/// triggered it.
 const TRIGGER_BYTES: u64 = 16 << 10;
 
-/// The newest events.
+/// The newest events, as read from the end of the event files.
 #[derive(Debug)]
 pub struct Tail {
     /// The events, in the order of the files.
@@ -31,7 +33,8 @@ pub struct Tail {
     pub is_complete: bool,
 }
 
-/// Returns the path of a file. The file with the age 0 is the current one.
+/// Returns the path of an event file. `age` is 0 for the current file and higher for older, rotated
+/// ones.
 pub fn file(directory: &Path, age: u32) -> PathBuf {
     match age {
         0 => directory.join("events.jsonl"),
@@ -92,8 +95,8 @@ pub fn read_matching(directory: &Path, words: &[&str]) -> io::Result<Vec<Event>>
     search(directory, words, 0)
 }
 
-/// Reads the same as [`read_matching`], and the events between each recent matching plan and the
-/// plan before it.
+/// Reads the same events as [`read_matching`]. For each recent scheduler run among them, also reads
+/// the events since the previous run, which may have triggered it.
 pub fn read_with_triggers(directory: &Path, words: &[&str]) -> io::Result<Vec<Event>> {
     search(directory, words, TRIGGERED_PLANS_MAX)
 }

@@ -21,7 +21,7 @@ pub struct Event {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Observer {
     pub node: String,
-    /// The members of its view. Empty if `is_whole`, to keep the usual event small.
+    /// The members that the node saw. Empty if `is_whole`, to keep the usual event small.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub members: Vec<String>,
     pub quorate: bool,
@@ -78,7 +78,8 @@ impl Event {
 
     /// Parses a stored line. Returns `None` if the line is corrupt.
     pub fn read(line: &str) -> Option<Self> {
-        /// The only fields that are parsed, because a node stores tens of thousands of events.
+        /// The fields that identify an event. Only these are parsed, because a node stores tens of
+        /// thousands of events.
         #[derive(Deserialize)]
         struct EventKey {
             by: u32,
@@ -88,8 +89,9 @@ impl Event {
         Some(Self { by: NodeId(by), number, line: line.to_owned() }.masked())
     }
 
-    /// Masks secrets in a change of the configuration. Older versions recognised fewer of them, and their events
-    /// are still on disk and still come from nodes that are not upgraded.
+    /// Masks secrets if this event describes a configuration change. Older versions recognised
+    /// fewer secrets, and their events are still on disk and still come from nodes that are not
+    /// upgraded.
     #[must_use]
     pub fn masked(mut self) -> Self {
         if !self.line.contains(r#""kind":"changed""#) {
@@ -129,7 +131,7 @@ impl Event {
         is_one.then(|| serde_json::from_str(&self.line).ok()).flatten()
     }
 
-    /// Returns the description as it was recorded.
+    /// Returns the event's human-readable description.
     pub fn text(&self) -> Option<String> {
         let value: Value = serde_json::from_str(&self.line).ok()?;
         Some(value.get("text")?.as_str()?.to_owned())

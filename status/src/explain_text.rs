@@ -183,7 +183,8 @@ pub fn cause(cause: &Cause) -> String {
     }
 }
 
-/// Describes a rule by its content, the attributes of `node` that it tests, and its end.
+/// Describes a rule. The description gives the rule's text, the values that the tested attributes
+/// have on `node`, and the time at which the rule expires.
 pub(crate) fn rule(condition: &Condition, node: &str) -> String {
     let mut text = format!("rule \"{}\"", condition.text);
     for (name, value) in &condition.attributes {
@@ -235,8 +236,8 @@ fn needed(explanation: &Explanation) -> Option<&str> {
     needed.all(|other| other == Some(first)).then_some(first)
 }
 
-/// Returns the resource whose placement is the only reason that this resource cannot leave `home`.
-/// The two could move together.
+/// Returns the other resource that keeps this resource on the node `home`, if nothing else keeps it
+/// there. The two resources could move together.
 fn held_by<'a>(explanation: &'a Explanation, home: &str) -> Option<&'a str> {
     let others = explanation.nodes.iter().filter(|account| account.node != home);
     let mut holders = others.filter(|account| account.unavailable.is_empty()).map(|account| {
@@ -417,7 +418,7 @@ fn leaving_instance(explanation: &Explanation) -> Option<String> {
     Some(format!("{node} {}", against(account)))
 }
 
-/// Describes a promotion score and its decisive contribution.
+/// Describes a promotion score and names the cause that contributed most to it.
 fn promotion_reason(promotion: &Promotion) -> String {
     let parts = &promotion.contributions;
     let decisive = if promotion.score < Score::ZERO {

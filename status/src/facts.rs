@@ -73,7 +73,8 @@ fn add_nodes(resources: &[ResourceStatus], id: &str, found: &mut BTreeSet<String
     }
 }
 
-/// Returns the sorted nodes of the promoted instances of a resource, and those of its unpromoted ones.
+/// Returns two sorted lists: the nodes on which a resource is promoted, and the nodes on which it
+/// is unpromoted.
 pub fn promotion(cib: &Element, id: &str) -> (Vec<String>, Vec<String>) {
     let mut found = BTreeSet::new();
     add_roles(&seen(cib).status.resources, id, false, &mut found);
@@ -194,11 +195,12 @@ fn is_idle_probe(operation: &Element) -> bool {
         && operation.get("rc-code") == Some("7")
 }
 
-/// An index for looking up the resource of each history. It avoids a linear search per history.
+/// An index that finds the resource to which an operation history belongs, without a linear search.
 struct ResourceIndex<'a> {
     cib: &'a Element,
     status: &'a Status,
-    /// The leaf resources, keyed by each name that their history may use.
+    /// The primitives, keyed by each name under which the status section may store their operation
+    /// history.
     by_history: BTreeMap<&'a str, &'a ResourceStatus>,
     /// The configured resources and their parents, keyed by ID.
     configured: BTreeMap<&'a str, (&'a Element, Option<&'a Element>)>,
@@ -262,7 +264,7 @@ pub fn task(operation: &Element) -> &str {
     }
 }
 
-/// Returns the histories of the online nodes, or `None` if no selected node is online.
+/// Returns the operation histories of the online nodes, or `None` if no selected node is online.
 pub fn histories<'a>(
     cib: &'a Element,
     status: &Status,

@@ -53,8 +53,9 @@ impl FailedAction {
 
 /// Returns the time at which an operation failed, in seconds since the epoch.
 ///
-/// The history records the beginning of the operation, and the fail count records the end of the
-/// last failed one. All outputs use the end, so that a timeout has only one time.
+/// The operation history stores when an operation began, while the `last-failure` attribute stores
+/// when the last failed one ended. This returns the end, so that all outputs show the same time for
+/// an operation that timed out.
 pub fn failure_time(status: &Status, operation: &FailedOperation) -> Option<i64> {
     let began = operation.last_change?;
     let is_same =

@@ -16,7 +16,7 @@ pub enum Outcome {
     /// The fencing is in progress or waits for an operator.
     #[default]
     Pending,
-    /// The fencing was confirmed.
+    /// The fencing succeeded.
     Done,
     Failed,
 }
@@ -43,14 +43,14 @@ pub struct Fencing {
     pub began: i64,
     /// The end time, in seconds since the epoch.
     pub ended: Option<i64>,
-    /// `true` if the node reappeared without having rebooted, which proves that the confirmation
-    /// was wrong.
+    /// `true` if the target reappeared without having rebooted, which proves that it was never off.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub refuted: bool,
     /// The reason why the fencing was requested. Older versions record none.
     #[serde(default)]
     pub cause: Option<String>,
-    /// The requesting user. `None` for the cluster itself, and from older versions.
+    /// The user who requested the fencing. `None` if the cluster itself requested it, or if an
+    /// older version wrote the record.
     #[serde(default)]
     pub user: Option<String>,
     #[serde(default)]
@@ -62,7 +62,7 @@ pub struct Fencing {
     pub duration_ms: Option<u64>,
 }
 
-/// The state of the fencer that decides, together with the configuration, how a node is fenced.
+/// The runtime state of the fencer that affects how nodes can be fenced.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FencerInfo {
     /// The nodes that have guaranteed that their watchdogs reset them.
@@ -121,17 +121,18 @@ impl Fencing {
         [cause, user, duration, evidence].into_iter().flatten().collect()
     }
 
-    /// Returns the note shown for a fencing whose confirmation proved wrong.
+    /// Returns the note shown for a fencing that reported success although its target was never
+    /// off.
     fn refutation(&self) -> String {
         format!("wrong: {} was never off, it is back without a reboot", self.target)
     }
 }
 
-/// The reason why a failed fencing holds nothing back any more.
+/// The reason why a failed fencing no longer blocks recovery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Resolution {
-    /// The target is a member that need not be fenced.
+    /// The target is a cluster member and no longer needs to be fenced.
     Member,
     /// An operator has confirmed that the target is off.
     Confirmed,
@@ -142,7 +143,7 @@ pub enum Resolution {
 }
 
 impl Resolution {
-    /// Returns the resolution of a failed fencing, or `None` if its target still needs it.
+    /// Returns why the fencing `failed` no longer matters, or `None` if its target still needs it.
     pub fn of(failed: &Fencing, all: &[Fencing], nodes: &[NodeStatus]) -> Option<Self> {
         let node = nodes.iter().find(|node| node.name == failed.target);
         let is_proof = |one: &&Fencing| {
@@ -152,7 +153,8 @@ impl Resolution {
                 && one.ended >= Some(failed.began)
         };
         match (node, all.iter().rfind(is_proof)) {
-            // A node that is waiting to be unfenced looks healthy.
+            // Never treat a failed unfencing as resolved, because a node that still needs it looks
+            // healthy.
             _ if failed.action == "on" => None,
             (Some(node), _) if node.unclean => None,
             (Some(node), _) if node.online => Some(Self::Member),
@@ -177,7 +179,8 @@ impl Resolution {
     }
 }
 
-/// Sorts by time. The times are whole seconds, so the order of `all`, oldest first, decides a tie.
+/// Sorts fencings newest first. The times are whole seconds, so ties are decided by the order of
+/// `all`, which is oldest first.
 fn newest_first(all: &[Fencing]) -> Vec<&Fencing> {
     let mut sorted: Vec<&Fencing> = all.iter().rev().collect();
     sorted.sort_by_key(|fencing| std::cmp::Reverse((fencing.began, fencing.ended)));

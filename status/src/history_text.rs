@@ -15,10 +15,10 @@ use crate::remedies::{base_id, is_failure};
 use crate::summary_text::time;
 use crate::time::Time;
 
-/// Returns the nodes whose failures belong to a primitive or a clone instance.
+/// Returns the nodes whose recorded failures are attributed to a primitive or a clone instance.
 ///
-/// The instances of a clone share the name of their fail counts, so an instance that has a node
-/// answers only for that node.
+/// The instances of a clone share one fail count name, so an instance that has a node is only
+/// attributed the failures on that node.
 pub fn failure_nodes(subject: &Explanation) -> impl Iterator<Item = &str> {
     let own = || subject.active_on.iter().chain(&subject.target);
     let is_placed_instance =
@@ -41,7 +41,7 @@ pub struct NodeFailures {
     pub expiry_time: Option<Time>,
     /// `true` if the failures keep the resource off the node.
     pub excludes_node: bool,
-    /// `true` for a fence device, whose cleanup has another command.
+    /// `true` for a fence device, which is cleaned up with `pcs stonith` instead of `pcs resource`.
     #[serde(skip)]
     is_device: bool,
 }
@@ -192,12 +192,14 @@ impl fmt::Display for LastOperation {
     }
 }
 
-/// Returns the latest entry for each operation. A history keeps a failure alongside later results.
+/// Returns the latest entry for each operation in a resource's history, which may also hold an
+/// earlier failure of the same operation.
 fn newest_of_each(history: &Element) -> Vec<&Element> {
     let kind = |done: &Element| {
         (done.get("operation").map(str::to_owned), done.get("interval").map(str::to_owned))
     };
-    // All runs of a recurring operation share one call ID, so the time decides between them.
+    // Order entries by call ID and then by time, because all runs of a recurring operation share
+    // one call ID.
     let number = |done: &Element, name| done.get(name).and_then(|text| text.parse::<i64>().ok());
     let call = |done: &Element| (number(done, "call-id"), number(done, "last-rc-change"));
     let mut newest: Vec<&Element> = Vec::new();

@@ -28,8 +28,8 @@ pub fn add(status: &mut Status, cib: &Element, now: WallTime, options: &pengine:
     status.resources = known.resources;
 }
 
-/// Returns a copy of the CIB with fencing enabled. Each resource that runs on only one node keeps
-/// only its most recent history.
+/// Returns a copy of the CIB with fencing enabled. For a resource that can run on only one node,
+/// only the history on the node where it last started or stopped is kept.
 fn with_fencing(cib: &Element) -> Element {
     let mut document = cib.clone();
     if let Some(properties) = document.at_mut(&["configuration", "crm_config"]) {
@@ -52,8 +52,9 @@ fn with_fencing(cib: &Element) -> Element {
     document
 }
 
-/// Returns the time and node of the last start or stop of each resource that can run on only one
-/// node. Such a resource may appear active on several nodes that were lost one after another.
+/// Returns the time and node of the last start or stop of each resource that is not in a clone or
+/// bundle. Such a resource runs on only one node, but may appear active on several nodes that were
+/// lost one after another.
 fn last_locations(cib: &Element) -> BTreeMap<&str, (i64, String)> {
     let resources = cib.at(&["configuration", "resources"]).into_iter();
     let several = resources

@@ -87,7 +87,7 @@ pub struct PendingOperation {
     /// The time at which the operation times out.
     pub deadline_time: Option<Time>,
     pub timeout_ms: u64,
-    /// The time left until the deadline, or `None` if the CIB is not the current one.
+    /// The time left until the deadline, or `None` if the CIB is not the cluster's current CIB.
     pub remaining_ms: Option<u64>,
 }
 
@@ -123,7 +123,8 @@ impl PendingOperation {
         })
     }
 
-    /// Returns the predicate of a sentence, such as `is being started on ser1 since …`.
+    /// Describes the operation as text that follows the resource's name, such as
+    /// `is being started on ser1 since …`.
     pub(crate) fn predicate(&self) -> String {
         let done = past_participle(&self.operation).unwrap_or_default();
         let since = self.start_time.map(|at| format!(" since {}", time(at.unix_secs())));

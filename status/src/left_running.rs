@@ -32,7 +32,8 @@ pub fn before_stop(status: &Status, node: &str) -> Option<String> {
     let mut left = Vec::new();
     while let Some(resource) = open.pop() {
         open.extend(resource.children.iter().rev());
-        // A blocked resource delays the shutdown instead of being left running.
+        // Do not count a blocked resource, because it delays the shutdown instead of being left
+        // running.
         let stays = resource.maintenance || (!resource.managed && !resource.blocked);
         let is_service = resource.children.is_empty() && !resource.agent.starts_with("stonith:");
         if stays && is_service && resource.nodes.iter().any(|name| name == node) {
@@ -46,7 +47,8 @@ pub fn before_stop(status: &Status, node: &str) -> Option<String> {
     ))
 }
 
-/// Returns the two ways to release the resources that a node left running.
+/// Returns a message with the two ways to let the cluster recover the resources that a stopped node
+/// left running.
 pub(crate) fn remedy(node: &str) -> String {
     format!(
         "start the cluster there ('pcs cluster start {node}'), or make sure that nothing runs there and say so \

@@ -1,5 +1,5 @@
-//! The state of a cluster as one value ([`seen`]), and its output formats: text, XML, HTML and
-//! those of corosync's tools.
+//! Collects the state of a cluster into one value ([`seen`]), and formats it as text, XML or HTML,
+//! or as corosync's tools do.
 
 mod brief_text;
 pub mod clock;

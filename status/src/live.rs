@@ -49,12 +49,12 @@ pub struct LiveInfo {
     /// The problems that the members of this partition report. See [`Self::all_problems`].
     #[serde(default)]
     pub problems: Vec<Problem>,
-    /// The time of each warning about an event, in seconds since the epoch, keyed by the warning's
-    /// text.
+    /// The time at which each warning about a one-time event was raised, in seconds since the
+    /// epoch, keyed by the warning's text.
     #[serde(default)]
     pub noted: BTreeMap<String, i64>,
-    /// The start time of each warning about an ongoing condition, in seconds since the epoch, keyed
-    /// by the warning's text.
+    /// Maps the text of each warning about an ongoing condition to the time at which the condition
+    /// began, in seconds since the epoch.
     #[serde(default)]
     pub since: BTreeMap<String, i64>,
     /// The fencing history, oldest first.
@@ -108,7 +108,7 @@ impl LiveInfo {
         self.waiting.iter().map(|text| Wait::untyped(text)).collect()
     }
 
-    /// Sets `problems` and the fields from which earlier versions read them.
+    /// Sets `problems`, and also fills in the plain-text fields that older versions read instead.
     pub fn set_problems(&mut self, problems: Vec<Problem>) {
         let times = |is_event: bool| {
             let matching = problems.iter().filter(|problem| problem.is_event == is_event);
@@ -119,7 +119,8 @@ impl LiveInfo {
         self.problems = problems;
     }
 
-    /// Sets `waits` and the field from which earlier versions read them.
+    /// Sets `waits`. Also stores the same entries as text in `waiting`, which is the field that
+    /// earlier versions read.
     pub fn set_waits(&mut self, waits: Vec<Wait>) {
         self.waiting = waits.iter().map(|wait| wait.problem.to_string()).collect();
         self.waits = waits;
@@ -158,7 +159,8 @@ impl Wait {
         all.to_xml()
     }
 
-    /// Parses the result of [`Self::list_to_xml`] of any version. Returns `None` if it is not XML.
+    /// Parses the output of [`Self::list_to_xml`], which may come from an older or newer version.
+    /// Returns `None` if it is not XML.
     pub fn list_from_xml(xml: &str) -> Option<Vec<Self>> {
         let read = |element: &cib::Element| {
             let typed = element.get("json").and_then(|json| serde_json::from_str(json).ok());

@@ -71,7 +71,8 @@ pub(crate) fn disabled(explanation: &Explanation, cib: &IndexedCib<'_>) -> Verdi
     Verdict::new(RootCause::Disabled { by: by.to_owned() }, text).with_remedies([remedy])
 }
 
-/// Returns the command that ends `target-role=Unpromoted` for an instance of `clone`.
+/// Returns the command that lifts `target-role=Unpromoted`, so that an instance of `clone` can be
+/// promoted.
 pub(crate) fn allow_promotion(instance: &Explanation, clone: &str, cib: &IndexedCib<'_>) -> Remedy {
     const ADVICE: &str = "Allow a promotion";
     let is_unpromoted =
@@ -93,8 +94,8 @@ pub(crate) fn unmanaged(explanation: &Explanation, cib: &IndexedCib<'_>) -> Verd
     Verdict::new(RootCause::Unmanaged, "it is not managed").with_remedies([remedy])
 }
 
-/// Returns the command that takes a resource out of maintenance, whether that is set on the
-/// cluster, the resource or its node.
+/// Returns the command that takes a resource out of maintenance mode. The mode may be set on the
+/// cluster, on the resource or on its node.
 pub(crate) fn end_of_maintenance(
     explanation: &Explanation,
     cib: &IndexedCib<'_>,

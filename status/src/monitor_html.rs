@@ -278,7 +278,7 @@ fn nodes(status: &Status, lines: &[String], wanted: &DisplayOptions) -> Vec<Html
         let below: Vec<&String> = below.collect();
         let mut parts = vec![text_element("span", "Status:")];
         parts.extend(state(node, wanted.detail));
-        // Omit a heading that has no entries.
+        // Show the node's resources only if there are lines besides the `Resources:` heading.
         if below.len() > 1 {
             parts.extend(tree(&below, &heading));
         }

@@ -184,7 +184,8 @@ pub fn sections(
         sections.extend(counts.map(|lines| ("Migration Summary:", lines)));
     }
     if has(Part::Failures) {
-        // The detailed form names its time `last-rc-change`, and a file is shown as Pacemaker does.
+        // Show the time at which each operation ended, except in two cases. The detailed form
+        // labels the time `last-rc-change`, and the output for a CIB file must match Pacemaker's.
         let failed = match seen.is_live && !wanted.detail {
             true => failures_at_their_end(status, scope),
             false => failures(status, scope),
@@ -226,14 +227,15 @@ pub fn failures(status: &Status, scope: Scope<'_>) -> Vec<FailedAction> {
     failed
 }
 
-/// Like [`failures`], but each action has the time of its failure instead of its beginning.
+/// Like [`failures`], but each action carries the time at which it failed, not the time at which it
+/// began.
 fn failures_at_their_end(status: &Status, scope: Scope<'_>) -> Vec<FailedAction> {
     let ended = |one| FailedAction { at: failure_time(status, one), ..FailedAction::of(one) };
     let failed = status.failed_operations.iter().map(ended);
     failed.filter(|one| scope.has_node(&one.node) && scope.has_resource(&one.resource)).collect()
 }
 
-/// Returns the line of a fencing, and a note if it is a failure that is over.
+/// Returns the line of a fencing. Adds a note if the fencing failed but no longer matters.
 fn fencing_lines(fencing: &Fencing, seen: &ClusterSnapshot) -> Vec<String> {
     let mut lines = vec![format!("* {}", fencing.line())];
     if fencing.outcome == Outcome::Failed

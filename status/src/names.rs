@@ -3,7 +3,7 @@
 /// The maximum number of names in an abridged list.
 const NAMED_MAX: usize = 5;
 
-/// Joins the first names with commas, and counts the others.
+/// Joins up to `NAMED_MAX` names with commas. Any further names are summarized, as in `and 3 more`.
 pub(crate) fn abridged(names: &[&str]) -> String {
     let (named, more) = names.split_at(names.len().min(NAMED_MAX));
     match more.len() {

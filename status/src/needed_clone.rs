@@ -17,7 +17,8 @@ use crate::root_cause::{RootCause, Verdict};
 
 const NEEDS_PROMOTION: &str = "it needs a promotion, but ";
 
-/// Returns the reason why a clone keeps a resource stopped, without naming the resource.
+/// Explains why a resource stays stopped because of a clone that it depends on. The text does not
+/// name the resource.
 pub(crate) fn verdict(
     subject: &Explanation,
     dependencies: &Dependencies<'_>,

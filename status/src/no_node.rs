@@ -32,7 +32,8 @@ fn forbidding(account: &NodeScoreBreakdown) -> impl Iterator<Item = &Cause> {
     account.contributions.iter().filter(|part| part.score.forbids()).map(|part| &part.cause)
 }
 
-/// Returns a verdict if the cluster is opt-in and no constraint allows a node.
+/// Explains a stopped resource if the cluster is opt-in and no constraint allows it on any node.
+/// Returns `None` otherwise.
 fn not_allowed(explanation: &Explanation, cib: &IndexedCib<'_>) -> Option<Verdict> {
     let is_allowed = |account: &NodeScoreBreakdown| {
         account.score.is_some_and(|score| !score.forbids())
@@ -54,7 +55,8 @@ fn not_allowed(explanation: &Explanation, cib: &IndexedCib<'_>) -> Option<Verdic
     Some(Verdict::new(RootCause::NotAllowed, text).with_remedies(remedy))
 }
 
-/// Returns a verdict if the scores allow nodes, which must then all be unavailable.
+/// Explains a stopped resource by the unavailability of the nodes that its scores allow. Returns
+/// `None` if its scores allow no node.
 fn nodes_unavailable(explanation: &Explanation, cib: &IndexedCib<'_>) -> Option<Verdict> {
     let is_wanted = |one: &&NodeScoreBreakdown| one.score.is_some_and(|score| score >= Score::ZERO);
     let (wanted, others): (Vec<_>, Vec<_>) = explanation.nodes.iter().partition(is_wanted);
@@ -81,8 +83,8 @@ fn nodes_unavailable(explanation: &Explanation, cib: &IndexedCib<'_>) -> Option<
     };
     parts.push(wanted.iter().filter_map(state).collect::<Vec<_>>().join(", "));
     let mut text = parts.join(", and ");
-    // A rule, a lack of capacity or the placement of a partner can change, so the exclusion of those
-    // nodes is part of the cause.
+    // Also name the nodes that are excluded by a rule, a lack of capacity or a colocation. These
+    // can change, so they are part of the cause.
     let is_temporary = |cause: &Cause| {
         matches!(cause, Cause::Capacity { .. } | Cause::Location { condition: Some(_), .. })
     };
@@ -145,8 +147,8 @@ pub(crate) fn is_excluded_by_failures(account: &NodeScoreBreakdown) -> bool {
         && forbidding(account).all(is_failure)
 }
 
-/// Returns `true` if failures keep a resource off a node that its location constraints prefer at
-/// least as much as the assigned one.
+/// Returns `true` if failures have pushed a resource off a preferred node. A node counts as
+/// preferred if location constraints score it at least as high as the resource's assigned node.
 pub(crate) fn is_displaced_by_failure(explanation: &Explanation) -> bool {
     let preference = |account: &NodeScoreBreakdown| {
         let parts = account.contributions.iter();

@@ -21,8 +21,8 @@ enum Point {
 
 type Vertex<'a> = (&'a str, Point);
 
-/// The ordering graph. Maps each point to its successors, each with the ID of the responsible
-/// constraint, if any.
+/// The ordering graph. It maps the beginning or end of each action to its successors, each with the
+/// ID of the responsible constraint, if any.
 #[derive(Debug, Default)]
 pub(crate) struct OrderGraph<'a>(BTreeMap<Vertex<'a>, Vec<(Vertex<'a>, Option<&'a str>)>>);
 
@@ -30,7 +30,8 @@ fn will_begin(action: &PlannedAction) -> bool {
     !action.blocked && action.verb != "Stop"
 }
 
-/// Returns a verdict if the resource's planned start is part of an ordering cycle.
+/// Explains that a resource cannot start if its planned start is part of an ordering cycle. Returns
+/// `None` otherwise.
 pub(crate) fn verdict<'a, 'b: 'a>(
     explanation: &'a Explanation,
     orders: impl FnOnce() -> &'a OrderGraph<'b>,
@@ -50,7 +51,8 @@ pub(crate) fn verdict<'a, 'b: 'a>(
     Some(Verdict::new(RootCause::OrderCycle { constraints }, text).with_remedies(remedy))
 }
 
-/// A cycle of resources that wait for each other, regardless of their current state.
+/// A cycle of resources that order constraints make wait for each other. It is derived from the
+/// configuration, regardless of the resources' current state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OrderCycle {
     /// The IDs of the primitives in the cycle.
@@ -115,7 +117,8 @@ impl<'a> OrderGraph<'a> {
         orders
     }
 
-    /// Removes the points that no cycle leads to, so that searches from them end at once.
+    /// Removes the vertices that cannot be reached from a cycle, so that searches from them end at
+    /// once.
     fn prune(&mut self) {
         let mut predecessors: BTreeMap<Vertex<'a>, usize> = BTreeMap::new();
         for (then, _) in self.0.values().flatten() {
@@ -265,7 +268,8 @@ mod tests {
         assert_eq!(find_cycles(&closed), ["a b c: ab bc ca", "d e: de ed"]);
     }
 
-    /// Returns the verdict for `a` in a one-node cluster that also has a group `g` of `b` and `c`.
+    /// Returns the explanation of the state of `a` in a one-node cluster that also has a group `g`
+    /// of `b` and `c`.
     fn verdict_text(constraints: &str) -> String {
         let primitive =
             |id: &str| format!(r#"<primitive id="{id}" class="ocf" provider="p" type="Dummy"/>"#);

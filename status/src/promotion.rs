@@ -12,7 +12,7 @@ use crate::remedies::{self, base_id};
 use crate::root_cause::{PromotionObstacle, RootCause, Verdict};
 use crate::{explain_text, meta_verdict};
 
-/// A promotable clone or bundle that runs, but of which no instance is to be promoted.
+/// A promotable clone or bundle that is running but will have no promoted instance.
 #[derive(Debug)]
 pub(crate) struct MissingPromotion {
     pub(crate) clone: String,
@@ -185,8 +185,8 @@ fn for_score(instance: &Explanation, clone: &str, node: &str, cib: &IndexedCib<'
     remedies
 }
 
-/// Runs the scheduler, and returns a problem for each of `clones` that is left without a promoted
-/// instance against the intent of its configuration.
+/// Runs the scheduler and returns a problem for each clone in `clones` that gets no promoted
+/// instance, unless its configuration intends that.
 pub fn problems(document: &cib::Element, clones: &[&str]) -> Vec<Problem> {
     let (now, options) = crate::clock::scheduler();
     // Pass an empty resource ID, which matches no resource. This scope still includes all

@@ -11,7 +11,7 @@ use crate::indexed_cib::IndexedCib;
 use crate::problem::Remedy;
 use crate::root_cause::Verdict;
 
-/// The command that has created a location constraint, as far as the constraint's id shows it.
+/// The command that created a location constraint, as inferred from the constraint's id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ConstraintOrigin {
     Ban,
@@ -188,8 +188,9 @@ fn delete(constraint: &str, condition: Option<&str>, cib: &IndexedCib<'_>) -> Re
     Remedy::run(advice, ["pcs", "constraint", "delete", constraint])
 }
 
-/// Returns `true` if a resource that has a node could lose it, or if other resources could move,
-/// when the location constraint behind `part` is removed. `part` belongs to the score on `node`.
+/// Returns `true` if removing the location constraint behind `part` could leave the resource
+/// without a node, or could move other resources. `part` is a contribution to the resource's score
+/// on `node`.
 pub(crate) fn is_needed(
     part: &Contribution,
     explanation: &Explanation,

@@ -40,7 +40,8 @@ pub enum RootCause {
     },
     /// An action that must come first cannot run.
     AwaitsBlockedAction,
-    /// The clone, which the resource needs or belongs to, has no promoted instance.
+    /// A clone has no promoted instance, and the resource either depends on that clone or is part
+    /// of it.
     NotPromoted {
         clone: String,
         obstacle: PromotionObstacle,
@@ -54,7 +55,7 @@ pub enum RootCause {
     },
     /// ACLs hide settings from this user that may decide the resource's state.
     Hidden,
-    /// The partition has no quorum, and the absent nodes may have it.
+    /// This partition has no quorum, and the absent nodes may form a partition that has quorum.
     NoQuorum {
         absent: Vec<String>,
     },
@@ -81,7 +82,8 @@ pub enum RootCause {
     Capacity,
     /// `symmetric-cluster` is false, and no constraint allows a node.
     NotAllowed,
-    /// No node can run the resource, for other reasons or for several.
+    /// No node can run the resource. Either there are several reasons, or no other variant
+    /// describes the reason.
     NoNode,
     /// The resource or its ancestor `by` has `target-role=Stopped`.
     Disabled {
@@ -89,7 +91,7 @@ pub enum RootCause {
     },
     StopAllResources,
     NoFenceDevice,
-    /// The cluster was stopped on a node and left the resource running.
+    /// The resource was left running when the cluster was stopped on `node`.
     LeftRunning {
         node: String,
     },

@@ -61,7 +61,8 @@ impl ClusterSnapshot {
         });
         for node in &mut self.status.nodes {
             node.dc = info.dc.as_ref() == Some(&node.name);
-            // Only nodes that run Systole can be members, so they all have its feature set.
+            // Default to Systole's own feature set, because only nodes that run Systole can be
+            // members.
             if node.online && node.kind == NodeKind::Member {
                 node.feature_set.get_or_insert_with(|| cib::edit::FEATURE_SET.to_owned());
             }

@@ -1,6 +1,7 @@
-//! The reason why the node daemon of this host did not start.
+//! Records why the node daemon on this host failed to start.
 //!
-//! The daemon leaves it in a runtime file, so tools can show it under any service manager.
+//! The daemon writes the reason to a runtime file, so that tools can show it regardless of which
+//! service manager is in use.
 
 use std::io;
 use std::path::PathBuf;
@@ -24,7 +25,8 @@ fn file(paths: &Paths) -> PathBuf {
 }
 
 impl StartFailure {
-    /// Returns the last failure, unless the daemon has run or the host has booted since.
+    /// Returns the last start failure. Returns `None` if the daemon has started successfully or the
+    /// host has rebooted since then.
     pub fn read(paths: &Paths) -> Option<Self> {
         serde_json::from_slice(&std::fs::read(file(paths)).ok()?).ok()
     }
@@ -41,7 +43,7 @@ impl StartFailure {
 
     /// Removes the record of the last failure.
     pub fn clear(paths: &Paths) {
-        // There is usually no such file.
+        // Ignore errors, because the file usually does not exist.
         let _missing = std::fs::remove_file(file(paths));
     }
 }

@@ -222,7 +222,7 @@ fn primitive(name: &str, resource: &ResourceStatus, status: &Status, placed: boo
         line.push_str(&format!(" {}", state.unwrap_or(&resource.role)));
     }
     if !placed {
-        // The line is printed below its node's heading.
+        // Omit the node name, because the line is printed below its node's heading.
     } else if let [node] = resource.nodes.as_slice() {
         line.push_str(&format!(" {node}"));
     } else if resource.nodes.is_empty()

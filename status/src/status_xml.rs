@@ -366,7 +366,8 @@ pub fn tickets(status: &Status) -> Option<Element> {
     non_empty(all)
 }
 
-/// Returns `<bans>` with the constraints whose ids begin with the prefix; `None` when there are none.
+/// Returns a `<bans>` element with the bans whose ids begin with `prefix`, or `None` if there are
+/// no such bans.
 pub fn bans(status: &Status, scope: Scope<'_>, prefix: &str) -> Option<Element> {
     let mut all = Element::new("bans");
     let is_shown =

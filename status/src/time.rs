@@ -3,7 +3,8 @@
 use jiff::Timestamp;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-/// A point in time. JSON has it as RFC 3339 in UTC with milliseconds: `2026-12-26T02:31:10.250Z`.
+/// A point in time. In JSON, it is written in RFC 3339 format, in UTC with milliseconds:
+/// `2026-12-26T02:31:10.250Z`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Time {
     unix_ms: i64,

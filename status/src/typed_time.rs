@@ -14,12 +14,13 @@ pub fn parse(text: &str) -> Option<Timestamp> {
     parse_at(text, &Timestamp::now().to_zoned(clock::zone().clone()))
 }
 
-/// Parses a time as the last second of the period that it names, so `03:14` means 03:14:59.
+/// Parses a time and rounds it up to the last second of the given minute or day. For example,
+/// `03:14` becomes 03:14:59.
 pub fn parse_end(text: &str) -> Option<Timestamp> {
     parse(text)?.checked_add(jiff::SignedDuration::from_secs(period_secs(text) - 1)).ok()
 }
 
-/// Returns the length of the period that a time names: a day, a minute or a second.
+/// Returns the precision of the time in `text`, in seconds: a day, a minute or a second.
 fn period_secs(text: &str) -> i64 {
     match text.split_once(':') {
         Some((_, rest))

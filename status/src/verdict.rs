@@ -85,8 +85,8 @@ pub fn restart_loop(
     remedies::adapt_to_devices(verdict, cib)
 }
 
-/// Returns the resources that are stopped because only absent nodes could run them or their
-/// dependencies. The keys are the names of those nodes.
+/// Returns the resources that are stopped because they, or a resource that they depend on, can run
+/// only on absent nodes. The keys of the map are the names of those nodes.
 pub fn waiting_for_absent_nodes(document: &Element) -> BTreeMap<String, Vec<String>> {
     let (now, options) = crate::clock::scheduler();
     // Explain only the stopped resources, by passing an empty ID that matches no other resource.
@@ -254,7 +254,8 @@ fn moving(
     }
 }
 
-/// Describes an action of another resource, with its deadline if it is running.
+/// Describes an action of another resource that this resource waits for. Includes the action's
+/// deadline if the action is running.
 fn awaited(action: &Prerequisite, cib: &IndexedCib<'_>) -> String {
     let Prerequisite { resource, task, node, .. } = action;
     let pending = PendingOperation::of(cib, resource, std::slice::from_ref(node), None);

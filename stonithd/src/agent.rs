@@ -75,7 +75,7 @@ pub async fn unfence(
     run_with_retries(device, &traits, "on", Some(node), secrets).await
 }
 
-/// Prepares an action for a tool, with the device's timeout.
+/// Prepares a run of a fence agent on behalf of a command-line tool, with the device's timeout.
 pub(crate) fn tool_call(
     device: &FenceDevice,
     traits: &AgentTraits,
@@ -93,7 +93,8 @@ pub(crate) fn tool_call(
     })
 }
 
-/// Runs an action for a tool, with the device's timeout and retries.
+/// Runs a fence agent action on behalf of a command-line tool, with the device's timeout and
+/// retries.
 pub(crate) async fn run_with_retries(
     device: &FenceDevice,
     traits: &AgentTraits,

@@ -10,7 +10,7 @@ use crate::AgentError;
 use crate::agent::{describe, run_with_retries};
 use crate::core::device::{self, Coverage, HostCheck};
 
-/// The targets of a device.
+/// The nodes that a fence device can fence.
 #[derive(Clone, Debug)]
 pub enum Targets {
     /// The device acts on every node.

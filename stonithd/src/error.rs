@@ -20,7 +20,7 @@ pub enum AgentError {
     /// The agent failed or timed out. `reason` includes the agent's last message.
     #[error("{reason}")]
     Failed { reason: String },
-    /// The runner was killed or hung.
+    /// The helper process that ran the agent was killed or hung.
     #[error("the process that ran the agent left no result")]
     NoResult,
 }

@@ -1,5 +1,5 @@
-//! Checks a device whose parameters name its targets. The fencer trusts such parameters, so a wrong
-//! name or password would otherwise show only in a real fencing.
+//! Checks a fence device whose targets are listed in its parameters. The fencer trusts such a list,
+//! so without this check a wrong name or password would be noticed only during a real fencing.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -12,15 +12,16 @@ use crate::AgentError;
 use crate::agent::{describe, run, tool_call};
 use crate::core::device::{self, AgentTraits, HostCheck};
 
-/// The time limit for all actions of one probe together.
+/// The time limit for all agent actions in one check of a fence device.
 const TIME_LIMIT: Duration = Duration::from_secs(15);
 
-/// The result of a probe for one node.
+/// The result of checking whether a fence device can fence one node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Finding {
     /// The device passed every check that its agent offers.
     Passed,
-    /// The device's `list` lacks the name that a fencing would pass, and `status` does not find it.
+    /// The output of the agent's `list` lacks `plug`, the name that a fencing would pass for the
+    /// node, and `status` does not find it either.
     Unlisted { plug: String },
     /// The action failed with this error.
     Failed { action: &'static str, error: AgentError },
@@ -28,10 +29,11 @@ pub enum Finding {
     Inconclusive(String),
 }
 
-/// Runs a device's `monitor`, and looks for each node with `list` and `status`.
+/// Runs a device's `monitor` action, and uses `list` and `status` to check that the device knows
+/// each node.
 ///
-/// Each action is tried once, and only if the agent offers it. Returns nothing if the agent is
-/// unusable, or if the fencer asks the device for its targets anyway.
+/// Each action is tried once, and only if the agent offers it. Returns an empty map if the agent is
+/// unusable, or if the fencer itself asks the device for its targets.
 pub async fn probe(
     device: &FenceDevice,
     nodes: &[String],
@@ -42,7 +44,7 @@ pub async fn probe(
         return BTreeMap::new();
     }
     let probe = Probe { device, traits, secrets, deadline: Instant::now() + TIME_LIMIT };
-    // Stop at the first refusal, because repeated failed logins may lock the account.
+    // Give up on all nodes if `monitor` fails, because repeated failed logins may lock the account.
     if let Some(Err(finding)) = probe.run("monitor", None).await {
         return nodes.iter().map(|node| (node.clone(), finding.clone())).collect();
     }
@@ -97,8 +99,9 @@ impl Probe<'_> {
         if names.is_some_and(|names| device::has_plug(names, &plug)) {
             return Finding::Passed;
         }
-        // A device may accept names that it does not list, such as the UUID of a machine. Some
-        // agents report an unknown name as off.
+        // Ask for the `status` of a node that is not listed, because a device may accept other
+        // names, such as the UUID of a machine. Do not trust `off`, which some agents report for an
+        // unknown name.
         match (self.run("status", Some(node)).await, names) {
             (Some(Ok(state)), Some(_)) if state == crate::agent::OFF => Finding::Unlisted { plug },
             (Some(Ok(_)), _) => Finding::Passed,

@@ -23,24 +23,25 @@ use tokio::process::{Child, Command};
 use crate::core::{AgentCall, CallOrigin};
 use crate::{AgentError, agent};
 
-/// The subcommand that starts a runner.
+/// The subcommand that starts the helper process that runs a fence agent.
 pub const ROLE: &str = "fence-runner";
 
-/// The interval at which the files of a run are checked.
+/// The interval at which the files that track a running fence agent are polled.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// The time after the agent's timeout at which a runner is considered hung.
+/// The time after a fence agent's timeout at which its helper process is considered hung.
 const GRACE: Duration = Duration::from_secs(4);
 
-/// The maximum age of a result that a restarted node daemon still uses.
+/// The maximum age of a fence agent's result that a restarted node daemon still uses.
 const RESULT_MAX_AGE: Duration = Duration::from_secs(60);
 
 type AgentResult = Result<String, AgentError>;
 
-/// A result as the runner writes it. A node daemon of another version may read it.
+/// A fence agent's result as its helper process writes it. A node daemon of another version may
+/// read it.
 type StoredResult = Result<String, String>;
 
-/// The files of one run.
+/// The files that hold the request and the result of one run of a fence agent.
 #[derive(Clone, Debug)]
 pub struct Run {
     call_file: PathBuf,
@@ -56,8 +57,9 @@ impl Run {
         self.call_file.with_extension("result")
     }
 
-    /// Runs the agent under a runner until it exits or `stop` completes. If no runner can be
-    /// started, for example because `/run` is full, the agent runs as a child of this process.
+    /// Runs a fence agent under a helper process until it exits or `stop` completes. If no helper
+    /// can be started, for example because `/run` is full, the agent runs as a child of this
+    /// process.
     ///
     /// # Errors
     /// Returns an error if the agent fails or cannot be started.
@@ -83,10 +85,10 @@ impl Run {
         self.supervise(call.timeout_ms, result, stop).await
     }
 
-    /// Waits for a runner that was started before the node daemon restarted.
+    /// Waits for a fence agent that was started before the node daemon restarted.
     ///
     /// # Errors
-    /// Returns an error if the agent fails or its runner leaves no result.
+    /// Returns an error if the agent fails or its helper process leaves no result.
     pub async fn resume(self, timeout_ms: u64, stop: impl Future<Output = ()>) -> AgentResult {
         let result = async {
             let call = File::open(&self.call_file).ok()?;
@@ -141,10 +143,10 @@ impl Run {
     }
 }
 
-/// A run that was started before the node daemon restarted.
+/// A run of a fence agent that was started before the node daemon restarted.
 #[derive(Debug)]
 pub struct Inherited {
-    /// The number of the run.
+    /// The number that identifies this run of the agent.
     pub run: u64,
     /// The fencing to which the run belongs.
     pub origin: CallOrigin,
@@ -152,7 +154,8 @@ pub struct Inherited {
     pub timeout_ms: u64,
 }
 
-/// Returns the runs that are in progress or have ended recently, and removes the others.
+/// Returns the fence agent runs that are in progress or have ended recently, and removes the files
+/// of the others.
 pub fn inherit(paths: &Paths) -> Vec<Inherited> {
     let entries = fs::read_dir(paths.fence_runs_dir()).into_iter().flatten().flatten();
     let numbers =
@@ -175,7 +178,8 @@ pub fn inherit(paths: &Paths) -> Vec<Inherited> {
     numbers.filter_map(inherit).collect()
 }
 
-/// The entry point of the runner process. `call_file` must also be its standard input.
+/// The entry point of the helper process that runs a fence agent. `call_file` holds the request,
+/// and must also be the standard input.
 pub fn main(call_file: &Path) -> ExitCode {
     exec::daemon::reset_signals();
     if serve(call_file).is_ok() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
@@ -195,8 +199,8 @@ fn serve(call_file: &Path) -> io::Result<()> {
     let result = runtime.block_on(agent::run(call, &Secrets::below(paths.secrets_dir()), stop));
     let result: StoredResult = result.map_err(|error| error.to_string());
     let result = serde_json::to_vec(&result)?;
-    // Either copy of the result is enough. The pipe fails if the node daemon has exited, and the
-    // file fails if `/run` is full.
+    // Write the result to both a file and standard output, and succeed if either works. The pipe
+    // fails if the node daemon has exited, and the file fails if `/run` is full.
     let run = Run { call_file: call_file.to_owned() };
     let stored =
         is_wanted().then(|| files::replace(&run.result_file(), &result, FileOptions::RUNTIME));

@@ -1,4 +1,5 @@
-//! Tests that easily misread messages state the facts, the reason and a command that helps.
+//! Tests messages that users could easily misread. Each must state the facts, the reason and a
+//! command that helps.
 
 use crate::home::TestDir;
 
@@ -92,7 +93,7 @@ fn a_tie_explanation_names_the_node_that_lost_the_tie() {
         state(2),
         state(3)
     ));
-    // `a` is already placed on n1.
+    // `a` is placed on `n1` first, which leaves a tie between `n2` and `n3` for `b`.
     let output = home.pcs("resource explain b");
     assert!(output.contains("n2 and n3 have equal scores; n2 comes first by its name"), "{output}");
 }

@@ -130,7 +130,7 @@ fn exported_commands_make_the_same_configuration_again() {
     let commands = home.pcs("config export");
     let again = TestDir::new();
     for command in commands.replace("\\\n", " ").split(";\n") {
-        // The exported commands use shell quoting.
+        // Run each exported command through a shell, because it uses shell quoting.
         let done = again.shell(command);
         assert!(!done.contains("Error"), "{command}: {done}");
     }

@@ -120,9 +120,9 @@ fn orders_and_colocations_are_of_two_resources() {
             "Error: Multiple 'with's cannot be specified.\nHint: Use the 'pcs constraint colocation set' command if you want to create a constraint for more than two resources.\n",
         ),
     ] {
-        let told = home.pcs(line);
-        assert!(told.starts_with(&format!("{text}{usage}\n")), "{line}: {told}");
-        assert!(told.ends_with("exit 1\n"), "{line}: {told}");
+        let output = home.pcs(line);
+        assert!(output.starts_with(&format!("{text}{usage}\n")), "{line}: {output}");
+        assert!(output.ends_with("exit 1\n"), "{line}: {output}");
     }
     assert_refused(
         &home,
@@ -194,9 +194,9 @@ fn an_unknown_subcommand_shows_the_usage_of_its_command_group() {
         ("resource help op", "resource op...", ""),
         ("tag help", "tag <command>", ""),
     ] {
-        let told = home.pcs(line);
-        assert!(told.starts_with(&format!("\nUsage: pcs {head}\n")), "{line}: {told}");
-        assert!(told.ends_with(code), "{line}: {told}");
+        let output = home.pcs(line);
+        assert!(output.starts_with(&format!("\nUsage: pcs {head}\n")), "{line}: {output}");
+        assert!(output.ends_with(code), "{line}: {output}");
     }
 }
 

@@ -4,7 +4,7 @@
 use crate::borderline::{ERROR_TRAILER, assert_refused};
 use crate::home::TestDir;
 
-/// Returns a test directory with a bundle that holds a resource and an empty bundle.
+/// Returns a test directory with two bundles: one holds a resource, and the other is empty.
 fn bundles() -> TestDir {
     let home = TestDir::new();
     home.assert_silent(&[

@@ -182,7 +182,8 @@ fn a_monitor_of_another_depth_is_another_monitor() {
             "Error: operation monitor already specified for A, use --force to override:\nmonitor interval=77 OCF_CHECK_LEVEL=5 (A-monitor-interval-77)",
         )],
     );
-    // The update applies to the first `monitor`, which must not get the interval of another one.
+    // The update applies to the first `monitor`. It is rejected because another monitor already has
+    // this interval.
     assert_refused(
         &home,
         &[(
@@ -275,15 +276,15 @@ fn guest_node_names_and_addresses_are_checked_separately() {
             "Warning: this command is not sufficient for creating a guest node, use 'pcs cluster node add-guest'\nError: Cannot set name of the guest node to 'far' because that ID already exists in the cluster configuration.",
         )],
     );
-    let told = home.pcs("cluster node add-guest far B remote-addr=10.0.0.77");
+    let output = home.pcs("cluster node add-guest far B remote-addr=10.0.0.77");
     assert!(
-        told.contains(
+        output.contains(
             "Error: Cannot set name of the guest node to 'far' because that ID already exists in the cluster configuration.\nError: Node address '10.0.0.77' is already used"
         ),
-        "{told}"
+        "{output}"
     );
-    let told = home.pcs("cluster node add-guest 10.0.0.77 B remote-addr=10.0.0.78");
-    assert!(!told.contains("Error"), "{told}");
+    let output = home.pcs("cluster node add-guest 10.0.0.77 B remote-addr=10.0.0.78");
+    assert!(!output.contains("Error"), "{output}");
 }
 
 #[test]
@@ -295,10 +296,10 @@ fn a_guest_node_cannot_be_named_after_the_server_of_a_remote_node() {
         "resource update B meta remote-node=far.example --force",
         "resource create G ocf:test:Address ip=10.0.0.9 meta remote-node=far.example --force",
     ] {
-        let told = home.pcs(line);
+        let output = home.pcs(line);
         assert!(
-            told.contains("Error: Cannot set name of the guest node to 'far.example'"),
-            "{line}: {told}"
+            output.contains("Error: Cannot set name of the guest node to 'far.example'"),
+            "{line}: {output}"
         );
     }
 }

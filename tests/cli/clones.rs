@@ -61,7 +61,8 @@ fn a_member_that_leaves_its_clone_empty_takes_the_constraints_of_the_clone_along
 #[test]
 fn clone_options_that_the_agent_does_not_support_need_force() {
     let home = home();
-    // An OCF 1.1 agent must advertise every action that it supports.
+    // Declare the agent as OCF 1.1, because only such an agent must advertise every action that it
+    // supports.
     let agent = "ocf/resource.d/test/Address";
     let text = home.read(agent).replace("<shortdesc>", "<version>1.1</version><shortdesc>");
     home.write(agent, &text);
@@ -85,8 +86,8 @@ fn clone_options_that_the_agent_does_not_support_need_force() {
         );
     }
     assert_eq!(home.document(), before);
-    let said = home.pcs("resource update yard-clone promotable=1 --force");
-    assert!(said.starts_with("Warning: Clone option 'promotable'"), "{said}");
+    let output = home.pcs("resource update yard-clone promotable=1 --force");
+    assert!(output.starts_with("Warning: Clone option 'promotable'"), "{output}");
     assert!(home.document().contains("yard-clone-meta_attributes-promotable"));
 }
 

@@ -40,8 +40,11 @@ Role: reader
 #[test]
 fn a_fence_device_and_its_levels_can_be_forced_into_a_file() {
     let home = TestDir::new();
-    let said = home.pcs("stonith create f fence_nosuch ip=1 --force");
-    assert!(said.starts_with("Warning: Agent 'stonith:fence_nosuch' is not installed"), "{said}");
+    let output = home.pcs("stonith create f fence_nosuch ip=1 --force");
+    assert!(
+        output.starts_with("Warning: Agent 'stonith:fence_nosuch' is not installed"),
+        "{output}"
+    );
     home.assert_silent(&["stonith level add 1 ser1 f"]);
     assert_eq!(home.pcs("stonith level"), "Target (node): ser1\n  Level 1: f\n");
     assert_eq!(
@@ -55,8 +58,11 @@ fn a_file_that_is_no_document_is_named() {
     let home = TestDir::new();
     home.pcs("cluster cib copy.xml");
     assert_eq!(home.pcs("cluster cib-push copy.xml"), "CIB updated\n");
-    let said = home.pcs("cluster cib-push nosuch.xml");
-    assert!(said.starts_with("Error: unable to parse new cib: [Errno 2] No such file"), "{said}");
+    let output = home.pcs("cluster cib-push nosuch.xml");
+    assert!(
+        output.starts_with("Error: unable to parse new cib: [Errno 2] No such file"),
+        "{output}"
+    );
     assert!(home.pcs("cluster cib scope=nodes").starts_with("<nodes>\n  <node id=\"1\""));
 }
 
@@ -75,8 +81,9 @@ fn usage_is_shown_for_invalid_arguments() {
 
 #[test]
 fn a_history_that_ends_before_it_begins_is_refused() {
-    let said = TestDir::new().host("status history --from=2026-01-02~03:00 --to=2026-01-01~03:00");
-    assert_eq!(said, "Error: Option '--from' names a time after that of '--to'\nexit 1\n");
+    let output =
+        TestDir::new().host("status history --from=2026-01-02~03:00 --to=2026-01-01~03:00");
+    assert_eq!(output, "Error: Option '--from' names a time after that of '--to'\nexit 1\n");
 }
 
 #[test]
@@ -100,8 +107,8 @@ fn built_in_alerts_refuse_values_that_can_never_work() {
         ("alert update script path=systole:mail", "value: 'b@' is not"),
         ("alert recipient add hook value=example.org/key", "a webhook needs a URL"),
     ] {
-        let said = home.pcs(line);
-        assert!(said.contains(error) && said.ends_with("exit 1\n"), "{line}: {said}");
+        let output = home.pcs(line);
+        assert!(output.contains(error) && output.ends_with("exit 1\n"), "{line}: {output}");
     }
     assert_eq!(home.pcs("alert"), before);
     home.assert_silent(&["alert update mail options mail_from="]);

@@ -62,9 +62,9 @@ fn the_words_that_may_come_next_are_offered() {
         let last = if typed.ends_with(' ') { " ''" } else { "" };
         let line =
             format!("{} completion answer -- {typed}{last}", crate::program::path() + " pcs");
-        let said = home.shell(&line);
+        let output = home.shell(&line);
         let only: String =
-            said.lines().filter(|l| !l.starts_with("--wait")).map(|l| format!("{l}\n")).collect();
+            output.lines().filter(|l| !l.starts_with("--wait")).map(|l| format!("{l}\n")).collect();
         assert_eq!(only, offered, "{typed}");
     }
 }
@@ -171,17 +171,18 @@ fn the_manual_is_written_where_it_is_wanted() {
     }
 }
 
-/// An extension that turns the output of a placeholder `man` into an error.
+/// An extension trait that treats the output of a stub `man` program as an error.
 trait FilterMissing {
     fn filter_missing(self) -> Self;
 }
 
 impl FilterMissing for std::io::Result<std::process::Output> {
     fn filter_missing(self) -> Self {
-        // Minimal images have a `man` stub that only prints that it was removed.
+        // Minimal system images replace `man` with a stub, which only prints a notice that the
+        // manual pages were removed.
         self.and_then(|output| {
-            let said = String::from_utf8_lossy(&output.stdout).into_owned();
-            if output.status.success() && said.contains("NAME") {
+            let printed = String::from_utf8_lossy(&output.stdout).into_owned();
+            if output.status.success() && printed.contains("NAME") {
                 Ok(output)
             } else {
                 Err(std::io::Error::other("no man"))
@@ -217,8 +218,8 @@ fn show_commands_support_json_output() {
         "resource group add G A",
     ]);
     let value = |line: &str| -> Value {
-        let said = home.pcs(&format!("{line} --output-format=json"));
-        serde_json::from_str(&said).unwrap_or_else(|error| panic!("{line}: {error}: {said}"))
+        let printed = home.pcs(&format!("{line} --output-format=json"));
+        serde_json::from_str(&printed).unwrap_or_else(|error| panic!("{line}: {error}: {printed}"))
     };
     assert_eq!(value("status")["status"]["summary"]["instances"], 1);
     assert_eq!(value("status nodes")["pacemaker"][0]["name"], "ser1");
@@ -239,8 +240,8 @@ fn show_commands_support_json_output() {
         serde_json::from_str(&home.host("resource list test: --output-format=json")).unwrap();
     assert_eq!(agents["agents"][0]["description"], "An address");
     for line in ["resource standards", "resource providers", "resource agents ocf:test"] {
-        let said = home.host(&format!("{line} --output-format=json"));
-        assert!(serde_json::from_str::<Value>(&said).is_ok(), "{line}: {said}");
+        let printed = home.host(&format!("{line} --output-format=json"));
+        assert!(serde_json::from_str::<Value>(&printed).is_ok(), "{line}: {printed}");
     }
     assert_eq!(
         home.pcs("status --output-format=yaml"),

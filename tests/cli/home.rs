@@ -180,7 +180,7 @@ impl TestDir {
 
 impl Drop for TestDir {
     fn drop(&mut self) {
-        // Leftover files in the temporary directory are harmless.
+        // Ignore errors, because leftover files in the temporary directory are harmless.
         let _left = std::fs::remove_dir_all(&self.directory);
     }
 }

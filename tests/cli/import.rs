@@ -249,8 +249,8 @@ fencing_topology ser1: st
     assert!(printed.contains(" order set c set g xs sequential=false "), "{printed}");
     assert!(printed.contains(" location add near-2 xs ser1 "), "{printed}");
     assert!(printed.contains("\npcs constraint location add l st2 ser1 "), "{printed}");
-    let said = home.pcs("import crm.txt --apply --force");
-    assert!(said.starts_with("Configured by ") && !said.contains("refused"), "{said}");
+    let output = home.pcs("import crm.txt --apply --force");
+    assert!(output.starts_with("Configured by ") && !output.contains("refused"), "{output}");
     assert!(home.document().contains(r#"<clone id="xs">"#), "{}", home.document());
 }
 

@@ -1,5 +1,5 @@
-//! Tests that the printed commands of `pcs import` and its typed steps give the same configuration,
-//! for each directory in `import/tests/samples`.
+//! Tests that `pcs import --apply` gives the same configuration as running the commands that
+//! `pcs import` prints, for each directory in `import/tests/samples`.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -12,8 +12,9 @@ use crate::home::TestDir;
 /// The nodes that the samples configure or fence.
 const NODES: [&str; 7] = ["alice", "bob", "n1", "n2", "n4", "ser1", "ser2"];
 
-/// The shell functions for the printed commands. The agents of the samples are not installed, so a
-/// refused command is repeated with `--force`.
+/// Shell functions that run the `pcs` and `cibadmin` commands printed by `pcs import` on `cib.xml`.
+/// The agents of the samples are not installed, so a refused `pcs` command is repeated with
+/// `--force`.
 const FUNCTIONS: &str = r#"
 pcs() { "$program" pcs -f cib.xml "$@" 2>/dev/null || "$program" pcs -f cib.xml "$@" --force || echo "FAILED: $*"; }
 cibadmin() { CIB_file=cib.xml "$program" cibadmin "$@" || echo "FAILED: $*"; }
@@ -28,7 +29,8 @@ fn name_of(path: &Path) -> &str {
     path.file_name().and_then(|name| name.to_str()).expect("a file name")
 }
 
-/// Copies a sample to a new directory. Returns that, the arguments of `pcs import`, and the files.
+/// Copies the files of a sample to a new test directory. Returns the directory, the arguments for
+/// `pcs import`, and the copied files.
 fn prepare(sample: &Path) -> (TestDir, String, Vec<Source>) {
     let home = TestDir::new();
     let mut document = cib::edit::empty();
@@ -60,7 +62,8 @@ fn prepare(sample: &Path) -> (TestDir, String, Vec<Source>) {
     (home, arguments, sources)
 }
 
-/// Returns the shell assignments of the secrets that the printed commands need.
+/// Returns shell variable assignments for the secrets that the commands printed by `pcs import`
+/// refer to.
 fn secrets(sources: &[Source]) -> String {
     let mut text = String::new();
     for planned in import::import(sources, &Facts::default()).steps {
@@ -71,7 +74,8 @@ fn secrets(sources: &[Source]) -> String {
     text
 }
 
-/// Compares both ways for the samples of a format, and returns the number of commands that ran.
+/// Checks, for each sample of `format`, that applying the import directly and running its printed
+/// commands give the same configuration. Returns the number of commands that ran.
 fn compare(format: &str) -> usize {
     let samples = list(&Path::new(env!("CARGO_MANIFEST_DIR")).join("import/tests/samples"));
     let mut count = 0;

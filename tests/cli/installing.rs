@@ -48,7 +48,8 @@ fn each_link_has_a_manual_page_and_the_internal_commands_have_none() {
     for link in fs::read_dir(home.path().join("bin")).unwrap() {
         let name = link.unwrap().file_name().into_string().unwrap();
         let text = page(&format!("man8/{name}.8")).unwrap();
-        // The heading and the references alone take 12 lines.
+        // Require more than a skeleton: the heading and the references of a manual page alone take
+        // 12 lines.
         assert!(
             text.lines().count() > 13 && !text.to_lowercase().contains("unknown option"),
             "{name}: {text}"

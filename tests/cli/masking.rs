@@ -24,7 +24,7 @@ fn home() -> TestDir {
 #[test]
 fn a_plan_masks_by_name_metadata_and_shape() {
     let home = home();
-    // JSON has each pair in `value` and in `values`.
+    // The JSON output masks each secret twice, in the fields `value` and `values`.
     for (format, count) in [("text", 3), ("json", 6)] {
         let line = "resource update A pin=hush7 password=hush8 url=db://u:hush9@db --plan";
         let plan = home.pcs(&format!("{line} --output-format={format}"));

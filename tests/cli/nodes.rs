@@ -25,9 +25,12 @@ fn nodes_stand_by_and_come_back() {
 fn a_file_without_a_running_cluster_has_a_status_too() {
     let home = TestDir::new();
     home.assert_silent(&["resource create A ocf:test:Address ip=10.0.0.1 clone"]);
-    let said = home.pcs("status");
-    assert!(said.contains("  * OFFLINE: [ ser1 ser2 ]\n"), "{said}");
-    assert!(said.contains("  * Clone Set: A-clone [A]:\n    * Stopped: [ ser1 ser2 ]\n"), "{said}");
+    let output = home.pcs("status");
+    assert!(output.contains("  * OFFLINE: [ ser1 ser2 ]\n"), "{output}");
+    assert!(
+        output.contains("  * Clone Set: A-clone [A]:\n    * Stopped: [ ser1 ser2 ]\n"),
+        "{output}"
+    );
     assert_eq!(home.pcs("status query resource A is-state stopped --quiet"), "");
     assert_eq!(home.pcs("status query resource A is-state started --quiet"), "exit 2\n");
     assert_eq!(home.pcs("status query resource A-clone get-members"), "A\n");
@@ -38,12 +41,12 @@ fn the_status_of_a_file_reports_configuration_errors() {
     let home = TestDir::new();
     assert!(!home.pcs("status").contains("Configuration invalid"));
     home.pcs("property set stonith-enabled=true --force");
-    let said = home.pcs("status");
+    let output = home.pcs("status");
     for line in [
         "\nerror: Resource start-up disabled since no STONITH resources have been defined\n",
         "\nConfiguration invalid (with errors)\n",
     ] {
-        assert!(said.contains(line), "{said}");
+        assert!(output.contains(line), "{output}");
     }
 }
 
@@ -54,8 +57,11 @@ fn a_node_gets_another_name_wherever_it_is_named() {
     home.pcs("stonith level add 1 ser2 F --force");
     home.pcs("constraint location A prefers ser2=10");
     home.pcs("constraint location A rule score=5 #uname~eq~ser2");
-    let told = home.pcs("cluster node rename-cib ser2 dora");
-    assert!(told.starts_with("Location constraint 'location-A-ser2-10': node updated"), "{told}");
+    let output = home.pcs("cluster node rename-cib ser2 dora");
+    assert!(
+        output.starts_with("Location constraint 'location-A-ser2-10': node updated"),
+        "{output}"
+    );
     let document = home.document();
     // The `<node>` entry keeps its name, because `corosync.conf` defines the members.
     for part in ["uname=\"ser2\"", "node=\"dora\"", "target=\"dora\"", "value=\"dora\""] {

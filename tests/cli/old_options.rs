@@ -50,9 +50,9 @@ fn legacy_options_are_accepted_before_the_cluster_connection_fails() {
         "attrd_updater -P disk -D",
         "crmadmin -D --text-fancy",
     ] {
-        let said = home.tool(line, &nowhere);
-        assert!(said.contains("not currently running"), "{line}: {said}");
-        assert!(said.ends_with("exit 102\n"), "{line}: {said}");
+        let output = home.tool(line, &nowhere);
+        assert!(output.contains("not currently running"), "{line}: {output}");
+        assert!(output.ends_with("exit 102\n"), "{line}: {output}");
     }
 }
 
@@ -68,8 +68,8 @@ fn every_tool_shows_its_help_for_each_part_of_it() {
         "crm_simulate --help-synthetic",
         "stonith_admin --help-fence",
     ] {
-        let said = home.tool(line, &[]);
-        assert!(said.contains("Usage: ") && !said.contains("exit "), "{line}: {said}");
+        let output = home.tool(line, &[]);
+        assert!(output.contains("Usage: ") && !output.contains("exit "), "{line}: {output}");
     }
 }
 
@@ -78,8 +78,8 @@ fn an_answer_goes_into_the_file_that_is_named() {
     let home = home();
     assert_eq!(home.tool("crm_resource -l --output-to=list.txt", &[]), "");
     assert_eq!(home.read("list.txt"), "db\n");
-    let said = home.tool("crm_resource -l --output-to=none/list.txt", &[]);
-    assert!(said.starts_with("crm_resource: `none/list.txt` can't be written: "), "{said}");
+    let printed = home.tool("crm_resource -l --output-to=none/list.txt", &[]);
+    assert!(printed.starts_with("crm_resource: `none/list.txt` can't be written: "), "{printed}");
 }
 
 #[test]

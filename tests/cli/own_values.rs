@@ -75,8 +75,8 @@ fn values_are_read_as_the_scheduler_reads_them() {
         assert_eq!(home.tool(line, &[]), expected, "{line}");
     }
     for (resource, told) in [("user", "x=own y=too\n"), ("sets", "x=five y=too\n")] {
-        let said = home.tool(&format!("crm_resource -r {resource} --force-start"), &[]);
-        assert!(said.contains(told), "{said}");
+        let output = home.tool(&format!("crm_resource -r {resource} --force-start"), &[]);
+        assert!(output.contains(told), "{output}");
     }
     assert!(home.pcs("resource debug-start user").contains("x=own y=too\n"));
     let whole = home.tool("crm_resource -r user -q", &[]);
@@ -147,9 +147,12 @@ fn of_several_attributes_one_must_be_named() {
 fn unique_clone_instances_are_found_by_their_number() {
     let home = home();
     for line in ["crm_resource -r each -W", "crm_resource -r each -B -N ser1"] {
-        let said = home.tool(line, &[]);
-        assert!(said.starts_with("crm_resource: Resource 'each' not found\n"), "{line}: {said}");
-        assert!(said.ends_with("exit 105\n"), "{line}: {said}");
+        let output = home.tool(line, &[]);
+        assert!(
+            output.starts_with("crm_resource: Resource 'each' not found\n"),
+            "{line}: {output}"
+        );
+        assert!(output.ends_with("exit 105\n"), "{line}: {output}");
     }
     assert_eq!(home.tool("crm_resource -r each:0 -W", &[]), "resource each:0 is NOT running\n");
 }

@@ -21,8 +21,8 @@ fn a_property_of_a_further_set_is_not_at_its_default() {
     let home = TestDir::new();
     let further = r#"<cluster_property_set id="further"><nvpair id="t" name="stonith-timeout" value="120s"/></cluster_property_set></crm_config>"#;
     home.set_cib(&home.document().replace("</crm_config>", further));
-    let said = home.pcs("property config stonith-timeout");
-    assert_eq!(said.trim_end(), "Cluster Properties: cib-bootstrap-options");
+    let output = home.pcs("property config stonith-timeout");
+    assert_eq!(output.trim_end(), "Cluster Properties: cib-bootstrap-options");
     assert!(home.pcs("property config stonith-action").contains("stonith-action=reboot (default)"));
 }
 
@@ -56,8 +56,8 @@ Error: Errors have occurred, therefore pcs is unable to continue
 exit 1
 "
     );
-    let said = home.pcs("property set stonith-enable=false --hints=always");
-    assert!(said.ends_with("Hint: did you mean stonith-enabled?\nexit 1\n"), "{said}");
+    let output = home.pcs("property set stonith-enable=false --hints=always");
+    assert!(output.ends_with("Hint: did you mean stonith-enabled?\nexit 1\n"), "{output}");
 }
 
 #[test]
@@ -89,15 +89,15 @@ fn with_a_shared_disk_a_zero_watchdog_timeout_needs_no_force() {
 fn the_limit_for_fencings_is_a_property_like_any_other() {
     let home = TestDir::new();
     assert_eq!(home.pcs("property set fencing-limit=2"), "");
-    let said = home.pcs("property config fencing-limit");
-    assert!(said.contains("  fencing-limit=2\n"), "{said}");
+    let output = home.pcs("property config fencing-limit");
+    assert!(output.contains("  fencing-limit=2\n"), "{output}");
     let described = home.pcs_without_file("property describe fencing-limit");
     assert!(described.starts_with("fencing-limit\n  Description: How many members"), "{described}");
     for bad in ["-1", "1.5", "many", "INFINITY"] {
-        let said = home.pcs(&format!("property set fencing-limit={bad}"));
+        let output = home.pcs(&format!("property set fencing-limit={bad}"));
         assert!(
-            said.contains("is not a valid fencing-limit value, use an integer from 0"),
-            "{said}"
+            output.contains("is not a valid fencing-limit value, use an integer from 0"),
+            "{output}"
         );
     }
     let offered = home.pcs_without_file("completion answer -- property set fencing-");
@@ -106,11 +106,11 @@ fn the_limit_for_fencings_is_a_property_like_any_other() {
 
 #[test]
 fn a_list_of_properties_is_the_one_that_scripts_know() {
-    let said = TestDir::new().pcs("property set nosuch=1");
-    assert!(said.contains("allowed options are: 'batch-limit'"), "{said}");
-    assert!(!said.contains("fencing-limit"), "{said}");
-    let said = TestDir::new().pcs("property set cluster-ipc-limit=-5");
-    assert!(said.contains("use a positive integer or INFINITY"), "{said}");
+    let output = TestDir::new().pcs("property set nosuch=1");
+    assert!(output.contains("allowed options are: 'batch-limit'"), "{output}");
+    assert!(!output.contains("fencing-limit"), "{output}");
+    let output = TestDir::new().pcs("property set cluster-ipc-limit=-5");
+    assert!(output.contains("use a positive integer or INFINITY"), "{output}");
 }
 
 #[test]

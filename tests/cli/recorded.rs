@@ -49,7 +49,7 @@ fn result(first: &str) -> String {
     let (files, command) = first.split_once(" | ").expect("files, a bar and a command");
     let mut line = String::new();
     for name in files.split_whitespace().filter(|name| *name != "-") {
-        // A missing file is one that the command creates.
+        // Skip an input file that does not exist. The command is expected to create it.
         if let Ok(text) = std::fs::read_to_string(folder().join(name)) {
             home.write(name, &text);
         }

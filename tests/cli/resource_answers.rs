@@ -130,20 +130,20 @@ fn missing_arguments_show_usage_before_options_are_validated() {
         ("resource update --full", "\nUsage: pcs resource update..."),
         ("resource op add --wait", "\nUsage: pcs resource op add..."),
     ] {
-        let said = home.pcs(line);
-        assert!(said.starts_with(usage), "{line}: {said}");
+        let output = home.pcs(line);
+        assert!(output.starts_with(usage), "{line}: {output}");
     }
 }
 
 #[test]
 fn deprecation_warnings_follow_the_pcs_order_and_precede_errors() {
-    let said = home().pcs(
+    let output = home().pcs(
         "resource create D ocf:test:Address ip clone notify=true op monitor interval=5 meta a=b",
     );
     let found =
         ["Configuring clone", "Specifying 'op'", "Specifying 'meta'", "missing value of 'ip'"]
-            .map(|text| said.find(text));
-    assert!(found.is_sorted() && found.iter().all(Option::is_some), "{said}");
+            .map(|text| output.find(text));
+    assert!(found.is_sorted() && found.iter().all(Option::is_some), "{output}");
 }
 
 #[test]
@@ -151,7 +151,7 @@ fn operation_errors_are_reported_in_the_pcs_order() {
     let line = "resource create D ocf:test:Address ip=10.0.0.9 op monitor timeout=x interval=y id=1b on-fail=q \
                 role=r start-delay=1 interval-origin=2 enabled=maybe record-pending=maybe start bogus=1 stop interval=y \
                 stop interval=y";
-    let said = home().pcs(line);
+    let output = home().pcs(line);
     let beginnings = [
         "Error: 'r' is not a valid role",
         "Error: 'q' is not a valid on-fail",
@@ -169,10 +169,10 @@ fn operation_errors_are_reported_in_the_pcs_order() {
         "Error: Errors have occurred",
         "exit 1",
     ];
-    let lines: Vec<&str> = said.lines().collect();
-    assert_eq!(lines.len(), beginnings.len(), "{said}");
+    let lines: Vec<&str> = output.lines().collect();
+    assert_eq!(lines.len(), beginnings.len(), "{output}");
     for (line, beginning) in lines.iter().zip(beginnings) {
-        assert!(line.starts_with(beginning), "{line}: {said}");
+        assert!(line.starts_with(beginning), "{line}: {output}");
     }
 }
 
@@ -199,14 +199,14 @@ fn removing_a_non_numeric_level_reports_that_it_does_not_exist() {
 fn an_agent_that_is_not_there_can_be_cloned_by_force_only() {
     let home = home();
     home.pcs("resource create D ocf:test:Missing --force");
-    let said = home.pcs("resource clone D");
+    let output = home.pcs("resource clone D");
     assert!(
-        said.starts_with("Error: Agent 'ocf:test:Missing' is not installed")
-            && said.ends_with("use --force to override\nexit 1\n"),
-        "{said}"
+        output.starts_with("Error: Agent 'ocf:test:Missing' is not installed")
+            && output.ends_with("use --force to override\nexit 1\n"),
+        "{output}"
     );
-    let said = home.pcs("resource clone D --force");
-    assert!(said.starts_with("Warning: Agent 'ocf:test:Missing' is not installed"), "{said}");
+    let output = home.pcs("resource clone D --force");
+    assert!(output.starts_with("Warning: Agent 'ocf:test:Missing' is not installed"), "{output}");
     assert!(home.document().contains("<clone id=\"D-clone\">"));
 }
 
@@ -247,9 +247,9 @@ fn relocate_reports_each_missing_resource() {
 fn a_member_that_is_asked_for_is_shown_beside_its_group() {
     let home = home();
     let heads = |line: &str| -> Vec<String> {
-        let said = home.pcs(line);
+        let output = home.pcs(line);
         let named = ["Resource: ", "Group: "];
-        let heads = said.lines().filter(|line| named.iter().any(|name| line.contains(name)));
+        let heads = output.lines().filter(|line| named.iter().any(|name| line.contains(name)));
         heads.map(|line| line.split(" (").next().unwrap_or_default().to_owned()).collect()
     };
     assert_eq!(heads("resource config G C"), ["Resource: C", "Group: G", "  Resource: C"]);
@@ -279,9 +279,9 @@ fn all_errors_in_a_failcount_interval_are_reported() {
 fn a_missing_agent_is_reported_before_an_unsupported_wait() {
     let home = home();
     for line in ["resource create N ocf:test:nothing --wait", "stonith create N nothing=1 --wait"] {
-        let said = home.pcs(line);
-        assert!(said.contains("is not installed or does not provide valid metadata"), "{said}");
-        assert!(!said.contains("together with"), "{said}");
+        let output = home.pcs(line);
+        assert!(output.contains("is not installed or does not provide valid metadata"), "{output}");
+        assert!(!output.contains("together with"), "{output}");
     }
 }
 
@@ -298,7 +298,7 @@ fn a_wrong_resource_kind_is_reported_before_missing_arguments() {
 
 #[test]
 fn each_invalid_id_character_is_reported() {
-    let said = |first: &str, place: &str| {
+    let output = |first: &str, place: &str| {
         format!(
             "Error: invalid device id '1,F', '{first}' is not a valid {place}character for a device id\n"
         )
@@ -306,7 +306,7 @@ fn each_invalid_id_character_is_reported() {
     let answer = home().pcs("stonith level add 1 ser1 1,F");
     assert_eq!(
         answer,
-        format!("{}{}{ERROR_TRAILER}\nexit 1\n", said("1", "first "), said(",", ""))
+        format!("{}{}{ERROR_TRAILER}\nexit 1\n", output("1", "first "), output(",", ""))
     );
     let line = "resource bundle create B container docker image=x port-map id=B port=80";
     assert_eq!(
@@ -351,8 +351,8 @@ fn a_resource_without_utilization_is_not_listed_with_it() {
     let home = home();
     home.pcs("resource utilization A cpu=1");
     home.pcs("resource utilization A cpu=");
-    let said = home.pcs("resource utilization");
-    assert!(said.starts_with("Resource Utilization:\nWarning: "), "{said}");
+    let output = home.pcs("resource utilization");
+    assert!(output.starts_with("Resource Utilization:\nWarning: "), "{output}");
 }
 
 #[test]

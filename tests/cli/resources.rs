@@ -109,8 +109,8 @@ exit 1
             "Error: option --bogus not recognized\n",
         ),
     ] {
-        let said = home.pcs(line);
-        assert!(said.starts_with(expect), "pcs {line}: {said}");
+        let output = home.pcs(line);
+        assert!(output.starts_with(expect), "pcs {line}: {output}");
     }
     assert_eq!(home.document(), before);
 }
@@ -149,8 +149,8 @@ fn deleting_a_resource_removes_dependent_constraints_and_tags() {
     let home = TestDir::new();
     home.assert_silent(&[IP, "tag create T IP"]);
     home.pcs("constraint location IP prefers ser1");
-    let said = home.pcs("resource delete IP");
-    assert!(said.contains("Removing dependant elements:\n  Location constraint: 'location-IP-ser1-INFINITY'\n  Tag: 'T'\n"), "{said}");
+    let output = home.pcs("resource delete IP");
+    assert!(output.contains("Removing dependant elements:\n  Location constraint: 'location-IP-ser1-INFINITY'\n  Tag: 'T'\n"), "{output}");
     assert_eq!(home.pcs("constraint"), "");
     assert_eq!(home.pcs("tag"), "");
 }

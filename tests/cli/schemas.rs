@@ -50,7 +50,8 @@ fn a_command_raises_the_schema_when_it_needs_a_newer_one() {
         ("pacemaker-3.3", "resource update A op monitor interval=10s on-fail=demote"),
     ] {
         let home = home(schema);
-        // Colocations and operation changes report the upgrade with a different message.
+        // Commands that set a colocation's `influence` or change an operation report the schema
+        // upgrade with a different message.
         let is_other = ["influence", "op add", "update"].iter().any(|word| command.contains(word));
         let expected = if is_other { CLUSTER_UPGRADED } else { UPGRADED };
         assert_eq!(home.pcs(command), expected, "{command}");

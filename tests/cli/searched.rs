@@ -33,12 +33,12 @@ fn output(line: &str) -> String {
 fn searched_outputs_stay_as_they_are() {
     let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cli/searched");
     for (line, name) in OUTPUTS {
-        let said = output(line);
+        let printed = output(line);
         if std::env::var_os("BLESS").is_some() {
-            std::fs::write(folder.join(name), &said).expect("a file");
+            std::fs::write(folder.join(name), &printed).expect("a file");
         }
         let wanted = std::fs::read_to_string(folder.join(name)).unwrap_or_default();
-        assert_eq!(said, wanted, "{line}");
+        assert_eq!(printed, wanted, "{line}");
     }
 }
 
@@ -64,17 +64,17 @@ fn patterns_of_monitoring_checks_match_the_output() {
         ("crm_resource -W -r Data-clone", r"is running on: (\S+) (?:Master|Promoted)", "ser1"),
         ("crm_resource -W -r Mail", r"(is NOT running)", "is NOT running"),
     ] {
-        let said = output(line);
+        let printed = output(line);
         let found = Regex::new(expression).expect("an expression");
-        let found = found.captures(&said).map(|captures| captures[1].to_owned());
-        assert_eq!(found.as_deref(), Some(wanted), "{expression} in {line}:\n{said}");
+        let found = found.captures(&printed).map(|captures| captures[1].to_owned());
+        assert_eq!(found.as_deref(), Some(wanted), "{expression} in {line}:\n{printed}");
     }
 }
 
 #[test]
 fn exporters_find_each_element_and_attribute() {
-    let said = output("crm_mon -1 --output-as=xml --group-by-node --inactive");
-    let document = cib::parse(&said).expect("XML");
+    let printed = output("crm_mon -1 --output-as=xml --group-by-node --inactive");
+    let document = cib::parse(&printed).expect("XML");
     let resource = "id resource_agent role active orphaned blocked managed failed failure_ignored \
                     nodes_running_on";
     for (path, attributes) in [
@@ -97,9 +97,9 @@ fn exporters_find_each_element_and_attribute() {
         ("failures/failure", "node op_key status task"),
     ] {
         let element = path.split('/').try_fold(&document, |element, name| element.child(name));
-        let element = element.unwrap_or_else(|| panic!("no {path} in\n{said}"));
+        let element = element.unwrap_or_else(|| panic!("no {path} in\n{printed}"));
         for attribute in attributes.split_whitespace() {
-            assert!(element.get(attribute).is_some(), "{path} has no {attribute}:\n{said}");
+            assert!(element.get(attribute).is_some(), "{path} has no {attribute}:\n{printed}");
         }
     }
 }

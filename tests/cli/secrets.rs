@@ -70,13 +70,16 @@ fn what_is_wrong_is_said() {
         ),
         ("sync", "cibsecret: this node has no secrets\n"),
     ] {
-        let said = secret(&home, words);
-        assert!(said.ends_with(answer), "{words}: {said}");
+        let output = secret(&home, words);
+        assert!(output.ends_with(answer), "{words}: {output}");
     }
     secret(&home, "set addr nic e1");
     home.write(FILE, "other");
-    let said = secret(&home, "check addr nic");
-    assert!(said.contains("does not match its MD5") && said.ends_with("exit 104\n"), "{said}");
+    let output = secret(&home, "check addr nic");
+    assert!(
+        output.contains("does not match its MD5") && output.ends_with("exit 104\n"),
+        "{output}"
+    );
     assert_eq!(secret(&home, "delete addr nic"), "");
     assert!(!home.exists(FILE) && !home.document().contains("lrm://"));
 }

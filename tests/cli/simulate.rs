@@ -416,8 +416,8 @@ fn an_inactive_instance_is_listed_with_its_pending_action() {
 
 #[test]
 fn in_xml_a_clone_without_a_target_role_inherits_that_of_its_instances() {
-    let wish = r#"<meta_attributes id="aw"><nvpair id="awt" name="target-role" value="Stopped"/></meta_attributes></primitive>"#;
-    let clone = format!(r#"<clone id="k">{}{wish}</clone>"#, SINGLE.replace("/>", ">"));
+    let disabled = r#"<meta_attributes id="aw"><nvpair id="awt" name="target-role" value="Stopped"/></meta_attributes></primitive>"#;
+    let clone = format!(r#"<clone id="k">{}{disabled}</clone>"#, SINGLE.replace("/>", ">"));
     let home = TestDir::new();
     home.set_cib(&STOPPED.replace(SINGLE, &clone));
     let text = home.tool("crm_simulate -x cib.xml --output-as=xml", &[]);
@@ -426,7 +426,7 @@ fn in_xml_a_clone_without_a_target_role_inherits_that_of_its_instances() {
     assert!(line.contains(r#"target_role="Stopped""#), "{line}");
 }
 
-/// Returns `STOPPED` with this many resources.
+/// Returns the CIB `STOPPED` with `count` resources instead of one.
 fn many(count: usize) -> String {
     let resource = |id: String| {
         format!(r#"<primitive id="{id}" class="ocf" provider="pacemaker" type="Dummy"/>"#)

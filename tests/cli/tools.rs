@@ -316,7 +316,7 @@ fn a_change_for_the_cluster_of_another_host_is_not_made_here() {
             let why = format!("{name} is set and names the cluster of another host");
             assert!(output.contains(&why) && output.contains("exit "), "{line}: {output}");
         }
-        // The variable has no effect when the tool works on a file.
+        // The environment variable has no effect when the tool works on a CIB file.
         assert_eq!(home.tool("crm_attribute -n x -v 1", &[(name, value)]), "");
     }
 }

@@ -20,7 +20,8 @@ fn paused_node(world: &mut World) -> TestResult {
     world.until_idle(0)?;
     world.host(0).pause()?;
     world.until_output(1, "pcs stonith history", &["ser1"])?;
-    // Wait long enough for the heartbeat thread to consider the main loop stuck.
+    // Keep the node paused for so long that, when it resumes, its heartbeat thread considers the
+    // daemon's main loop stuck.
     crate::world::pause(std::time::Duration::from_secs(5));
     world.host(0).resume()?;
     world.wait_online(1, 2)?;
@@ -63,7 +64,7 @@ fn unblocked(world: &mut World) -> TestResult {
     world.host(0).cut(0)?;
     world.until_output(1, "pcs status", &["UNSAFE"])?;
     world.run_ok(1, "pcs stonith confirm ser1 --force")?;
-    // Change the configuration so that this node's copy wins when the nodes rejoin.
+    // Change the configuration on ser2, so that its copy is kept when the two nodes reconnect.
     world.run_ok(1, "pcs resource create two ocf:heartbeat:Dummy")?;
     world.host(0).reconnect(0)?;
     world.wait_online(1, 2)?;

@@ -27,7 +27,7 @@ pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
 
 pub(crate) const TABLES: &[&[Step]] = &[FORMING, MEMBERS, FILES, OTHERS, STOPPED, DESTROYED];
 
-/// The commands that contact other hosts although their help lists no option for doing so.
+/// The `pcs` commands that contact other hosts although their help lists no option for doing so.
 pub(crate) const MULTI_HOST_COMMANDS: &[&str] = &[
     "booth config",
     "booth pull",
@@ -244,8 +244,8 @@ const STOPPED: &[Step] = &[
     ),
 ];
 
-/// The steps after the absent node returns. The node detects that it was removed and does not
-/// disturb the cluster.
+/// The test steps after ser3, which was removed from the cluster while it was down, has rebooted.
+/// It must detect its removal and not disturb the cluster.
 const RETURNED: &[Step] = &[
     succeeds(0, "ip route del unreachable 172.25.0.3", &[]),
     succeeds(1, "ip route del unreachable 172.25.0.3", &[]),

@@ -75,7 +75,7 @@ fn own(world: &mut World) -> TestResult {
     let observer = (home + 1) % 3;
     world.wait_started(observer, "one")?;
     let lost = format!("{name} is lost");
-    // Each node writes its own file.
+    // Check that each surviving node has written the alert to its own file exactly once.
     for number in (0..3).filter(|number| *number != home) {
         world.until_output(number, "cat /tmp/events || true", &[&lost])?;
         let lines = world.run_ok(number, "cat /tmp/events")?.stdout.matches(&lost).count();
@@ -142,8 +142,10 @@ fn every_kind(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs constraint location one prefers ser1=100 ser3=50")?;
     world.run_ok(0, "pcs resource enable one")?;
     world.wait_started_on(0, "one", 0)?;
-    // The sample agents write files on the reporting node. Systole's agents send to the servers.
-    let told = |world: &World, reporter: usize, patterns: &[&str]| {
+    // Define a check that every alert agent has delivered the given patterns. Pacemaker's sample
+    // agents write files on the `reporter` node, whereas Systole's agents send to the mail and web
+    // servers on ser3.
+    let await_alerts = |world: &World, reporter: usize, patterns: &[&str]| {
         ALERTS.iter().try_for_each(|(id, what, _)| {
             let host = if what.contains("systole:") { 2 } else { reporter };
             patterns.iter().try_for_each(|pattern| {
@@ -153,13 +155,13 @@ fn every_kind(world: &mut World) -> TestResult {
         })
     };
     world.run_ok(0, "rm /run/test-one")?;
-    told(world, 0, &["not running"])?;
+    await_alerts(world, 0, &["not running"])?;
     world.until_idle(0)?;
     world.run_ok(2, "truncate -s 0 /tmp/file /tmp/smtp /tmp/snmp /tmp/mail /tmp/webhook; chmod 666 /tmp/smtp /tmp/snmp")?;
-    // Crash the first member, because it normally sends the cluster-wide alerts.
+    // Crash ser1, the first node, because it normally sends the cluster-wide alerts.
     world.crash(0)?;
     world.wait_started_on(2, "one", 2)?;
-    told(world, 2, &["ser1.*lost", "reboot.*ser1|ser1.*reboot", "start.*one|one.*start"])
+    await_alerts(world, 2, &["ser1.*lost", "reboot.*ser1|ser1.*reboot", "start.*one|one.*start"])
 }
 
 /// A script that creates a CA and a certificate for ser1, and starts nginx and the mail servers.
@@ -282,7 +284,8 @@ fn over_tls(world: &mut World) -> TestResult {
         "grep -E 'followed|misnamed|untrusted|of clear|to [cde]@' /run/tls/requests /run/tls/mails",
         &[],
     )?;
-    // A monitor fails and then succeeds again, without a restart in between.
+    // Make a monitor fail and then succeed again without a restart in between. Both results must
+    // cause an alert.
     let last = "grep /trusted /run/tls/requests | tail -1";
     world.until_output(0, last, &["monitor of one on ser1 ok"])?;
     world.run_ok(0, "mv /run/one /run/one.away")?;

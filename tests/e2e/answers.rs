@@ -168,7 +168,7 @@ fn waits(world: &mut World) -> TestResult {
         "crm_resource --why -r c",
         &["because it needs partner", &root, &remedy],
     )?;
-    // A slow start is shown with its timeout.
+    // While a slow start is running, every node must show it with its timeout.
     world.run_ok(0, "pcs resource create hangs ocf:test:journal start_time=50")?;
     let hangs = ["start of hangs on", "is under way for", "it is ended after 60 s"];
     for host in 0..3 {
@@ -182,7 +182,8 @@ fn waits(world: &mut World) -> TestResult {
 
 /// Returns the first line of `pcs resource explain` for a resource.
 fn verdict(world: &World, on: usize, id: &str) -> TestResult<String> {
-    // The command fails until the new resource has been replicated to this node.
+    // Tolerate a failure of the command, because a new resource may not have been replicated to
+    // this node yet.
     let output = world.run(on, &format!("pcs resource explain {id}"))?;
     Ok(output.stdout.lines().next().unwrap_or_default().to_owned())
 }
@@ -298,7 +299,7 @@ fn not_fenced(world: &mut World) -> TestResult {
         "pcs status",
         &[&format!("{name}: lost since "), "one waits for its fencing"],
     )?;
-    // The output must match the documentation, except for names and times.
+    // Check that the output matches the examples in `docs/answers.md`, except for names and times.
     let document = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/answers.md");
     let document = std::fs::read_to_string(document)?;
     for begin in ["Waiting: ser2 must be", "ser2: lost since"] {
@@ -339,7 +340,8 @@ fn plans(world: &mut World) -> TestResult {
     ensure(!output.stdout.contains("Move web"), || output.stdout.clone())?;
     world.cluster.reboot(gone)?;
     world.wait_online(left, 3)?;
-    // A past decision is stored on the node that made it, and must be retrievable from every node.
+    // Check that `explain --at` finds a past scheduler decision from every node, although only the
+    // node that made it stores it.
     world.run_ok(left, "pcs resource disable web")?;
     world.until_idle(left)?;
     world.run_ok(left, "sleep 1.1")?;

@@ -13,7 +13,8 @@ pub(crate) const TESTS: &[(&str, fn() -> TestResult)] =
 
 const PAGE: &str = include_str!("../../docs/answers.md");
 
-/// The timestamp in the page's commands. The test replaces it with a time from its own run.
+/// The timestamp in the example commands of `docs/answers.md`. The test replaces it with a time
+/// from its own run.
 const EXAMPLE_TIME: &str = "2026-12-22 03:14:07";
 
 const CREATE: [&str; 8] = [
@@ -49,7 +50,7 @@ fn page(world: &mut World) -> TestResult {
     Ok(())
 }
 
-/// Returns each command on the page with its expected output lines.
+/// Returns each example command in `docs/answers.md` with its expected output lines.
 fn examples() -> Vec<(&'static str, Vec<&'static str>)> {
     let blocks = PAGE.split("\n    ser3# ").skip(1);
     let example = |block: &'static str| {
@@ -78,7 +79,7 @@ fn pattern(shown: &[&str]) -> String {
     pattern + r"\z"
 }
 
-/// Returns a regular expression that matches `word` with any numbers in place of its own.
+/// Converts `word` to a regular expression in which each run of digits matches any number.
 fn numbers(word: &str) -> String {
     let mut pattern = String::new();
     for letter in word.chars() {

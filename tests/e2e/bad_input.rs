@@ -159,9 +159,9 @@ fn full_disk(world: &mut World) -> TestResult {
     world.run_ok(victim, "rm /var/lib/pacemaker/full")?;
     world.until_absent(victim, "pcs status", "No space left")?;
     world.fill_the_disk(victim)?;
-    // Use up the space reserved for the replicated log, so that this node can no longer vote. Each
-    // change is retried: on a busy machine a slow disk can cause a DC handover, during which
-    // changes fail or have an unknown outcome.
+    // Make large configuration changes until the node with the full disk has used up the space
+    // reserved for its Raft log and can no longer vote. Retry each change: on a busy machine a slow
+    // disk can cause a DC handover, during which changes fail or have an unknown outcome.
     for round in 0..10 {
         world.run_ok(
             home,
@@ -175,14 +175,15 @@ fn full_disk(world: &mut World) -> TestResult {
         )?;
     }
     world.until_output(victim, "pcs status", &["no part in the log", "no space is left"])?;
-    // The disk is still full after a restart of the node daemon.
+    // Restart the node daemon while the disk is full. The node must rejoin and report the problem
+    // again.
     let killed = world.host(victim).kill(&World::role("node"))?;
     ensure(killed == 1, || format!("{killed} node daemons"))?;
     world.until_output(victim, "pcs status", &["no part in the log", "no space is left"])?;
     world.wait_online(home, 3)?;
     world.until_output(home, "pcs status", &["good", "Started"])?;
     ensure(world.journal.length()? == before, || "the full disk touched a service".to_owned())?;
-    // Once space is available, the node resumes replication automatically.
+    // Free the disk space. The node must resume replicating the configuration automatically.
     world.run_ok(victim, "rm /var/lib/pacemaker/full")?;
     world.until_output(victim, "cibadmin -Q --local", &["39min", "99999"])?;
     world.until_absent(victim, "pcs status", "No space left")?;
@@ -196,7 +197,7 @@ fn torn_tail(world: &mut World) -> TestResult {
     }
     world.until_output(2, "cibadmin -Q --local", &["22min"])?;
     world.crash(2)?;
-    // Simulate a power loss that leaves a partial record at the end of the newest segment.
+    // Simulate a power loss that leaves a partial record at the end of the newest Raft log file.
     let disk = world.cluster.lab.directory().join("ser3/own-var-lib-pacemaker");
     let listed = std::process::Command::new("find")
         .arg(&disk)
@@ -216,8 +217,8 @@ fn torn_tail(world: &mut World) -> TestResult {
     let reserved = bytes.iter().rev().take_while(|byte| **byte == 0).count();
     let written = bytes.len() - reserved;
     std::fs::write(&path, &bytes[..written - 3])?;
-    // The crashed node may have been the DC. A change made before its loss is detected would have
-    // an unknown outcome.
+    // Wait until the crash has been detected before changing the configuration. The crashed node
+    // may have been the DC, so an earlier change would have an unknown outcome.
     world.wait_online(0, 2)?;
     world.run_ok(0, "pcs property set cluster-recheck-interval=30min")?;
     world.cluster.reboot(2)?;
@@ -225,7 +226,8 @@ fn torn_tail(world: &mut World) -> TestResult {
     world.until_output(2, "cibadmin -Q --local", &["30min"])?;
     world.wait("the repair to be logged", || Ok(world.log(2).contains("cut short by a crash")))?;
 
-    // Corruption of synced data must be reported, not silently truncated like an incomplete write.
+    // Corrupt data in the Raft log that was already synced to disk. This must be reported, not
+    // silently truncated like an incomplete write.
     world.run_ok(2, "pcs cluster stop")?;
     let whole = world.run_ok(2, "find /var/lib/pacemaker/cib -name 'log-0*'")?.stdout;
     let segment = whole.trim();

@@ -1,4 +1,5 @@
-//! Load balancing tests with two directors, two real servers and a client.
+//! Load balancing tests with two directors (load balancers), two real servers behind them, and a
+//! client.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -87,7 +88,7 @@ fn balance(world: &mut World) -> TestResult {
     let other = 1 - home;
     wait_for_servers(world, &["ser3", "ser4"])?;
 
-    // A stopped server is taken out of rotation, and all nodes report it as down.
+    // Stop a web server. It must be taken out of rotation, and all nodes must report it as down.
     world.run_ok(0, "pcs alert create id=note path=systole:file")?;
     world.run_ok(0, "pcs alert recipient add note value=/tmp/events")?;
     stop_server(world, 2, 80)?;
@@ -103,8 +104,8 @@ fn balance(world: &mut World) -> TestResult {
         Ok(world.log(home).contains("server 172.25.0.3 is down"))
     })?;
     world.wait("an alert about the server", || {
-        let told = |host| world.run(host, "grep -q '172.25.0.3.*down' /tmp/events");
-        Ok(told(home)?.code == 0 || told(other)?.code == 0)
+        let find_event = |host| world.run(host, "grep -q '172.25.0.3.*down' /tmp/events");
+        Ok(find_event(home)?.code == 0 || find_event(other)?.code == 0)
     })?;
     serve(world, 2, 80, "ser3")?;
     wait_for_servers(world, &["ser3", "ser4"])?;
@@ -141,7 +142,7 @@ fn balance(world: &mut World) -> TestResult {
     world.run_ok(other, "pcs resource update web persistence=")?;
     wait_for_servers(world, &["ser3", "ser4"])?;
 
-    // With direct routing, the servers respond directly to the clients.
+    // Switch to direct routing, in which the web servers respond directly to the clients.
     for host in [2, 3] {
         world.run_ok(host, &format!("{REAL_SERVER} start"))?;
         world.run_ok(host, &format!("{REAL_SERVER} monitor"))?;
@@ -154,7 +155,7 @@ fn balance(world: &mut World) -> TestResult {
     world.run_ok(home, "nft flush ruleset")?;
     wait_for_servers(world, &["ser3", "ser4"])?;
 
-    // The other director must take over.
+    // Crash the node that runs the load balancer. The other node must take over.
     world.crash(home)?;
     world.wait_started_on(other, "web", other)?;
     wait_for_servers(world, &["ser3", "ser4"])?;
@@ -169,7 +170,7 @@ fn balance(world: &mut World) -> TestResult {
     }
     wait_for_servers(world, &["ser3", "ser4"])?;
 
-    // If all servers are down, the sorry server responds.
+    // Stop all web servers. The fallback server, set with `sorry`, must then respond.
     serve(world, 3, 81, "sorry")?;
     let scripts = "quorum_down='touch /tmp/too-few' quorum_up='rm -f /tmp/too-few'";
     world
@@ -190,7 +191,7 @@ fn balance(world: &mut World) -> TestResult {
 
 fn hand_over(world: &mut World) -> TestResult {
     set_up(world)?;
-    // On a node with the file `/tmp/hang`, every check hangs.
+    // Install a health check script that hangs while the file `/tmp/hang` exists on its node.
     let script = "while [ -e /tmp/hang ]; do sleep 1; done; [ ! -e /tmp/dead-$1 ]";
     for host in [0, 1] {
         world.run_ok(host, &format!("echo '{script}' > /etc/check && chmod +x /etc/check"))?;
@@ -237,7 +238,7 @@ fn hand_over(world: &mut World) -> TestResult {
         &["172.25.0.4  down", "answers, and gets clients at"],
     )?;
 
-    // A missing program must be reported immediately.
+    // Make `nft` unusable. Commands that need it must report the missing package immediately.
     world.run_ok(
         other,
         "pcs resource disable web --wait && mount --bind /dev/null $(command -v nft)",
@@ -258,8 +259,8 @@ const ADVERTISE: &str = "python3 -c \"from socket import *; s = socket(AF_INET6,
     s.setsockopt(41, IPV6_MULTICAST_HOPS, 255); \
     s.sendto(bytes([134, 0, 0, 0, 64, 0, 7, 8] + [0] * 8), ('ff02::1', 0, 0, if_nametoindex('eth0')))\"";
 
-/// Tests UDP balancing with the agent alone, without a cluster. The server states are read from the
-/// agent's log.
+/// Tests UDP load balancing by running the `ocf:systole:director` agent directly, without a
+/// cluster. The server states are read from the agent's log.
 fn datagrams(world: &mut World) -> TestResult {
     for host in [0, 1] {
         world.run_ok(host, "echo 0 > /proc/sys/net/ipv6/conf/eth0/disable_ipv6")?;
@@ -275,7 +276,7 @@ fn datagrams(world: &mut World) -> TestResult {
     let listen = "python3 -c \"from socket import *; import time; s = socket(AF_INET, SOCK_DGRAM); \
                   s.bind(('', 514)); time.sleep(3600)\"";
     world.run_ok(2, &format!("(setsid {listen} >/dev/null 2>&1 </dev/null &)"))?;
-    // No host has 172.25.0.77.
+    // Include a server that does not exist: no host has 172.25.0.77.
     let agent = "OCF_RESOURCE_INSTANCE=logs OCF_RESKEY_virtual='172.25.0.100:514 [fd00::100]:514' \
                  OCF_RESKEY_server='172.25.0.3 172.25.0.77 fd00::3,check=none' OCF_RESKEY_protocol=udp \
                  OCF_RESKEY_interval=200ms OCF_RESKEY_timeout=1s OCF_RESKEY_retries=0 \

@@ -25,10 +25,11 @@ pub(crate) fn missing(story: &str) -> Option<String> {
         .then(|| format!("{program} is not there; on Debian: apt-get install {package}"))
 }
 
-/// Mounts Systole's tools over the installed ones on every host, then runs the steps.
+/// Mounts Systole's tools over the installed ones on every host, then runs the test steps in
+/// `tables`.
 ///
-/// The overlay is needed because the clients call some tools by their full path. `/usr/sbin/pcs`
-/// remains the distribution's pcs.
+/// The overlay is needed because crmsh and the Python pcs call some tools by their full path.
+/// `/usr/sbin/pcs` remains the distribution's pcs.
 fn with_tools(world: &World, tables: &[&[Step]]) -> TestResult {
     for number in 0..world.count() {
         world.run_ok(

@@ -12,7 +12,8 @@ pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
     }),
 ];
 
-/// Causes a new plan while the last start of a group, and of a clone, is pending.
+/// Tests that order constraints still hold if the scheduler runs again while the last start of a
+/// group, or of a clone, is pending.
 fn order_across_plans(world: &mut World) -> TestResult {
     let name = world.name(1).to_owned();
     for command in [

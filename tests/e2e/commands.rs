@@ -17,8 +17,8 @@ pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
     }),
 ];
 
-/// Creates a resource with the journaling test agent, waits until it runs, and returns its host
-/// number.
+/// Creates a resource with the test agent `ocf:test:journal`, waits until it runs, and returns the
+/// index of its host.
 fn create(world: &World, id: &str) -> TestResult<usize> {
     world.run_ok(0, &format!("pcs resource create {id} ocf:test:journal"))?;
     let home = world.wait_started(0, id)?;
@@ -131,8 +131,8 @@ fn plans(world: &mut World) -> TestResult {
     let seconds = plan
         .split_once(&estimate)
         .and_then(|(_, rest)| rest.split(['.', ' ']).next()?.parse::<u32>().ok());
-    // The agent sleeps for 6 s in total, and a busy machine adds to that. Each operation timeout is
-    // 60 s.
+    // Accept an estimate between the 6 s that the agent sleeps in total and the operation timeout
+    // of 60 s, because a busy machine adds time.
     ensure(seconds.is_some_and(|seconds| (6..60).contains(&seconds)), || plan.clone())?;
     world.until_idle(0)?;
     ensure(world.wait_started(0, "one")? == home, || "one has moved by itself".to_owned())?;
@@ -233,7 +233,7 @@ fn desired(world: &mut World) -> TestResult {
     world.check_never_active_twice()
 }
 
-/// Sends three changes that require the same version at once. Exactly one must be committed,
+/// Sends three changes at once, each with the same `--if-version`. Exactly one must be committed,
 /// although they touch different elements.
 fn changes_with_one_version(world: &World, round: usize) -> TestResult {
     let plan = world.run_ok(0, "pcs node attribute ser1 x=1 --plan --output-format=json")?.stdout;

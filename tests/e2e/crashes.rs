@@ -21,8 +21,8 @@ pub(crate) fn round_count() -> usize {
     output.unwrap_or(5)
 }
 
-/// Tests that either survivor of a two-node cluster without fencing runs the resources and reports
-/// `UNSAFE`.
+/// Tests that, whichever node of a two-node cluster without fencing crashes, the other runs the
+/// resources and reports `UNSAFE`.
 fn two_node_survivor(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs resource create one ocf:test:journal")?;
     world.wait_started(0, "one")?;
@@ -57,7 +57,8 @@ fn two_node_survivor(world: &mut World) -> TestResult {
     world.check_never_active_twice()
 }
 
-/// The number of fast-starting resources in the transition, in addition to the slow one.
+/// The number of fast-starting resources that `mid_plan` starts in one transition together with a
+/// slow one.
 const SMALL_RESOURCE_COUNT: usize = 19;
 
 fn mid_plan(world: &mut World) -> TestResult {
@@ -91,9 +92,9 @@ fn mid_plan(world: &mut World) -> TestResult {
         world.wait_started(busy, small)?;
     }
     world.until_idle(busy)?;
-    let story = world.journal.entries_of("slow")?;
+    let entries = world.journal.entries_of("slow")?;
     let whole = [format!("{name}: start begin"), format!("{name}: start end")];
-    ensure(story == whole, || format!("the long start was repeated or forgotten: {story:?}"))?;
+    ensure(entries == whole, || format!("the long start was repeated or forgotten: {entries:?}"))?;
     world.check_never_active_twice()
 }
 

@@ -76,7 +76,7 @@ fn missing_daemon(world: &mut World) -> TestResult {
     let resource = format!("r{}", victim + 1);
     let supervisors = world.host(victim).processes_like("pcsd")?;
     for pid in &supervisors {
-        // Suspend the supervisor so that it cannot restart the node daemon.
+        // Suspend pcsd, which supervises the node daemon, so that it cannot restart the daemon.
         kill(*pid, Signal::SIGSTOP).map_err(std::io::Error::from)?;
     }
     world.host(victim).kill(&World::role("node"))?;
@@ -93,8 +93,8 @@ fn missing_daemon(world: &mut World) -> TestResult {
     world.wait_online(dc, world.count())?;
     world.wait_started_on(dc, &resource, victim)?;
     world.until_idle(dc)?;
-    // The node had no daemon for a token timeout and stopped its resources, so only one copy may be
-    // active now.
+    // Check that the resource is active on only one node. The node whose daemon was missing for a
+    // token timeout must have stopped its own copy.
     let active = (0..world.count())
         .filter(|number| {
             let state = format!("test -e /run/test-{resource}");
@@ -117,11 +117,11 @@ fn killed_executor(world: &mut World) -> TestResult {
     ensure(killed > 0, || "there is no executor to kill".to_owned())?;
     world.wait_started_on(0, "slow", number)?;
     world.until_idle(0)?;
-    let story = world.journal.entries_of("slow")?;
+    let entries = world.journal.entries_of("slow")?;
     let name = world.name(number);
     let whole = [format!("{name}: start begin"), format!("{name}: start end")];
-    ensure(story == whole, || format!("the start was repeated or lost: {story:?}"))?;
-    // The new executor must be able to stop the resource that its predecessor started.
+    ensure(entries == whole, || format!("the start was repeated or lost: {entries:?}"))?;
+    // The restarted executor must be able to stop the resource that the killed one started.
     world.run_ok(0, "pcs resource disable slow")?;
     world.wait("the stop", || Ok(world.journal.count("slow", "stop end")? == 1))
 }
@@ -142,7 +142,8 @@ fn broken_scheduler(world: &mut World) -> TestResult {
         world.wait_online(number, world.count())?;
     }
     for pid in &engines {
-        // The node daemon may already have killed the scheduler after a timeout.
+        // Ignore errors, because the node daemon may already have killed the suspended scheduler
+        // after a timeout.
         let _sent = kill(*pid, Signal::SIGKILL);
     }
     world.wait_started(dc, "unlucky")?;

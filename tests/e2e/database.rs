@@ -20,7 +20,7 @@ const DATA: &str = "/var/lib/postgresql/ha/data";
 const ARCHIVE: &str = "/var/lib/postgresql/ha/archive";
 const SCRATCH: &str = "/var/lib/postgresql/ha/tmp";
 
-/// The `postgresql.conf` settings that the guides recommend for the `pgsql` agent.
+/// The `postgresql.conf` settings that the usual setup guides recommend for the `pgsql` agent.
 const SETTINGS: &str = "listen_addresses = '*'
 wal_level = replica
 synchronous_commit = on
@@ -87,14 +87,15 @@ fn replicated(world: &mut World) -> TestResult {
     query(world, client, "create table rows (id bigint primary key)")?;
     lose_the_primary(world, primary, client)?;
 
-    // The agent refuses to start a former primary that crashed. The guides say to copy the data
-    // from the new primary.
+    // Reboot the crashed former primary and expect the agent to refuse to start it. The usual
+    // remedy, applied below, is to copy the data from the new primary.
     let old = world.name(primary).to_owned();
     world.cluster.reboot(primary)?;
     prepare_host(world, primary)?;
     let failed = format!("pgsql start on {old}");
     world.until_output(client, "pcs status", &["Failed Resource Actions", &failed])?;
-    // Wait first, because the agent writes to the data directory again on the stop notification.
+    // Wait until the cluster is idle before deleting the data directory, because the agent writes
+    // to it again on the stop notification.
     world.until_idle(client)?;
     as_postgres(world, primary, &format!("rm -rf {DATA} {SCRATCH}/PGSQL.lock"))?;
     copy_from(world, &bin, primary, ADDRESS)?;
@@ -132,7 +133,8 @@ fn copy_from(world: &World, bin: &str, number: usize, source: &str) -> TestResul
     as_postgres(world, number, &line).map(drop)
 }
 
-/// Runs the configuration commands from the guides for the `pgsql` agent, in current pcs syntax.
+/// Configures the cluster as in the usual setup guides for the `pgsql` agent, in current pcs
+/// syntax.
 fn configure(world: &World, bin: &str) -> TestResult {
     let names = world.cluster.names();
     for line in [

@@ -1,4 +1,5 @@
-//! Tests that `pcs cluster doctor` and `--plan` name what a cluster would not survive.
+//! Tests that `pcs cluster doctor` and `--plan` report the failures that a cluster would not
+//! survive.
 
 use serde_json::Value;
 
@@ -13,7 +14,8 @@ pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
 
 const DOCTOR: &str = "pcs cluster doctor";
 
-/// Returns doctor's findings. Checks that only those above a notice decide the exit status.
+/// Runs `command`, a call of `pcs cluster doctor`, and returns the problems that it reports. Checks
+/// that it fails if and only if one is more severe than a notice.
 fn all_findings(world: &World, command: &str) -> TestResult<Vec<Value>> {
     let output = world.run(0, &format!("{command} --output-format=json"))?;
     let Ok(Value::Array(all)) = serde_json::from_str(&output.stdout) else {
@@ -28,7 +30,8 @@ pub(crate) fn findings(world: &World, kind: &str) -> TestResult<Vec<Value>> {
     Ok(all_findings(world, DOCTOR)?.into_iter().filter(|one| one["kind"] == kind).collect())
 }
 
-/// Waits until doctor finds nothing but notices and the effects of a busy test machine.
+/// Waits until `pcs cluster doctor` reports nothing but notices and the effects of a busy test
+/// machine.
 fn wait_healthy(world: &World, command: &str) -> TestResult {
     let is_harmless = |finding: &Value| {
         let is_load = ["log_incident", "node_stalled"].iter().any(|kind| finding["kind"] == *kind);
@@ -37,8 +40,8 @@ fn wait_healthy(world: &World, command: &str) -> TestResult {
     world.wait("a healthy cluster", || Ok(all_findings(world, command)?.iter().all(is_harmless)))
 }
 
-/// Waits for a finding with these words, runs the command of its remedy, and waits until the
-/// finding is gone.
+/// Waits until `pcs cluster doctor` prints `words`, runs the command that it suggests for the
+/// problem `kind`, and waits until that problem is gone.
 fn cure(world: &World, kind: &str, words: &[&str]) -> TestResult {
     world.until_output(0, DOCTOR, words)?;
     let found = findings(world, kind)?;
@@ -46,7 +49,8 @@ fn cure(world: &World, kind: &str, words: &[&str]) -> TestResult {
     let Some(command) = command.filter(|command| !command.is_empty()) else {
         return fail_test(format!("{kind} has no command: {found:?}"));
     };
-    // A JSON string without special characters is also a quoted word for a shell.
+    // Quote each argument for the shell by printing it as a JSON string. This works because none
+    // has special characters.
     let command: Vec<String> = command.iter().map(Value::to_string).collect();
     world.run_ok(0, &command.join(" "))?;
     world.wait(&format!("the end of {kind}"), || Ok(findings(world, kind)?.is_empty()))
@@ -88,7 +92,8 @@ fn remedies(world: &mut World) -> TestResult {
     )?;
     world.run_ok(2, "cp -p /run/key /etc/corosync/authkey")?;
 
-    // The start gets its short timeout afterwards, so that a busy machine cannot make it fail.
+    // Set the short start timeout only after the resource has started, so that a busy machine
+    // cannot make the start fail.
     world.run_ok(0, "pcs resource create slow ocf:test:journal start_time=0.9")?;
     world.wait_started(0, "slow")?;
     world.run_ok(0, "pcs resource update slow op start timeout=1s")?;
@@ -129,7 +134,8 @@ fn weak_points(world: &World) -> TestResult {
     world.wait("the return of the link", || Ok(findings(world, "link_down")?.is_empty()))
 }
 
-/// Checks the delays of the device `power` in a cluster of two nodes, and leaves it without one.
+/// Checks that `pcs cluster doctor` warns if the delays of the fence device `power` let two nodes
+/// fence each other at once. Unsets `pcmk_delay_base` at the end.
 pub(crate) fn fence_race(world: &World) -> TestResult {
     cure(world, "fence_race", &["fence each other at once", "Let ser1 win"])?;
     world.run_ok(0, "pcs stonith update power pcmk_delay_base=5s pcmk_delay_max=5s")?;
@@ -161,7 +167,8 @@ fn quorum(world: &World) -> TestResult {
     world.expect_failure(0, DOCTOR, &["o quorum", "pcs cluster start"]).map(drop)
 }
 
-/// Checks that the plan for the loss of ser3 moves x3 only if `obstacle` is `None`.
+/// Checks that `pcs stonith fence ser3 --plan` shows the move of the resource `x3` as blocked for
+/// the reason `obstacle`, or as possible if that is `None`.
 fn expect_plan(world: &World, obstacle: Option<&str>) -> TestResult {
     let plan = world.expect_output(0, "pcs stonith fence ser3 --plan", &["Move x3"])?.stdout;
     let is_blocked =

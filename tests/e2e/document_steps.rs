@@ -286,7 +286,7 @@ const RUNNING: &[Step] = &[
     succeeds(1, "pcs resource move R-clone --promoted", &["is promoted on node"]),
     succeeds(0, "pcs resource delete R", &[]),
     succeeds(1, "pcs resource restart A --wait=60", &["successfully restarted"]),
-    // Ctrl-C must undo the command's temporary changes.
+    // Interrupt commands with a signal, as Ctrl-C does. They must undo their temporary changes.
     succeeds(0, "pcs resource create L ocf:pacemaker:Dummy op_sleep=3 --wait=60", &["is running"]),
     exits_with(0, "timeout -s INT 1 pcs resource restart L", 124, &["'L' is not kept stopped"])
         .then_absent(1, "pcs resource config L", "target-role"),
@@ -596,7 +596,7 @@ const SETTINGS: &[Step] = &[
         QUERY_LOCAL_CONFIG,
         "no-quorum-policy",
     ),
-    // No host runs sbd.
+    // A watchdog timeout must be refused, because no host runs sbd.
     fails(0, "pcs property set stonith-watchdog-timeout=9", &["while SBD is disabled"]),
     succeeds(0, "pcs property set stonith-watchdog-timeout=0", &[]),
     succeeds(1, "pcs property unset stonith-watchdog-timeout", &[]).then_absent(

@@ -12,7 +12,8 @@ pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
     }),
 ];
 
-/// An agent whose start hangs with output if `hang` is set, and whose monitor fails while a file exists.
+/// A test agent. If the parameter `hang` is set, its start prints some output and then hangs. Its
+/// monitor fails while the file `/run/sick-RESOURCE` exists.
 const AGENT: &str = r#"#!/bin/sh
 state=/run/noisy-$OCF_RESOURCE_INSTANCE
 case $1 in

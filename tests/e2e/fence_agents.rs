@@ -17,8 +17,8 @@ pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
     }),
 ];
 
-/// A wrapper around `fence_lab` whose `list` action prints `/usr/sbin/fence_cloud.list`, or fails
-/// if that file is missing.
+/// A wrapper around the test fence agent `fence_lab`. Its `list` action prints
+/// `/usr/sbin/fence_cloud.list`, or fails if that file is missing.
 const CLOUD_AGENT: &str = r#"#!/bin/sh
 [ $# = 0 ] || exec /usr/sbin/fence_lab "$@"
 input=$(cat)

@@ -1,5 +1,5 @@
 //! Tests that a node is fenced before its resources start elsewhere. The fence agent is an ordinary
-//! script that powers off a lab host.
+//! script that powers off one of the simulated hosts.
 
 use std::time::Duration;
 
@@ -117,7 +117,7 @@ fn lost_node(world: &mut World) -> TestResult {
         world.cluster.reboot(home)?;
         world.wait_online(observer, world.count())?;
         world.until_idle(observer)?;
-        // The next round queries this node for the resource's location.
+        // Wait for ser1 too, because the next loop iteration asks it where the resource runs.
         world.until_idle(0)?;
         world.check_never_active_twice()?;
     }
@@ -194,7 +194,8 @@ fn confirmed_by_mistake(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs resource create one ocf:test:journal")?;
     world.run_ok(0, "pcs constraint location one prefers ser3")?;
     world.wait_started_on(0, "one", 2)?;
-    // The earlier confirmation must not count for this new loss of the node.
+    // Disconnect ser3. It must be fenced: the manual confirmation of its earlier loss must not
+    // count for this one.
     world.power.set_broken(false)?;
     world.host(2).cut(0)?;
     world.wait_moved(0, "one", 2)?;
@@ -213,7 +214,8 @@ fn failed_stop(world: &mut World) -> TestResult {
         &[&format!("reboot of {name} successful")],
     )?;
     world.wait_moved(observer, "one", home)?;
-    // One broken agent must not get one node after another fenced.
+    // Make the stop fail on a second node. That node must not be fenced automatically, or one
+    // broken agent would get one node after another fenced.
     let next = world.wait_started(observer, "one")?;
     let last = 3 - home - next;
     world.run_ok(last, &format!("pcs node standby {}", world.name(next)))?;
@@ -253,7 +255,8 @@ fn interface_down(world: &mut World) -> TestResult {
     world.check_never_active_twice()
 }
 
-/// Tests a fence race without delays. The node that survives or reboots must run the resource.
+/// Tests two nodes that lose contact and fence each other without delays. The node that survives or
+/// reboots must run the resource.
 fn fence_race(world: &mut World) -> TestResult {
     world.power.slow_down(Duration::from_secs(1))?;
     world.run_ok(0, "pcs resource create one ocf:test:journal")?;
@@ -261,7 +264,7 @@ fn fence_race(world: &mut World) -> TestResult {
     world.until_idle(0)?;
     world.host(0).cut(0)?;
     world.wait("a node to be without power", || Ok((0..2).any(|n| !world.host(n).is_up())))?;
-    // The second fencing may still be in progress.
+    // Wait, because the nodes fence each other and the slower fencing may still be in progress.
     pause(Duration::from_secs(2));
     for number in 0..2 {
         if !world.host(number).is_up() {
@@ -284,7 +287,7 @@ fn dies_while_it_joins(world: &mut World) -> TestResult {
         world.crash(2)?;
         world.wait_online(0, 2)?;
         world.cluster.reboot(2)?;
-        // The node's daemons are starting at this point.
+        // Fence or crash ser3 while its daemons are still starting.
         if fenced {
             world.run_ok(0, "pcs stonith fence ser3")?;
         } else {
@@ -302,8 +305,8 @@ fn dies_while_it_joins(world: &mut World) -> TestResult {
 
 /// Reboots a host until it is online.
 ///
-/// A fencing aimed at the previous boot may power the host off again, and the lab's power switch
-/// does not turn it back on.
+/// A fencing that was requested before the reboot may power the host off again, and the test's
+/// fence device does not turn it back on.
 fn switch_on(world: &mut World, number: usize) -> TestResult {
     let mut is_online = false;
     while !is_online {
@@ -324,7 +327,8 @@ fn switch_on(world: &mut World, number: usize) -> TestResult {
 
 fn fences_itself(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs property set no-quorum-policy=fence")?;
-    // Delay the other nodes' device, so that the isolated node fences itself first.
+    // Delay the fence device that the other nodes use, so that ser3 fences itself first once it is
+    // disconnected.
     world.run_ok(0, "pcs stonith update power pcmk_host_list='ser1 ser2 ser3' pcmk_delay_base='ser1:60s;ser2:60s;ser3:60s'")?;
     world.run_ok(0, "pcs stonith create own fence_lab pcmk_host_list=ser3 --disabled")?;
     world.run_ok(0, "pcs constraint location own avoids ser1 ser2 && pcs stonith enable own")?;
@@ -349,7 +353,7 @@ fn device_without_power(world: &mut World) -> TestResult {
     ensure(world.journal.count("one", "start end")? == 1, || {
         "nobody knows that it is off".to_owned()
     })?;
-    // A device with independent power lets the fencing succeed.
+    // Add a fence device with its own power supply as a second level, so that the fencing succeeds.
     world.run_ok(observer, "pcs stonith create outlets fence_lab")?;
     world.run_ok(observer, &format!("pcs stonith level add 1 {name} board"))?;
     world.run_ok(observer, &format!("pcs stonith level add 2 {name} outlets"))?;
@@ -408,8 +412,8 @@ fn manual_fencing(world: &mut World) -> TestResult {
     world.wait_online(0, 3)?;
     world.power.slow_down(Duration::from_millis(100))?;
     world.expect_failure(0, "pcs stonith fence nosuch", &["unable to fence 'nosuch'"])?;
-    // The history must survive a restart of all nodes. A node that misses the cleanup must not
-    // restore the history.
+    // Check that the fencing history survives a restart of all nodes, and that a node that was
+    // stopped during `history cleanup` does not bring it back.
     world.run_ok(0, "pcs cluster stop --all")?;
     world.run_ok(0, "pcs cluster start --all --wait=60")?;
     for node in 0..3 {
@@ -492,7 +496,8 @@ fn other_disks(world: &mut World) -> TestResult {
     }
     let after = starts(world)?;
     ensure(after == before, || "a resource on the disks was restarted".to_owned())?;
-    // If pcs cannot reach a node, the cluster itself must unfence that node.
+    // Block the pcsd port of ser2. If pcs cannot reach a node, the cluster itself must unfence that
+    // node.
     let closed = "nft add table inet t && nft add chain inet t in '{ type filter hook input priority 0; }' && \
                   nft add rule inet t in tcp dport 2224 reject";
     world.run_ok(1, closed)?;
@@ -527,14 +532,14 @@ fn survivor_restarts(world: &mut World) -> TestResult {
     world.until_output(0, "pcs status", &["UNCLEAN"])?;
     world.host(0).kill(&World::role("node"))?;
     world.power.set_broken(false)?;
-    // The restarted daemon has not synchronized with the other node's replicated log, so an
-    // operator must approve the takeover.
+    // Approve the takeover with `pcs quorum unblock`. This is needed because the restarted daemon
+    // has not synchronized its Raft log with the lost node.
     world.until_output(0, "pcs status", &["pcs quorum unblock"])?;
     world.wait("the take-over", || Ok(world.run(0, "pcs quorum unblock --force")?.code == 0))?;
     world.wait_started_on(0, "moves", 0)?;
-    let story = world.journal.entries_of("stays")?;
+    let entries = world.journal.entries_of("stays")?;
     ensure(world.journal.count("stays", "stop begin")? == 0, || {
-        format!("it was stopped: {story:?}")
+        format!("it was stopped: {entries:?}")
     })?;
     world.check_never_active_twice()
 }

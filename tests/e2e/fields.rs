@@ -84,7 +84,7 @@ fn cut_link(world: &mut World) -> TestResult {
     world.wait_online(0, 3)?;
     world.host(1).reconnect(1)?;
     wait_link(world, 1, 2, "connected")?;
-    // The second link alone must also keep the node connected.
+    // Cut link 0. Link 1 alone must also keep the node connected.
     world.host(1).cut(0)?;
     wait_link(world, 0, 2, "disconnected")?;
     wait_link(world, 1, 2, "connected")?;
@@ -116,7 +116,8 @@ fn stopped_node(world: &mut World) -> TestResult {
     world.until_output(0, "pcs status nodes", &["Offline: ser3"])?;
     world.until_output(0, "pcs status pcsd", &["ser3: Online"])?;
 
-    // The status commands must work on the last node without quorum.
+    // Crash a second node. The status commands must still work on the remaining one, which has no
+    // quorum.
     world.crash(1)?;
     wait_quorum(world, 0, &[("Nodes", "1"), ("Quorate", "No"), ("Total votes", "1")])?;
     world.until_output(0, "pcs status", &["WITHOUT quorum", "OFFLINE: ["])?;

@@ -165,8 +165,8 @@ fn away(world: &mut World) -> TestResult {
     let name = world.name(gone).to_owned();
     world.crash(gone)?;
     world.until_output(home, "pcs status history", &[&format!("{name} is lost")])?;
-    // The crashed node may have been the DC. A change made before a new DC is elected would have an
-    // unknown outcome.
+    // Wait for a DC before changing the configuration. The crashed node may have been the DC, and a
+    // change made before a new one is elected would have an unknown outcome.
     world.wait_online(other, 2)?;
     world.run_ok(other, "pcs resource disable web")?;
     world.until_idle(other)?;

@@ -107,7 +107,8 @@ const JOINING: &[Step] = &[
     succeeds(0, "pcs cluster node delete ser4", &["ser4: Successfully destroyed cluster"])
         .then_absent(2, SHOW_COROSYNC_CONF, "ser4")
         .then_absent(2, "pcs status nodes", "ser4"),
-    // Remove two nodes at once, although removing the first still needs the second.
+    // Add ser4 again, then remove it together with ser3 in one command. The removal of ser3 still
+    // needs ser4 to take part.
     succeeds(0, "pcs cluster node add ser4 addr=172.25.0.4 --start --wait=90", &["ser4"]),
     succeeds(
         0,
@@ -199,7 +200,8 @@ const QUORUM: &[Step] = &[
     fails(0, "pcs quorum device delete", &["no quorum device is defined"]),
     fails(0, "pcs quorum device add model net host=q algorithm=lms", &["--corosync_conf"])
         .then_absent(0, SHOW_COROSYNC_CONF, "device"),
-    // A quorum device that a corosync cluster left in the file can be updated and removed.
+    // Put a quorum device into `corosync.conf`, as a former corosync cluster may have left it. It
+    // must be possible to update and remove it.
     succeeds(
         0,
         "cp /etc/corosync/corosync.conf /run/with; pcs quorum device add model net host=q \

@@ -1,5 +1,5 @@
-//! Tests that a single `pcs import` migrates a legacy setup, and that the service then survives the
-//! loss of the active node.
+//! Tests that a single `pcs import` migrates a Heartbeat or keepalived setup, and that the service
+//! then survives the loss of the active node.
 
 use crate::balancer::{REAL_SERVER, serve, stop_server, wait_for_servers};
 use crate::world::{TestResult, World};
@@ -67,8 +67,8 @@ fn heartbeat(world: &mut World) -> TestResult {
     wait_for_servers(world, &["ser3", "ser4"])
 }
 
-/// Tests that a custom script gets its arguments on the active node only, and that the Heartbeat
-/// link becomes a second cluster link.
+/// Tests an imported Heartbeat setup with a custom resource script. The script must get its
+/// arguments on the active node only, and the link in `ha.cf` must become a second cluster link.
 fn own_script(world: &mut World) -> TestResult {
     let script = "#!/bin/sh\necho \"$*\" >> /run/calls\ncase $3 in\nstart) touch /run/$1-$2;;\nstop) rm -f /run/$1-$2;;\n\
                   status) [ -e /run/$1-$2 ] && echo running || echo not running;;\nesac\n";
@@ -108,7 +108,7 @@ fn virtual_servers(world: &mut World) -> TestResult {
     write(world, "/run/one.conf", &file("MASTER", 150))?;
     write(world, "/run/two.conf", &file("BACKUP", 100))?;
     for (host, name) in [(2, "ser3"), (3, "ser4")] {
-        // The real servers reach the client through the director.
+        // Route the web servers' replies to the client through the load balancer.
         world.run_ok(host, "ip route add 172.25.0.254/32 via 172.25.1.100")?;
         serve(world, host, 80, name)?;
     }
@@ -148,8 +148,8 @@ fn proxy(world: &mut World) -> TestResult {
     wait_for_servers(world, &["ser2"])
 }
 
-/// Tests a split in which both nodes become master. The losing node must remove its address before
-/// its notify script runs.
+/// Tests an imported keepalived setup in which a network split makes both nodes master. When the
+/// split ends, the node that becomes backup must remove its address before its notify script runs.
 fn split_with_scripts(world: &mut World) -> TestResult {
     let file = |priority: u32| {
         format!(
@@ -177,7 +177,8 @@ fn split_with_scripts(world: &mut World) -> TestResult {
     crate::world::ensure(!all.contains("BACKUP 1"), || {
         format!("a backup had the address:\n{all}")
     })?;
-    // On a node that starts alone, the status must explain how to take over.
+    // Stop both nodes and start only one. Its status must explain how to make it run the resources
+    // alone.
     world.run_ok(0, "pcs cluster stop --all")?;
     world.run_ok(1, "pcs cluster start")?;
     world.until_output(1, "pcs status", &["type 'pcs quorum unblock'"])

@@ -1,4 +1,4 @@
-//! Tests that lab hosts leave no files on the machine that runs the tests.
+//! Tests that the simulated hosts leave no files on the machine that runs the tests.
 
 use std::path::Path;
 

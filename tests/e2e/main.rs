@@ -1,5 +1,5 @@
 //! End-to-end tests on hosts built from Linux namespaces, with real packets, agents and commands.
-//! Each test runs in its own lab.
+//! Each test runs on its own set of hosts, called a lab.
 //!
 //! The custom harness reports a test as ignored, with the reason, if a privilege or package is
 //! missing. `SYSTOLE_NO_SKIPS=1` makes such a test fail instead.
@@ -69,7 +69,8 @@ use world::TestResult;
 const TEST_TIME_MAX: Duration = Duration::from_secs(420);
 const ROUND_TIME_MAX: Duration = Duration::from_secs(20);
 
-/// The command-line option that makes this program run the named test inside a lab.
+/// The command-line option with which this program calls itself to run one test inside new Linux
+/// namespaces.
 const RUN_TEST_OPTION: &str = "--tell";
 
 /// An end-to-end test.
@@ -134,7 +135,8 @@ fn main() -> ExitCode {
         return inside(&name.to_string_lossy());
     }
     let mut arguments = Arguments::from_args();
-    // The tests mostly wait, but an unoptimized build needs all cores for a single test.
+    // Run several tests at once only if `SYSTOLE_PROGRAM` selects another build. The tests mostly
+    // wait, but the default unoptimized build needs all cores for a single test.
     let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     let at_once =
         if std::env::var_os("SYSTOLE_PROGRAM").is_some() { (2 * cores).min(8) } else { 1 };
@@ -181,7 +183,8 @@ fn main() -> ExitCode {
     libtest_mimic::run(&arguments, trials).exit_code()
 }
 
-/// Runs one test in a new lab. The failure message is passed back through a file.
+/// Runs one test in a child process inside new Linux namespaces. The failure message is passed back
+/// through a file.
 fn enter(name: &str) -> Result<(), Failed> {
     let report =
         std::env::temp_dir().join(format!("systole-e2e-{}-{name}.report", std::process::id()));
@@ -191,7 +194,7 @@ fn enter(name: &str) -> Result<(), Failed> {
             Path::new("env"),
             &[
                 format!("{REPORT}={}", report.display()).into(),
-                // In the lab, a shared disk is a regular file.
+                // Let sbd accept a regular file as a shared disk.
                 "SYSTOLE_SBD_FILES=512".into(),
                 program.into(),
                 RUN_TEST_OPTION.into(),
@@ -201,7 +204,8 @@ fn enter(name: &str) -> Result<(), Failed> {
         )
     });
     let text = std::fs::read_to_string(&report).unwrap_or_default();
-    // A leftover report in the temporary directory is harmless.
+    // Ignore a failure to remove the report file, because a leftover in the temporary directory is
+    // harmless.
     let _removed = std::fs::remove_file(&report);
     match ended {
         Ok(status) if status.success() => Ok(()),

@@ -23,7 +23,8 @@ fn backup(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs config backup /var/all")?;
     world.expect_failure(0, "pcs config backup /var/all", &["already exists, use --force"])?;
     world.run_ok(0, "pcs resource delete kept")?;
-    // Find a checkpoint from before the deletion stopped the resource.
+    // Find a checkpoint that still has the resource, from before `pcs resource delete` set its
+    // `target-role` to stop it.
     let mut former = None;
     world.wait("a checkpoint that has the resource", || {
         let listed = world.run_ok(0, "pcs config checkpoint")?.stdout;
@@ -57,8 +58,8 @@ fn backup(world: &mut World) -> TestResult {
         "pcs config restore /var/all.tar.bz2",
         &["ser2: Successfully destroyed cluster", "The cluster has been restored"],
     )?;
-    // The first DC must still have the restored configuration, although its node daemon ran alone
-    // before.
+    // Start and stop one node alone before starting the whole cluster. The restored configuration
+    // must survive this.
     world.run_ok(0, "pcs cluster start")?;
     world.run_ok(0, "pcs cluster stop --force")?;
     world.run_ok(0, "pcs cluster start --all --wait")?;
@@ -182,8 +183,8 @@ fn orphan(world: &mut World) -> TestResult {
         world.until_output(1, "pcs status", &["left", "ORPHANED", "blocked"])?;
         world.run_ok(1, clean_up)?;
         world.until_absent(0, "pcs status", "left")?;
-        // A node's operation history can remain after the resource has disappeared from
-        // `pcs status`.
+        // Also wait for the operation history to go, because it can remain after the resource has
+        // disappeared from `pcs status`.
         world.until_absent(0, "cibadmin --query --scope status", "id=\"left\"")?;
         world.expect_failure(
             0,

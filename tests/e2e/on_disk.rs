@@ -26,7 +26,7 @@ fn full_log(world: &mut World) -> TestResult {
         );
         world.run_ok(full, &line)?;
     }
-    // Make both daemons write log messages.
+    // Make both the node daemon and the executor write log messages.
     let work = "crm_resource --refresh --resource r && pcs cluster reload corosync";
     world.run_ok(full, work)?;
     world.until_output(full, "pcs status", &["nothing can be logged in /var/log/pacemaker"])?;
@@ -120,7 +120,7 @@ fn deleted_files(world: &mut World) -> TestResult {
     )?;
     world.run_ok(0, "pcs resource create after ocf:test:journal --wait")?;
     world.run_ok(0, "pcs cluster stop --all")?;
-    // Delete the CIB files, so that the configuration can only come from the replicated log.
+    // Delete the CIB files, so that the configuration can only come from the Raft log.
     for node in 0..2 {
         world.run_ok(node, "rm -f /var/lib/pacemaker/cib/cib*")?;
     }

@@ -50,7 +50,8 @@ fn tested(world: &mut World) -> TestResult {
     world.run_ok(0, "chmod 755 /run/service")?;
     let mut failed = Vec::new();
     for (provider, name) in agents::list() {
-        // These two agents cannot start without IPVS or a disk, respectively.
+        // Skip agents that cannot start on this host: `connections` needs IPVS, and `HealthSMART`
+        // needs a disk.
         let needs = match name {
             "connections" => "test -e /proc/net/ip_vs",
             "HealthSMART" => "command -v smartctl && test -b /dev/sda",
@@ -110,8 +111,9 @@ fn own(world: &mut World) -> TestResult {
     let home = world.wait_started(0, "ip")?;
     world.expect_output(home, "ip -o address show dev eth0", &["172.25.0.100/24"])?;
     // The disk health must be red, because no disk has a petabyte free.
-    let told = ["#health_disk", "red", "ram_total", "tmp_free", "#health-cpu", "#health-iowait"];
-    world.until_output(0, "pcs node attribute; crm_mon -1A", &told)?;
+    let expected =
+        ["#health_disk", "red", "ram_total", "tmp_free", "#health-cpu", "#health-iowait"];
+    world.until_output(0, "pcs node attribute; crm_mon -1A", &expected)?;
     world.until_output(0, "crm_mon -1A", &["ifspeed", "10000"])?;
     let home = world.wait_started(0, "page")?;
     world.run_ok(home, "pgrep -fa '[c]rm_mon .*cluster.html'")?;

@@ -31,13 +31,14 @@ fn group(world: &World) -> TestResult<usize> {
         world.run_ok(0, &format!("pcs resource create {member} ocf:test:journal --group three"))?;
     }
     let home = world.wait_started(0, "c")?;
-    // Wait on every node, because a node that is disconnected later shows only the state it has
-    // received.
+    // Wait until every node sees the cluster idle. A node that the test disconnects later can only
+    // show the state it has received by then.
     (0..world.count()).try_for_each(|number| world.until_idle(number))?;
     Ok(home)
 }
 
-/// Returns a host's journal entries from index `since`, formatted as `RESOURCE ACTION begin|end`.
+/// Returns the operations that the test agent recorded on host `name`, from entry `since` onward,
+/// formatted as `RESOURCE ACTION begin|end`.
 fn done_on(world: &World, name: &str, since: usize) -> TestResult<Vec<String>> {
     let entries = world.journal.entries()?.into_iter().skip(since);
     let there = entries.filter(|entry| entry.host == name);
@@ -47,7 +48,8 @@ fn done_on(world: &World, name: &str, since: usize) -> TestResult<Vec<String>> {
 fn cut_off(world: &mut World) -> TestResult {
     let home = group(world)?;
     let name = world.name(home).to_owned();
-    // An isolated node cannot know whether the group still runs on the other node.
+    // Disconnect a node that does not run the group. It cannot know whether the group still runs,
+    // so it must show it as `UNCLEAN`.
     let other = (home + 1) % world.count();
     world.host(other).cut(0)?;
     let last_known = format!("Started {name} (UNCLEAN)");
@@ -122,7 +124,8 @@ fn changed_apart(world: &mut World) -> TestResult {
     world.run_ok(1, "pcs resource create more ocf:heartbeat:Dummy")?;
     world.host(0).reconnect(0)?;
     world.wait_online(0, 2)?;
-    // The node with fewer changes discards its changes.
+    // After the nodes reconnect, the one that made fewer changes must discard them and offer them
+    // as a patch.
     world.until_absent(0, "pcs resource config", "own0")?;
     world.until_output(0, "pcs status", &["cibadmin --patch"])?;
     let file = "$(ls /var/lib/pacemaker/cib/cib-diverged-*.patch)";
@@ -136,8 +139,8 @@ fn loose_cable(world: &mut World) -> TestResult {
     world.run_ok(0, "echo 600000 > /proc/sys/net/ipv4/neigh/eth0/retrans_time_ms")?;
     let (first, other) = (world.name(0).to_owned(), 1);
     let heard = |state: &str| {
-        let told = format!("link 0 to {first} is {state}");
-        world.log(other).lines().filter(|line| line.contains(&told)).count()
+        let message = format!("link 0 to {first} is {state}");
+        world.log(other).lines().filter(|line| line.contains(&message)).count()
     };
     let (down, up) = (heard("down"), heard("up"));
     world.host(0).cut(0)?;

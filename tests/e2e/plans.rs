@@ -14,8 +14,8 @@ pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
 const FENCE: &str = "pcs stonith fence ser3 --plan";
 const DOCTOR: &str = "pcs cluster doctor";
 
-/// A wrapper around `fence_lab` that knows no plug `nope`. It hides the actions that match the
-/// pattern in `/run/hidden-actions`.
+/// A wrapper around `fence_lab` that fails for the plug named `nope`. Its metadata omits the
+/// actions that match the pattern in `/run/hidden-actions`.
 const STRICT_AGENT: &str = r#"#!/bin/sh
 input=$(cat)
 case "$* $input" in
@@ -25,7 +25,7 @@ case "$* $input" in
 esac
 "#;
 
-/// Checks that the output of a command has all of `wanted` and none of `unwanted`.
+/// Checks that the output of a command contains all of `wanted` and none of `unwanted`.
 fn expect(world: &World, command: &str, wanted: &[&str], unwanted: &[&str]) -> TestResult {
     let text = world.run(0, command)?.combined();
     let is_right = wanted.iter().all(|one| text.contains(one))

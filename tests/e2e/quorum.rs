@@ -75,7 +75,8 @@ fn other_half(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs resource create one ocf:test:journal")?;
     let home = world.wait_started(0, "one")?;
     let (left, name) = (1 - home, world.name(home).to_owned());
-    // Without a delay, the peer would fence this node as soon as the power switch works again.
+    // Delay the fencing of the node that should survive. Otherwise the disconnected node would
+    // fence it as soon as the power switch works again.
     let delays = format!("pcmk_delay_base='{name}:0s;{}:600s'", world.name(left));
     world.run_ok(0, &format!("pcs stonith update power {delays}"))?;
     world.until_idle(0)?;
@@ -94,7 +95,8 @@ fn other_half(world: &mut World) -> TestResult {
 }
 
 fn cut_off(world: &mut World) -> TestResult {
-    // Without a delay, the other nodes would fence this node before the test could continue.
+    // Delay the fencing of ser1. Otherwise the other nodes would fence it before the test could run
+    // commands there.
     world.run_ok(0, "pcs stonith update power pcmk_delay_base='ser1:60s;ser2:0s;ser3:0s'")?;
     world.until_idle(0)?;
     world.host(0).cut(0)?;
@@ -127,7 +129,7 @@ fn lost_for_ever(world: &mut World) -> TestResult {
     world.wait_started_on(0, "one", 0)?;
     world.run_ok(0, "pcs resource create two ocf:test:journal")?;
     world.run_ok(0, "pcs cluster node remove ser3 --skip-offline")?;
-    // A node that was assumed lost comes back and must adopt the current configuration.
+    // Reboot a node that was assumed to be lost for good. It must adopt the current configuration.
     world.cluster.reboot(1)?;
     world.wait_online(0, 2)?;
     world.until_output(1, "pcs resource config", &["two"])?;
@@ -154,7 +156,7 @@ fn two_burnt(world: &mut World) -> TestResult {
         &["There is no quorum"],
     )?;
     world.until_output(0, "pcs status", &["Resource management is DISABLED", DECIDED])?;
-    // An operator starts a critical resource manually, and the cluster must not stop it.
+    // Start a resource manually, as an operator would. The cluster must not stop it.
     world.run_ok(0, "pcs resource debug-start one")?;
     world.host(0).kill(&World::role("node"))?;
     world.until_output(0, "pcs status", &["WITHOUT quorum", DECIDED])?;

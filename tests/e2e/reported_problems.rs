@@ -1,5 +1,5 @@
-//! Tests of the problems and waits that the node daemons report. Each must name its cause on every
-//! node, and must go when it is over.
+//! Tests of the problems and delays that the node daemons report in `pcs status`. Every node must
+//! show each one with its cause, and stop showing it once it is over.
 
 use crate::status_problems::{apply_remedy, problem};
 use crate::world::{TestResult, World, ensure};
@@ -17,7 +17,8 @@ pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
     ("daemons_report_a_running_fencing_and_repeated_fencings", || World::with_fencing(3, fencings)),
 ];
 
-/// Waits until `pcs status` on each host has exactly one line with `topic`, which contains `text`.
+/// Waits until, on each host, exactly one line of `pcs status` contains `topic`, and that line also
+/// contains `text`.
 fn shown_once(world: &World, topic: &str, text: &str) -> TestResult {
     (0..world.count()).try_for_each(|host| {
         world.until(host, "pcs status", &format!("one line with `{text}`"), |output| {

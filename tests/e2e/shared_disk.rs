@@ -1,8 +1,8 @@
 //! Tests of self-fencing with sbd, triggered by a message on a shared disk or by the loss of the
 //! other nodes.
 //!
-//! The shared disk is a file visible to all lab hosts. The watchdog is a dummy, so the sbd daemon
-//! itself shuts the host down.
+//! The shared disk is a file visible to all simulated hosts. The watchdog is a dummy, so the sbd
+//! daemon itself shuts the host down.
 
 use std::path::Path;
 
@@ -36,8 +36,8 @@ pub(crate) fn make_disk(world: &World) -> TestResult<String> {
     Ok(disk)
 }
 
-/// Starts `sbd watch` on a host, after checking that it refuses to start without a disk or a
-/// watchdog.
+/// Starts `sbd watch` on a host. First checks that the command refuses to start if it has neither a
+/// disk nor a watchdog.
 fn watch(world: &World, number: usize, disk: &str) -> TestResult {
     world.host(number).write_file("/etc/default/sbd", "SBD_WATCHDOG_DEV=/dev/null\n")?;
     world.expect_failure(number, "sbd watch", &["neither a disk"])?;
@@ -89,7 +89,8 @@ fn fenced_through_the_disk(world: &mut World) -> TestResult {
     world.run_ok(0, "pgrep -x sbd")?;
     world.cluster.start_all()?;
     world.wait_online(0, 3)?;
-    // A node without an sbd daemon would keep running while the cluster considers it fenced.
+    // Check that a reset message to a node without an sbd daemon is refused. Otherwise the node
+    // would keep running while the cluster considers it fenced.
     world.run_ok(0, "sbd allocate ser3")?;
     world.until_output(
         0,
@@ -102,16 +103,19 @@ fn fenced_through_the_disk(world: &mut World) -> TestResult {
     let program = world.run_ok(0, "command -v sbd")?.stdout;
     let create = "pcs stonith create disk fence_sbd pcmk_host_list='ser1 ser2 ser3'";
     world.run_ok(0, &format!("{create} devices={disk} sbd_path={}", program.trim()))?;
-    // The agent's monitor action rejects a regular file, but fencing still works.
+    // Wait until the device is available for fencing. That works although the monitor action of
+    // `fence_sbd` rejects a regular file as a disk.
     world.until_output(0, "stonith_admin --list ser3", &["disk"])?;
     world.run_ok(0, "pcs resource create one ocf:test:journal")?;
-    // The resource can move while the device fails to start on one node after another.
+    // Wait until the cluster is idle before locating the resource. It can move while the fence
+    // device fails to start on one node after another.
     world.wait_started(0, "one")?;
     world.until_idle(0)?;
     let home = world.wait_started(0, "one")?;
     let observer = (home + 1) % 3;
     let name = world.name(home).to_owned();
-    // The isolated node keeps running and would continue to serve the resource.
+    // Disconnect the resource's node. It stays powered on, so it would continue to run the resource
+    // unless it is fenced.
     world.host(home).cut(0)?;
     world.wait_moved(observer, "one", home)?;
     ensure(!world.host(home).is_up(), || format!("{name} was not ended"))?;
@@ -130,7 +134,8 @@ fn fenced_by_the_watchdog(world: &mut World) -> TestResult {
         world.run_ok(number, "touch /var/lib/watchdog")?;
     }
     world.cluster.set_up("mycluster")?;
-    // Use a generous timeout, because a busy machine can stall a host long enough to reset it.
+    // Use a generous timeout, because a busy machine can stall a host long enough for its watchdog
+    // to reset it.
     let enable = "pcs stonith sbd enable watchdog=/var/lib/watchdog SBD_WATCHDOG_TIMEOUT=8";
     world.expect_output(0, enable, &["ser2: SBD pre-enabling checks done", "ser3: sbd enabled"])?;
     world.expect_output(
@@ -165,7 +170,8 @@ fn fenced_by_the_watchdog(world: &mut World) -> TestResult {
     world.until_output(observer, "pcs stonith history", &["watchdog"])?;
     world.cluster.reboot(home)?;
     world.wait_online(observer, 3)?;
-    // A node that exits before all its resources have stopped has not shut down cleanly.
+    // Make a stop outlast `shutdown-escalation`. A node whose daemon exits before all its resources
+    // have stopped must not count as cleanly shut down.
     world.run_ok(observer, "pcs property set shutdown-escalation=3s")?;
     let slow = format!("stop_time=600 slow_on={name} op stop timeout=900s");
     world.run_ok(observer, &format!("pcs resource create slow ocf:test:journal {slow}"))?;
@@ -189,7 +195,8 @@ fn fenced_by_the_watchdog(world: &mut World) -> TestResult {
         &["ser1: YES | YES |  NO", "ser2: YES | YES |  NO"],
     )?;
     for number in 0..3 {
-        // Only writing `V` disarms a watchdog. Exiting the process does not.
+        // Check that sbd has disarmed the watchdog by writing `V`. Merely exiting does not disarm
+        // it.
         world.expect_output(number, "tr -d '\\000' < /var/lib/watchdog", &["V"])?;
     }
     world.expect_output(

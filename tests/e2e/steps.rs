@@ -24,7 +24,8 @@ struct Postcondition {
     absent: Option<&'static str>,
 }
 
-/// Creates a step whose command must succeed.
+/// Creates a test step that runs `line` on host `on`. The command must succeed and print all
+/// `expected` strings.
 pub(crate) const fn succeeds(
     on: usize,
     line: &'static str,
@@ -33,7 +34,8 @@ pub(crate) const fn succeeds(
     exits_with(on, line, 0, expected)
 }
 
-/// Creates a step whose command must fail with exit status 1.
+/// Creates a test step that runs `line` on host `on`. The command must exit with status 1 and print
+/// all `expected` strings.
 pub(crate) const fn fails(
     on: usize,
     line: &'static str,
@@ -42,7 +44,8 @@ pub(crate) const fn fails(
     exits_with(on, line, 1, expected)
 }
 
-/// Creates a step whose command must exit with `code`.
+/// Creates a test step that runs `line` on host `on`. The command must exit with `code` and print
+/// all `expected` strings.
 pub(crate) const fn exits_with(
     on: usize,
     line: &'static str,
@@ -83,15 +86,18 @@ impl Step {
 
     fn execute(&self, world: &World) -> TestResult {
         let output = world.run(self.on, self.line)?;
-        let told = || format!("{}# {}\n{}", world.name(self.on), self.line, output.combined());
+        let transcript =
+            || format!("{}# {}\n{}", world.name(self.on), self.line, output.combined());
         ensure(output.code == self.code, || {
-            format!("ended with {}, not with {}:\n{}", output.code, self.code, told())
+            format!("ended with {}, not with {}:\n{}", output.code, self.code, transcript())
         })?;
         let text = output.combined();
         for needle in self.expected {
-            ensure(text.contains(needle), || format!("does not say `{needle}`:\n{}", told()))?;
+            ensure(text.contains(needle), || {
+                format!("does not say `{needle}`:\n{}", transcript())
+            })?;
         }
-        ensure(!text.contains("panicked"), told)?;
+        ensure(!text.contains("panicked"), transcript)?;
         self.then.iter().flatten().try_for_each(|then| self.wait(world, then))
     }
 
@@ -127,8 +133,8 @@ fn is_covered(steps: &[&[Step]], command: &str) -> bool {
     lines.any(|line| line.split([';', '|', '&', '(']).any(typed))
 }
 
-/// Checks that every pcs command has a step, and that every command that contacts other hosts also
-/// has a step with a node down.
+/// Checks that every pcs command is run by a test step, and that every command that contacts other
+/// hosts is also run while a node is down.
 pub(crate) fn check_complete(all: &[&[Step]], with_a_node_down: &[&[Step]]) -> TestResult {
     let mut missing = Vec::new();
     let others = crate::absent_steps::MULTI_HOST_COMMANDS;
@@ -137,9 +143,11 @@ pub(crate) fn check_complete(all: &[&[Step]], with_a_node_down: &[&[Step]]) -> T
             missing.push(format!("pcs {command}"));
         }
         // A command with one of these options contacts other hosts.
-        let told = ["--skip-offline", "--request-timeout"];
-        let told = told.iter().any(|option| arguments.contains(option));
-        if (told || others.contains(&command.as_str())) && !is_covered(with_a_node_down, &command) {
+        let timeouts = ["--skip-offline", "--request-timeout"];
+        let timeouts = timeouts.iter().any(|option| arguments.contains(option));
+        if (timeouts || others.contains(&command.as_str()))
+            && !is_covered(with_a_node_down, &command)
+        {
             missing.push(format!("pcs {command}, with a node down"));
         }
     }

@@ -32,9 +32,9 @@ fn forced_stop(world: &mut World) -> TestResult {
     world.expect_failure(0, "pcs cluster stop ser2 ser3", &["loss of the quorum"])?;
     world.run_ok(0, "pcs cluster stop ser2 ser3 --force")?;
     for resource in ["r2", "r3"] {
-        let story = world.journal.entries_of(resource)?;
-        ensure(story.iter().any(|line| line.ends_with("stop end")), || {
-            format!("{resource} was left running: {story:?}")
+        let entries = world.journal.entries_of(resource)?;
+        ensure(entries.iter().any(|line| line.ends_with("stop end")), || {
+            format!("{resource} was left running: {entries:?}")
         })?;
     }
     // Force the stop locally on the last node, which has no quorum.
@@ -93,7 +93,8 @@ fn full_disk_of_a_pair(world: &mut World) -> TestResult {
     world.run_ok(well, "pcs constraint location r prefers ser2=100")?;
     world.wait_started_on(well, "r", sick)?;
     world.fill_the_disk(sick)?;
-    // Use up the space reserved for the replicated log, so that no further change can be committed.
+    // Make large configuration changes to use up the space reserved for the Raft log on the full
+    // disk, so that no further change can be committed.
     world.run_ok(
         well,
         "(echo '<crm_config><cluster_property_set id=\"big\"><nvpair id=\"big-1\" name=\"note\" \

@@ -1,5 +1,5 @@
-//! Runs the standard tutorial verbatim on two and three nodes, and tests behavior specific to
-//! two-node clusters.
+//! Runs the usual Pacemaker setup tutorial verbatim on two and three nodes, and tests behavior
+//! specific to two-node clusters.
 
 use std::io::Write as _;
 use std::process::Stdio;
@@ -54,15 +54,15 @@ fn form(world: &World, spelling: Spelling) -> TestResult {
     match spelling {
         Spelling::Old => {
             let line = format!("pcs cluster auth {names}");
-            let said = at_a_terminal(world, 0, &line, &["hacluster", PASSWORD])?;
-            ensure(said.contains("Username") && said.contains("Password"), || {
-                format!("`{line}` asks for no user or no password:\n{said}")
+            let output = at_a_terminal(world, 0, &line, &["hacluster", PASSWORD])?;
+            ensure(output.contains("Username") && output.contains("Password"), || {
+                format!("`{line}` asks for no user or no password:\n{output}")
             })?;
-            ensure(!said.contains(PASSWORD), || format!("the password was shown:\n{said}"))?;
-            ensure(said.contains("deprecated") && said.contains("pcs host auth"), || {
-                format!("`{line}` does not name the new spelling:\n{said}")
+            ensure(!output.contains(PASSWORD), || format!("the password was shown:\n{output}"))?;
+            ensure(output.contains("deprecated") && output.contains("pcs host auth"), || {
+                format!("`{line}` does not name the new spelling:\n{output}")
             })?;
-            ensure(said.contains("ser2: Authorized"), || format!("not authorized:\n{said}"))?;
+            ensure(output.contains("ser2: Authorized"), || format!("not authorized:\n{output}"))?;
             world.expect_output(
                 0,
                 &format!("pcs cluster setup --name mycluster {names} totem token=1000"),
@@ -134,13 +134,15 @@ fn look(world: &World) -> TestResult {
     ensure(links.stdout.matches(":\tconnected").count() == world.count() - 1, || {
         format!("not all others are connected:\n{}", links.stdout)
     })?;
-    let said = world.expect_output(
+    let output = world.expect_output(
         0,
         "pcs status corosync",
         &["Membership information", "Nodeid", "(local)"],
     )?;
     for name in names {
-        ensure(said.stdout.contains(name), || format!("{name} is no member:\n{}", said.stdout))?;
+        ensure(output.stdout.contains(name), || {
+            format!("{name} is no member:\n{}", output.stdout)
+        })?;
     }
     world.run_ok(0, "pcs property set stonith-enabled=false")?;
     world.expect_output(0, "pcs property", &["stonith-enabled", "false"])?;
@@ -182,7 +184,7 @@ fn serve(world: &World) -> TestResult {
     world.expect_output(address, "ip -brief address show dev eth0", &["172.25.0.100/"])?;
     world.run_ok(old, "/etc/init.d/webserver status")?;
     world.until_idle(last)?;
-    let said = world.expect_output(
+    let output = world.expect_output(
         last,
         "pcs status",
         &[
@@ -201,8 +203,8 @@ fn serve(world: &World) -> TestResult {
             "pcsd: active",
         ],
     )?;
-    ensure(!said.stdout.contains("Failed Resource Actions"), || {
-        format!("something failed:\n{}", said.stdout)
+    ensure(!output.stdout.contains("Failed Resource Actions"), || {
+        format!("something failed:\n{}", output.stdout)
     })
 }
 
@@ -249,16 +251,16 @@ fn move_about(world: &World, spelling: Spelling) -> TestResult {
     world.wait_moved(0, "web", target)?;
     world.expect_output(0, "pcs constraint", &[&target_name])?;
     world.run_ok(0, "pcs resource clear webgroup")?;
-    let said = world.run_ok(0, "pcs constraint")?;
-    ensure(!said.stdout.contains("cli-ban"), || format!("still banned:\n{}", said.stdout))?;
+    let output = world.run_ok(0, "pcs constraint")?;
+    ensure(!output.stdout.contains("cli-ban"), || format!("still banned:\n{}", output.stdout))?;
     world.until_idle(0)?;
 
     world.expect_failure(0, "pcs resource move ClusterIP ser9", &["ser9"])?;
     world.run_ok(0, "pcs resource delete web")?;
     // Deleting a resource must also remove its operation history.
     world.wait("the history of web to go", || {
-        let said = world.run(0, "crm_resource -W -r web")?;
-        Ok(said.stderr.contains("Resource 'web' not found"))
+        let output = world.run(0, "crm_resource -W -r web")?;
+        Ok(output.stderr.contains("Resource 'web' not found"))
     })?;
     world.expect_output(0, "pcs resource", &["ClusterIP"])?;
     Ok(())
@@ -297,8 +299,8 @@ fn orderly_leave(world: &mut World) -> TestResult {
     world.wait_started_on(0, "one", 0)?;
     world.run_ok(0, "pcs resource create two ocf:test:journal")?;
     world.wait_started_on(0, "two", 0)?;
-    // The node's stored state records that ser2 left cleanly, so it may run resources alone after a
-    // reboot.
+    // Crash and reboot ser1. It has stored that ser2 left cleanly, so it must run the resources
+    // alone again.
     world.crash(0)?;
     world.cluster.reboot(0)?;
     world.wait_started_on(0, "one", 0)?;
@@ -319,10 +321,10 @@ fn stopped_together(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs cluster start")?;
     world.until_output(0, "pcs status", &["ser2", "ait"])?;
     crate::world::pause(std::time::Duration::from_secs(3));
-    let said = world.run(0, "pcs status")?;
+    let output = world.run(0, "pcs status")?;
     ensure(
-        said.combined().to_lowercase().contains("wait") && said.combined().contains("ser2"),
-        || format!("does not say for whom it waits:\n{}", said.combined()),
+        output.combined().to_lowercase().contains("wait") && output.combined().contains("ser2"),
+        || format!("does not say for whom it waits:\n{}", output.combined()),
     )?;
     ensure(world.journal.count("one", "start begin")? == before, || {
         "it serves without the other".to_owned()

@@ -1,7 +1,7 @@
 //! Tests of two-node clusters with sbd, the built-in fence agents, and startup under systemd.
 //!
-//! The watchdog is a regular file, so the sbd daemon itself shuts a host down. `kernels watchdog`
-//! tests a real watchdog and systemd.
+//! The watchdog is a regular file, so the sbd daemon itself shuts a host down. A real watchdog and
+//! systemd are covered by the separate test `kernels watchdog`.
 
 use crate::shared_disk::{all_are_guarded, make_disk};
 use crate::world::{TestResult, World, ensure};
@@ -39,7 +39,8 @@ fn orderly_stops(world: &mut World) -> TestResult {
     both_are_guarded(world)?;
     world.expect_failure(0, "pcs cluster doctor", &warnings)?;
 
-    // The tie breaker is ser1, because it has the lower node id.
+    // Stop ser1, which is the tie breaker because it has the lower node ID. ser2 must continue
+    // alone.
     world.run_ok(0, "pcs cluster stop")?;
     world.wait_started_on(1, "one", 1)?;
     world.until_output(0, "pgrep -l -x sbd-feeder", &["sbd-feeder"])?;
@@ -67,7 +68,8 @@ fn orderly_stops(world: &mut World) -> TestResult {
     both_are_guarded(world)?;
     ensure(world.host(0).is_up() && world.host(1).is_up(), || "a host was reset".to_owned())?;
 
-    // The tie breaker is ser1 again, so a real partition resets ser2.
+    // Disconnect ser2. With both nodes online, ser1 is the tie breaker again, so ser2 must reset
+    // itself.
     world.host(1).cut(0)?;
     world.wait("the reset of ser2", || Ok(!world.host(1).is_up()))?;
     world.wait_started_on(0, "one", 0)?;
@@ -127,7 +129,8 @@ fn built_in_agents(world: &mut World) -> TestResult {
 
 fn under_systemd(world: &mut World) -> TestResult {
     let units = format!("{SOURCES}/pcsd/units");
-    // These dependency types would make systemd propagate an automatic restart.
+    // Check that no unit uses a dependency type through which systemd would propagate an automatic
+    // restart to another unit.
     let strict = "^(Requires|RequiredBy|Requisite|BindsTo|PartOf|PropagatesStopTo)=";
     let found = world.run(0, &format!("grep -E '{strict}' {units}/*.service"))?;
     ensure(found.code == 1, || found.combined())?;

@@ -1,5 +1,5 @@
-//! The fixture for end-to-end tests: lab hosts running Systole, command assertions, and waits with
-//! timeouts.
+//! The fixture for end-to-end tests: simulated hosts running Systole, command assertions, and waits
+//! with timeouts.
 
 use std::fmt::Write as _;
 use std::path::PathBuf;
@@ -47,7 +47,8 @@ pub(crate) fn ensure(so: bool, text: impl FnOnce() -> String) -> TestResult {
 /// The timeout for all waits. It is generous so that tests pass on a busy machine.
 pub(crate) const WAIT_TIMEOUT: Duration = Duration::from_secs(90);
 
-/// Returns a missing prerequisite of the lab and how to install it, or `None` if the tests can run.
+/// Returns a missing prerequisite for simulating hosts and how to install it, or `None` if the
+/// tests can run.
 pub(crate) fn missing() -> Option<String> {
     if let Err(error) = lab::enter::check() {
         return Some(error.to_string());
@@ -71,7 +72,8 @@ pub(crate) fn missing() -> Option<String> {
 /// The directory with the hosts' disks, used to report the logs of a test that times out.
 static DIRECTORY: Mutex<Option<PathBuf>> = Mutex::new(None);
 
-/// Starts a thread that reports a failure and aborts the process, and thus the lab, after `time`.
+/// Starts a thread that, after `time`, reports a failure and aborts the process, which also ends
+/// the simulated hosts.
 pub(crate) fn start_test_timeout(time: Duration, report: fn(&str)) {
     std::thread::spawn(move || {
         pause(time);
@@ -84,7 +86,7 @@ pub(crate) fn start_test_timeout(time: Duration, report: fn(&str)) {
     });
 }
 
-/// Lists the lab's processes with their states and wait channels.
+/// Lists the processes of all simulated hosts with their states and wait channels.
 fn processes() -> String {
     let listed = Command::new("ps").args(["-eo", "pid,ppid,stat,wchan:24,etimes,args"]).output();
     listed.map_or_else(
@@ -93,7 +95,8 @@ fn processes() -> String {
     )
 }
 
-/// The fixture of one test: the lab hosts, their power switch and the test agent's journal.
+/// The fixture of one test: the simulated hosts, their power switch, and the journal in which the
+/// test resource agent records its operations.
 pub(crate) struct World {
     pub(crate) cluster: Cluster,
     pub(crate) journal: Journal,
@@ -112,7 +115,8 @@ impl World {
         *DIRECTORY.lock().unwrap_or_else(PoisonError::into_inner) = Some(directory.clone());
         let journal = Journal::install(&directory)?;
         let noted = journal.clone();
-        // Ignore write errors, because an unwritable journal fails the test anyway.
+        // Record each power-off in the test agent's journal. Ignore write errors, because an
+        // unwritable journal fails the test anyway.
         let power =
             PowerSwitch::install(&directory, move |host| drop(noted.record_host_lost(host)))?;
         let program = PathBuf::from(crate::program::path());
@@ -383,7 +387,7 @@ impl World {
         dc.ok_or_else(|| TestError("there is no DC".to_owned()))
     }
 
-    /// Simulates a power loss of a host and records it in the journal.
+    /// Simulates a power loss of a host, and records it in the journal of the test resource agent.
     pub(crate) fn crash(&mut self, number: usize) -> TestResult {
         let name = self.name(number).to_owned();
         let journal = &self.journal;

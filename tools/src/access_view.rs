@@ -47,7 +47,8 @@ const DENIED: Mark =
 const MARKS: [Mark; 3] = [WRITABLE, READABLE, DENIED];
 const NO_COLOR: &str = "\x1b[0m";
 
-/// The start of each namespace prefix. The access level follows it.
+/// The start of the XML namespace prefix that marks an element's access level, as in
+/// `pcmk-access-readable`.
 const PREFIX: &str = "pcmk-access-";
 
 /// Returns the CIB annotated with the access rights of `user`.
@@ -68,8 +69,8 @@ pub(crate) fn print(document: &Element, user: &str, grants: &Grants, style: Styl
     out
 }
 
-/// Returns a copy of `element` in which each element whose access level differs from its parent's
-/// has a namespace prefix.
+/// Returns a copy of `element` that shows access levels. An element gets a namespace prefix if its
+/// access level differs from its parent's.
 fn mark(
     element: &Element,
     place: &mut Vec<usize>,
@@ -100,8 +101,8 @@ fn mark(
     marked
 }
 
-/// Converts one line of prefixed XML to the text or color style. `open` holds the marks of the
-/// enclosing elements.
+/// Converts one line of XML whose namespace prefixes give access levels to the text or color style.
+/// `open` holds the access levels of the enclosing elements.
 fn write_line(line: &str, style: Style, open: &mut Vec<&Mark>, out: &mut String) {
     let tag = line.trim_start();
     let indent = &line[..line.len() - tag.len()];
@@ -147,17 +148,18 @@ mod tests {
             r#"<cib><configuration><resources><primitive id="a"><!-- why --></primitive></resources><acls><acl_role id="r"><acl_permission id="p1" kind="read" xpath="/cib"/><acl_permission id="p2" kind="write" reference="a"/><acl_permission id="p3" kind="deny" xpath="//acls"/></acl_role><acl_target id="ann"><role id="r"/></acl_target></acls></configuration></cib>"#,
         )
         .unwrap();
-        let said = |style| print(&document, "ann", &grants(&document, "ann", &[]).unwrap(), style);
-        let text = said(Style::Text);
+        let output =
+            |style| print(&document, "ann", &grants(&document, "ann", &[]).unwrap(), style);
+        let text = output(Style::Text);
         let expected = "<!-- ACLs as evaluated for user ann -->\nvvv---[ READABLE ]---vvv\n<cib>\n  <configuration>\n    <resources>\n      \n      vvv---[ WRITABLE ]---vvv\n      <primitive id=\"a\">\n        <!-- why -->\n      </primitive>\n    </resources>\n    \n    vvv---[ ~DENIED~ ]---vvv\n    <acls>\n";
         assert!(text.starts_with(expected), "{text}");
-        let text = said(Style::Color);
+        let text = output(Style::Color);
         assert!(
             text.contains("      \x1b[32m</primitive>\x1b[0m\n    \x1b[34m</resources>"),
             "{text}"
         );
         assert!(text.contains("\x1b[31m<role id=\"r\"/>\x1b[0m\n"), "{text}");
-        let text = said(Style::Namespace);
+        let text = output(Style::Namespace);
         assert!(text.contains("<pcmk-access-writable:primitive id=\"a\">"), "{text}");
         assert!(cib::parse(&text).is_ok());
         assert!(grants(&document, "root", &[]).is_none());

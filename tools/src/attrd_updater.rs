@@ -64,7 +64,8 @@ fn execute(options: &Options, arguments: &[String], xml: bool) -> Result<ToolOut
         "refresh",
     ]);
     if operation == Some("refresh") {
-        // A refresh has nothing to do, because every member always holds all values.
+        // Only check the connection. A refresh has nothing to do, because every node always holds
+        // all values.
         Live::connect(TOOL).map_err(|error| unreachable(&error))?;
         return Ok(ToolOutput::default());
     }

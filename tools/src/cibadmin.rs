@@ -170,7 +170,8 @@ fn request(command: &str, options: &Options, xml: Option<Element>) -> Result<Req
         }
         "replace" => Request::Replace { target, xml: needed(xml)? },
         "delete" | "delete-all" => {
-            // An XPath identifies the elements by itself, so any XML input is ignored.
+            // Ignore any XML input if an XPath is given, because that identifies the elements by
+            // itself.
             let xml = xml.filter(|_| !matches!(target, Target::XPath(_)));
             match command {
                 "delete" => Request::Delete { target, xml },

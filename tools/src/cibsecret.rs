@@ -149,7 +149,7 @@ impl ResourceConfig {
     }
 }
 
-/// A command that operates on one resource parameter.
+/// The context of a `cibsecret` command that operates on one resource parameter.
 struct SecretCommand<'a> {
     secrets: Secrets,
     resource: &'a str,
@@ -180,8 +180,8 @@ impl SecretCommand<'_> {
     }
 
     fn set(&mut self, value: &str) -> Result<ToolOutput, ToolOutput> {
-        // Store the secret first, so that the placeholder in the CIB never refers to a missing
-        // value.
+        // Store the secret before writing the `lrm://` placeholder to the CIB, so that the
+        // placeholder never refers to a missing value.
         let warnings = self.store_secret(value)?;
         if let Some(document) = &mut self.document
             && document.value(self.parameter) != Some(MARK)
@@ -222,7 +222,8 @@ impl SecretCommand<'_> {
         if let Some(document) = &mut self.document {
             match document.value(self.parameter) {
                 Some(MARK) => document.set(self.parameter, &value)?,
-                // The parameter was changed or removed in the CIB in the meantime.
+                // Fail, because the CIB no longer has the `lrm://` placeholder: the parameter was
+                // changed or removed in the meantime.
                 _ => self.check_still_secret()?,
             }
         }
@@ -231,7 +232,8 @@ impl SecretCommand<'_> {
     }
 
     fn delete(&mut self) -> Result<ToolOutput, ToolOutput> {
-        // Update the CIB first, so that the placeholder never refers to a missing value.
+        // Remove the parameter from the CIB before deleting the secret, so that its `lrm://`
+        // placeholder never refers to a missing value.
         if let Some(document) = &mut self.document {
             document.delete(self.parameter)?;
         }
@@ -243,7 +245,8 @@ impl SecretCommand<'_> {
         self.document.as_ref().map_or(Ok(()), |document| self.check_is_secret(document))
     }
 
-    /// Returns an error unless the parameter's value in the CIB is the secret placeholder.
+    /// Returns an error unless the parameter's value in the CIB is `lrm://`, the placeholder for a
+    /// secret.
     fn check_is_secret(&self, document: &ResourceConfig) -> Result<(), ToolOutput> {
         let (resource, parameter) = (self.resource, self.parameter);
         match document.value(parameter) {
@@ -334,8 +337,8 @@ fn send_to_peers(request: Request, values: &[(String, String)]) -> String {
     warnings
 }
 
-/// Returns the nodes to contact, and an error message for each node that has no token. Both are
-/// empty if there is no `corosync.conf`.
+/// Returns the cluster nodes whose pcsd can be contacted, and an error message for each node for
+/// which this host has no pcsd authentication token. Both are empty if there is no `corosync.conf`.
 fn peer_hosts() -> Result<(Vec<RemoteHost>, Vec<String>), String> {
     let path = hosts::paths().corosync_conf();
     let bytes = match std::fs::read(&path) {

@@ -32,7 +32,7 @@ const SPECS: [Spec; 14] = [
     ('V', "version", Takes::Nothing),
 ];
 
-/// The polling interval of `-m`.
+/// The interval at which `corosync-quorumtool -m` polls for changes.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// The exit status without quorum. Scripts depend on its value.

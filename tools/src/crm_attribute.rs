@@ -89,7 +89,7 @@ pub(super) fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     execute(&options, arguments, xml).map_err(|answer| frame::failed(TOOL, arguments, xml, answer))
 }
 
-/// The operation to perform on the attribute.
+/// The operation that `crm_attribute` performs on an attribute.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Command {
     Query,
@@ -208,8 +208,8 @@ fn execute(options: &Options, arguments: &[String], xml: bool) -> Result<ToolOut
     }
     let mut source = CibSource::open().map_err(|error| not_connected(&error))?;
     let document = match (&mut source, section) {
-        // Agents set transient attributes during operations, which must not time out because of a
-        // slow disk.
+        // For a transient attribute, read the CIB without waiting for pending disk writes. Agents
+        // set these attributes during operations, which must not time out because of a slow disk.
         (CibSource::Live(cluster), Section::Status) => cluster.query_at_once(),
         (source, _) => source.query(),
     };
@@ -344,8 +344,8 @@ fn query(
     found_or_default(options, selector, values.collect(), arguments, xml)
 }
 
-/// Queries transient attributes from the node daemon, which also has the private ones that are not
-/// in the CIB.
+/// Queries transient attributes from the node daemon, which also knows the private attributes that
+/// are never written to the CIB.
 fn query_transient(
     options: &Options,
     selector: &AttributeSelector,
@@ -454,7 +454,8 @@ fn update(
     if selector.pattern.is_some() && found.is_empty() {
         return Ok(ToolOutput::default());
     }
-    // Other sections may not exist yet, so the change must target the whole CIB.
+    // Target the whole CIB unless the section is `nodes` or `status`, because any other section may
+    // not exist yet.
     let target = || match selector.section.document_section() {
         section @ ("nodes" | "status") => Target::Section(section.to_owned()),
         _ => Target::Document,
@@ -492,7 +493,8 @@ fn delete(
 ) -> Result<ToolOutput, ToolOutput> {
     let found = selector.find(document);
     if selector.pattern.is_none() && found.len() > 1 {
-        // Pacemaker exits with success in this case, and scripts depend on that.
+        // List the matches and delete nothing. Pacemaker exits with success for an ambiguous name,
+        // and scripts depend on that.
         return Ok(list_ambiguous(selector, &found));
     }
     let set = selector.set.iter().map(|id| format!(" set={id}")).collect::<String>();

@@ -151,7 +151,8 @@ fn begin(options: &Options, arguments: &[String]) -> Result<ExitCode, ToolOutput
     if options.has("simple-status") {
         return Ok(simple(options).print());
     }
-    // In one-shot mode, the program exits before any event could reach the external agent.
+    // Start following events for `--external-agent`, except in one-shot mode, where the program
+    // exits before any event could arrive.
     if let Some(agent) = agent.filter(|_| !options.has("one-shot")) {
         if target.is_none() && !std::io::stdout().is_terminal() {
             agent.follow();
@@ -178,7 +179,7 @@ fn target(options: &Options) -> Option<&Path> {
 fn is_once(options: &Options, form: OutputFormat) -> bool {
     let is_file = || options.has("xml-file") || matches!(CibSource::offline(), Ok(Some(_)));
     options.has("one-shot")
-        // A CIB file does not change by itself.
+        // Show a CIB file only once, because it does not change by itself.
         || is_file()
         || matches!(form, OutputFormat::Xml | OutputFormat::OldXml | OutputFormat::Text)
         || (form == OutputFormat::Html && target(options).is_none())
@@ -291,7 +292,7 @@ fn read_status(
     wanted: &DisplayOptions,
     warns: bool,
 ) -> Result<(Element, ClusterSnapshot, Vec<String>), ReadError> {
-    // A saved CIB may use an old schema.
+    // Upgrade a CIB from a file to the current schema, because it may use an old one.
     let current = |cib: Element| cib::upgrade::to_current(&cib).unwrap_or(cib);
     let saved = match options.value("xml-file") {
         Some(file) => Some(CibSource::File(file.into())),
@@ -366,8 +367,9 @@ fn show(
             let lines: String = warnings.iter().map(|text| format!("  * {text}\n")).collect();
             ToolOutput::text(match (lines.as_str(), is_once(options, form)) {
                 ("", _) => state,
-                // One-shot output has the warnings last, because scripts parse its beginning. A
-                // live screen has them first, because its end may be cut off.
+                // In one-shot output, put the warnings last, because scripts parse the beginning of
+                // the output. On a live screen, put them first, because the bottom of the screen
+                // may be cut off.
                 (lines, true) => format!("{state}\nWarnings:\n{lines}"),
                 (lines, false) => format!("Warnings:\n{lines}\n{state}"),
             })
@@ -456,7 +458,7 @@ fn html_frame(options: &Options) -> monitor_html::PageOptions<'_> {
         title: options.value("html-title"),
         stylesheet: options.value("html-stylesheet"),
         header: options.has("html-cgi") || options.has("web-cgi"),
-        // A page that is written only once needs no automatic refresh.
+        // Make the HTML page reload itself only if it is rewritten periodically.
         refresh: (!is_once(options, OutputFormat::Html))
             .then(|| interval.unwrap_or(DEFAULT_INTERVAL_MS).div_ceil(1000)),
     }

@@ -53,7 +53,8 @@ fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     };
     let xml = frame::wants_xml(&options)?;
     let output = match command {
-        // The executor passes the node name to resource agents, so no connection is needed.
+        // Use the node name that is passed to resource agents in the environment, if set. This
+        // avoids connecting to the daemon.
         "name" => match std::env::var("OCF_RESKEY_CRM_meta_on_node") {
             Ok(name) if !name.is_empty() && !xml => Ok(ToolOutput::text(format!("{name}\n"))),
             _ => info().and_then(|info| describe(command, "", &info, xml.then_some(arguments))),
@@ -76,8 +77,8 @@ fn not_connected(error: LiveError) -> ToolOutput {
     ToolOutput::fail(error.code(), format!("error: Could not connect to controller: {error}"))
 }
 
-/// Formats the result of a node query. If `xml` is `Some`, the output is XML and echoes those
-/// arguments.
+/// Formats the result of a node query. If `xml` is `Some`, the output is XML and includes that
+/// slice as the command line.
 fn describe(
     command: &str,
     id: &str,

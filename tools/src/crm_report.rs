@@ -145,7 +145,7 @@ fn extract_archive(archive: &Path, directory: &Path) -> Result<(), ToolOutput> {
     let made = std::fs::DirBuilder::new().recursive(true).mode(0o700).create(directory);
     made.map_err(|error| failed(directory, error))?;
     for (name, content) in files {
-        // File names come from other nodes and must not escape the directory.
+        // Skip file names that could escape the directory, because they come from other nodes.
         let safe = Path::new(&name)
             .components()
             .all(|part| matches!(part, std::path::Component::Normal(_)));

@@ -66,7 +66,8 @@ fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
             Err((code, _)) => *code,
         };
         let _infallible = match &checked {
-            // A `date_spec` rule recurs, so it is not described as "still in effect".
+            // Use different wording for a `date_spec` rule. It recurs, so "still in effect" does
+            // not fit.
             Ok(Effect::Within) if has_date_spec(&document, id) => {
                 writeln!(output.out, "Rule {id} satisfies conditions")
             }

@@ -165,7 +165,7 @@ fn edit_in_editor(path: &Path) -> Done {
             "No value for EDITOR defined; set it to the name of your editor",
         ));
     };
-    // The editor command may include options, as in `emacs -nw`.
+    // Split the editor command into words, because it may include options, as in `emacs -nw`.
     let mut words = editor.split_whitespace();
     let program = words.next().unwrap_or_default();
     match Command::new(program).args(words).arg(path).status() {
@@ -183,7 +183,7 @@ fn prepare_shadow(command: &'static str, options: &Options) -> Result<String, To
     let path = cib_source::shadow_path(name);
     let store = |document: &cib::Element| {
         if let Some(directory) = path.parent() {
-            // A failure here is reported when the file is written.
+            // Ignore a failure to create the directory, because writing the file then reports it.
             let _made_or_there = std::fs::create_dir_all(directory);
         }
         cib_source::write(&path, document)

@@ -345,7 +345,7 @@ fn answer(options: &Options, arguments: &[String]) -> Result<ToolOutput, Failure
     if let Some(tree) = plan.graph.take() {
         let graph = TransitionGraph::from_xml(&tree)
             .map_err(|error| (ExitCode::Software, error.to_string()))?;
-        // Free the tree now, so that the simulation results can reuse its memory.
+        // Free the transition graph's XML now, so that the simulation results can reuse its memory.
         drop(tree);
         let failures = specs(options, "op-fail")?;
         let known = simulation::known(&pengine::status::read(&document, now, &scheduler));
@@ -363,8 +363,8 @@ fn answer(options: &Options, arguments: &[String]) -> Result<ToolOutput, Failure
                 out.push_str(&format!("{}\n", step.text()));
             }
             let mut revised = pengine::status::read(&document, now, &scheduler);
-            // Operations that were pending before the simulation do not belong in the revised
-            // status.
+            // Clear the operations that were pending before the simulation, because they do not
+            // belong in the revised status.
             revised.resources.iter_mut().for_each(pengine::status::ResourceStatus::clear_pending);
             out.push_str(&effective_date(&document, &scheduler, options));
             out.push_str("\nRevised Cluster Status:\n");
@@ -394,8 +394,8 @@ fn listing<Graph>(plan: &pengine::Plan<Graph>) -> Vec<&str> {
     lines
 }
 
-/// Runs the scheduler and saves the graph if requested. The result contains the graph only if
-/// `simulate` is `true`.
+/// Runs the scheduler and saves the transition graph if `--save-graph` is given. The result
+/// contains the graph only if `simulate` is `true`.
 fn plan(
     document: &Element,
     now: WallTime,
@@ -456,7 +456,8 @@ struct SimulationOutput {
     format: Format,
     text: String,
     parts: Vec<Element>,
-    /// The contents saved to `-`, which are printed after the text.
+    /// The data that `--save-*` options direct to standard output with the file name `-`. It is
+    /// printed after `text`.
     stored: String,
 }
 

@@ -80,8 +80,8 @@ fn answer(options: &Options) -> ToolOutput {
     } else {
         match xml_input(options) {
             Some(read) => read.map_err(|why| {
-                // Malformed XML is an invalid configuration, but an unreadable file may still be
-                // valid.
+                // Report an invalid configuration only for malformed XML. A file that cannot be
+                // read may still be valid.
                 let code = match why {
                     InputError::Malformed { .. } => ExitCode::Config,
                     InputError::Unreadable { .. } => ExitCode::Error,
@@ -155,7 +155,8 @@ fn check_configuration(document: &Element, current: &Element, from: &str) -> (bo
         answer.code = Some(ExitCode::Config);
         return (false, answer);
     }
-    // Without a status section, as in input from crmsh, the node states are unknown.
+    // Look for unclean nodes only if the CIB has a status section. Without one, as in input from
+    // crmsh, the node states are unknown.
     let lost = if document.child("status").is_some() { unclean_nodes(current) } else { Vec::new() };
     if !lost.is_empty() {
         for node in lost {

@@ -118,7 +118,8 @@ fn state(live: &mut Live, info: &LiveInfo, node: &str) -> Result<&'static str, T
     if dc != node {
         return Ok("S_NOT_DC");
     }
-    // Only the DC knows whether a transition is in progress.
+    // Ask whether the cluster is idle, because only the DC knows whether a transition is in
+    // progress.
     let idle = live.wait_idle(Duration::from_millis(1)).map_err(not_connected)?;
     Ok(if idle { "S_IDLE" } else { "S_TRANSITION_ENGINE" })
 }

@@ -137,14 +137,15 @@ mod tests {
 
     #[test]
     fn each_cluster_option_is_in_the_metadata_of_one_daemon() {
-        let told = [&BASED, &CONTROLD, &SCHEDULERD].map(metadata).concat();
+        let output = [&BASED, &CONTROLD, &SCHEDULERD].map(metadata).concat();
         for option in pcs::builtin::options(OptionClass::Cluster) {
             let parameter = format!("<parameter name=\"{}\"", option.name);
-            assert_eq!(told.matches(&parameter).count(), 1, "{}", option.name);
+            assert_eq!(output.matches(&parameter).count(), 1, "{}", option.name);
         }
-        // The Python pcs validates this metadata against the OCF agent schema.
+        // Check that the metadata has no extensions, because the Python pcs validates it against
+        // the OCF agent schema.
         for unknown in ["type=\"duration\"", "advanced=", "generated="] {
-            assert!(!told.contains(unknown), "{unknown}");
+            assert!(!output.contains(unknown), "{unknown}");
         }
         assert!(metadata(&FENCED).contains("pcmk_host_list"));
     }

@@ -1,6 +1,7 @@
 //! `systole events`: follows cluster events live.
 //!
-//! It begins with the most recent events, except in a pipe without an option.
+//! It first prints the most recent past events, unless the output is piped and neither `--json` nor
+//! `--text` is given.
 
 use std::io::{IsTerminal as _, Write as _};
 
@@ -31,7 +32,8 @@ pub fn run(options: &Options) -> ExitCode {
     let session = Session::new(Source::Cluster, host);
     let followed = session.host().endpoint.connect().and_then(|mut live| {
         if is_text || options.json {
-            // Only privileged users may read past events, because ACLs do not filter them.
+            // Print past events if they can be read. Only privileged users may read them, because
+            // ACLs do not filter them.
             for entry in session.recent_history(PAST_EVENT_COUNT).unwrap_or_default() {
                 print_line(&format_entry(entry, is_text));
             }

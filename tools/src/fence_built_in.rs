@@ -13,8 +13,8 @@ use super::answer::ToolOutput;
 
 type Parameters = BTreeMap<String, String>;
 
-/// Runs `fence_watchdog`. The agent never fences: the fencer reads the device's host list and waits
-/// for the watchdog.
+/// Runs `fence_watchdog`. The agent never fences: the cluster only reads the device's host list,
+/// and waits for the lost node's own watchdog to reset it.
 pub(crate) fn run_watchdog(arguments: &[String]) -> ExitCode {
     let answer = match action(&parameters(arguments)) {
         "metadata" => metadata(
@@ -39,7 +39,8 @@ pub(crate) fn run_legacy(arguments: &[String]) -> ExitCode {
     let is_sbd = plugin == model::fence_agent::SBD_PLUGIN;
     let answer = if action(&parameters) == "metadata" {
         let actions = ["on", "off", "reboot", "list", "monitor", "metadata"];
-        // An sbd mailbox cannot power on a host, so omit the action `on`.
+        // Omit the action `on` for the sbd plugin, because a message on a shared disk cannot power
+        // on a host.
         metadata(plugin, "A plugin of cluster-glue", &actions[usize::from(is_sbd)..])
     } else if is_sbd {
         use_mailboxes(&parameters).map_or_else(failure, ToolOutput::text)
@@ -129,7 +130,8 @@ fn use_mailboxes(parameters: &Parameters) -> Result<String, String> {
             let slots = lists
                 .filter_map(|list| list.map_err(|failed| error = model::with_causes(&failed)).ok())
                 .collect::<Vec<_>>();
-            // Delivering a message requires a majority of the disks.
+            // Fail unless a majority of the disks is readable, because delivering a fencing message
+            // requires that.
             if slots.len() * 2 <= disks.len() {
                 return Err(error);
             }

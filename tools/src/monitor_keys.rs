@@ -1,4 +1,4 @@
-//! The interactive mode of `crm_mon`, in which keys change the display.
+//! The interactive mode of `crm_mon`, in which key presses change the display.
 
 use std::collections::BTreeSet;
 use std::io::Write as _;
@@ -68,8 +68,8 @@ pub(super) fn run(
     }
 }
 
-/// Applies a key press to the display settings. `summary` saves the summary's sections while they
-/// are hidden.
+/// Applies a key press to the display settings. `summary` remembers which parts of the cluster
+/// summary were shown before the `D` key hid them.
 fn press(key: char, wanted: &mut DisplayOptions, summary: &mut BTreeSet<Part>) -> KeyAction {
     let mut toggle = |parts: &[Part]| {
         let shown = parts.iter().any(|part| wanted.parts.contains(part));

@@ -142,8 +142,8 @@ fn find_long<'s>(name: &str, specs: &'s [Spec]) -> Result<&'s Spec, String> {
         let (_, new) = OLD_NAMES.iter().find(|(old, _)| *old == name)?;
         exact(new)
     };
-    // Pacemaker's tools split their help into `--help-*` sections. Here each of these options shows
-    // the whole help.
+    // Treat any `--help-*` option as `--help`. Pacemaker's tools use these options to show one
+    // section of the help.
     let part_of_help = || exact("help").filter(|_| name.starts_with("help-"));
     if let Some(spec) = exact(name).or_else(renamed).or_else(part_of_help) {
         return Ok(spec);

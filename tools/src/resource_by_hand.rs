@@ -184,7 +184,7 @@ fn output(done: &ActionResult, trace: bool) -> String {
         return String::new();
     }
     let report = done.output();
-    // The agent's stderr is followed by an empty line.
+    // Add an empty line after the agent's stderr, if it wrote any.
     let end = if done.stderr.is_empty() { "" } else { "\n" };
     format!("{report}{end}")
 }

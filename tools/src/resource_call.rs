@@ -227,7 +227,8 @@ pub(super) fn live() -> Result<Live, ToolOutput> {
     Live::connect(TOOL).map_err(|error| no_controller(&error))
 }
 
-/// Defers interrupts during temporary changes. The tool prints no progress.
+/// A progress observer that prints nothing. It only defers interrupts while a temporary CIB change
+/// is in effect, so that the change can be undone.
 struct Silent;
 
 impl Observer for Silent {
@@ -238,7 +239,7 @@ impl Observer for Silent {
     }
 }
 
-/// Returns a session for the running cluster.
+/// Returns an `admin` library session for the running cluster.
 pub(super) fn session() -> Session {
     let host = Host {
         paths: client::hosts::paths(),
@@ -248,7 +249,7 @@ pub(super) fn session() -> Session {
     Session::new(Source::Cluster, host).with_observer(Silent)
 }
 
-/// Returns the tool's output for an error of the library.
+/// Converts an error of the `admin` library to the output and exit status of `crm_resource`.
 pub(super) fn library_failure(error: &admin::Error) -> ToolOutput {
     match error {
         admin::Error::Daemon(error) => no_controller(error),

@@ -78,7 +78,7 @@ fn owners(
     if kind != "meta_attributes" || call.options.has("force") {
         return Ok((vec![element], String::new()));
     }
-    // An error means several matches, so the attribute is present in that case too.
+    // Treat an error from `find_pair` as "present", because it means that several pairs match.
     let has = |one: &Element| !matches!(find_pair(call, one, kind, name), Ok(None));
     let id = element.id().unwrap_or_default();
     if pcs::resource::is_clone(&element) {

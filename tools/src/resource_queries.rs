@@ -40,7 +40,8 @@ pub(super) fn locations<'a>(status: &'a Status, id: &str) -> Vec<ActiveLocation<
 
 /// Returns the resource with the given id, or all its instances.
 pub(super) fn find_instances<'a>(all: &'a [ResourceStatus], id: &str) -> Vec<&'a ResourceStatus> {
-    // The instances of a cloned group also have numbered ids.
+    // Match a group by its configured ID, because the instances of a cloned group have numbered
+    // IDs.
     let is_group =
         |one: &ResourceStatus| one.kind == ResourceKind::Group && one.configured_id() == id;
     let mut found = Vec::new();
@@ -260,7 +261,8 @@ pub(super) fn why(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
         if is_live {
             let id = Some(id.to_owned());
             let request = ExplainRequest { id, without_runtime: true, ..ExplainRequest::default() };
-            // Pacemaker's tool has no verdicts, so their absence is not an error.
+            // Append Systole's own explanation for the resource. Ignore errors, because Pacemaker's
+            // tool prints no such explanation.
             let report = crate::resource_call::session().explain(&request).unwrap_or_default();
             for resource in report.resources {
                 let remedy = resource.remedy.map(|remedy| format!(" ({remedy})"));

@@ -149,7 +149,8 @@ pub(crate) fn inject(
         done.push(Event::Operation(text));
         match simulation::inject(document, &spec, known) {
             Ok(steps) => done.extend(steps.into_iter().map(Event::Attribute)),
-            // Continue, because the remaining operations may still be useful.
+            // Report the error and continue, because the remaining injected operations may still be
+            // useful.
             Err(error) => err.push_str(&format!("{error}\n")),
         }
     }

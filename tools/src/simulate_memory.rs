@@ -8,7 +8,7 @@ const RESOURCE_BYTES: u64 = 3_600;
 const PLANNED_BYTES: u64 = 300;
 const EXECUTED_BYTES: u64 = 5_500;
 
-/// The estimate below which the memory limits are not checked.
+/// The estimated memory use below which a simulation runs without checking the memory limits.
 const SMALL_BYTES: u64 = 16 << 20;
 
 /// Checks that there is enough memory to schedule a CIB and, if `executes` is `true`, to simulate

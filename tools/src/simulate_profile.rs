@@ -36,7 +36,8 @@ pub(crate) fn timings(
     for path in documents(directory)? {
         let read = cib_source::read(&path).map_err(|error| (error.code(), error.chain()))?;
         let document = upgrade_input(read, &path.to_string_lossy())?;
-        // Clear `is_last`, or the memory of every run would be leaked.
+        // Clear `is_last`, which lets the scheduler skip freeing its memory. Otherwise every
+        // repetition would leak.
         let scheduler =
             with_local_offset(pengine::Options { is_last: false, ..scheduler.clone() }, &document);
         let started = Instant::now();

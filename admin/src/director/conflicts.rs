@@ -1,5 +1,5 @@
-//! Detects conflicts between a director's virtual addresses and those of nodes, real servers and
-//! other directors.
+//! Detects conflicts between a load balancer's virtual addresses and the addresses of nodes, real
+//! servers and other load balancers.
 
 use cib::Element;
 use director::core::{Settings, VirtualAddress};
@@ -52,8 +52,8 @@ fn find(
     Some(AddressConflict::Director { id: other.id, address: *address })
 }
 
-/// Returns `true` if two directors have real servers of the same IP version. The kernel keeps
-/// separate firewall marks for IPv4 and IPv6.
+/// Returns `true` if two load balancers have real servers of the same IP version. Only then can
+/// their firewall marks collide, because the kernel keeps separate marks for IPv4 and IPv6.
 fn share_ip_version(one: &Settings, other: &Settings) -> bool {
     let has = |settings: &Settings, is_ipv4: bool| {
         settings.servers.iter().any(|server| server.ip.is_ipv4() == is_ipv4)

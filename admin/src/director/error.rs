@@ -1,11 +1,11 @@
-//! The errors of operations on directors.
+//! The errors of operations on load balancers (directors).
 
 use std::net::IpAddr;
 
 use director::core::{NAMES, VirtualAddress};
 use director::service;
 
-/// An error in the settings of a director. Its text is the message that `pcs` prints.
+/// An error in the settings of a load balancer. Its text is the message that `pcs` prints.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum DirectorError {
     #[error("Unknown option '{name}'; there are {} and nic, cidr_netmask", NAMES[1..].join(", "))]
@@ -27,7 +27,7 @@ impl From<service::DirectorError> for DirectorError {
     }
 }
 
-/// Another use of a director's virtual address.
+/// An existing use of the address that a load balancer wants as its virtual address.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum AddressConflict {
     #[error(

@@ -13,15 +13,16 @@ use crate::progress::ConfigWarning;
 use crate::{Progress, Result, Session};
 
 impl Session {
-    /// Adds a director and its missing IP addresses to the configuration. Does not wait for the
-    /// start.
+    /// Adds a load balancer to the configuration, with resources for any of its IP addresses that
+    /// have none. Does not wait for it to start.
     pub fn create_director(&mut self, request: &DirectorRequest) -> Result {
         let (settings, resources) = request.validate(self.is_live())?;
         self.check_director(&request.id, &settings, request.force)?;
         self.change(|env| pcs::director::create(env, &resources))
     }
 
-    /// Checks that no node, real server or other director uses a virtual address of `settings`.
+    /// Checks that no node, real server or other load balancer uses a virtual address of
+    /// `settings`.
     ///
     /// # Errors
     /// Returns [`DirectorError::Conflict`], unless `force` turns the conflict into a warning.

@@ -1,4 +1,4 @@
-//! The request for a new director, and its validation.
+//! The request to create a load balancer, and its validation.
 
 use std::collections::BTreeMap;
 
@@ -8,13 +8,14 @@ use pcs::nvset::Pairs;
 
 use super::error::DirectorError;
 
-/// The options that are passed to the IP address resource instead of the director.
+/// The options that are passed to the IP address resource instead of the load balancer resource.
 const ADDRESS_OPTIONS: [&str; 2] = ["nic", "cidr_netmask"];
 
-/// The parameters that [`DirectorRequest`] has as lists.
+/// The load balancer parameters that [`DirectorRequest`] holds in list fields of their own, so they
+/// are not valid as options.
 const LISTS: [&str; 2] = ["virtual", "server"];
 
-/// A director to create.
+/// A request to create a load balancer (director).
 #[derive(Clone, Debug, Default)]
 pub struct DirectorRequest {
     pub id: String,
@@ -22,17 +23,19 @@ pub struct DirectorRequest {
     pub addresses: Vec<String>,
     /// The real servers, each as `IP[:PORT][,OPTION=VALUE]…`.
     pub servers: Vec<String>,
-    /// The other parameters of the director, and `nic` and `cidr_netmask` for its addresses.
+    /// The other parameters of the load balancer, and `nic` and `cidr_netmask` for its IP address
+    /// resources.
     pub options: Pairs,
-    /// `true` to turn forceable errors into warnings, and to skip the check of this host.
+    /// `true` to turn errors that `--force` overrides into warnings, and to skip checking that this
+    /// host can run the load balancer.
     pub force: bool,
 }
 
 impl DirectorRequest {
-    /// Validates the request, and returns the settings and the resources to create.
+    /// Validates the request, and returns the load balancer's settings and the resources to create.
     ///
-    /// If `checks_host` is set, this host must be able to run the director. The other nodes are
-    /// assumed to be like it.
+    /// If `checks_host` is set, this host must be able to run the load balancer. The other nodes
+    /// are assumed to be like it.
     pub(crate) fn validate(
         &self,
         checks_host: bool,

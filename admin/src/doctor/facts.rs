@@ -1,4 +1,4 @@
-//! The facts that the checks examine.
+//! The facts about a cluster that the checks of `pcs cluster doctor` examine.
 
 use std::collections::BTreeMap;
 
@@ -24,7 +24,7 @@ pub(super) struct Facts {
     /// `true` if access lists hide part of `cib`.
     pub(super) is_filtered: bool,
     pub(super) status: Status,
-    /// The placement of every primitive.
+    /// The scheduler's placement of every primitive resource, with its scores.
     pub(super) placements: Vec<Explanation>,
     pub(super) info: LiveInfo,
     /// The problems that `pcs status` shows.
@@ -32,16 +32,17 @@ pub(super) struct Facts {
     /// The `token` from corosync.conf, if it is set.
     pub(super) token_ms: Option<u64>,
     pub(super) tie_breaker: corosync_conf::TieBreaker,
-    /// The recorded operations, oldest first. Only root can read them.
+    /// The past resource operations from the event history, oldest first. Only root can read them.
     pub(super) operations: Vec<Operation>,
     pub(super) fencing: FenceFacts,
-    /// The response of each node's host.
+    /// For each node, the facts that its pcsd reported, or the reason why it could not be asked.
     pub(super) hosts: BTreeMap<String, Result<HostReport, Unchecked>>,
-    /// The local times before the hosts were asked and after all had responded.
+    /// Two readings of the local clock: one before the hosts were queried, and one after all of
+    /// them had responded.
     pub(super) asked_ms: (i64, i64),
 }
 
-/// The response of one host.
+/// The facts that one host reported through its pcsd.
 #[derive(Clone, Debug, Default)]
 pub(super) struct HostReport {
     pub(super) facts: HostFacts,
@@ -54,10 +55,10 @@ pub(super) struct HostReport {
 /// The reason why a host was not checked.
 #[derive(Clone, Debug)]
 pub(super) enum Unchecked {
-    /// The user may not use this host's tokens.
+    /// The user is not root, and so may not use the pcsd tokens stored on this host.
     NotRoot,
     NoToken,
-    /// The host's pcsd does not know the request.
+    /// The host's pcsd is too old to report its facts.
     OldVersion,
     Failed(PcsdError),
 }
@@ -68,7 +69,7 @@ impl Facts {
         self.hosts.iter().filter_map(|(name, report)| Some((name.as_str(), report.as_ref().ok()?)))
     }
 
-    /// Returns the full cluster nodes.
+    /// Returns the full cluster nodes, which excludes remote and guest nodes.
     pub(super) fn nodes(&self) -> impl Iterator<Item = &NodeStatus> {
         self.status.nodes.iter().filter(|node| node.kind == NodeKind::Member)
     }
@@ -79,7 +80,7 @@ impl Facts {
         nodes.filter(|node| !node.standby && !node.maintenance).map(|n| n.name.as_str()).collect()
     }
 
-    /// Returns the value of a cluster property, by its current name.
+    /// Returns the value of a cluster property. `name` must not be a deprecated alias.
     pub(super) fn property(&self, name: &str) -> Option<String> {
         pengine::cluster_options(&self.cib, self.now).values.remove(name)
     }

@@ -13,10 +13,12 @@ use stonithd::core::{Method, device};
 use super::facts::{Facts, configured_id};
 use crate::fencing::{Forecasts, members};
 
-/// The smallest difference between two delays that decides a fence race.
+/// The smallest difference between two nodes' fencing delays that reliably decides which one fences
+/// the other first.
 const LEAD_MIN_MS: u64 = 1_000;
 
-/// The lead that the remedy for a fence race gives to one node.
+/// The fencing delay in seconds that is suggested for one node of a two-node cluster, so that it
+/// wins a fence race.
 const LEAD_SECS: u64 = 5;
 
 const CREATE_DEVICE: &str = "Create a device: pcs stonith create NAME AGENT OPTION=VALUE... ('pcs \
@@ -66,11 +68,12 @@ fn switched_off(facts: &Facts) -> Option<Problem> {
     Some(Problem::new(kind, Severity::Critical, Subject::Cluster, message).with_remedy(remedy))
 }
 
-/// Forecasts the fencing of each node by the other members.
+/// Predicts for each node whether the other members could fence it, and returns the problems found.
 fn coverage(facts: &Facts, forecasts: &Forecasts<'_>) -> Vec<Problem> {
     let members = members(&facts.status);
     let problem = |name: &str| {
-        // A loss that ends quorum has its own finding.
+        // Assume that quorum survives the loss of the node. A separate check reports losses that
+        // end quorum.
         let problem = forecasts.problem(name, &members, true)?;
         let is_shown = |one: &Problem| {
             one.kind == ProblemKind::FencingFailed && one.subject == problem.subject
@@ -104,7 +107,7 @@ fn disabled_devices(facts: &Facts) -> Vec<Problem> {
     ids.map(problem).collect()
 }
 
-/// Returns the nodes for which a device is the first choice.
+/// Returns the nodes that the cluster would first try to fence with `device`.
 fn first_targets<'a>(
     facts: &'a Facts,
     forecasts: &Forecasts<'_>,
@@ -129,7 +132,8 @@ fn untested_devices(facts: &Facts, forecasts: &Forecasts<'_>) -> Vec<Problem> {
             None => Remedy::run("Check that it responds", ["stonith_admin", "--query", &device.id]),
         };
         let state = "has not fenced any node lately";
-        // A backup device is used only if another one fails, so no test fencing reaches it.
+        // Give only a notice for a device that is no node's first choice. It is used only if
+        // another device fails, so a test fencing would not reach it.
         let severity = if targets.is_empty() { Severity::Notice } else { Severity::Warning };
         Problem {
             severity,
@@ -149,7 +153,7 @@ fn race(facts: &Facts, forecasts: &Forecasts<'_>) -> Option<Problem> {
             Some(forecasts.devices().iter().filter(|device| ids.contains(&device.id)).collect())
         }
         Method::Watchdog => Some(Vec::new()),
-        // A node that cannot be fenced wins every race.
+        // There is no race if one node cannot be fenced, because that node always survives.
         Method::Impossible(_) => None,
     };
     let (of_first, of_second): (Vec<_>, Vec<_>) = (devices(first)?, devices(second)?);
@@ -173,7 +177,7 @@ fn race(facts: &Facts, forecasts: &Forecasts<'_>) -> Option<Problem> {
     let seconds = device::delay_ms(device, node).0.div_ceil(1_000) + LEAD_SECS;
     let delay = format!("pcmk_delay_base={node}:{seconds}s");
     let mut command = vec!["pcs", "stonith", "update", &device.id, &delay];
-    // The maximum would limit the new delay.
+    // Also clear `pcmk_delay_max` if it is set, because it would cap the new delay.
     command.extend(device.parameters.get("pcmk_delay_max").map(|_| "pcmk_delay_max="));
     let problem =
         Problem::new(ProblemKind::FenceRace, Severity::Warning, Subject::Cluster, message);
@@ -198,7 +202,8 @@ fn priority_delay_ms(facts: &Facts, target: &str, rival: &str) -> u64 {
     if delay > 0 && node_priority(facts, target) > node_priority(facts, rival) { delay } else { 0 }
 }
 
-/// Returns the sum of the priorities of a node's resources. A promoted instance counts one more.
+/// Returns the sum of the priorities of a node's resources. A promoted instance adds 1 to its
+/// priority, unless that is 0.
 fn node_priority(facts: &Facts, node: &str) -> i64 {
     let primitives: BTreeMap<&str, &Element> =
         cib::resources::primitives(&facts.cib).filter_map(|one| Some((one.id()?, one))).collect();

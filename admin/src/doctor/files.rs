@@ -1,5 +1,5 @@
-//! Compares the files that must be equal on all hosts. A running node uses what it read at its
-//! start, so a difference on disk shows only when it restarts.
+//! Compares the files that must be equal on all hosts. A running node keeps using the contents that
+//! it read at startup, so a difference on disk causes trouble only when the node restarts.
 
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 
@@ -9,9 +9,10 @@ pub(super) fn check(facts: &Facts) -> Vec<Problem> {
     [keys(facts), corosync_confs(facts)].concat()
 }
 
-/// The hosts whose copy of a file differs from the most common one.
+/// The result of comparing the hosts' copies of a file with the most common copy.
 struct Comparison<'a, T> {
-    /// A host with the most common copy, and that copy. This host wins a tie.
+    /// A host with the most common copy of the file, and that copy. On a tie, the local host's copy
+    /// is preferred.
     reference: (&'a str, T),
     different: Vec<(&'a str, T)>,
 }
@@ -49,7 +50,8 @@ fn keys(facts: &Facts) -> Vec<Problem> {
             "the cluster key (authkey) on the disk of {name} {state}, so {name} cannot join after \
              its next start"
         );
-        // `pcs cluster authkey` needs a stopped cluster, and a running one needs only the file.
+        // Advise copying the file by hand, because `pcs cluster authkey` works only on a stopped
+        // cluster.
         let advice = format!("Copy /etc/corosync/authkey from {good} to {name}, with mode 0400");
         warning(ProblemKind::KeyFileDiffers, name, message, Remedy::manual(advice))
     };

@@ -1,4 +1,5 @@
-//! Gathers the facts from the node daemon, the hosts, the fence devices and the event files.
+//! Gathers the facts for `pcs cluster doctor` from the cluster daemon, the hosts, the fence devices
+//! and the event history.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -18,7 +19,7 @@ use crate::{Error, Host, Result, Session};
 /// The options of [`Session::doctor`].
 #[derive(Clone, Copy, Debug)]
 pub struct DoctorRequest {
-    /// The time after which a host that does not respond becomes a finding.
+    /// The time to wait for a host before reporting that it does not respond.
     pub host_timeout: Duration,
 }
 

@@ -1,4 +1,4 @@
-//! Checks each host's clock, disks, agents and firewall, and the start at boot.
+//! Checks each host's clock, disks, agents and firewall, and whether it starts the cluster at boot.
 
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 
@@ -95,7 +95,7 @@ fn of_host(facts: &Facts, name: &str, report: &HostReport) -> Vec<Problem> {
     problems
 }
 
-/// Checks that the cluster returns after a power failure.
+/// Checks that the cluster would start again by itself after a power failure.
 fn boot(facts: &Facts) -> Option<Problem> {
     let disabled = facts.reports().filter(|(_, host)| host.is_enabled == Some(false));
     let disabled: Vec<&str> = disabled.map(|(name, _)| name).collect();
@@ -120,7 +120,7 @@ fn boot(facts: &Facts) -> Option<Problem> {
     Some(Problem::new(kind, severity, Subject::Cluster, message).with_remedy(remedy))
 }
 
-/// Finds the firewalls that drop the connections of a running director.
+/// Finds the firewalls that drop the connections of a running load balancer.
 fn director_firewalls(facts: &Facts) -> Vec<Problem> {
     let problem = |director: pcs::director::Director| {
         let id = director.id;

@@ -16,7 +16,8 @@ use crate::votes::Votes;
 
 pub(super) fn check(facts: &Facts) -> Vec<Problem> {
     let available = facts.available_nodes();
-    // Other findings describe these states, in which nothing would recover.
+    // Skip the simulation if nothing could recover anyway: fewer than two usable nodes, maintenance
+    // mode or no quorum. Other checks report these states.
     if available.len() < 2 || facts.status.maintenance || !facts.status.quorate {
         return Vec::new();
     }
@@ -45,7 +46,8 @@ fn after_loss(facts: &Facts, node: &str) -> Vec<Problem> {
     let after =
         explain_into(&cib, facts.now, &facts.options, ExplainScope::Everything, ()).resources;
     let devices = cib::resources::primitives(&cib).filter(|one| pcs::resource::is_stonith(one));
-    // A fence device works without running anywhere.
+    // Collect the fence devices in order to ignore them, because a fence device works even if it is
+    // not started anywhere.
     let devices: BTreeSet<&str> = devices.filter_map(Element::id).collect();
     let is_free = |one: &Explanation| {
         let is_instance = configured_id(&one.resource) != one.resource;

@@ -34,7 +34,8 @@ impl Session {
     }
 }
 
-/// Runs all checks, and returns their findings with the current problems, most severe first.
+/// Runs all checks, and returns their findings together with the problems that `pcs status` shows,
+/// most severe first.
 fn examine(facts: &Facts) -> Vec<Problem> {
     let checks: [fn(&Facts) -> Vec<Problem>; 8] = [
         nodes::check,
@@ -47,7 +48,8 @@ fn examine(facts: &Facts) -> Vec<Problem> {
         loss::check,
     ];
     let found: Vec<Problem> = checks.iter().flat_map(|check| check(facts)).collect();
-    // A check's own finding says more than the report of the same kind.
+    // Drop a problem from `pcs status` if a check has found one of the same kind, because the
+    // check's message is more detailed.
     let is_new = |one: &&Problem| found.iter().all(|own| own.kind != one.kind);
     let mut problems: Vec<Problem> = facts.current.iter().filter(is_new).map(rated).collect();
     problems.extend(found);
@@ -55,7 +57,8 @@ fn examine(facts: &Facts) -> Vec<Problem> {
     problems
 }
 
-/// Raises the severity of a state that is intended, but in which failures are not recovered.
+/// Raises maintenance mode and stopped nodes to at least a warning. These states are intended, but
+/// they keep failures from being recovered.
 fn rated(problem: &Problem) -> Problem {
     use ProblemKind::{MaintenanceMode, NodeStopped};
     let weakens = matches!(problem.kind, MaintenanceMode | NodeStopped);

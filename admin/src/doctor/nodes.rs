@@ -32,7 +32,8 @@ fn next_loss(facts: &Facts) -> Option<Problem> {
         Votes::of_cluster(info, &facts.tie_breaker, |name, member| member && name != lost)
     };
     let vital: Vec<&str> = members.iter().copied().filter(|n| !without(n).can_recover()).collect();
-    // The check of sbd describes a pair that has only watchdogs.
+    // Skip a two-node cluster that uses sbd without disks, because the sbd check already reports
+    // that case.
     let has_sbd =
         facts.reports().any(|(_, host)| host.facts.sbd.as_ref().is_some_and(|s| !s.has_disks));
     let is_described = has_sbd && info.nodes.len() == 2 && absent.is_empty();

@@ -1,21 +1,23 @@
-//! The result of the checks, and its views.
+//! The result of `pcs cluster doctor`, as text and as JSON.
 
 use serde::{Serialize, Serializer};
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 use status::time::Time;
 
-/// The result of [`Session::doctor`](crate::Session::doctor). JSON has it as a list of findings.
+/// The result of [`Session::doctor`](crate::Session::doctor). It is serialized to JSON as a list of
+/// findings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DoctorReport {
     /// The problems, most severe first.
     pub problems: Vec<Problem>,
 }
 
-/// A problem as doctor shows it.
+/// A problem in the form in which `pcs cluster doctor` prints it.
 #[derive(Clone, Debug, Serialize)]
 pub struct Finding<'a> {
     pub text: &'a str,
-    /// The remedy in one line. Earlier versions gave only this and `text`.
+    /// The suggested fix as one line. The JSON output of earlier versions had only this field and
+    /// `text`.
     pub remedy: String,
     pub kind: ProblemKind,
     pub severity: Severity,
@@ -51,7 +53,7 @@ impl DoctorReport {
         })
     }
 
-    /// Returns the last line of the text, which counts the findings.
+    /// Returns the last line of the printed report, which counts the findings and notices.
     pub fn summary(&self) -> String {
         let notices = self.problems.iter().filter(|one| one.severity == Severity::Notice).count();
         let findings = match self.problems.len() - notices {

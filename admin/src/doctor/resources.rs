@@ -87,12 +87,14 @@ fn confined(id: &str, placement: &Explanation) -> Option<Problem> {
     Some(warning(ProblemKind::ResourceConfined, id, message, remedy))
 }
 
-/// Returns the nodes on which a resource could run, whatever their state and whatever else runs.
+/// Returns the nodes on which a resource could run. The current state of the nodes and the
+/// placement of other resources are ignored.
 pub(super) fn possible_nodes(placement: &Explanation) -> Vec<&str> {
     let is_placed = placement.target.is_some();
     let is_lasting = |cause: &Cause| match cause {
         Cause::Colocation { .. } | Cause::Group { .. } | Cause::Container { .. } => false,
-        // The simulation of each loss judges these.
+        // Count a lack of capacity only if the resource has no node now. Otherwise, the check that
+        // simulates the loss of each node covers it.
         Cause::Capacity { .. } => !is_placed,
         Cause::BuiltIn { name: BuiltIn::Unmanaged } => false,
         _ => true,

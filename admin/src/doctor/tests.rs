@@ -1,4 +1,4 @@
-//! Tests of the checks on made-up facts.
+//! Tests of the checks of `pcs cluster doctor` on made-up cluster states.
 
 use std::collections::BTreeMap;
 
@@ -251,7 +251,7 @@ fn the_timeout_of_a_second_monitor_is_set_by_its_id() {
     assert_eq!(with(30_000), [""; 0], "the monitor is no longer configured");
 }
 
-/// Adds a device with these parameters.
+/// Adds a fence device with the given parameters to the CIB in `text`.
 fn with_device(text: &str, id: &str, parameters: &[(&str, &str)]) -> String {
     let pair = |(name, value): &(&str, &str)| {
         format!(r#"<nvpair id="{id}-{name}" name="{name}" value="{value}"/>"#)

@@ -9,10 +9,11 @@ use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 
 use super::facts::{Facts, configured_id};
 
-/// The percentage of its timeout above which an operation is a finding.
+/// The percentage of its timeout that an operation may use before it is reported.
 const CLOSE_PERCENT: u64 = 70;
 
-/// The same limit for a stop. It is lower, because a stop that times out gets its node fenced.
+/// The percentage of its timeout that a stop may use before it is reported. It is lower than for
+/// other operations, because a stop that times out gets its node fenced.
 const CLOSE_STOP_PERCENT: u64 = 50;
 
 /// The number of recent runs that count, so that an old slow run is forgotten.
@@ -26,7 +27,7 @@ pub(super) fn check(facts: &Facts) -> Vec<Problem> {
         cib::resources::primitives(&facts.cib).filter_map(|one| Some((one.id()?, one))).collect();
     let problem = |((id, action, interval_ms), took): (Key<'_>, u64)| {
         let primitive = primitives.get(id)?;
-        // No timeout is so short that a quicker run could come close to it.
+        // Skip the timeout lookup for runs under 100 ms, which cannot come close to any timeout.
         let limit = (took >= 100).then(|| limit_ms(&facts.cib, id, action, interval_ms))?;
         let percent = if action == "stop" { CLOSE_STOP_PERCENT } else { CLOSE_PERCENT };
         if took.saturating_mul(100) <= limit.saturating_mul(percent) {
@@ -50,7 +51,8 @@ fn longest_runs(facts: &Facts) -> BTreeMap<Key<'_>, u64> {
         runs.entry(key).or_default().push(one.exec_time_ms);
     }
     runs.values_mut().for_each(|durations| durations.truncate(RECENT_RUNS));
-    // The executors know the monitors, whose results are recorded only when they change.
+    // Add the durations that the executors have measured. The event history has a monitor's result
+    // only when it changes.
     for one in facts.reports().flat_map(|(_, host)| &host.facts.slow_operations) {
         let key = (configured_id(&one.resource), one.action.as_str(), one.interval_ms);
         runs.entry(key).or_default().push(one.longest_ms);
@@ -96,7 +98,8 @@ fn timeout_command(
                 ["cibadmin", "--modify", "--xml-text", &change].map(str::to_owned).to_vec(),
             );
         }
-        // The update replaces the whole operation, so it repeats the other settings.
+        // Repeat the operation's other settings in the command, because `pcs resource update`
+        // replaces the whole operation.
         Some(operation) => {
             let level = pcs::nvset::value(operation, "instance_attributes", "OCF_CHECK_LEVEL");
             let kept = operation
@@ -112,8 +115,9 @@ fn timeout_command(
     Some(command)
 }
 
-/// Returns `true` if `pcs resource update` can address an operation among those of the same name.
-/// It takes the first one with the given role, and knows only the current names of roles.
+/// Returns `true` if `pcs resource update` would select `operation` among `all` operations of the
+/// same name. That command takes the first one with the given role, and does not recognize legacy
+/// role names such as `Master`.
 fn is_replaced_by_update(operation: &Element, all: &[&Element]) -> bool {
     let role = |one: &Element| one.get("role").map(|role| pcs::constraint::role(role).0);
     let first = all.iter().find(|one| role(one).as_deref() == operation.get("role"));

@@ -1,4 +1,4 @@
-//! The errors of an explanation.
+//! The errors of `pcs resource explain`.
 
 use cib::Element;
 use status::clock;
@@ -9,7 +9,7 @@ use super::decision::Decision;
 /// An error of [`Session::explain`](crate::Session::explain).
 #[derive(Debug, thiserror::Error)]
 pub enum ExplainError {
-    /// `similar` is an id that the user may have meant.
+    /// The requested resource does not exist. `similar` is an ID that the user may have meant.
     #[error("bundle / clone / group / resource '{id}' does not exist")]
     UnknownResource { id: String, similar: Option<String> },
     /// The resource is not in the saved scheduler input.

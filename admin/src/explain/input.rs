@@ -1,4 +1,4 @@
-//! Reads the CIB to explain from the session's source, a file or a saved scheduler input.
+//! Reads the CIB for `pcs resource explain`: the current one, a file or a saved scheduler input.
 
 use std::time::Duration;
 
@@ -19,11 +19,13 @@ use crate::{Error, Progress, Result, Session};
 /// The timeout for fetching a saved input, so that an unreachable host does not block the request.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The name of this host for an input that only the local directory has provided.
+/// The placeholder node name for a scheduler input that was read from the local directory instead
+/// of through pcsd.
 const THIS_NODE: &str = "this node";
 
 impl Session {
-    /// Reads the whole CIB and applies the requested node states. Notes its origin in `report`.
+    /// Reads the whole CIB to explain, and marks nodes as up or down as the request demands. If a
+    /// saved scheduler input is used, its origin is stored in `report`.
     pub(super) fn explain_input(
         &mut self,
         request: &ExplainRequest,
@@ -54,7 +56,8 @@ impl Session {
         Ok(document)
     }
 
-    /// Applies the requested node states, and notes the obstacles to a recovery in `report`.
+    /// Marks nodes as up or down in `document` as the request demands, and adds to `report` any
+    /// problem that would prevent a recovery.
     fn simulate_nodes(
         &mut self,
         request: &ExplainRequest,
@@ -75,7 +78,8 @@ impl Session {
         };
         let stall = votes.stall().filter(|stall| !report.problems.contains(stall));
         report.problems.extend(stall);
-        // Without quorum nothing is recovered anyway, and that is the more useful answer.
+        // Treat a lost node as fenced unless its fencing is impossible. Without quorum, always
+        // treat it as fenced, because the lack of quorum is then the more useful explanation.
         let is_fenced =
             |node: &str| !votes.is_quorate() || !report.unfenceable().any(|(name, _)| name == node);
         simulate_lost(document, nodes_down, is_fenced)?;
@@ -102,7 +106,7 @@ impl Session {
             host.request_all(&peers, Request::SchedulerInput, &fields, REQUEST_TIMEOUT)?
         {
             match response {
-                // An invalid response counts as no input.
+                // Ignore a response that cannot be parsed, as if the node had no saved input.
                 Ok(body) => {
                     found.extend(serde_json::from_str(&body).ok().map(|input| (name, input)))
                 }
@@ -111,7 +115,8 @@ impl Session {
         }
         let oldest = found.iter().map(|(_, input)| Time::from_unix_secs(input.time)).min();
         found.retain(|(_, input)| input.time <= moment);
-        // The last of equal inputs wins, which is the copy from pcsd with the node's real name.
+        // Take the newest input. On a tie, the last one wins, so a copy from pcsd, which has the
+        // node's real name, is preferred to the local copy.
         let newest = found.into_iter().max_by_key(|(_, input)| input.time);
         Ok(newest.ok_or(ExplainError::NoDecision { time, oldest })?)
     }

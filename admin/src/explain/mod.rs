@@ -38,7 +38,7 @@ pub struct ExplainRequest {
     pub input: ExplainInput,
     /// The nodes to treat as online.
     pub nodes_up: Vec<String>,
-    /// The nodes to treat as lost, and as fenced if their fencing can succeed.
+    /// The nodes to treat as lost. Each is also treated as fenced if its fencing can succeed.
     pub nodes_down: Vec<String>,
     /// The node whose scores the caller will show. The request fails if it is not in the
     /// configuration.

@@ -1,4 +1,4 @@
-//! The result of an explanation, and its parts that come from the CIB.
+//! The result of `pcs resource explain`, and the code that fills in its details from the CIB.
 
 use std::cell::LazyCell;
 
@@ -21,20 +21,21 @@ use status::verdict;
 use super::decision::Decision;
 use crate::history::{self, Entry};
 
-/// The explanation of one resource or of all. [`Self::lines`] and JSON are its two views.
+/// The explanation of one resource or of all resources. It is printed with [`Self::lines`] or
+/// serialized as JSON.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct ExplainReport {
     /// The resource that was requested, or `None` for all.
     pub id: Option<String>,
-    /// The saved scheduler input that is explained, if one was requested by its time.
+    /// The saved scheduler input that this report explains, if the request selected one by time.
     pub decision: Option<Decision>,
-    /// The node states that were assumed, if any.
+    /// The hypothetical node states on which the explanation is based, if any.
     pub simulated: Option<Simulated>,
     /// `true` if access lists hide part of the CIB, so the explanation may be incomplete.
     pub is_filtered: bool,
     /// The problems that affect the recovery or the safety of the resources.
     pub problems: Vec<Problem>,
-    /// The summary of a requested clone.
+    /// A summary over all instances, if the requested resource is a clone.
     pub clone: Option<CloneSummary>,
     /// One entry for each primitive or clone instance.
     pub resources: Vec<ResourceReport>,
@@ -49,7 +50,7 @@ pub struct ExplainReport {
     pub cib: Option<Element>,
 }
 
-/// The node states that replace the real ones.
+/// The nodes that the user asked to treat as up or down, regardless of their real state.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Simulated {
     pub nodes_up: Vec<String>,
@@ -59,7 +60,7 @@ pub struct Simulated {
 /// The explanation of one primitive or clone instance.
 #[derive(Clone, Debug, Serialize)]
 pub struct ResourceReport {
-    /// The answer in a sentence or two.
+    /// A sentence or two on the resource's state and the reason for it.
     pub verdict: String,
     pub cause: RootCause,
     /// The stopped resources that this one needs, nearest first. `cause` applies to the last one.
@@ -68,7 +69,8 @@ pub struct ResourceReport {
     pub remedy: Option<String>,
     /// Alternative ways to change the state, the most likely one first.
     pub remedies: Vec<Remedy>,
-    /// The scores and the planned actions. Each action's `reason` is the one that the text gives.
+    /// The scores and the planned actions. The `reason` of each action is worded as in the text
+    /// output.
     #[serde(flatten)]
     pub explanation: Explanation,
     pub pending: Option<PendingOperation>,
@@ -94,7 +96,8 @@ pub struct LastChange {
     pub cause: Option<history::Cause>,
 }
 
-/// A constraint that contributes to a resource's scores, or a rule that could.
+/// A constraint that contributes to a resource's scores, or that would contribute if its rule were
+/// in effect.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct ConstraintReport {
     pub id: String,
@@ -102,11 +105,11 @@ pub struct ConstraintReport {
     pub rule: Option<String>,
     /// `false` for a rule that holds on no node.
     pub is_in_effect: bool,
-    /// The score that a rule would have, if the rule is not in effect.
+    /// The score that the constraint's rule would give. Set only if the rule is not in effect.
     pub score: Option<String>,
-    /// The time at which the rule's dates make it begin or end.
+    /// The next time at which the rule takes effect or expires because of its date expressions.
     pub next_change_time: Option<Time>,
-    /// The user who created the constraint or changed it last, if the history has that event.
+    /// The user who created or last changed the constraint, if the event history records it.
     pub user: Option<String>,
     pub change_time: Option<Time>,
 }
@@ -122,7 +125,7 @@ pub struct Recurring {
 }
 
 impl ExplainReport {
-    /// Removes the scores of all other nodes.
+    /// Removes the scores of all nodes except `node` from the report.
     pub fn retain_node(&mut self, node: &str) {
         for resource in &mut self.resources {
             resource.explanation.nodes.retain(|account| account.node == node);
@@ -137,7 +140,8 @@ impl ExplainReport {
         })
     }
 
-    /// Replaces the verdicts that promise a recovery which one of the problems prevents.
+    /// Corrects the summary of each resource that is predicted to recover although a problem in
+    /// this report, such as an impossible fencing, prevents that.
     pub(super) fn note_obstacles(&mut self) {
         let mut resources = std::mem::take(&mut self.resources);
         for resource in &mut resources {
@@ -161,7 +165,8 @@ impl ExplainReport {
             let why = "the remaining nodes are too few to recover anything";
             return Some(verdict(RootCause::AwaitsBlockedAction, why, stall));
         }
-        // These actions follow the recovery of a resource that ran on the lost node.
+        // A promotion, or an action that another action requires, is assumed to wait for the
+        // recovery of a resource on a lost node, and so for that node's fencing.
         let follows =
             action.verb == "Promote" || matches!(action.cause, Some(ActionCause::Required(_)));
         let is_awaited = |lost: &str| match &resource.cause {

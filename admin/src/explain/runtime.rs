@@ -1,5 +1,5 @@
-//! The parts of an explanation that the running cluster keeps outside the CIB: waits, past events
-//! and the statistics of operations.
+//! Adds to a resource's explanation what the running cluster keeps outside the CIB: what the
+//! controller is waiting for, past events and operation statistics.
 
 use std::time::Duration;
 
@@ -52,7 +52,8 @@ impl Session {
 }
 
 impl ExplainReport {
-    /// Returns the ids of the resources and of those whose actions they wait for.
+    /// Returns the IDs of the explained resources and of the resources that they wait for or depend
+    /// on.
     fn involved(&self) -> impl Iterator<Item = &str> {
         let names = self.resources.iter().flat_map(|one| {
             let awaited = one.explanation.prerequisites.iter().map(|action| &action.resource);
@@ -79,7 +80,8 @@ impl ExplainReport {
             ProblemKind::TransitionDelay
             | ProblemKind::AwaitingNodes
             | ProblemKind::SchedulerFailed => has_actions,
-            // An earlier version sends only a sentence.
+            // A daemon of an earlier version sends only a message without a kind, so search its
+            // text for the resource IDs.
             ProblemKind::Other => {
                 !self.fencing.is_empty() || self.involved().any(|id| mentions(message, id))
             }
@@ -96,7 +98,8 @@ impl ExplainReport {
 }
 
 impl ResourceReport {
-    /// Adds the last change, the durations and the authors of constraints from events, oldest first.
+    /// Fills in the resource's last state change, its operation durations and the authors of its
+    /// constraints. `events` must be sorted oldest first.
     fn add_events(&mut self, events: &[Entry]) {
         let id = self.base_id().to_owned();
         let mut samples = Vec::new();
@@ -119,7 +122,8 @@ impl ResourceReport {
                     } else if matches!(action.as_str(), "start" | "migrate_from")
                         && self.explanation.active_on.is_empty()
                     {
-                        // The resource ran after its last stop, so it was lost with its node.
+                        // Forget the earlier stop. The resource was started after it and is
+                        // inactive now, so it must have been lost with its node.
                         self.last_change = None;
                     }
                 }
@@ -137,12 +141,13 @@ impl ResourceReport {
         self.durations = Durations::of(samples);
     }
 
-    /// Returns `true` if an operation on a node leads to the resource's present state.
+    /// Returns `true` if running `action` on `node` can explain the resource's present state.
     fn is_result_of(&self, action: &str, node: &str) -> bool {
         let active_on = &self.explanation.active_on;
         match action {
             _ if self.pending.is_some() => false,
-            // A stopped instance of an anonymous clone has no past of its own.
+            // A stop explains only an inactive resource that is not a clone instance. An instance
+            // of an anonymous clone has no history of its own.
             "stop" => active_on.is_empty() && self.base_id() == self.explanation.resource,
             "start" | "migrate_from" | "promote" | "demote" => {
                 active_on.iter().any(|on| on == node)

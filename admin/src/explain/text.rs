@@ -1,4 +1,4 @@
-//! The text of an explanation.
+//! Formats the output of `pcs resource explain`.
 
 use status::root_cause::{RootCause, remedy_lines};
 use status::time::Time;
@@ -11,7 +11,8 @@ impl ExplainReport {
     /// Formats the explanation. If `node` is given, only that node's scores are shown.
     pub fn lines(&self, node: Option<&str>) -> Vec<String> {
         let mut lines = Vec::from_iter(self.heading());
-        // A simulated recovery means little if it cannot happen, so its problems come first.
+        // Print the problems first in a simulation, because a simulated recovery means little if it
+        // cannot happen. Otherwise they follow the first resource.
         let warnings = self.problems.iter().map(|problem| format!("Warning: {problem}"));
         let (before, after): (Vec<_>, Vec<_>) = warnings.partition(|_| self.simulated.is_some());
         lines.extend(before);
@@ -19,7 +20,8 @@ impl ExplainReport {
             lines.push("There are no resources".to_owned());
         }
         lines.extend(self.clone.iter().flat_map(|clone| clone.lines()));
-        // The entry of a failing instance may be far down, so the summary repeats its verdict.
+        // Repeat the explanation of each failing instance below the clone's summary, because its
+        // own entry may be far down.
         let is_failing = |one: &&ResourceReport| {
             self.clone.is_some()
                 && one.explanation.target.is_some()
@@ -76,7 +78,8 @@ fn local(time: Time) -> String {
     clock::local(time.unix_ms())
 }
 
-/// Returns `None` if the cause is unknown, because the history then says as much.
+/// Formats the line that says when and why a resource last changed state. Returns `None` if the
+/// cause is unknown, because the line would then only repeat the event history.
 fn last_change(change: &LastChange) -> Option<String> {
     let cause = change.cause.as_ref()?;
     let done = match change.operation.as_str() {
@@ -105,7 +108,8 @@ fn details(resource: &ResourceReport, node: Option<&str>) -> Vec<String> {
     lines
 }
 
-/// Describes the facts about a constraint that the scores do not show.
+/// Describes who set a constraint and, for a rule that is not in effect, when it will be. The score
+/// table shows neither.
 fn constraint(constraint: &ConstraintReport) -> Option<String> {
     let ConstraintReport { id, rule, score, .. } = constraint;
     let author = constraint.user.as_ref().zip(constraint.change_time);

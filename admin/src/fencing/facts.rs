@@ -14,14 +14,16 @@ use stonithd::probe::{Finding, probe};
 
 use crate::{Host, Result, hosts};
 
-/// The facts of a running cluster that a forecast needs. The default has none, as for a CIB file.
+/// The facts about a running cluster that are needed to predict whether a fencing would succeed.
+/// The default value is empty, as for a CIB file.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct FenceFacts {
-    /// The node on which the agents were run.
+    /// The node on which the fence agents were run to gather these facts.
     pub(crate) local_node: String,
-    /// The agents' responses on whether a device can fence a node, by device and node.
+    /// The result of asking a device's agent whether it can fence a node, keyed by device and node.
     pub(crate) checks: BTreeMap<(String, String), Result<bool, AgentError>>,
-    /// The results of probing the devices whose parameters name their targets, by device and node.
+    /// The results of probing fence devices, by device and target node. Only devices that list
+    /// their targets in their parameters are included.
     pub(crate) probes: BTreeMap<(String, String), Finding>,
     /// The fence agents that a node is known to lack, as pairs of node and agent.
     pub(crate) missing_agents: BTreeSet<(String, String)>,
@@ -30,7 +32,8 @@ pub(crate) struct FenceFacts {
 }
 
 impl FenceFacts {
-    /// Asks all devices concurrently whether they can fence `targets`. The agents only read.
+    /// Asks all fence devices concurrently whether they can fence `targets`. Only read-only agent
+    /// actions are run.
     ///
     /// Agents run only for root, because they need the devices' secrets.
     pub(crate) fn gather(
@@ -50,7 +53,8 @@ impl FenceFacts {
             return Ok(facts);
         }
         let secrets = Secrets::below(host.paths.secrets_dir());
-        // A device may allow only one login at a time, and a real fencing needs it.
+        // Do not probe devices while a fencing is pending. A device may allow only one login at a
+        // time, and the fencing needs it.
         let may_probe = info.fencings.iter().all(|one| one.outcome != Outcome::Pending);
         let responses = hosts::run(async {
             let mut tasks = tokio::task::JoinSet::new();

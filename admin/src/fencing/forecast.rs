@@ -1,4 +1,5 @@
-//! Derives the obstacle to a node's fencing from the configuration and the gathered facts.
+//! Predicts from the configuration and from checks of the fence devices whether a node can be
+//! fenced, and if not, why.
 
 use cib::Element;
 use pengine::FenceDevice;
@@ -23,7 +24,7 @@ pub(crate) fn members(status: &Status) -> Vec<String> {
     nodes.filter(|node| node.online && !node.unclean).map(|node| node.name.clone()).collect()
 }
 
-/// The knowledge on whether a member can fence a target with a device.
+/// The result of checking whether a member can fence a target node with a given device.
 enum Check {
     Known(bool),
     /// The agent fails, or the fencer skips the device.
@@ -32,7 +33,7 @@ enum Check {
     Assumed(String),
 }
 
-/// Forecasts the fencings of one cluster.
+/// Predicts whether and how the nodes of one cluster would be fenced.
 #[derive(Debug)]
 pub(crate) struct Forecasts<'a> {
     cib: &'a Element,
@@ -46,12 +47,12 @@ impl<'a> Forecasts<'a> {
         Self { cib, status, facts, forecaster: Forecaster::new(cib, clock::scheduler().0) }
     }
 
-    /// Returns the enabled devices that run an agent.
+    /// Returns the enabled fence devices that are driven by a fence agent.
     pub(crate) fn devices(&self) -> &[FenceDevice] {
         self.forecaster.devices()
     }
 
-    /// Returns the means by which `members` would fence `target` after its loss.
+    /// Returns the method that `members` would use to fence `target` if `target` were lost.
     pub(crate) fn method(&self, target: &str, members: &[String], has_quorum: bool) -> Method {
         let loss = Loss { target, members, has_quorum, has_watchdog: self.has_watchdog(target) };
         self.forecaster.forecast(loss, |member, device| match self.check(member, device, target) {
@@ -61,10 +62,10 @@ impl<'a> Forecasts<'a> {
         })
     }
 
-    /// Returns the obstacle to fencing `target`, if there is one.
+    /// Returns a problem if the fencing of `target` would or might fail.
     ///
-    /// The problem is critical if the fencing is impossible, a warning if it has failed or a device
-    /// has, and a notice if a device could not be checked.
+    /// The problem is critical if the fencing is impossible, a warning if an earlier fencing or a
+    /// device has failed, and a notice if a device could not be checked.
     pub(crate) fn problem(
         &self,
         target: &str,
@@ -107,8 +108,8 @@ impl<'a> Forecasts<'a> {
         }
     }
 
-    /// Returns `true` if the target's watchdog is armed. Only the fencer knows that, and only for
-    /// members, so otherwise `have-watchdog` decides.
+    /// Returns `true` if the target's watchdog is armed. Only the fencer knows this, and only for
+    /// members. If the fencer cannot tell, the `have-watchdog` property is used instead.
     fn has_watchdog(&self, target: &str) -> bool {
         let is_present = |node: &pengine::status::NodeStatus| node.online || node.unclean;
         let is_present = self.status.nodes.iter().any(|one| one.name == target && is_present(one));
@@ -139,7 +140,10 @@ impl<'a> Forecasts<'a> {
                 device.id
             )),
             (Some(Err(error)), _) => {
-                // A host may be unable to reach its own device, or one that it must not use.
+                // Decide whether the agent's error on this host also applies to other members. It
+                // does not if the agent is merely not installed here, or if this host is the
+                // device's target or is banned from using it, because it may then be unable to
+                // reach the device.
                 let applies_to_all = !matches!(error, AgentError::NotInstalled { .. })
                     && local_node != target
                     && !device.forbidden_on.contains(local_node);
@@ -163,7 +167,8 @@ impl<'a> Forecasts<'a> {
             || failed.any(|one| one.rc == NOT_INSTALLED && is_own(&one.resource, &one.node))
     }
 
-    /// Returns a reason why a selected device may fail.
+    /// Returns a reason why `device` may fail to fence `target`, with a severity and a suggested
+    /// fix.
     fn doubt(
         &self,
         device: &FenceDevice,
@@ -198,7 +203,8 @@ impl<'a> Forecasts<'a> {
         Some((Severity::Notice, reason, remedy))
     }
 
-    /// Returns the doubt that follows from the probe of a device, or from the lack of one.
+    /// Returns a reason why `device` may fail to fence `target`, based on a test run of its agent
+    /// or on the lack of such a run.
     fn probe_doubt(
         &self,
         device: &FenceDevice,
@@ -217,7 +223,8 @@ impl<'a> Forecasts<'a> {
             });
         };
         let config = ["pcs", "stonith", "config", id];
-        // A host may be unable to reach its own device, or one that it must not use.
+        // A failed probe is a warning only if this host would use the device. A host may be unable
+        // to reach the device that fences itself, or one that it is banned from.
         let is_user = local_node != target && !device.forbidden_on.contains(local_node);
         Some(match finding {
             Finding::Passed => return None,
@@ -244,8 +251,8 @@ impl<'a> Forecasts<'a> {
         })
     }
 
-    /// Returns the failure of the last attempt with devices. A confirmation by an operator shows
-    /// nothing about them.
+    /// Returns a warning if the last attempt to fence `target` failed. Manual confirmations are
+    /// skipped, because they say nothing about the devices.
     fn last_failure(&self, target: &str) -> Option<(Severity, String, Remedy)> {
         let last = self.facts.history.iter().rev().find(|one| {
             let has_result = match one.outcome {

@@ -1,7 +1,8 @@
-//! The fencing history, and forecasts of fencings.
+//! The fencing history, and predictions of whether a fencing would succeed.
 //!
-//! A forecast runs the fencer's own selection of devices. Doctor, plans and explanations all use
-//! it, so none of them promises a recovery that would wait for an impossible fencing.
+//! A prediction runs the fencer's own device selection. `pcs cluster doctor`, previews of changes
+//! and `pcs resource explain` all use it, so none of them promises a recovery that would wait for
+//! an impossible fencing.
 
 mod facts;
 mod forecast;

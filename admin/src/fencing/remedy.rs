@@ -1,4 +1,4 @@
-//! Finds the change that lets a node be fenced.
+//! Suggests a fix for a node that cannot be fenced.
 
 use cib::Element;
 use pengine::FenceDevice;
@@ -9,7 +9,7 @@ use stonithd::core::device::{configured_coverage, named};
 
 use super::facts::FenceFacts;
 
-/// A node that cannot be fenced, and its cluster.
+/// A node that cannot be fenced, with the cluster information that is needed to suggest a fix.
 pub(super) struct Situation<'a> {
     pub(super) cib: &'a Element,
     pub(super) status: &'a Status,
@@ -20,7 +20,8 @@ pub(super) struct Situation<'a> {
     pub(super) others: &'a [String],
 }
 
-/// Returns the remedy, and a cause that the fencer's own message does not name.
+/// Returns a suggested fix for a node that cannot be fenced. It is preceded by the cause, if the
+/// fencer's own message does not name that.
 pub(super) fn find(situation: &Situation<'_>) -> (Option<String>, Remedy) {
     let target = situation.target;
     let levels = situation.forecaster.levels_for(target);
@@ -72,7 +73,7 @@ impl Situation<'_> {
         configured_coverage(device, self.target).unwrap_or(checked != Some(&Ok(false)))
     }
 
-    /// Returns the remedy for a device that is meant for the target but cannot be used.
+    /// Suggests a fix for a fence device that is configured for the target node but cannot be used.
     fn for_device(&self, device: &FenceDevice) -> Option<(Option<String>, Remedy)> {
         let (id, target) = (device.id.as_str(), self.target);
         if self.others.iter().all(|member| device.forbidden_on.contains(member)) {
@@ -120,8 +121,8 @@ impl Situation<'_> {
 
     /// Returns the command that adds the target to the host list of a device.
     ///
-    /// Only a device that already selects among several nodes by their names qualifies. Any other
-    /// device would switch off the wrong host.
+    /// Returns `None` unless the device already controls several nodes and selects them by name.
+    /// Any other device would switch off the wrong host.
     fn extended_list(&self, device: &FenceDevice) -> Option<Remedy> {
         let is_fixed = ["pcmk_host_map", "port", "plug", "pcmk_host_argument"]
             .into_iter()

@@ -1,4 +1,4 @@
-//! Finds the cause of each operation.
+//! Finds the cause of each resource operation in the event history.
 //!
 //! The triggers of a plan are the events that its DC recorded since the previous plan. An action
 //! keeps its cause when the next plan repeats it.
@@ -12,29 +12,35 @@ use crmd::core::journal::{
 use super::entry::{Cause, Entry};
 use super::scope::Scope;
 
-/// The maximum number of characters of a change or of a plan's reasons in a cause.
+/// The maximum length, in characters, of the list of changes or plan reasons that is quoted as the
+/// cause of an operation.
 const CAUSE_CHARS_MAX: usize = 100;
 
 /// An action of a plan, as its name, its resource without an instance number, and its node.
 type ActionKey = (String, String, String);
 
-/// The plans of one DC. Entries are identified by their index.
+/// The state for tracing the operations of one DC back to the events that triggered its plans. Each
+/// `usize` is an index into the list of history entries.
 #[derive(Default)]
 struct Plans<'a> {
     /// The requested resources and their dependencies, if they are known.
     scope: Option<&'a Scope>,
-    /// The possible triggers since the last plan.
+    /// The events since the last plan that may trigger the next one.
     triggers: Vec<usize>,
     /// The last plan and its triggers.
     last: Option<(usize, Vec<usize>)>,
-    /// The actions without a result, each with the last plan that has it and with its cause.
+    /// The planned actions that have no result yet, each with the last plan that contained it and
+    /// with its cause.
     open: BTreeMap<ActionKey, (usize, Cause)>,
 }
 
-/// Sets the causes. If `is_contiguous`, an action that a long plan does not list gets that plan's
-/// cause.
+/// Sets the cause of each operation in `entries`.
+///
+/// The event of a long plan lists only some of its actions. If `is_contiguous` is `true`, meaning
+/// that no events were left out, an unlisted operation is attributed to the last such plan.
 pub(super) fn assign(entries: &mut [Entry], is_contiguous: bool, scope: Option<&Scope>) {
-    // A DC numbers its events in the order in which it acts, whatever their times are.
+    // Process the entries by event number instead of by time, because a DC numbers its events in
+    // the order in which it acts.
     let mut order: Vec<usize> = (0..entries.len()).collect();
     order.sort_by_key(|at| entries[*at].id);
     let mut by_dc: BTreeMap<u32, Plans<'_>> = BTreeMap::new();
@@ -78,7 +84,9 @@ impl Plans<'_> {
         let (previous, mut earlier) = self.last.take().unzip();
         let mut triggers = std::mem::take(&mut self.triggers);
         if triggers.is_empty() && reasons.iter().any(|reason| reason == CONFIGURATION_CHANGED) {
-            // The change arrived while the previous plan was being computed.
+            // This plan is due to a configuration change, but none was recorded since the previous
+            // plan. The change arrived while that plan was being computed, so take it from that
+            // plan's triggers.
             triggers = earlier.take().unwrap_or_default();
             triggers.retain(|at| matches!(entries[*at].event, Some(JournalEvent::Changed { .. })));
         }
@@ -92,7 +100,8 @@ impl Plans<'_> {
         self.last = Some((plan, triggers));
     }
 
-    /// Returns the cause of the last plan if the plan's list of actions is cut.
+    /// Returns the cause of an action that no plan lists. It is attributed to the last plan if that
+    /// plan's list of actions was truncated.
     fn unlisted(&self, entries: &[Entry], key: &ActionKey) -> Option<Cause> {
         let (plan, triggers) = self.last.as_ref()?;
         let Some(JournalEvent::Plan { actions, .. }) = &entries[*plan].event else { return None };
@@ -101,7 +110,8 @@ impl Plans<'_> {
     }
 }
 
-/// Returns the trigger that is closest to an action, or else the plan's own reasons.
+/// Chooses the cause of a planned action: the most closely related of the events that triggered the
+/// plan, or else the reasons that the plan itself gives.
 fn choose(
     entries: &[Entry],
     plan: usize,
@@ -115,18 +125,21 @@ fn choose(
         triggers().rfind(|entry| entry.event.as_ref().is_some_and(matches))
     };
     let is_about_node = |event: &JournalEvent| match event {
-        // A constraint of another resource can mention the node too.
+        // Check the subjects of a configuration change instead of its text, because a constraint of
+        // an unrelated resource can mention the node too.
         JournalEvent::Changed { subjects, .. } if !subjects.is_empty() => subjects.contains(node),
         event => event.concerns(node),
     };
     let scope = scope.filter(|scope| scope.is_own(resource));
-    // A fencing only follows from the event that matters.
+    // Prefer other events to a fencing, which is only a consequence of the real cause, such as a
+    // lost node.
     let is_consequence = |entry: &&Entry| matches!(entry.event, Some(JournalEvent::Fenced { .. }));
     let is_stop = matches!(action.as_str(), "stop" | "demote");
     let without_quorum =
         triggers().find(|entry| matches!(entry.event, Some(JournalEvent::TookOver { .. })));
     let candidates = || triggers().filter(|entry| !is_consequence(entry));
-    // A guess among several events could blame the wrong user.
+    // Do not guess among several unrelated events if one of them names a user, because that could
+    // blame the wrong person.
     let is_ambiguous =
         candidates().nth(1).is_some() && candidates().any(|one| one.user().is_some());
     let trigger = without_quorum
@@ -152,7 +165,8 @@ fn cause_from(trigger: &Entry, text: String) -> Cause {
     }
 }
 
-/// Describes an event as a cause. Returns `None` if events of its kind trigger no plan.
+/// Describes an event as the cause of an operation. Returns `None` if this kind of event never
+/// triggers a scheduler run.
 fn clause(entry: &Entry) -> Option<String> {
     Some(match entry.event.as_ref()? {
         JournalEvent::Changed { user, summary: Some(summary), .. } => format!("{user} {summary}"),

@@ -1,4 +1,4 @@
-//! Separates the events of the default account from the details.
+//! Decides which history events are shown by default, and which only in the full history.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,10 +9,11 @@ use status::time::Time;
 
 use super::entry::Entry;
 
-/// The time around a node's departure in which the loss of a link to it is not worth an entry.
+/// The time before and after a node's departure in which a lost link to that node is hidden as a
+/// mere consequence.
 const DEPARTURE_MS: u64 = 15_000;
 
-/// The state of the cluster according to the events so far.
+/// The state of the cluster, as reconstructed from the history events processed so far.
 #[derive(Default)]
 struct Known {
     dc: Option<NodeName>,
@@ -20,17 +21,21 @@ struct Known {
     /// The absent nodes, each with the node that recorded the departure, if that is known.
     absent: BTreeSet<(NodeName, Option<String>)>,
     fenced: BTreeSet<NodeName>,
-    /// The resources whose records on a node were cleared and that have not been probed since.
+    /// The resources whose operation history on a node was cleared and that have not been probed
+    /// since.
     cleared: BTreeSet<(ResourceId, NodeName)>,
     /// The links that are down, as the observing node, its peer and the link number.
     links_down: BTreeSet<(NodeName, NodeName, u32)>,
-    /// The real servers that are down, as the director's node, the director and the server.
+    /// The real servers that are down, each as the load balancer's node, the load balancer's
+    /// resource ID and the server.
     servers_down: BTreeSet<(NodeName, String, String)>,
-    /// The time and description of each operation, since a new DC can record one again.
+    /// The time and description of each operation seen so far. This detects duplicates, because a
+    /// new DC can record an operation again.
     operations: BTreeSet<(Time, String)>,
 }
 
-/// Marks the routine events, and those that repeat a known state.
+/// Sets `is_detail` on routine events and on those that repeat a known state, which hides them from
+/// the default output.
 pub(super) fn mark(entries: &mut [Entry]) {
     let departures: Vec<(NodeName, Time)> = entries
         .iter()
@@ -42,7 +47,8 @@ pub(super) fn mark(entries: &mut [Entry]) {
     let mut known = Known::default();
     let recoveries = link_recoveries(entries);
     for (entry, recovery) in entries.iter_mut().zip(recoveries) {
-        // A link that comes back before a node departs has had a fault of its own.
+        // For a link that went down, consider only node departures before it came back up. A later
+        // departure does not explain the outage.
         let end = recovery.map(|up| departures.partition_point(|(_, time)| *time <= up));
         entry.is_detail = !known.is_news(entry, &departures[..end.unwrap_or(departures.len())]);
         if let (true, Some(JournalEvent::Joined { node, .. })) = (entry.is_detail, &entry.event) {
@@ -51,7 +57,7 @@ pub(super) fn mark(entries: &mut [Entry]) {
     }
 }
 
-/// Returns for each entry that reports a link as down the time at which the link came up again.
+/// For each entry that reports a link as down, returns the time at which that link came up again.
 fn link_recoveries(entries: &[Entry]) -> Vec<Option<Time>> {
     let mut next_up = BTreeMap::new();
     let mut recoveries = vec![None; entries.len()];
@@ -83,7 +89,8 @@ impl Known {
             }
             JournalEvent::FailCount { count, .. } => count.parse::<u32>().is_err(),
             JournalEvent::Operation { resource, node, action, expected, rc, .. } => {
-                // The probe after a cleanup finds the resource running, which no plan expects.
+                // Treat the probe after a cleanup as routine if it finds the resource running,
+                // although the plan counts that result as unexpected.
                 let is_found = !self.cleared.is_empty()
                     && self.cleared.remove(&(resource.clone(), node.clone()))
                     && matches!(OcfCode::from_code(*rc), OcfCode::Ok | OcfCode::RunningPromoted);
@@ -94,7 +101,8 @@ impl Known {
             JournalEvent::TookOver { dc, quorate: true } => {
                 self.dc.replace(dc.clone()).as_ref() != Some(dc)
             }
-            // Every node is without quorum for a moment when it starts.
+            // Show a lack of quorum only if another node departed at about that time, because every
+            // node is without quorum for a moment when it starts.
             JournalEvent::TookOver { dc, quorate: false } => {
                 self.dc.take_if(|known| known == dc);
                 let is_near = |time: &Time| is_within(*time, entry.time);
@@ -123,7 +131,8 @@ impl Known {
             }
             JournalEvent::Server { resource, node, server, up, .. } => {
                 let key = (node.clone(), resource.to_string(), server.clone());
-                // After a failover, another node's director reports the recovery.
+                // Match a failed server regardless of the reporting node. After a failover, the
+                // load balancer reports the server's recovery from another node.
                 let was_down =
                     self.servers_down.iter().any(|down| down.1 == key.1 && down.2 == key.2);
                 if *up {
@@ -145,7 +154,8 @@ impl Known {
         }
     }
 
-    /// Returns `true` if a join ends an absence. Every member also joins each new DC.
+    /// Returns `true` if a join event means that a node has really arrived. Members also join each
+    /// new DC without having been away.
     fn is_arrival(&mut self, node: &NodeName, boot: BootId, observer: Option<&Observer>) -> bool {
         let is_here = |name: &str| {
             observer.is_none_or(|seen| seen.is_whole || seen.members.iter().any(|m| m == name))
@@ -154,7 +164,9 @@ impl Known {
         self.absent.retain(|(absent, by)| absent != node || !by.as_deref().is_none_or(is_here));
         let was_absent = self.absent.len() < count;
         if was_absent {
-            // Both halves of a pair have quorum, and each has recorded the loss of the other.
+            // Also forget the absences that the arriving node recorded for nodes that are present.
+            // In a split two-node cluster, both nodes have quorum and each records the loss of the
+            // other.
             self.absent.retain(|(absent, by)| {
                 by.as_deref() != Some(node.as_str()) || !is_here(absent.as_str())
             });

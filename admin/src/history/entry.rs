@@ -9,10 +9,11 @@ use status::clock;
 use status::events::Observer;
 use status::time::Time;
 
-/// The maximum number of characters of a description and its cause in the default account.
+/// The maximum number of characters for an event's description and cause, unless the full history
+/// is requested.
 const TEXT_CHARS_MAX: usize = 380;
 
-/// The number of characters that a list of changes may take in the default account.
+/// The maximum number of characters for a list of changes, unless the full history is requested.
 const LIST_CHARS_MAX: usize = 200;
 
 /// The identity of an event: the ID of the node that recorded it, and that node's number for it.
@@ -22,21 +23,21 @@ pub(super) struct EventId {
     pub(super) number: u64,
 }
 
-/// An event, with the context that the other events give it.
+/// An event, together with information derived from other events, such as its cause.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
     pub time: Time,
     /// The event, or `None` if this version does not know its kind.
     pub event: Option<JournalEvent>,
-    /// The description, without the cause, the repetition and the side.
+    /// The description of the event, without the additions from `cause`, `repetition` and `side`.
     pub text: String,
     /// The cause of an operation, if it is known.
     pub cause: Option<Cause>,
-    /// The series of equal events that ends with this one.
+    /// Set if this event is the last in a series of identical events. It summarizes the series.
     pub repetition: Option<Repetition>,
     /// The part of the cluster that saw the event. `None` unless the cluster was split.
     pub side: Option<Side>,
-    /// `true` if only the full history has this entry.
+    /// `true` if this entry is hidden by default and shown only in the full history.
     pub is_detail: bool,
     pub(super) id: EventId,
     pub(super) observer: Option<Observer>,
@@ -44,7 +45,7 @@ pub struct Entry {
     line: String,
 }
 
-/// The reason for which the cluster ran an operation.
+/// The reason why the cluster ran an operation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Cause {
     /// A clause that follows "because", such as "root put ser3 in standby".
@@ -52,7 +53,8 @@ pub struct Cause {
     pub time: Time,
     /// The user whose change or request was the cause.
     pub user: Option<String>,
-    /// The causing event, or `None` if only the plan's own reasons are known.
+    /// The event that was the cause, or `None` if the cause was taken from the reasons that the
+    /// plan itself gives.
     #[serde(skip)]
     pub(super) id: Option<EventId>,
 }
@@ -88,7 +90,8 @@ impl Entry {
     pub fn parse(line: String) -> Option<Self> {
         let Header { by, number, time, text, observer } = serde_json::from_str(&line).ok()?;
         let event: Option<JournalEvent> = serde_json::from_str(&line).ok();
-        // Events of older versions get the present wording. A warning has only its stored text.
+        // Regenerate the text from the event, so that events of older versions get the current
+        // wording. A warning keeps its stored text.
         let reworded = event.as_ref().filter(|event| !matches!(event, JournalEvent::Warned { .. }));
         Some(Self {
             time: Time::from_unix_ms(time),
@@ -114,7 +117,8 @@ impl Entry {
         }
     }
 
-    /// Returns the description with the cause, the repetition and the side.
+    /// Returns the event's description, followed by its cause, its repeat count and the partition
+    /// that saw it, where these apply.
     pub fn sentence(&self) -> String {
         let mut text = self.text.clone();
         if let Some(cause) = &self.cause {

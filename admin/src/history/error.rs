@@ -1,4 +1,4 @@
-//! The errors of the history.
+//! Errors in reading the cluster's event history.
 
 use std::io;
 use std::path::PathBuf;
@@ -6,7 +6,7 @@ use std::path::PathBuf;
 /// An error in reading the history.
 #[derive(Debug, thiserror::Error)]
 pub enum HistoryError {
-    /// Access lists cannot filter stored events, so other users may not read them.
+    /// The user is not root. Only root may read stored events, because ACLs cannot filter them.
     #[error("only root may read what happened in the cluster ({})", directory.display())]
     Denied { directory: PathBuf },
     #[error("cannot read {}: {source}", directory.display())]

@@ -1,7 +1,7 @@
 //! The history of a cluster, from the event files of this host.
 //!
-//! The files hold every plan, probe and operation. The default account keeps the events that an
-//! administrator asks about, gives each operation its cause, and counts repetitions.
+//! The files hold every plan, probe and operation. By default, only the events that matter to an
+//! administrator are shown, each operation with its cause, and repeated events with a count.
 
 mod causes;
 mod details;
@@ -28,17 +28,19 @@ pub use error::HistoryError;
 use crate::{Result, Session};
 use scope::Scope;
 
-/// The number of newest entries in [`Session::resource_history`].
+/// The number of most recent entries that [`Session::resource_history`] includes.
 const RESOURCE_ENTRIES: usize = 6;
 
-/// The maximum number of names to search the files for. With more names, reading all is faster.
+/// The maximum number of names to search the event files for. With more names, reading the files
+/// completely is faster.
 const SEARCHED_MAX: usize = 40;
 
-/// The number of bytes that [`Session::recent_history`] reads first, and the factor for each retry.
+/// The number of bytes that [`Session::recent_history`] first reads from the end of the event
+/// files. It grows by `TAIL_GROWTH` until enough events are found.
 const TAIL_BYTES: u64 = 64 << 10;
 const TAIL_GROWTH: u64 = 4;
 
-/// A selection of events.
+/// A request for events from the cluster's history.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct HistoryRequest {
     /// Resources, nodes, constraints, alerts or addresses of real servers. Empty selects all events.
@@ -58,12 +60,13 @@ pub struct History {
     pub omitted: Omitted,
 }
 
-/// The numbers of events that match a request but are not in its result.
+/// Counts of the events that match a request but were left out of the result.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Omitted {
-    /// Plans, probes, successful monitors and repetitions.
+    /// The number of routine events that are hidden by default: plans, probes, successful monitors
+    /// and repetitions.
     pub details: usize,
-    /// Entries beyond the limit.
+    /// The number of older entries that were dropped because of the request's limit.
     pub older: usize,
 }
 
@@ -79,7 +82,8 @@ impl Session {
         }
         let document = self.last_configuration();
         let scope = Scope::new(&document, &request.names);
-        // The scope of several names does not tell which of them depends on what.
+        // Use resource dependencies to find causes only if a single name was requested. With
+        // several names, `scope` does not record which of them depends on what.
         let entries = analyze(events, true, (request.names.len() == 1).then_some(&scope));
         for name in &request.names {
             scope::check_name(name, &document, &entries)?;
@@ -90,8 +94,8 @@ impl Session {
     /// Returns the few events that explain the present state of a resource, oldest first.
     ///
     /// These are its newest events, its last start, stop and failure, and their causes. `document`
-    /// must contain the resource and its constraints. The call sends no request to the cluster.
-    /// `inspect` receives all events of the resource before the selection.
+    /// must contain the resource and its constraints. This method sends no request to the cluster.
+    /// It passes all events of the resource to `inspect` before it selects from them.
     pub fn resource_history(
         &self,
         document: &Element,
@@ -110,7 +114,8 @@ impl Session {
         Ok(key_entries(account(entries, &HistoryRequest::default()).entries, &scope))
     }
 
-    /// Returns the newest `count` entries of the default account, reading only the end of the files.
+    /// Returns the newest `count` history entries, excluding routine events. Only the end of the
+    /// event files is read.
     pub fn recent_history(&self, count: usize) -> Result<Vec<Entry>> {
         let request = HistoryRequest { limit: Some(count), ..HistoryRequest::default() };
         let mut bytes = TAIL_BYTES;
@@ -143,12 +148,15 @@ impl Session {
     }
 }
 
-/// Sorts events by time, and determines the side, importance and cause of each.
+/// Sorts events by time, and determines for each its cause, whether it is routine, and which
+/// partition saw it.
 ///
-/// `is_contiguous` is `false` if the events are the result of a search.
+/// `is_contiguous` is `false` if the events are the result of a search, so that some are missing in
+/// between.
 fn analyze(events: Vec<Event>, is_contiguous: bool, scope: Option<&Scope>) -> Vec<Entry> {
     let mut entries: Vec<Entry> = events.into_iter().filter_map(|e| Entry::parse(e.line)).collect();
-    // A node appends the events that it missed later, so the files are not in time order.
+    // Sort by time. The files are not in time order, because a node that has missed events appends
+    // them later.
     entries.sort_by_key(|entry| (entry.time, entry.id.number));
     sides::assign(&mut entries);
     details::mark(&mut entries);

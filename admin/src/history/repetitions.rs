@@ -9,10 +9,11 @@ use super::entry::{Entry, Repetition};
 /// The minimum number of events in a series.
 const SERIES_MIN: usize = 3;
 
-/// The longest pause within a series.
+/// The maximum time between two equal events for them to belong to the same series.
 const PAUSE_MAX_MS: i64 = 15 * 60 * 1_000;
 
-/// Folds each series into its last entry, so that the entries still end with the present state.
+/// Replaces each series of equal events with its last entry and a count. The last entry is kept so
+/// that the history still ends with the present state.
 pub(super) fn fold(entries: &mut Vec<Entry>) {
     let mut equal: BTreeMap<String, Vec<usize>> = BTreeMap::new();
     for (at, entry) in entries.iter().enumerate() {
@@ -33,13 +34,15 @@ pub(super) fn fold(entries: &mut Vec<Entry>) {
     entries.retain(|entry| !folded.contains(&entry.id));
 }
 
-/// Returns a key that equal events share, or `None` for a user's action and its effects.
+/// Returns a key that is the same for all repetitions of an event. Returns `None` if the event is a
+/// user's action or was caused by one.
 fn key(entry: &Entry) -> Option<String> {
     if entry.user().is_some() || entry.cause.as_ref().is_some_and(|cause| cause.user.is_some()) {
         return None;
     }
     let event = match &entry.event {
-        // Durations and error texts differ between the repetitions.
+        // Leave durations and error texts out of the key, because they differ between repetitions
+        // of the same operation.
         Some(JournalEvent::Operation { resource, node, action, rc, status, .. }) => {
             let cause = entry.cause.as_ref().map_or("", |cause| &cause.text);
             format!("{action} {resource} {node} {rc} {} {cause}", status.code())

@@ -1,4 +1,4 @@
-//! Selects the events that concern some resources, nodes or other named things.
+//! Selects the events that concern the requested names, such as resource IDs and node names.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,11 +9,12 @@ use crmd::core::journal::{JournalEvent, base_id, mentions};
 use super::entry::Entry;
 use super::error::HistoryError;
 
-/// The names whose events belong to a history.
+/// The set of resources, nodes and other names that a history request covers.
 pub(super) struct Scope {
-    /// The requested names, with the members of groups, clones and tags.
+    /// The requested names, plus the members of any groups, clones and tags among them.
     own: BTreeSet<String>,
-    /// The groups and clones around them, the resources that they depend on, and the constraints of all.
+    /// The groups and clones that contain the requested resources, the resources that those depend
+    /// on, and the constraints on any of them.
     related: BTreeSet<String>,
 }
 
@@ -39,7 +40,8 @@ impl<'a> Resources<'a> {
         resources
     }
 
-    /// Returns `ids` with all that they contain.
+    /// Returns the given IDs together with the members of the groups, clones and tags among them,
+    /// recursively.
     fn with_members(&self, mut open: Vec<&'a str>) -> BTreeSet<&'a str> {
         let mut found = BTreeSet::new();
         while let Some(id) = open.pop() {
@@ -60,7 +62,8 @@ fn members(element: &Element) -> impl Iterator<Item = &str> {
     element.children().filter(is_member).filter_map(Element::id)
 }
 
-/// Returns each resource that a constraint restricts, with the resources that it then depends on.
+/// Returns each resource that a constraint restricts, paired with the resources that the constraint
+/// makes it depend on.
 fn restrictions(constraint: &Element) -> Vec<(&str, Vec<&str>)> {
     let sets = constraint.children_named("resource_set");
     let in_sets: Vec<&str> = sets.flat_map(Element::children).filter_map(Element::id).collect();
@@ -111,7 +114,8 @@ impl Scope {
         self.own.contains(base_id(resource))
     }
 
-    /// Returns `true` if an event concerns one of the resources or something that they depend on.
+    /// Returns `true` if an event concerns one of the requested resources or something that they
+    /// depend on.
     pub(super) fn depends_on(&self, event: &JournalEvent) -> bool {
         self.own.iter().chain(&self.related).any(|name| match event {
             JournalEvent::Changed { subjects, .. } if !subjects.is_empty() => {
@@ -121,13 +125,14 @@ impl Scope {
         })
     }
 
-    /// Returns words of which each event of a resource's scope contains at least one.
+    /// Returns the words to search the event files for. Every event that concerns the requested
+    /// resources contains at least one of them.
     pub(super) fn search_words(&self) -> Vec<&str> {
         let names = self.own.iter().chain(&self.related).map(String::as_str);
         names.chain(["standby"]).collect()
     }
 
-    /// Keeps the entries of this scope and their causes.
+    /// Keeps the entries that concern the requested names, and the entries that caused them.
     pub(super) fn select(&self, mut entries: Vec<Entry>, is_full: bool) -> Vec<Entry> {
         // The nodes on which the resources run (`true`) or ran last (`false`).
         let mut nodes: BTreeMap<String, bool> = BTreeMap::new();
@@ -174,7 +179,8 @@ impl Scope {
                     || (!expected && self.related.contains(base_id(resource.as_str())))
             }
             JournalEvent::Changed { subjects, .. } => {
-                // Older versions recorded no subjects.
+                // Search the whole event if it lists no subjects, as is the case for events from
+                // older versions.
                 let is_changed = |name: &String| match subjects.is_empty() {
                     true => event.concerns(name),
                     false => subjects.contains(name),
@@ -192,7 +198,8 @@ impl Scope {
         }
     }
 
-    /// Reorders a long list of changes, so that shortening it keeps the changes of this scope.
+    /// Moves the changes that concern the requested names to the front of an entry's list, so that
+    /// they survive when a long list is truncated.
     fn put_own_changes_first(&self, entry: &mut Entry) {
         if let Some(JournalEvent::Changed { changes, .. }) = &mut entry.event {
             let lacks = |names: &BTreeSet<String>, change: &str| {
@@ -203,7 +210,7 @@ impl Scope {
     }
 }
 
-/// Fails unless a name is in the configuration or in an event.
+/// Returns an error if `name` appears neither in the configuration nor in any event.
 pub(super) fn check_name(
     name: &str,
     document: &Element,
@@ -212,7 +219,8 @@ pub(super) fn check_name(
     let configured = || document.child("configuration").into_iter().flat_map(Element::descendants);
     let is_configured = |element: &Element| {
         [element.id(), element.get("uname")].contains(&Some(base_id(name)))
-            // The real servers of a load balancer are in a parameter.
+            // Also search parameter values for an address, because that is where a load balancer
+            // lists its real servers.
             || (name.contains(['.', ':']) && element.get("value").is_some_and(|v| mentions(v, name)))
     };
     let is_mentioned = |entry: &Entry| match &entry.event {

@@ -1,4 +1,4 @@
-//! Attributes the events of a split cluster to the side that saw them.
+//! Attributes the events of a split cluster to the partition that saw them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,8 +7,8 @@ use status::events::Observer;
 
 use super::entry::{Entry, Side};
 
-/// Sets the side of each entry that was recorded without quorum, or while another part of the
-/// cluster recorded events too. An absent node alone does not make a split.
+/// Labels an entry with its partition if it was recorded without quorum, or while another partition
+/// recorded events too. An absent node alone does not count as a split.
 pub(super) fn assign(entries: &mut [Entry]) {
     infer_observers(entries);
     let is_whole = |entry: &Entry| entry.observer.as_ref().is_some_and(|seen| seen.is_whole);
@@ -25,7 +25,8 @@ pub(super) fn assign(entries: &mut [Entry]) {
             if own.quorate && !observers.iter().any(is_apart) {
                 continue;
             }
-            // One side cannot tell a dead node from a cut network.
+            // Reword "is lost" as "lost contact", because a partition without quorum cannot tell a
+            // dead node from a broken network.
             if let Some(JournalEvent::Lost { node, orderly: false }) = &entry.event
                 && !own.quorate
             {
@@ -36,7 +37,8 @@ pub(super) fn assign(entries: &mut [Entry]) {
     }
 }
 
-/// Gives an observer to the events that an older version recorded without quorum.
+/// Fills in the recording node and its partition for events that an older version recorded without
+/// quorum. Such versions did not store this.
 fn infer_observers(entries: &mut [Entry]) {
     let mut coordinators: BTreeMap<u32, String> = BTreeMap::new();
     for entry in entries.iter_mut().filter(|entry| entry.observer.is_none()) {
@@ -47,7 +49,8 @@ fn infer_observers(entries: &mut [Entry]) {
             Some(JournalEvent::TookOver { quorate: true, .. }) => {
                 coordinators.remove(&entry.id.by);
             }
-            // A node also records warnings after it has stopped coordinating.
+            // Skip warnings. Unlike other events, they do not show that the node still leads a
+            // partition without quorum.
             Some(JournalEvent::Warned { .. }) => continue,
             _ => {}
         }

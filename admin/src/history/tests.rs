@@ -1,4 +1,5 @@
-//! Tests of the account, on stored lines as released and present versions write them.
+//! Tests of the event history, on stored events in the formats of released versions and of the
+//! current one.
 
 use serde_json::{Value, json};
 

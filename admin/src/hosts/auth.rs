@@ -17,7 +17,7 @@ use crate::{Result, Session};
 /// service, and a rejection is deliberately delayed.
 const AUTH_TIMEOUT: Duration = Duration::from_secs(35);
 
-/// A request to exchange a password for the tokens of hosts.
+/// A request to log in to hosts with a password and obtain a token from each.
 #[derive(Clone, Default)]
 pub struct AuthRequest {
     /// The addresses of each host's pcsd, by host name.
@@ -77,7 +77,8 @@ impl Session {
         Err(AuthError { user: request.user.clone(), failures }.into())
     }
 
-    /// Sends the tokens of hosts to all cluster members. `former` has the members' own tokens.
+    /// Sends new pcsd tokens to all cluster members. `former` holds the tokens known before, which
+    /// are needed to reach the members.
     pub fn share_tokens(
         &self,
         former: &KnownHosts,
@@ -90,8 +91,8 @@ impl Session {
         self.send_known_hosts_change(&known, &change)
     }
 
-    /// Sends a change of the known hosts to the cluster members that `known` has tokens for. Does
-    /// nothing if this host is in no cluster.
+    /// Sends a change to the list of known hosts to each cluster member that has a token in
+    /// `known`. Does nothing if this host is not in a cluster.
     pub fn send_known_hosts_change(&self, known: &KnownHosts, change: &KnownHostsChange) -> Result {
         self.require_real_run()?;
         let Ok(conf) = self.host().corosync_conf() else { return Ok(()) };

@@ -1,4 +1,4 @@
-//! The failures of an authentication.
+//! The errors of authenticating to the pcsd of other hosts.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -29,7 +29,8 @@ impl AuthFailure {
     }
 }
 
-/// An authentication that failed on some hosts. The tokens of the other hosts are stored.
+/// The error returned when authentication fails on some hosts. The tokens from the hosts on which
+/// it succeeded are still stored.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AuthError {
     pub user: String,

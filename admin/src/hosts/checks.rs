@@ -16,7 +16,7 @@ const CHECK_TIMEOUT: Duration = Duration::from_secs(15);
 
 impl Session {
     /// Checks that all hosts are reachable, have the same version and are not in a cluster yet.
-    /// With `force`, the last condition only causes warnings.
+    /// With `force`, a host that is already in a cluster only causes a warning.
     pub(super) fn check_new_hosts(
         &self,
         peers: &[RemoteHost],

@@ -1,4 +1,4 @@
-//! Changes of corosync.conf, and its distribution to the nodes.
+//! Changes corosync.conf and distributes it to the nodes.
 
 use std::path::PathBuf;
 
@@ -46,7 +46,8 @@ impl Session {
             return Ok(ConfChange::Written(self.host().corosync_conf_path()));
         }
         let nodes: Vec<String> = config::view(&after).nodes.into_iter().map(|n| n.name).collect();
-        // Check reachability first, because nodes with different files are worse than no update.
+        // Check that all nodes are reachable before changing any, because nodes with different
+        // copies of corosync.conf are worse than no update.
         let peers = self.reachable(peers(&self.host().known_hosts()?, &nodes)?, offline)?;
         if !self.plan_on_hosts(|| update_steps(&peers, &before, &after)) {
             self.update_conf(&peers, &mut after)?;
@@ -54,7 +55,8 @@ impl Session {
         Ok(ConfChange::Distributed(names(&peers)))
     }
 
-    /// Copies this host's corosync.conf to all nodes, which do not reload it. Returns these nodes.
+    /// Copies this host's corosync.conf to all nodes, without making them reload it. Returns the
+    /// nodes that received it.
     pub fn distribute_corosync_conf(&self, offline: Offline) -> Result<Vec<String>> {
         let host = self.host();
         let fields = vec![("corosync_conf", host.corosync_conf()?.document.to_string())];
@@ -88,19 +90,21 @@ impl Session {
     /// Renames a node in the corosync.conf of the stopped cluster.
     pub fn rename_corosync_node(&self, old: &str, new: &str, offline: Offline) -> Result {
         self.require_stopped(OfflineChange::RenameNode)?;
-        // Contact the hosts under their old names, for which the tokens are stored.
+        // Contact the hosts before renaming, because their tokens are stored under the old names.
         let peers = self.reachable(self.host().cluster_peers()?, offline)?;
         let mut conf = self.host().corosync_conf()?.document;
         self.validate(|reports| members::rename_node(&mut conf, old, new, reports))?;
         Ok(self.update_conf(&peers, &mut conf)?)
     }
 
-    /// In a dry run, records the steps and returns `true`.
+    /// In a dry run, records `steps` as the changes that would be made on hosts, and returns
+    /// `true`. Otherwise returns `false`.
     pub(super) fn plan_on_hosts(&mut self, steps: impl FnOnce() -> Vec<HostStep>) -> bool {
         self.dry_run().map(|dry_run| dry_run.record_host_steps(steps())).is_some()
     }
 
-    /// Writes the file that belongs to no cluster. `before` is its former text, for a plan.
+    /// Writes a standalone corosync.conf that belongs to no cluster. `before` is its previous text,
+    /// which a dry run uses to show the changes.
     pub(super) fn write_detached(
         &mut self,
         before: &str,
@@ -132,7 +136,8 @@ impl Session {
         let reload = Request::ReloadCorosyncConf;
         for (host, response) in self.host().request_all(peers, reload, &Fields::new(), timeout)? {
             match response {
-                // The cluster does not run on this host.
+                // An empty response means that the cluster does not run on this host, so nothing
+                // was reloaded.
                 Ok(message) if message.is_empty() => {}
                 Ok(message) => self.notify(HostProgress::Reloaded { host, message }),
                 Err(error) => {

@@ -49,13 +49,13 @@ pub enum HostsError {
     Local(PcsdError),
     #[error("Unable to {action} the cluster on this host: {}", error.text("this host"))]
     LocalAction { action: LocalAction, error: PcsdError },
-    /// These hosts failed the check before a change. Nothing was changed.
+    /// These hosts could not be reached before a change. Nothing was changed.
     #[error("{}", self.messages().join("\n"))]
     Unreachable(BTreeMap<String, PcsdError>),
-    /// Hosts are not fit to join a cluster. Nothing was changed.
+    /// Some hosts failed the checks for joining a cluster. Nothing was changed.
     #[error("{}", self.messages().join("\n"))]
     Checks(Vec<CheckFailure>),
-    /// Hosts are not fit to run SBD. Nothing was changed.
+    /// Some hosts failed the checks for running SBD. Nothing was changed.
     #[error("{}", sbd_text(failures, reports))]
     SbdChecks { failures: Vec<HostFailure>, reports: Vec<Report> },
     #[error("{}", self.messages().join("\n"))]
@@ -65,7 +65,7 @@ pub enum HostsError {
     Requests(Vec<HostFailure>),
     #[error("{}", self.messages().join("\n"))]
     NotJoined(Vec<LateNode>),
-    /// The setup has changed some hosts, but has not finished.
+    /// The cluster setup failed after it had changed some hosts.
     #[error("{}", self.messages().join("\n"))]
     SetupIncomplete { cause: Box<HostsError>, is_forced: bool },
     /// The preparation of the new host failed. The existing nodes were not changed.
@@ -109,7 +109,7 @@ pub enum HostsError {
     SbdDisksRequired { node: String },
     #[error("Cluster uses SBD without shared storage, cannot specify devices for node '{node}'")]
     SbdDisksNotUsed { node: String },
-    /// The session is in a dry run, and the operation has no plan. Nothing was changed.
+    /// The operation changes hosts and does not support a dry run. Nothing was changed.
     #[error("this operation changes hosts, and cannot be planned")]
     DryRun,
     #[error("the kernel gave no random bytes")]

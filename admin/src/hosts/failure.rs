@@ -1,4 +1,4 @@
-//! Actions on hosts, and their failures on single hosts.
+//! The actions that run on several hosts at once, and the errors for the hosts on which they fail.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -9,17 +9,17 @@ use pcs::text::quoted;
 
 /// A request that an operation sends to several hosts at once.
 ///
-/// The field `all` is `true` if the hosts are all nodes of the cluster.
+/// The field `all` is `true` if the request goes to every node of the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum HostAction {
     Start {
         all: bool,
     },
-    /// The first part of a stop, which stops the resources.
+    /// The first phase of stopping the cluster, which stops the resources.
     StopResources {
         all: bool,
     },
-    /// The second part of a stop, which ends the membership.
+    /// The second phase of stopping the cluster, in which the node leaves the membership.
     StopMembership {
         all: bool,
     },
@@ -32,10 +32,10 @@ pub enum HostAction {
     EnableNewCluster,
     EnableNewNode,
     Destroy,
-    /// The removal of an earlier cluster from hosts that join or leave one.
+    /// Removes the remains of an earlier cluster from hosts that join or leave a cluster.
     DestroyRemains,
     UpdateConf,
-    /// The distribution of an unchanged corosync.conf.
+    /// Copies corosync.conf to the hosts without changing it.
     CopyConf,
     SaveBoothConf {
         hosts: Vec<String>,
@@ -87,7 +87,7 @@ impl HostAction {
         text.to_owned()
     }
 
-    /// Returns the line that precedes the failures of the hosts, if the action has one.
+    /// Returns the heading that is printed above the list of host failures, if this action has one.
     pub fn failure_heading(&self) -> Option<String> {
         let unable = |verb: &str, all: bool| {
             format!("unable to {verb} {}", if all { "all nodes" } else { "nodes" })
@@ -117,7 +117,7 @@ impl HostAction {
     }
 }
 
-/// An action on this host. Its text is a verb.
+/// An action on the cluster services of this host. It is displayed as a verb, such as "start".
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LocalAction {
     Start,
@@ -135,7 +135,8 @@ impl fmt::Display for LocalAction {
     }
 }
 
-/// A change that requires a stopped cluster. Its text is a verb with its object.
+/// A change that requires a stopped cluster. It is displayed as a phrase such as "rename the
+/// cluster".
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OfflineChange {
     RenameCluster,
@@ -163,7 +164,7 @@ pub struct HostFailure {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FailureCause {
     Request(PcsdError),
-    /// The response does not have the format that belongs to the request.
+    /// The response cannot be parsed as the answer to this request.
     InvalidResponse {
         reason: String,
     },
@@ -172,7 +173,7 @@ pub enum FailureCause {
         kind: FileKind,
         message: String,
     },
-    /// The response has no result for a file of the request.
+    /// The host's response does not say what happened to one of the files in the request.
     NoFileResult {
         kind: FileKind,
     },
@@ -249,12 +250,13 @@ pub enum CheckFailure {
     HasConfiguration {
         host: String,
     },
-    /// The hosts have different versions. The map has the hosts of each version.
+    /// The hosts have different software versions. Maps each version to its hosts.
     Versions(BTreeMap<String, Vec<String>>),
 }
 
 impl CheckFailure {
-    /// Returns `true` if the host seems to be in a cluster. A forced request overrides that.
+    /// Returns `true` if the host seems to be in a cluster already. A forced request ignores such a
+    /// failure.
     pub fn is_membership(&self) -> bool {
         matches!(self, Self::RunningServices { .. } | Self::HasConfiguration { .. })
     }
@@ -282,12 +284,12 @@ impl fmt::Display for CheckFailure {
     }
 }
 
-/// A node that was not online at the end of a wait.
+/// A node that was started but did not come online in time.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LateNode {
     /// The node's name, or `None` for this node.
     pub name: Option<String>,
-    /// The condition that the node waits for, in the words of its node daemon.
+    /// The condition that the node is still waiting for, as its daemon describes it.
     pub waiting_for: Option<String>,
 }
 

@@ -19,7 +19,7 @@ use super::{
 };
 use crate::{Result, Session};
 
-/// The least timeout for destroying a cluster. pcsd waits two minutes for a clean stop.
+/// The minimum timeout for destroying a cluster. pcsd waits two minutes for a clean stop.
 const DESTROY_TIMEOUT: Duration = Duration::from_secs(180);
 
 impl Session {
@@ -70,14 +70,15 @@ impl Session {
         self.put(peers, files.iter().map(|(kind, content)| file(*kind, content)).collect())
     }
 
-    /// Removes a file from the hosts.
+    /// Removes the cluster file of the given kind, such as a key, from the given hosts.
     pub fn remove_file(&self, peers: &[RemoteHost], kind: FileKind) -> Result<(), HostsError> {
         self.notify(HostProgress::RemovingFile { kind, hosts: names(peers) });
         let removed = |host, kind| HostProgress::FileRemoved { host, kind };
         self.send_file_requests(peers, Request::RemoveFile, &[FileRequest::of(kind)], removed)
     }
 
-    /// Writes the corosync.conf of a new cluster, which starts with `cib`, or with an empty CIB.
+    /// Writes the corosync.conf of a new cluster. The cluster's initial CIB is `cib`, or an empty
+    /// CIB if `cib` is `None`.
     pub(super) fn write_first_conf(
         &self,
         peers: &[RemoteHost],
@@ -89,7 +90,8 @@ impl Session {
         self.put(peers, vec![FileRequest { birth: true, document, ..conf }])
     }
 
-    /// Removes any earlier cluster from the hosts, and gives them the known hosts and the keys.
+    /// Removes any earlier cluster from the hosts, then sends them the list of known hosts and the
+    /// cluster's keys.
     pub(super) fn prepare_hosts(
         &self,
         peers: &[RemoteHost],

@@ -1,4 +1,4 @@
-//! The wait for started nodes to join the cluster.
+//! Waits for started nodes to join the cluster.
 
 use std::time::{Duration, Instant};
 
@@ -21,7 +21,7 @@ const QUORUM_GRACE: Duration = Duration::from_secs(3);
 pub struct JoinedNode {
     /// The node's name, or `None` for this node.
     pub name: Option<String>,
-    /// A condition such as quorum that the node still waits for, in the words of its node daemon.
+    /// A condition such as quorum that the node is still waiting for, as its daemon describes it.
     pub waiting_for: Option<String>,
 }
 

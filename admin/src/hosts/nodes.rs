@@ -1,4 +1,4 @@
-//! The addition of a node to a cluster, and the removal of nodes.
+//! Adds nodes to a cluster and removes nodes from it.
 
 use std::slice;
 use std::time::Duration;
@@ -20,14 +20,15 @@ use crate::{Result, Session};
 /// A request to add a known host to the cluster of this host.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AddNodeRequest {
-    /// The node. Without addresses, it gets the address of its known host.
+    /// The node to add. If it has no addresses, the address stored in `known-hosts` is used.
     pub node: NewNode,
     /// The watchdog for SBD, or `None` for the default one.
     pub watchdog: Option<String>,
     /// The node's paths of the SBD disks.
     pub disks: Vec<String>,
     pub skips_watchdog_check: bool,
-    /// `true` to destroy a cluster that the host is in.
+    /// `true` to add the host even if it is in another cluster, which is then destroyed on that
+    /// host.
     pub force: bool,
     pub offline: Offline,
     /// `true` to make the cluster start at boot.
@@ -51,7 +52,8 @@ pub struct RemoveNodesRequest {
 pub struct NodeRemoval {
     /// The removed nodes that were offline, and so still have the cluster's files.
     pub not_destroyed: Vec<String>,
-    /// `true` if no remaining node could remove the nodes from the CIB.
+    /// `true` if the removed nodes are still in the CIB, because none of the remaining nodes could
+    /// delete their entries.
     pub is_left_in_cib: bool,
 }
 
@@ -94,7 +96,8 @@ impl Session {
         Ok(())
     }
 
-    /// Removes nodes. A dry run predicts the cluster's reaction to their stop.
+    /// Removes nodes from the cluster. A dry run predicts how the cluster would react when they
+    /// stop.
     pub fn remove_nodes(&mut self, request: &RemoveNodesRequest) -> Result<NodeRemoval> {
         let before = self.host().corosync_conf()?;
         let mut conf = before.document.clone();

@@ -9,9 +9,10 @@ use pcs::text::quoted;
 
 use super::{ActionFailure, CheckFailure, HostAction, HostFailure};
 
-/// A step or a warning of an operation on hosts. Its text is what `pcs` prints.
+/// A progress message or warning of an operation on hosts. Its text is what `pcs` prints.
 ///
-/// A field `waiting_for` has the condition that a node waits for, in the words of its node daemon.
+/// The `waiting_for` fields hold the condition that a node is waiting for, as its daemon describes
+/// it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum HostProgress {
     Authorized {
@@ -22,7 +23,7 @@ pub enum HostProgress {
         host: String,
         error: PcsdError,
     },
-    /// The request has no address for the node, so the operation uses this one.
+    /// No address was given for the node, so `address` is used.
     DefaultAddress {
         host: String,
         address: String,
@@ -31,19 +32,19 @@ pub enum HostProgress {
         host: String,
         action: HostAction,
     },
-    /// The host has not responded yet. Sent every few seconds.
+    /// The host has not responded yet. This event repeats every few seconds.
     Pending {
         host: String,
         waiting_for: Option<String>,
     },
-    /// The operation continues without this host.
+    /// The host is unreachable, and the operation continues without it.
     Skipped {
         host: String,
         error: PcsdError,
     },
-    /// A request failed on which the operation does not depend.
+    /// A request failed, but the operation does not depend on it and continues.
     Ignored(HostFailure),
-    /// A forced request overrides this failed check.
+    /// A check failed, but `--force` overrides it.
     Overridden(CheckFailure),
     Destroying {
         hosts: Vec<String>,
@@ -115,7 +116,8 @@ pub enum HostProgress {
         watchdog: String,
     },
     EnablingTieBreaker,
-    /// Two nodes use SBD without disks, so the cluster survives the loss of only one of them.
+    /// A two-node cluster uses SBD without disks, so it survives the loss of one particular node
+    /// but not of the other.
     SbdPairWithoutDisks,
     SendingSbdConf,
     EnablingSbd,

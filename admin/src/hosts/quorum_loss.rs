@@ -10,13 +10,14 @@ impl Session {
     /// Fails if stopping this node would cost the other nodes their quorum.
     pub(super) fn require_quorum_without_local(&self) -> Result<(), HostsError> {
         let body = self.host().request_local(Request::GetQuorumInfo, &Fields::new(), LOCAL_TIMEOUT);
-        // If the local node cannot report its quorum state, assume that stopping it costs no vote.
+        // If the local node cannot report its quorum state, assume that the cluster loses no vote
+        // when the node stops.
         let Ok(body) = body else { return Ok(()) };
         let Ok(state) = serde_json::from_str::<QuorumState>(&body) else { return Ok(()) };
         let Some(local) = state.local.clone() else { return Ok(()) };
         if state.takes_tie_breaker && state.members.len() == 2 {
-            // Query the remaining node, because only it knows whether its version takes over the
-            // tie breaker.
+            // In a two-node cluster with a tie breaker, ask the node that stays. Only it knows
+            // whether its software version can take over the tie-breaking role.
             return self.require_quorum_without(&[local]);
         }
         refuse(&state, &[local])
@@ -98,7 +99,7 @@ mod tests {
 
     #[test]
     fn removing_offline_nodes_costs_no_quorum() {
-        // After `pcs quorum recover b c`, the node is quorate with fewer votes than normally
+        // After `pcs quorum recover b c`, node `a` has quorum with fewer votes than normally
         // required.
         let survivor = state(&[("a", 1)], 2);
         assert!(may_stop(&survivor, &["b", "c"]));

@@ -4,7 +4,7 @@ use ring::rand::{SecureRandom as _, SystemRandom};
 
 use super::HostsError;
 
-/// The key length, which is the same as corosync's and Pacemaker's tools use.
+/// The length of a new cluster key, which is the same as with corosync's and Pacemaker's tools.
 const KEY_BYTES: usize = 256;
 
 /// Fills `bytes` with secure random data.

@@ -18,7 +18,7 @@ use crate::{Progress, Result, Session};
 /// The interval between progress messages while a host has not responded.
 pub(super) const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 
-/// The handling of hosts that cannot be reached before a change.
+/// The policy for hosts that turn out to be unreachable before a change is made.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Offline {
     /// The operation fails, and changes no host.
@@ -69,7 +69,8 @@ impl Session {
         self.observer().progress(Progress::Hosts(progress));
     }
 
-    /// Runs a validation from the `pcs` crate that needs no CIB. The observer receives the warnings.
+    /// Runs a validation from the `pcs` crate that needs no CIB. Warnings are passed to the
+    /// session's progress observer.
     pub(super) fn validate<T>(
         &self,
         run: impl FnOnce(&mut Vec<Report>) -> Outcome<T>,
@@ -138,7 +139,8 @@ impl Session {
                     continue;
                 }
                 let state = join_state(peer, PROGRESS_INTERVAL).await;
-                // The host may have responded during the status request.
+                // Check again that the host is still pending, because it may have responded while
+                // its state was being queried.
                 if pending.borrow().contains(&peer.name) {
                     let waiting_for = state.and_then(|state| state.waiting_for);
                     self.notify(HostProgress::Pending { host: peer.name.clone(), waiting_for });
@@ -173,7 +175,7 @@ pub(super) fn names(peers: &[RemoteHost]) -> Vec<String> {
     peers.iter().map(|peer| peer.name.clone()).collect()
 }
 
-/// Returns the form fields that set one flag.
+/// Returns the form fields of a pcsd request that set the flag `name` to 1.
 pub(super) fn flag(name: &'static str) -> Fields {
     vec![(name, "1".to_owned())]
 }

@@ -1,4 +1,4 @@
-//! The restoration of a cluster from the files of a backup.
+//! Restores a cluster from the files of a backup.
 
 use pcs::cluster::protocol::FileKind;
 
@@ -13,20 +13,21 @@ pub struct RestoreRequest {
     /// The keys, and the settings of pcsd.
     pub files: Vec<(FileKind, Vec<u8>)>,
     pub corosync_conf: String,
-    /// The CIB with which the cluster starts anew. With `None`, the nodes get the CIB from the
+    /// The initial CIB of the restored cluster. If it is `None`, the nodes get the CIB from the
     /// other members of an existing cluster.
     pub cib: Option<String>,
 }
 
 impl std::fmt::Debug for RestoreRequest {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        // The files and the CIB contain secrets.
+        // Omit the files and the CIB, because they contain secrets.
         f.debug_struct("RestoreRequest").field("nodes", &self.nodes).finish_non_exhaustive()
     }
 }
 
 impl Session {
-    /// Replaces the cluster on the nodes. A node that starts the cluster at boot keeps doing so.
+    /// Replaces the cluster files on the nodes with those from a backup. A node that starts the
+    /// cluster at boot keeps doing so.
     ///
     /// # Errors
     /// Fails without a change unless all nodes are reachable and stopped.

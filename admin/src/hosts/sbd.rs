@@ -72,8 +72,9 @@ impl Session {
         Ok(())
     }
 
-    /// Returns the checked SBD settings for a new node: this host's settings, with the watchdog and
-    /// the disks of the request. The list is empty if the cluster does not use SBD.
+    /// Builds and checks the SBD settings for a new node. They are a copy of this host's settings,
+    /// with the watchdog and the disks taken from the request. Returns an empty list if the cluster
+    /// does not use SBD.
     pub(super) fn sbd_settings_for(
         &self,
         newcomer: &[RemoteHost],
@@ -104,7 +105,7 @@ impl Session {
         wanted.watchdogs.entry(None).clone_from(&request.watchdog);
         wanted.disks.entry(None).clone_from(&request.disks);
         wanted.options = own.into_iter().filter(|(name, _)| is_common(name)).collect();
-        // Force the options, because the existing nodes already use them.
+        // Validate the SBD options as with `--force`, because the existing nodes already use them.
         let settings = self.validate(|reports| settings(&wanted, &[node], true, reports))?;
         self.check_sbd(newcomer, &settings, request.skips_watchdog_check)?;
         Ok(settings)

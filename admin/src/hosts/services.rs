@@ -33,7 +33,7 @@ pub struct StartRequest {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StopRequest {
     pub target: Nodes,
-    /// `true` to proceed although the other nodes lose quorum.
+    /// `true` to proceed even if the other nodes would lose quorum.
     pub force: bool,
 }
 
@@ -57,7 +57,8 @@ impl Session {
         Ok(self.await_nodes(&peers, request.wait)?)
     }
 
-    /// Stops the resources and the cluster, and waits for that.
+    /// Stops the resources and the cluster on the requested nodes, and waits until they have
+    /// stopped.
     pub fn stop_cluster(&mut self, request: &StopRequest) -> Result {
         if self.is_dry_run() {
             return self.simulate_node_event(NodeEvent::Stop, &request.target);
@@ -113,7 +114,8 @@ impl Session {
             self.notify(HostProgress::DestroyedHere);
             return Ok(());
         };
-        // All nodes stop together first, so that no resource moves to a node that is destroyed next.
+        // Stop all nodes together first, so that no resource moves to a node that is about to be
+        // destroyed.
         if *target == Nodes::All {
             match self.stop_all(peers.clone()) {
                 Err(HostsError::Action(failure)) => {
@@ -148,7 +150,8 @@ impl Session {
         self.host().request_timeout.unwrap_or(STOP_TIMEOUT)
     }
 
-    /// Sends a request that stops the cluster on this host, and reports what the stop waits for.
+    /// Sends a request to stop the cluster on this host. While the request is pending, reports what
+    /// the shutdown is waiting for.
     fn stop_here(&self, request: Request) -> Result<(), HostsError> {
         let fields = Fields::new();
         let response = run(async {
@@ -169,9 +172,11 @@ impl Session {
         }
     }
 
-    /// Stops all nodes, which treat this as a single shutdown if all of them are reachable.
+    /// Stops the cluster on all nodes. If all are reachable, they are told that the whole cluster
+    /// is shutting down.
     fn stop_all(&self, mut peers: Vec<RemoteHost>) -> Result<(), HostsError> {
-        // An unreachable node cannot receive the request, so a single shutdown would wait for it.
+        // Find the unreachable nodes first. They cannot receive the stop request, so a shutdown of
+        // the whole cluster would wait for them.
         let skipped: Vec<HostFailure> = self
             .host()
             .request_all(&peers, Request::CheckAuth, &Fields::new(), CHECK_TIMEOUT)?
@@ -197,7 +202,8 @@ impl Session {
     }
 }
 
-/// Returns a function that adds the action to the error of a request to the local pcsd.
+/// Returns a function for `map_err` that records which `action` failed in an error from the local
+/// pcsd. Other errors pass through unchanged.
 fn during(action: LocalAction) -> impl Fn(HostsError) -> HostsError {
     move |error| match error {
         HostsError::Local(error) => HostsError::LocalAction { action, error },

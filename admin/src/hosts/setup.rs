@@ -1,4 +1,4 @@
-//! The creation of a cluster from hosts that this host has authenticated to.
+//! Creates a cluster. This host must already be authenticated to the hosts of the new cluster.
 
 use std::collections::BTreeSet;
 use std::net::ToSocketAddrs as _;
@@ -16,13 +16,16 @@ use crate::{Result, Session};
 /// A request to create a cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetupRequest {
-    /// The cluster. A node without addresses gets the address of its known host.
+    /// The name, nodes and options of the new cluster. A node without addresses gets the address
+    /// stored in `known-hosts`.
     pub setup: Setup,
-    /// `true` to generate no UUID if `setup` has none.
+    /// `true` to leave the cluster without a UUID if `setup` has none, instead of generating one.
     pub without_uuid: bool,
-    /// `true` to accept doubtful options, and to destroy a cluster that the hosts are in.
+    /// `true` to accept unknown or questionable options, and to destroy any cluster that the hosts
+    /// are already in.
     pub force: bool,
-    /// `true` to replace an existing file of [`ConfFile::Detached`](crate::ConfFile::Detached).
+    /// `true` to overwrite the file that [`ConfFile::Detached`](crate::ConfFile::Detached) names,
+    /// if it exists.
     pub overwrite: bool,
     /// `true` to make the cluster start at boot.
     pub enable: bool,
@@ -62,7 +65,8 @@ impl Session {
                 cause: Box::new(cause),
                 is_forced: request.force,
             })?;
-        // A connection or a cached configuration belongs to the destroyed cluster.
+        // Drop any connection and cached configuration, because they belong to the cluster that was
+        // just destroyed.
         self.disconnect();
         self.invalidate_cache();
         self.notify(HostProgress::SetUp);
@@ -88,7 +92,7 @@ impl Session {
         self.validate(|reports| corosync_conf(&setup, request.force, reports))
     }
 
-    /// Gives a node without addresses the address of its known host, or else its name.
+    /// If a node has no addresses, gives it the address stored in `known-hosts`, or else its name.
     pub(super) fn complete_address(&self, node: &mut NewNode, known: &KnownHosts) {
         if node.addresses.is_empty() {
             let address = known.address(&node.name).unwrap_or(&node.name).to_owned();

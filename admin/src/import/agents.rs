@@ -12,7 +12,8 @@ use pcs::nvset::{self, Pairs};
 
 use super::error::AgentFinding;
 
-/// Adds the facts about this host's services, users and agents.
+/// Adds to `facts` what the import needs to know about this host's services, users and resource
+/// agents.
 pub(super) fn add_facts(agents: &Agents, facts: &mut Facts) {
     facts.services = services(agents);
     let script_user = nix::unistd::User::from_name("keepalived_script").ok().flatten();
@@ -34,14 +35,15 @@ fn services(agents: &Agents) -> BTreeSet<String> {
     units.chain(scripts.iter().map(|name| format!("lsb:{name}"))).collect()
 }
 
-/// The new resources that their agents reject on this host.
+/// The imported resources that fail their agent's validation on this host.
 #[derive(Debug, Default)]
 pub(super) struct Findings {
     pub(super) missing_software: Vec<AgentFinding>,
     pub(super) invalid_parameters: Vec<AgentFinding>,
 }
 
-/// Lets the agents validate the resources that `after` has and `before` lacks.
+/// Runs the agent's validation for each new resource, that is, each resource that is in `after` but
+/// not in `before`.
 ///
 /// Without this check, a problem would appear only after the old cluster software has been stopped.
 pub(super) fn validate(agents: &Agents, before: &Element, after: &Element) -> Findings {
@@ -86,7 +88,8 @@ fn parameters(resource: &Element) -> Pairs {
         .collect()
 }
 
-/// Returns the network of an address as the leading `length` bits.
+/// Returns the network that an address belongs to, as a tuple: `true` for IPv4, the prefix length,
+/// and the first `length` bits of the address.
 fn network(ip: IpAddr, length: u32) -> (bool, u32, u128) {
     let bits = match ip {
         IpAddr::V4(ip) => u128::from(ip.to_bits()) << 96,

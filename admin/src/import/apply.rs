@@ -1,4 +1,4 @@
-//! Applies one step to a CIB.
+//! Applies one step of an import, such as the creation of a resource, to a CIB.
 
 use cib::Element;
 use client::agents::Agents;
@@ -17,20 +17,21 @@ use crate::director::{DirectorRequest, conflicts};
 use crate::progress::ConfigWarning;
 use crate::{Host, Progress};
 
-/// The conditions under which steps are applied.
+/// The settings with which the steps of an import are applied to a CIB.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Applier<'a> {
     pub(super) host: &'a Host,
     pub(super) agents: &'a Agents,
     /// `true` if the CIB comes from the running cluster.
     pub(super) is_live: bool,
-    /// `true` if this host must be able to run the directors.
+    /// `true` if this host's kernel must support the imported load balancers.
     pub(super) checks_kernel: bool,
     pub(super) force: bool,
 }
 
 impl Applier<'_> {
-    /// Returns the CIB after the step, and the step's warnings.
+    /// Applies one import step to a copy of `before`. Returns the changed CIB and the step's
+    /// warnings.
     pub(super) fn apply(
         &self,
         before: &Element,
@@ -48,7 +49,8 @@ impl Applier<'_> {
             return Err(StepError::Rejected(errors));
         }
         if env.cib != *before {
-            // `cibadmin` adds an element as it is.
+            // Adjust the CIB's schema version to the change, except for raw XML, which `cibadmin`
+            // would also add unchanged.
             if !matches!(step, Step::AddXml { .. }) {
                 env.fit_schema();
             }
@@ -62,7 +64,8 @@ impl Applier<'_> {
         Ok((env.cib, reports.chain(warnings.into_iter().map(Progress::Configuration)).collect()))
     }
 
-    /// Calls the function of the crate `pcs` for the step, and returns that function's outcome.
+    /// Performs an import step by calling the matching function of the `pcs` crate, and returns
+    /// that function's outcome.
     fn edit(
         &self,
         env: &mut Environment<'_>,
@@ -141,7 +144,8 @@ impl Applier<'_> {
         })
     }
 
-    /// Returns the warnings about an accepted step that depend on the hosts.
+    /// Returns the warnings about an applied import step that depend on the hosts, such as a
+    /// floating address that belongs to a node.
     fn host_warnings(&self, cib: &Element, step: &Step) -> Vec<ConfigWarning> {
         match step {
             Step::CreateResource(create::Request { id, agent, parameters, .. }) => {
@@ -157,7 +161,8 @@ impl Applier<'_> {
     }
 }
 
-/// Rejects a fence device in a step for other resources, and the reverse.
+/// Rejects an import step that uses a fence device where an ordinary resource is needed, or the
+/// reverse.
 fn check_kinds(cib: &Element, step: &Step) -> Result<(), StepError> {
     let is_device = |id: &str| resource::find(cib, id).map(resource::is_stonith);
     match step {

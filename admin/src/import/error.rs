@@ -23,16 +23,18 @@ pub enum ImportError {
     TooLarge { name: String },
     #[error("{name}: the input exceeds the limit of {FILES_MAX} files; nothing was imported")]
     TooManyFiles { name: String },
-    /// The input is not text, or it or its result exceeds a limit.
+    /// An input file is not text, or the input or the configuration made from it exceeds a size
+    /// limit.
     #[error("{}: {}; nothing was imported", .0.place, .0.text)]
     Unusable(Remark),
-    /// A step creates an id that exists, so later steps would change an unrelated resource.
+    /// An import step would create an ID that already exists, so later steps would change an
+    /// unrelated resource.
     #[error("The cluster has this id already; nothing was configured: {command}")]
     IdTaken { command: String, remarks: Vec<Remark> },
-    /// A step was refused, and the request is not forced. `command` is the first such step.
+    /// An import step was refused, and `--force` was not given. `command` is the first such step.
     #[error("This command was refused; nothing was configured: {command}\n{FORCE_ADVICE}")]
     Refused { command: String, remarks: Vec<Remark> },
-    /// A line was not understood, and the request is not forced.
+    /// A line of the input was not understood, and `--force` was not given.
     #[error("{FORCE_ADVICE}")]
     Incomplete { remarks: Vec<Remark> },
     #[error(
@@ -44,13 +46,14 @@ pub enum ImportError {
     /// This host has no token for these hosts, and the request has no password.
     #[error("The password of '{SUPERUSER}' is needed to authenticate to {}", quoted(hosts))]
     PasswordRequired { hosts: Vec<String> },
-    /// The cluster was formed, and then refused a step that the trial had accepted.
+    /// The new cluster was created, and then refused an import step that had succeeded on a copy of
+    /// the configuration.
     #[error("{reason}\nThis command was refused; nothing was configured: {command}")]
     RefusedByNewCluster { command: String, reason: String },
 }
 
 impl ImportError {
-    /// Returns the remarks that explain the error.
+    /// Returns the importer's notes on lines of the input files that explain this error.
     pub fn remarks(&self) -> &[Remark] {
         match self {
             Self::IdTaken { remarks, .. }
@@ -82,7 +85,8 @@ impl fmt::Display for AgentFinding {
     }
 }
 
-/// The reason why a step is refused. Its text is one line, and may quote the step's secrets.
+/// The reason why an import step is refused. Its text is one line, and may contain secrets from the
+/// step.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum StepError {
     /// The step is not valid for the configuration. All reports are errors.
@@ -98,7 +102,7 @@ pub enum StepError {
     NotFenceDevice { id: String },
     #[error("Unable to find a resource: {id}")]
     NoPrimitive { id: String },
-    /// The step is valid, but its command line would mean something else.
+    /// The import step is valid, but `pcs` would misread the command line that is printed for it.
     #[error("pcs would read '{word}' as a keyword or an option: rename it, or use --apply")]
     Ambiguous { word: String },
 }

@@ -1,4 +1,4 @@
-//! Forms the cluster that the imported files describe.
+//! Creates and starts the cluster that the imported files describe.
 
 use std::time::Duration;
 
@@ -17,7 +17,8 @@ use crate::{Progress, Result, Session};
 const START_TIMEOUT: Duration = Duration::from_secs(15 * 60);
 
 impl Session {
-    /// Returns the steps of `plan` on hosts, without the authentication if all hosts are known.
+    /// Returns the import steps that act on hosts instead of the CIB. The authentication step is
+    /// left out if this host has tokens for all hosts.
     ///
     /// # Errors
     /// Returns [`ImportError::PasswordRequired`] if the steps need a password and there is none.
@@ -41,7 +42,8 @@ impl Session {
         Ok(steps)
     }
 
-    /// Runs steps on hosts. They are never forced, so no node is taken out of another cluster.
+    /// Creates the cluster by running the import steps that act on hosts. They are never forced, so
+    /// no node is taken out of another cluster.
     pub(super) fn form_cluster(&mut self, steps: Vec<HostStep>, password: &str) -> Result {
         for step in steps {
             let command = Step::Hosts(step.clone()).command_line();

@@ -32,7 +32,8 @@ impl ImportInput {
         files_of(path).iter().try_for_each(|name| self.add_file(name, node))
     }
 
-    /// Reads a file's content from `reader`. Remarks and the detection of the format use `name`.
+    /// Adds a file to import, with its content from `reader`. `name` is used in messages and to
+    /// detect the file's format.
     pub fn add_text(
         &mut self,
         name: &str,
@@ -46,17 +47,18 @@ impl ImportInput {
         }
     }
 
-    /// Names the node that has an IP address, and resolves the node's name. The address is spelled as
-    /// in the files.
+    /// Records that an IP address belongs to `node`, and resolves the node's name. `address` must
+    /// be spelled as in the imported files.
     pub fn add_address(&mut self, node: &str, address: &str) {
         self.facts.names.insert(address.to_owned(), node.to_owned());
         self.facts.resolved.entry(node.to_owned()).or_insert_with(|| resolve(node));
     }
 
-    /// Reads the included files and the scripts that the files refer to, if this host has them.
+    /// Reads the included files and the scripts that the imported files refer to, if this host has
+    /// them.
     ///
-    /// The input decides which paths are read, and remarks quote their content. Call this only for
-    /// input from a user who may read this host's files.
+    /// The input decides which paths are read, and the import's messages quote their content. Call
+    /// this only for input from a user who may read this host's files.
     pub fn add_referenced_files(&mut self) -> Result<(), ImportError> {
         find_heartbeat_scripts(&self.sources, &mut self.facts);
         self.add_included()?;

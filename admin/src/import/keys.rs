@@ -1,4 +1,4 @@
-//! Index keys for finding the CIB elements that a step depends on.
+//! Index keys for finding the CIB elements that an import step depends on.
 
 use std::net::{IpAddr, SocketAddr};
 
@@ -13,7 +13,8 @@ use pcs::stonith::level::Target;
 const REFERENCES: [&str; 7] =
     ["rsc", "with-rsc", "first", "then", "template", "id-ref", "reference"];
 
-/// A property by which elements are looked up.
+/// A key under which CIB elements are indexed, so that an import step can be given just the
+/// elements that it needs.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Key {
     /// The element has this id, or contains an element that has it.
@@ -24,7 +25,8 @@ pub(super) enum Key {
     ReferenceTo(String),
     /// The element is a resource for this address.
     Address(IpAddr),
-    /// Values that pcs compares between elements to reject duplicates.
+    /// The element has these values. pcs rejects another element with the same values as a
+    /// duplicate.
     Unique(Vec<String>),
 }
 
@@ -33,12 +35,13 @@ impl Key {
         Self::Id(id.to_owned())
     }
 
-    /// Returns the keys of the elements that a step reads or changes.
+    /// Returns the index keys of the CIB elements that an import step reads or changes.
     pub(super) fn of_step(step: &Step) -> Vec<Self> {
         let ids = step.references().into_iter().chain(step.created_id());
         let mut keys: Vec<Self> = ids.map(Self::id).collect();
         match step {
-            // A value such as that of `remote-node` can name another element.
+            // Treat each option value as a possible ID, because a value such as that of
+            // `remote-node` can name another element.
             Step::CreateResource(request) | Step::CreateFenceDevice(request) => {
                 let options = request.parameters.iter().chain(&request.meta);
                 keys.extend(options.map(|(_, value)| Self::id(value)));
@@ -46,7 +49,8 @@ impl Key {
             Step::SetMeta { meta, .. } => {
                 keys.extend(meta.iter().map(|(_, value)| Self::id(value)))
             }
-            // A remote node is defined by a resource.
+            // Look up the node name as an ID too, because a remote node is defined by a resource of
+            // that name.
             Step::CreateConstraint(
                 Constraint::Location { node, .. } | Constraint::Avoid { node, .. },
             )
@@ -79,7 +83,7 @@ impl Key {
         references(element).map(Self::id)
     }
 
-    /// Returns all keys of an element.
+    /// Returns all keys under which a CIB element is indexed.
     pub(super) fn all(element: &Element, agents: &dyn AgentSource) -> Vec<Self> {
         let mut keys = Self::exclusive(element, agents);
         keys.extend(references(element).map(|id| Self::ReferenceTo(id.to_owned())));

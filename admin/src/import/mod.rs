@@ -1,7 +1,8 @@
 //! The import of configuration files of other cluster and load-balancer software.
 //!
-//! The crate `import` converts the files to steps. A trial applies the steps to a copy of the
-//! configuration, and finds those that are refused. The copy is then committed as one change.
+//! The crate `import` converts the files to steps, each equivalent to one `pcs` command. The steps
+//! are applied to a copy of the configuration, which shows those that are refused. The copy is then
+//! committed as one change.
 //!
 //! # Examples
 //!
@@ -48,15 +49,16 @@ use trial::{Trial, TrialSettings};
 use crate::plan::DryRun;
 use crate::{Progress, Result, Session};
 
-/// The files to import, and the use of the result.
+/// A request to convert the configuration files of other software, and optionally to apply the
+/// result.
 #[derive(Clone, Default)]
 pub struct ImportRequest {
     pub input: ImportInput,
-    /// `true` to form the cluster if none runs, and to change its configuration. Otherwise the
-    /// result only lists the steps.
+    /// `true` to create the cluster if none runs, and to change its configuration. Otherwise the
+    /// files are only converted to a list of commands.
     pub apply: bool,
-    /// `true` to override the errors that can be overridden, and to apply the rest of an input that
-    /// was not fully understood.
+    /// `true` to ignore the errors that can be overridden. If only part of the input was
+    /// understood, that part is applied.
     pub force: bool,
     /// The password of `hacluster`, for hosts of a new cluster that are not authenticated yet.
     pub password: Option<String>,
@@ -124,14 +126,15 @@ impl Session {
         Ok(ImportOutcome { plan, refusals, applied: Some(applied) })
     }
 
-    /// Completes the facts of the input with those about this host and its cluster.
+    /// Returns what the importer needs to know besides the files: the facts given with the input,
+    /// plus those about this host and its cluster.
     fn import_facts(&mut self, request: &ImportRequest) -> Result<Facts> {
         let mut facts = request.input.facts().clone();
         if self.is_live() {
             facts.has_cluster = match self.is_running() {
                 Err(error) if request.apply => return Err(error),
-                // A conversion needs no access to the cluster. A refused connection shows that a
-                // cluster exists.
+                // Tolerate an error if the files are only converted, which needs no access to the
+                // cluster. Being refused shows that a cluster exists.
                 result => result.unwrap_or(true),
             };
             agents::add_facts(&self.host().agents, &mut facts);
@@ -147,14 +150,16 @@ impl Session {
         if applies {
             return self.cib().map(Some);
         }
-        // A conversion must not create the CIB file or require access to the cluster.
+        // Read the CIB in dry-run mode and ignore errors. Merely converting files must not create
+        // the CIB file or require access to the cluster.
         let outer = self.replace_dry_run(Some(DryRun::default()));
         let document = self.cib().ok();
         self.replace_dry_run(outer);
         Ok(document)
     }
 
-    /// Applies the steps that fit `before` to a copy of it.
+    /// Applies the import steps to a copy of the CIB `before`, skipping those that do not apply to
+    /// this cluster.
     fn try_steps(
         &self,
         before: &Element,
@@ -191,7 +196,7 @@ impl Session {
     }
 }
 
-/// Marks the steps that need `--force`, and moves the refused steps out of the plan.
+/// Marks the import steps that need `--force`, and removes and returns the steps that were refused.
 fn remove_refused(plan: &mut Plan, trial: &Trial) -> Vec<Refusal> {
     for index in &trial.forced {
         plan.steps[*index].is_forced = true;
@@ -204,7 +209,9 @@ fn remove_refused(plan: &mut Plan, trial: &Trial) -> Vec<Refusal> {
     refusals
 }
 
-/// Fails if the rest of the plan must not be applied without the refused steps and unread lines.
+/// Fails if the import is incomplete, because a step was refused or a line was not understood,
+/// unless `force` is set. A step that was refused because its ID already exists always fails the
+/// import.
 fn check_refusals(
     before: &Element,
     plan: &Plan,

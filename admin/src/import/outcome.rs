@@ -10,14 +10,15 @@ use super::selection::{SkipReason, SkippedStep};
 /// The result of an import.
 #[derive(Clone, Debug)]
 pub struct ImportOutcome {
-    /// The accepted steps, and the remarks. Each refused step has a remark.
+    /// The accepted import steps, and notes on lines of the input. Each refused step has such a
+    /// note.
     pub plan: Plan,
     pub refusals: Vec<Refusal>,
     /// The changes to the configuration, or `None` if the request only converts the files.
     pub applied: Option<Applied>,
 }
 
-/// A step that the trial on a copy of the configuration refused.
+/// An import step that was refused when it was tried on a copy of the configuration.
 #[derive(Clone, Debug)]
 pub struct Refusal {
     pub step: PlannedStep,
@@ -69,7 +70,7 @@ fn remark(remark: &Remark) -> Value {
     })
 }
 
-/// Returns a command with the reason why it is left out.
+/// Returns the JSON object for an import command that is not run, including the reason.
 fn left_out(planned: &PlannedStep, reason: &str) -> Value {
     let mut value = command(planned);
     value["reason"] = reason.into();

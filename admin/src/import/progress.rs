@@ -6,14 +6,15 @@ use import::CommandLine;
 
 use super::error::AgentFinding;
 
-/// A step or a warning of an import. Its text is the line that `pcs` prints.
+/// A progress message or warning of an import. Its text is the line that `pcs` prints.
 #[derive(Clone, Debug)]
 pub enum ImportProgress {
-    /// The import does on the hosts what this command does.
+    /// The import is performing the equivalent of this `pcs` command to create the cluster.
     FormingCluster(CommandLine),
     /// An agent rejects the parameters of a new resource on this host.
     InvalidParameters(AgentFinding),
-    /// A forced import goes on although agents lack software on this host.
+    /// Software that the agents need is missing on this host. The import continues because it is
+    /// forced.
     MissingSoftware(Vec<AgentFinding>),
 }
 

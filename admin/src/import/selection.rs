@@ -1,4 +1,4 @@
-//! Selects the steps of a plan that apply to a given cluster.
+//! Selects the steps of an import that apply to a given cluster.
 
 use std::collections::BTreeSet;
 
@@ -14,14 +14,16 @@ pub struct SkippedStep {
     pub reason: SkipReason,
 }
 
-/// The reason why a step is left out.
+/// The reason why an import step is skipped.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SkipReason {
-    /// The cluster has resources already, or has its own value for the option.
+    /// The step sets a cluster-wide option, but the cluster already has resources or its own value
+    /// for that option.
     OwnSettings,
-    /// The cluster does not have the node.
+    /// The step configures a node that the cluster does not have.
     UnknownNode,
-    /// The kernel of this host cannot synchronise connections.
+    /// The step creates a resource that synchronises load balancer connections, which this host's
+    /// kernel does not support.
     NoConnectionSync { cause: String },
 }
 
@@ -75,7 +77,8 @@ pub(super) fn select(
         }
         match step {
             Step::Hosts(_) => {}
-            // A CIB file may have no nodes yet.
+            // Skip the settings of a node that the CIB does not list. A CIB file may have no nodes
+            // yet.
             Step::ConfigureNode { ref node, .. }
                 if !nodes.iter().any(|known| known.uname == *node) =>
             {
@@ -108,7 +111,7 @@ fn is_set(cib: &Element, section: OptionSection, name: &str) -> bool {
     all.any(|pair| pair.name() == "nvpair" && pair.get("name") == Some(name))
 }
 
-/// Returns the initial CIB of the cluster that `plan` forms.
+/// Returns the initial CIB of the cluster that an import would create.
 pub(super) fn new_cluster(plan: &Plan) -> Element {
     let steps = || plan.steps.iter().map(|planned| &planned.step);
     let members = steps().find_map(|step| match step {
@@ -117,7 +120,8 @@ pub(super) fn new_cluster(plan: &Plan) -> Element {
         }
         _ => None,
     });
-    // If the user will form the cluster manually, the fencing levels name its nodes.
+    // If the import does not create the cluster itself, take the node names from the targets of the
+    // fencing levels.
     let names: BTreeSet<&String> = members.unwrap_or_else(|| {
         let targets = steps().filter_map(|step| match step {
             Step::AddFencingLevel { target: Target::Node(name), .. } => Some(name),

@@ -1,4 +1,4 @@
-//! An indexed CIB that gives each step only the elements that it needs.
+//! An indexed CIB that gives each import step only the elements that it needs.
 //!
 //! Every step searches and validates its whole CIB, so running many steps on one CIB takes
 //! quadratic time. To avoid that, each step runs on an excerpt, which is then merged back.
@@ -19,10 +19,10 @@ const SECTIONS: [&str; 5] = ["resources", "constraints", "tags", "alerts", "acls
 /// new one can be inserted directly before any other.
 type Position = Vec<u64>;
 
-/// The entries of an excerpt.
+/// The positions of the stored elements that make up an excerpt of the CIB.
 pub(super) type Selection = BTreeSet<Position>;
 
-/// The element that contains an entry.
+/// The CIB section or resource group that contains a stored element.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Parent {
     Section(&'static str),
@@ -50,7 +50,8 @@ fn element_of(content: &Content) -> Option<&Element> {
     }
 }
 
-/// An indexed configuration.
+/// A CIB that is split into indexed elements, so that small excerpts can be extracted and merged
+/// back.
 #[derive(Debug, Default)]
 pub(super) struct Store {
     /// The CIB with empty [`SECTIONS`].
@@ -121,8 +122,8 @@ impl Store {
                 }
             }
         }
-        // Include the first and last unselected member, so that the group is not empty and a move
-        // to either end can be detected.
+        // For each selected group, also select its first and last unselected member. This keeps the
+        // group from being empty, and lets a move to either end be detected.
         for group in selection.clone() {
             let Some(members) = self.children.get(&Parent::Group(group)) else { continue };
             let is_other = |member: &&Position| {
@@ -134,8 +135,9 @@ impl Store {
         }
     }
 
-    /// Returns the keys that a changed excerpt shares with entries outside it. If there are any, the step must run
-    /// again with those entries.
+    /// Returns the IDs and other unique values that are new in the `changed` excerpt of the CIB and
+    /// also occur outside it. If there are any, the import step must run again on an excerpt that
+    /// includes those elements.
     pub(super) fn collisions(
         &self,
         selection: &Selection,
@@ -153,8 +155,8 @@ impl Store {
         };
         let mut collisions = Vec::new();
         for key in keys.filter(is_outside) {
-            // If an id is taken, pcs appends the first free number, so the numbered ids are needed
-            // too.
+            // Also return the existing IDs `ID-1`, `ID-2` and so on, because pcs appends the first
+            // free number to an ID that is taken.
             if let Key::Id(id) = &key {
                 let numbered = (1..).map(|number| Key::Id(format!("{id}-{number}")));
                 collisions.extend(numbered.take_while(|key| self.index.contains_key(key)));
@@ -164,7 +166,8 @@ impl Store {
         collisions
     }
 
-    /// Replaces the selected entries with the content of their changed excerpt.
+    /// Replaces the selected elements with the content of `changed`, which is an edited excerpt
+    /// made from them.
     pub(super) fn update(
         &mut self,
         selection: &Selection,

@@ -11,21 +11,22 @@ use super::keys::Key;
 use super::store::{Selection, Store};
 use crate::{Host, Progress};
 
-/// The settings of a trial.
+/// The settings for trying the steps of an import on a copy of the configuration.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct TrialSettings {
     /// `true` if the copy comes from the running cluster.
     pub(super) is_live: bool,
-    /// `true` if this host must be able to run a director.
+    /// `true` if this host's kernel must support the imported load balancers.
     pub(super) checks_kernel: bool,
-    /// `true` if the steps will be printed. They must then work as printed, but their agents need
-    /// not be installed here.
+    /// `true` if the steps will be printed as commands. The commands must work exactly as printed,
+    /// but their agents need not be installed on this host.
     pub(super) is_for_printing: bool,
     /// `true` to override the errors that can be overridden.
     pub(super) force: bool,
 }
 
-/// The result of a trial. Steps are identified by their index in the plan.
+/// The result of trying the steps of an import on a copy of the configuration. Steps are identified
+/// by their index.
 #[derive(Debug, Default)]
 pub(super) struct Trial {
     /// The configuration after the steps that were accepted.
@@ -37,7 +38,7 @@ pub(super) struct Trial {
     pub(super) warnings: Vec<Progress>,
 }
 
-/// Applies steps, each given with its index in the plan, to a copy of `before`.
+/// Applies import steps, each given with its index, to a copy of the CIB `before`.
 pub(super) fn run(
     host: &Host,
     before: &Element,
@@ -64,7 +65,8 @@ pub(super) fn run(
     Trial { document: store.document(), ..trial }
 }
 
-/// Applies a step to an excerpt of the store, and returns the step's warnings.
+/// Applies one import step to just the part of the stored CIB that it needs, and returns the step's
+/// warnings.
 fn apply(
     applier: Applier<'_>,
     store: &mut Store,
@@ -77,7 +79,8 @@ fn apply(
         let result = applier.apply(cib, step);
         let lacks_agent = result.is_err() && agents.failed_lookups() > failures;
         if lacks_agent && is_for_printing && !applier.force {
-            // Without the agent, its parameters cannot be checked.
+            // The step failed because its agent is not installed here. Retry as with `--force`,
+            // since the step is only printed and its parameters cannot be checked.
             return Applier { force: true, ..applier }.apply(cib, step);
         }
         result

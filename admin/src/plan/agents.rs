@@ -1,4 +1,4 @@
-//! Checks that the nodes have the agents of the resources that a planned step starts on them.
+//! Checks that nodes have the agents of the resources that a dry run would start on them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -13,13 +13,14 @@ use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 use crate::Host;
 use crate::hosts::RemoteHost;
 
-/// The time after which a plan goes on without a host's response.
+/// The time that a dry run waits for a host to report its agents.
 const HOST_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The IDs of the resources to start, by node and agent.
 type Starts = BTreeMap<(String, String), BTreeSet<String>>;
 
-/// Returns a problem for each agent that a node needs in `step` and is known to lack.
+/// Returns a problem for each agent that `step` needs on a node where the agent is known to be
+/// missing.
 pub(super) fn review(step: &Stage, host: &Host) -> Vec<Problem> {
     if step.actions.is_empty() || !host.endpoint.is_root() {
         return Vec::new();
@@ -53,7 +54,8 @@ fn starts(graph: &TransitionGraph) -> Starts {
     starts
 }
 
-/// Asks the hosts of the nodes in `starts`. Returns the missing agents as pairs of node and agent.
+/// Asks each node in `starts`, through its pcsd, which of the needed agents it lacks. Returns pairs
+/// of node and agent.
 fn missing_agents(host: &Host, starts: &Starts) -> Option<BTreeSet<(String, String)>> {
     if starts.is_empty() {
         return None;

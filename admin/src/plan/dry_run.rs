@@ -1,4 +1,6 @@
-//! The state of a dry run: a copy of the CIB, and the steps that have been planned on it.
+//! The state of a dry run: a copy of the CIB, and the steps that have been simulated on it.
+//!
+//! A step consists of the changes that an operation makes before it next waits for the cluster.
 
 use std::panic::resume_unwind;
 
@@ -14,16 +16,18 @@ use super::requested_fencing::RequestedFencing;
 use super::{HostStep, agents, leaving, simulate_lost};
 use crate::{ConfigVersion, Error, Result};
 
-/// The stack size of the second scheduler thread, which is that of a main thread.
+/// The stack size of the thread that runs the scheduler on the unchanged CIB. It equals that of a
+/// main thread.
 const STACK_BYTES: usize = 8 << 20;
 
 /// A dry run in progress.
 ///
-/// All reads and changes of the session use a copy of the CIB. A wait simulates the cluster's
-/// actions on that copy, so the next step sees the state that it would see in a real run.
+/// All reads and changes of the session use a copy of the CIB. When the operation waits for the
+/// cluster, the cluster's actions are simulated on that copy. This ends one step, and the next step
+/// sees the state that it would see in a real run.
 #[derive(Debug, Default)]
 pub struct DryRun {
-    /// The copy, or `None` before the first read.
+    /// The working copy of the CIB, or `None` before the first read.
     cib: Option<Element>,
     /// The version of the CIB that was copied.
     base_version: Option<ConfigVersion>,
@@ -34,7 +38,7 @@ pub struct DryRun {
     /// Warnings for the current step, in addition to those of the scheduler.
     warnings: Vec<String>,
     problems: Vec<Problem>,
-    /// `true` if the nodes of the current step cannot act at all.
+    /// `true` if too few nodes remain in the current step for the cluster to act at all.
     is_stalled: bool,
     /// The nodes that the current step shuts down.
     leaving: Vec<String>,
@@ -45,7 +49,7 @@ pub struct DryRun {
 }
 
 impl DryRun {
-    /// Begins a dry run on the given CIB instead of the session's source.
+    /// Begins a dry run on the given CIB, instead of on one read from the cluster or a file.
     pub fn on(cib: Element) -> Self {
         Self { base_version: Some(ConfigVersion::of(&cib)), cib: Some(cib), ..Self::default() }
     }
@@ -74,7 +78,8 @@ impl DryRun {
         }
     }
 
-    /// Records steps on hosts, such as writing corosync.conf. An empty list means "nothing to do".
+    /// Records changes that would be made on hosts, such as writing corosync.conf. An empty list
+    /// means that the operation has nothing to do.
     pub fn record_host_steps(&mut self, steps: Vec<HostStep>) {
         self.has_request = true;
         self.host_steps.extend(steps);
@@ -85,7 +90,8 @@ impl DryRun {
         self.warnings.push(warning);
     }
 
-    /// Adds a problem to the plan, and its text to the warnings of the current step.
+    /// Adds a problem to the result of the dry run, and its text to the warnings of the current
+    /// step.
     pub(super) fn report(&mut self, problem: Problem) {
         self.warn(problem.to_string());
         self.problems.push(problem);
@@ -103,11 +109,13 @@ impl DryRun {
 
     pub(super) fn request_fencing(&mut self, fencing: RequestedFencing) {
         self.fencing = Some(fencing);
-        // The loss of a node that is already lost changes nothing, but its fencing is still a step.
+        // Begin a step even if the CIB has not changed. That is the case for a node that is already
+        // lost, whose fencing must still be shown.
         self.step_start = self.step_start.take().or_else(|| self.cib.clone());
     }
 
-    /// Ends the current step, and applies the cluster's actions to the status section of the copy.
+    /// Ends the current step of the dry run, and writes the simulated results of the cluster's
+    /// actions into the working copy of the CIB.
     pub(crate) fn simulate(&mut self) -> Result {
         let Some(mut cib) = self.end_step(Teardown::Free)? else { return Ok(()) };
         let Some(step) = self.steps.last() else { return Ok(()) };
@@ -119,7 +127,8 @@ impl DryRun {
         Ok(())
     }
 
-    /// Returns the steps on the CIB, the steps on hosts, and the problems.
+    /// Ends the dry run. Returns the simulated CIB changes with their effects, the changes on
+    /// hosts, and the problems found.
     pub(super) fn finish(
         mut self,
         teardown: Teardown,
@@ -131,7 +140,8 @@ impl DryRun {
         Ok((self.steps, self.host_steps, self.problems))
     }
 
-    /// Plans the current step, and returns the CIB after its changes, or `None` if it has none.
+    /// Runs the scheduler on the changes made since the last wait, and records the resulting step.
+    /// Returns the changed CIB, or `None` if nothing has changed.
     fn end_step(&mut self, teardown: Teardown) -> Result<Option<Element>> {
         let (Some(before), Some(after)) = (self.step_start.take(), self.cib.clone()) else {
             return Ok(None);
@@ -149,7 +159,8 @@ impl DryRun {
                 .any(|one| one.kind == ProblemKind::NodeUnfenceable && one.subject == subject)
         });
         if let Some(request) = &request {
-            // The warnings about an unclean node do not apply to one that is fenced.
+            // Run the scheduler again with the node marked as fenced, because warnings about an
+            // unclean node do not apply once it is fenced.
             simulate_lost(&mut after, std::slice::from_ref(&request.node), |_| true)?;
             let fenced = compare(&before, &after, teardown);
             if scheduled.is_some() {
@@ -176,11 +187,11 @@ impl DryRun {
     }
 }
 
-/// The handling of the scheduler's memory after a run.
+/// Determines whether the scheduler's memory is freed after a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Teardown {
     Free,
-    /// The caller exits next, so the scheduler saves the time that freeing takes.
+    /// Skip freeing the memory to save time, because the process is about to exit.
     ProcessExit,
 }
 

@@ -1,4 +1,5 @@
-//! Checks the fencings in a planned step, and marks the actions that wait for an impossible one.
+//! Checks whether the fencings that a dry run predicts can succeed, and marks the actions that wait
+//! for an impossible one.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,22 +16,25 @@ use stonithd::core::device::configured_coverage;
 use crate::fencing::{FenceFacts, Forecasts, members};
 use crate::{Error, Host, Result};
 
-/// The source of the facts that a dry run needs about fence devices.
+/// The source from which a dry run gets its information about fence devices.
 #[derive(Clone, Debug, Default)]
 pub(crate) enum DeviceAccess {
     /// Only the CIB is known.
     #[default]
     Configuration,
-    /// The cluster runs on this host.
+    /// The cluster runs on this host and can be queried about its devices.
     Cluster(Box<Host>),
-    /// Access lists may hide devices, so fencings cannot be checked.
+    /// ACLs may hide fence devices from this user, so the dry run cannot check whether a fencing
+    /// would succeed.
     Hidden,
 }
 
-/// Returns the obstacles to the fencings in `step`, which turns `before` into `after`.
+/// Returns the problems that would prevent the fencings in `step`. `before` and `after` are the CIB
+/// before and after the step.
 ///
-/// The actions that wait for an impossible fencing are marked as blocked and removed from the
-/// step's graph. The node `requested` is checked even if the scheduler does not fence it.
+/// If a node cannot be fenced, the actions that depend on its fencing are marked as blocked and
+/// removed from the step's graph. The node `requested` is checked even if the scheduler does not
+/// fence it.
 pub(super) fn review(
     step: &mut Stage,
     (before, after): (&Element, &Element),
@@ -55,7 +59,8 @@ pub(super) fn review(
         DeviceAccess::Hidden => return Ok(Vec::new()),
         DeviceAccess::Cluster(host) if !targets.is_empty() => {
             let info = host.endpoint.connect()?.info()?;
-            // Agents run only with parameters that the cluster already uses.
+            // Check the devices as they are configured before the change, so that a dry run never
+            // runs an agent with new parameters.
             let mut facts = FenceFacts::gather(host, &info, before, &targets)?;
             facts.forget_changed(before, after);
             facts
@@ -80,7 +85,8 @@ pub(super) fn review(
     Ok(problems)
 }
 
-/// Returns the obstacle to a fencing that only an operator requests.
+/// Returns the reason why a fencing may fail that an operator requests and that the scheduler would
+/// not plan itself.
 fn request_obstacle(
     forecasts: &Forecasts<'_>,
     node: &str,
@@ -88,7 +94,8 @@ fn request_obstacle(
     has_quorum: bool,
 ) -> Option<Problem> {
     let covers = |device| configured_coverage(device, node) != Some(false);
-    // The last member runs the agent itself.
+    // If no other member remains, the node runs the fence agent itself, so any device that covers
+    // it is enough.
     if members.is_empty() && forecasts.devices().iter().any(covers) {
         return None;
     }
@@ -140,7 +147,8 @@ fn dependents(graph: &TransitionGraph, first: ActionId) -> BTreeSet<ActionId> {
     found
 }
 
-/// Returns the names of the resource whose role an action changes.
+/// If the action changes a resource's role, returns the names by which the graph refers to that
+/// resource.
 fn subjects(action: &GraphAction) -> Vec<&str> {
     use AgentAction::{Demote, MigrateFrom, MigrateTo, Promote, Start, Stop};
     if !matches!(
@@ -149,7 +157,8 @@ fn subjects(action: &GraphAction) -> Vec<&str> {
     ) {
         return Vec::new();
     }
-    // The stop of a resource on a fenced node is a pseudo-action, which has only its key.
+    // Take the resource name from the operation key. The stop of a resource on a fenced node is a
+    // pseudo-action, which has no resource element.
     let suffix = format!("_{}_0", action.task.name());
     let keys = std::iter::once(&action.key).chain(&action.internal_key);
     keys.filter_map(|key| key.strip_suffix(&suffix)).collect()

@@ -1,11 +1,12 @@
-//! The steps that a plan takes on hosts, outside the CIB.
+//! The changes outside the CIB that a dry run predicts for hosts, such as writing corosync.conf.
 
 use std::fmt;
 use std::path::PathBuf;
 
 use serde::Serializer;
 
-/// A step on hosts. Its text has one line, followed by the changed lines of a file.
+/// A change that an operation would make on hosts. It is displayed as one line, followed by the
+/// changed lines of any file that it writes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum HostStep {
     /// Stops an earlier cluster and deletes its files.
@@ -27,7 +28,7 @@ pub enum HostStep {
     CopyConf {
         hosts: Vec<String>,
     },
-    /// Writes a corosync.conf that belongs to no cluster.
+    /// Writes a corosync.conf to a standalone file, which no cluster uses.
     WriteFile {
         path: PathBuf,
         changes: FileChanges,
@@ -83,13 +84,13 @@ impl fmt::Display for HostStep {
     }
 }
 
-/// Returns the lines of the text of `steps`.
+/// Formats `steps` as lines of text.
 pub(super) fn lines(steps: &[HostStep]) -> Vec<String> {
     let texts: Vec<String> = steps.iter().map(HostStep::to_string).collect();
     texts.iter().flat_map(|text| text.lines()).map(str::to_owned).collect()
 }
 
-/// Serializes steps as the list of their lines.
+/// Serializes steps as a list of strings, with one string for each line of their text.
 pub(super) fn serialize<S: Serializer>(
     steps: &[HostStep],
     serializer: S,

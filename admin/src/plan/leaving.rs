@@ -1,4 +1,4 @@
-//! Finds the nodes that a planned step cannot shut down.
+//! Finds the nodes whose shutdown would be blocked, according to a dry run.
 
 use cib::Element;
 use crmd::core::task::Task;
@@ -7,10 +7,12 @@ use pengine::status::ResourceStatus;
 use status::facts::seen;
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 
-/// Returns a problem for each of the `leaving` nodes whose shutdown would wait for a resource.
+/// Returns a problem for each node in `leaving` that could not shut down because a resource blocks
+/// it.
 pub(super) fn review(step: &Stage, after: &Element, leaving: &[String]) -> Vec<Problem> {
     let events = step.graph.children().filter_map(|one| one.at(&["action_set", "crm_event"]));
-    // The graph has only the shutdowns that can run.
+    // A leaving node without a shutdown action is blocked, because the transition graph contains
+    // only the shutdowns that can run.
     let shutdowns = events.filter(|event| event.get("operation") == Some(Task::Shutdown.name()));
     let free: Vec<&str> = shutdowns.filter_map(|event| event.get("on_node")).collect();
     let held: Vec<&String> = leaving.iter().filter(|node| !free.contains(&node.as_str())).collect();

@@ -1,4 +1,4 @@
-//! Plans: the effects that an operation would have, found by a dry run.
+//! Previews (`--plan`) of the effects that an operation would have, found by a dry run.
 
 mod agents;
 mod dry_run;
@@ -33,13 +33,13 @@ pub struct Plan {
     /// The version of the configuration that the plan is based on, for [`Session::require_version`].
     /// `None` if the operation does not read the CIB.
     pub version: Option<ConfigVersion>,
-    /// One step for each change after which the operation waits, and one for the remaining changes.
+    /// The predicted steps. A new step begins each time the operation has waited for the cluster.
     pub steps: Vec<Stage>,
     /// The steps on hosts, such as writing corosync.conf.
     #[serde(skip_serializing_if = "Vec::is_empty", serialize_with = "host_step::serialize")]
     pub hosts: Vec<HostStep>,
-    /// The obstacles to fencings, quorum, starts and shutdowns. Their texts are among the warnings
-    /// of the steps.
+    /// The problems that would prevent a fencing, quorum, a start or a shutdown. Their messages
+    /// also appear in the warnings of the steps.
     pub problems: Vec<Problem>,
 }
 
@@ -57,7 +57,7 @@ impl DryRun {
     /// Ends the dry run, and returns its plan.
     ///
     /// # Errors
-    /// Returns [`Error::NothingToPlan`] if the operation only read.
+    /// Returns [`Error::NothingToPlan`] if the operation was read-only.
     pub fn into_plan(self, teardown: Teardown) -> Result<Plan> {
         let version = self.base_version();
         let (steps, hosts, problems) = self.finish(teardown)?;
@@ -77,7 +77,8 @@ impl Session {
         dry_run.ok_or(Error::NothingToPlan)?.into_plan(Teardown::Free)
     }
 
-    /// In a dry run, applies an event such as the loss of a node to the status section of the copy.
+    /// In a dry run, applies an event such as the loss of a node to the status section of the
+    /// working copy of the CIB.
     pub fn simulate_event(&mut self, event: impl FnOnce(&mut Element)) -> Result {
         let before = self.cib()?;
         let mut after = before.clone();

@@ -1,4 +1,4 @@
-//! Simulates that nodes stop, start or are fenced.
+//! Simulates stopping, starting and fencing nodes.
 
 use std::collections::BTreeMap;
 
@@ -27,7 +27,7 @@ pub enum NodeEvent {
 /// A selection of nodes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Nodes {
-    /// The node of this host.
+    /// The cluster node that runs on this host.
     Local,
     All,
     Named(Vec<String>),
@@ -68,7 +68,8 @@ impl Session {
             Some(info) => Votes::of_cluster(info, &tie_breaker(self.host()), stays),
             None => Votes::of_status(&status, stays),
         };
-        // In a pair, the node that stops hands the tie breaker over.
+        // In a two-node cluster with `auto_tie_breaker`, the remaining node keeps quorum, because a
+        // node that stops cleanly hands over the tie-breaking role.
         votes.wins_tie_breaker |= event == NodeEvent::Stop
             && (votes.total, votes.expected) == (1, 2)
             && info
@@ -176,13 +177,14 @@ fn quorum_loss(votes: Votes) -> Option<Problem> {
     })
 }
 
-/// Returns `true` if some node cannot use a device in the same way as the others.
+/// Returns `true` if any fence device is banned from a node or has node-specific parameters.
 fn has_restricted_device(cib: &Element) -> bool {
     let devices = pengine::fence_devices(cib, clock::scheduler().0);
     devices.iter().any(|one| !one.forbidden_on.is_empty() || !one.parameters_by_node.is_empty())
 }
 
-/// Returns a problem for each node that `all` can fence but `rest` cannot.
+/// Returns a problem for each remaining node that the current members (`all`) can fence but the
+/// remaining members (`rest`) cannot.
 fn newly_unfenceable(forecasts: &Forecasts<'_>, all: &[String], rest: &[String]) -> Vec<Problem> {
     let problem = |node: &String| {
         let reason_among = |members| match forecasts.method(node, members, true) {

@@ -1,8 +1,8 @@
-//! Plans a fencing that an operator requests.
+//! Previews a fencing that an operator requests.
 //!
-//! The step is first planned as the loss of the node, because that shows the moves of its resources.
-//! Unlike the scheduler, however, the fencer obeys a request in maintenance mode, without quorum and
-//! while fencing is off.
+//! The fencing is first simulated as the loss of the node, because that shows where its resources
+//! move. Unlike the scheduler, however, the fencer obeys a request even in maintenance mode,
+//! without quorum and while fencing is disabled.
 
 use cib::Element;
 use pcs::plan::{Consequence, Stage};
@@ -27,7 +27,8 @@ fn verb(action: &str) -> String {
 }
 
 impl RequestedFencing {
-    /// Replaces the scheduler's fencing of the node, which has the action `scheduled`, by this one.
+    /// Adds this requested fencing to the actions of `step`. If the scheduler also fences the node,
+    /// with the action `scheduled`, that fencing is removed.
     pub(super) fn insert_into(&self, step: &mut Stage, scheduled: Option<&str>) {
         if let Some(verb) = scheduled.map(verb) {
             for list in [&mut step.actions, &mut step.anyway] {
@@ -50,8 +51,8 @@ impl RequestedFencing {
         step.actions.insert(0, fencing);
     }
 
-    /// Returns a warning if resources are active on the node in `before`, and `step` does nothing
-    /// about them.
+    /// Returns a warning if `step` does not recover some resources that were active on the fenced
+    /// node. `before` is the CIB before the step.
     pub(super) fn abandoned(&self, step: &Stage, before: &Element) -> Option<String> {
         let status = seen(before).status;
         let node = status.nodes.iter().find(|one| one.name == self.node)?;

@@ -27,7 +27,7 @@ pub enum ConfigWarning {
     NoSystemd {
         resource: String,
     },
-    /// A constraint requires a ticket, which a running cluster cannot grant.
+    /// A constraint requires a ticket, but tickets cannot be granted in a running cluster.
     NoTickets,
 }
 

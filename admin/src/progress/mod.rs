@@ -19,7 +19,8 @@ mod pending;
 pub trait Observer {
     fn progress(&self, progress: Progress);
 
-    /// Returns `true` to receive [`Progress::Waiting`], which costs a scheduler run every second.
+    /// Returns `true` if the observer wants to receive [`Progress::Waiting`]. Producing it costs a
+    /// scheduler run every second.
     fn wants_pending_actions(&self) -> bool {
         false
     }
@@ -50,9 +51,10 @@ impl InterruptGuard for client::interrupts::SignalGuard {
     }
 }
 
-/// A change of the configuration that lasts only while an operation runs.
+/// A configuration change that lasts only while an operation runs.
 ///
-/// Its text tells the user what an interrupt leaves behind.
+/// Its `Display` output tells the user what state the configuration is left in if the operation is
+/// interrupted.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TemporaryChange {
     MoveConstraint { resource: String },
@@ -82,14 +84,14 @@ impl fmt::Display for TemporaryChange {
     }
 }
 
-/// A step or a warning of an operation. Its text is the line that `pcs` prints.
+/// A progress message or warning of an operation. Its text is the line that `pcs` prints.
 #[derive(Clone, Debug)]
 pub enum Progress {
     /// A warning or a remark about a valid request.
     Report(Report),
     Configuration(ConfigWarning),
     Import(ImportProgress),
-    /// A step or a warning of an operation on hosts.
+    /// A progress message or warning of an operation on hosts.
     Hosts(HostProgress),
     /// The actions that the cluster has not finished yet. Sent when they change.
     Waiting(PendingActions),
@@ -112,11 +114,13 @@ pub enum Progress {
     RestartingParent {
         parent: String,
     },
-    /// The change applies only to this partition. `notice` comes from the node daemon.
+    /// There is no quorum, so the change was applied only to the nodes of this partition. `notice`
+    /// is the daemon's message about that.
     AppliedWithoutQuorum {
         notice: String,
     },
-    /// The saved scheduler inputs of a node cannot be read, so a later decision may be missed.
+    /// The saved scheduler inputs of a node cannot be read, so an explanation for a past time may
+    /// be based on an older input than it should.
     MissingDecisions {
         reason: String,
     },

@@ -6,7 +6,7 @@ use cib::Element;
 use pengine::PlannedAction;
 use pengine::status::ResourceStatus;
 
-/// The number of actions that the text names. It counts the others.
+/// The maximum number of pending actions that are listed by name. The rest are only counted.
 const NAMED_MAX: usize = 4;
 
 /// The operations that are running, and the actions that the scheduler still plans.

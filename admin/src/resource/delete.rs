@@ -11,9 +11,10 @@ use crate::{DEFAULT_WAIT_TIMEOUT, Progress, Result, Session};
 #[derive(Clone, Debug)]
 pub struct DeleteRequest {
     pub ids: Vec<String>,
-    /// The kind that all of `ids` must have.
+    /// Whether `ids` are ordinary resources or fence devices. They cannot be mixed.
     pub kind: Kind,
-    /// `true` to delete without waiting for a stop. The cluster then stops the orphans.
+    /// `true` to delete the resources without waiting for them to stop. The cluster then stops them
+    /// as orphans.
     pub force: bool,
 }
 
@@ -45,7 +46,7 @@ impl Session {
 
     /// Disables resources in the running cluster, and waits until they have stopped.
     ///
-    /// After an interrupt the resources are enabled again.
+    /// If the user interrupts the wait, the resources are enabled again.
     pub fn stop_for_deletion(&mut self, ids: &[String]) -> Result {
         if !self.is_live() || self.active_among(ids)?.is_empty() {
             return Ok(());
@@ -65,7 +66,8 @@ impl Session {
         if guard.as_ref().is_some_and(|guard| guard.is_interrupted()) {
             self.restore_target_roles(&roles)?;
         }
-        // A later interrupt leaves the resources disabled, so the guard's text would be wrong.
+        // Drop the interrupt guard now. Its message promises that the resources are enabled again,
+        // which no longer happens from here on.
         drop(guard);
         stopped?;
         let ids = self.active_among(ids)?;

@@ -31,7 +31,7 @@ pub enum ResourceError {
 
     #[error("Unable to find {}{}: {}", kind.noun(), plural(ids), quoted(ids))]
     DeleteUnknown { kind: Kind, ids: Vec<String>, similar: Vec<String> },
-    /// The resources to delete are of this kind, but the request is for the other one.
+    /// The request mixes up ordinary resources and fence devices. `kind` is what `ids` really are.
     #[error(
         "This command cannot remove {}{}: {}. Use 'pcs {} remove' instead.",
         kind.noun(), plural(ids), quoted(ids), kind.command()

@@ -25,8 +25,9 @@ impl Location {
 
     /// Returns the nodes that a move or a ban applies to.
     ///
-    /// These are the promoted nodes if `promoted` is set, or if the request names no node and the
-    /// resource has several instances, one of them promoted. Otherwise they are the active nodes.
+    /// Normally these are the nodes on which the resource is active. Only the nodes with a promoted
+    /// instance are returned in two cases: if `promoted` is set, or if `node` is `None` and exactly
+    /// one of several instances is promoted.
     pub fn into_sources(self, node: Option<&str>, promoted: bool) -> Vec<String> {
         let is_implied = node.is_none() && self.active.len() > 1 && self.promoted.len() == 1;
         if promoted || is_implied { self.promoted } else { self.active }

@@ -58,8 +58,8 @@ impl Session {
     }
 }
 
-/// Returns the `target-role` of each resource in its first set of meta attributes, which is the set
-/// that enabling and disabling change.
+/// Returns the `target-role` of each resource. Only the first set of meta attributes is read,
+/// because enabling or disabling a resource changes that set.
 fn target_roles(cib: &cib::Element, ids: &[String]) -> Vec<(String, Option<String>)> {
     let role = |id: &str| {
         let resource = pcs::references::resolved(cib, pcs::resource::find(cib, id)?);

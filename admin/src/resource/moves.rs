@@ -17,16 +17,17 @@ pub struct MoveRequest {
     pub node: Option<String>,
     /// `true` to move only the promoted role.
     pub promoted: bool,
-    /// The timeout of each of the two waits for the cluster.
+    /// The timeout for each wait for the cluster: once after the move constraint is added, and once
+    /// after it is removed.
     pub timeout: Duration,
 }
 
 /// The result of a successful move.
 #[derive(Clone, Debug)]
 pub struct MoveOutcome {
-    /// The location after the constraint was removed.
+    /// The resource's location after the temporary move constraint was removed.
     pub location: Location,
-    /// `false` if the resource moved again without the constraint.
+    /// `false` if the resource moved again once the temporary constraint was removed.
     pub stayed: bool,
 }
 
@@ -69,7 +70,8 @@ impl Session {
         let to = self.cib().map(|cib| request.nodes(&cib)).unwrap_or_default();
         self.change(|env| {
             let outcome = ban::clear(env, id, None, false, None);
-            // `MoveConstraintRemoved` reports the removal.
+            // Discard the messages of `ban::clear`, because `MoveConstraintRemoved` already reports
+            // the removal.
             env.reports.clear();
             outcome
         })?;
@@ -96,13 +98,14 @@ impl Session {
                 bad_lifetime: None,
             };
             ban::prefer(env, &constraint, from)?;
-            // The warnings about a permanent constraint do not apply.
+            // Discard the warnings, which assume a permanent constraint. This one is temporary.
             env.reports.clear();
             Ok(())
         })
     }
 
-    /// Fails if a dry run shows that the constraint would stop the resource instead of moving it.
+    /// Fails if a dry run shows that the move constraint would stop the resource instead of moving
+    /// it.
     fn check_destination(
         &mut self,
         request: &MoveRequest,

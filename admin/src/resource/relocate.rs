@@ -16,7 +16,7 @@ impl Session {
         Ok(relocate::preferences(&cib, ids, now, &options))
     }
 
-    /// Returns the preferences of the resources that are not on their optimal node.
+    /// Returns the current and the optimal node of each resource that is not on its optimal node.
     pub fn misplaced(&mut self, ids: &[String]) -> Result<Vec<Preference>> {
         Ok(self.preferences(ids)?.into_iter().filter(Preference::needs_move).collect())
     }

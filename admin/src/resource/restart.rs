@@ -20,13 +20,13 @@ pub struct RestartRequest {
     pub timeout: RestartTimeout,
 }
 
-/// The resource that is restarted if the requested one is inside a clone or a bundle.
+/// Selects what is restarted if the requested resource is inside a clone or a bundle.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RestartScope {
-    /// The whole clone or bundle, as in `pcs`.
+    /// Restart the outermost clone or bundle, as `pcs` does.
     Outermost,
-    /// The clone only if it is the direct parent, as in `crm_resource`. A member of a cloned group
-    /// restarts without the members before it.
+    /// Restart the clone only if it is the resource's direct parent, as `crm_resource` does. A
+    /// member of a cloned group restarts without the members before it.
     Parent,
 }
 
@@ -34,7 +34,7 @@ pub enum RestartScope {
 pub enum RestartTimeout {
     /// The stop and the start may each take this long.
     PerStep(Duration),
-    /// Both must have ended at this time.
+    /// The stop and the start must both have finished by this time.
     Deadline(Instant),
 }
 
@@ -95,7 +95,8 @@ impl Session {
     }
 
     fn ban_temporarily(&mut self, id: &str, node: &str, timeout: RestartTimeout) -> Result {
-        // The id differs from that of `pcs resource ban`, so an existing ban stays in place.
+        // Use a different constraint ID than `pcs resource ban` does, so that an existing ban stays
+        // in place.
         let constraint = format!("cli-restart-{id}-on-{node}");
         let change = TemporaryChange::BanForRestart { resource: id.into(), node: node.into() };
         let _guard = self.guard(&change);
@@ -117,7 +118,8 @@ impl Session {
         self.wait(timeout.remaining())
     }
 
-    /// Waits until the cluster is idle, and fails if the resource is still active on `node`, or on any node.
+    /// Waits until the cluster is idle, and fails if the resource is still active on `node`. If
+    /// `node` is `None`, fails if the resource is active anywhere.
     fn wait_for_stop(&mut self, id: &str, node: Option<&str>, timeout: RestartTimeout) -> Result {
         self.wait(timeout.remaining())?;
         if self.is_dry_run() {
@@ -132,7 +134,8 @@ impl Session {
     }
 }
 
-/// Returns a primitive that is active on `node`, or on any node, with those nodes.
+/// Returns an active primitive and the nodes on which it is active. If `node` is given, only that
+/// node is considered.
 fn still_active(instances: Instances, node: Option<&str>) -> Option<(String, Vec<String>)> {
     instances.into_iter().find_map(|(primitive, mut nodes)| {
         nodes.retain(|active| node.is_none_or(|node| node == active));

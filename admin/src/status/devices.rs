@@ -14,7 +14,7 @@ const NO_DEVICES: &str = "No stonith devices and stonith-enabled is not false";
 struct RiskyOption {
     name: &'static str,
     is_risky: fn(&str) -> bool,
-    /// The end of the sentence "The device has the option …".
+    /// The text that completes the warning "The device has the option …".
     risk: &'static str,
     /// The argument of `pcs stonith update` that removes the risk.
     correction: &'static str,
@@ -96,8 +96,8 @@ pub(super) fn missing(state: &ClusterState) -> Option<Problem> {
     })
 }
 
-/// Returns the warnings about fence devices. The original pcs has one line for all devices with
-/// the same risky option.
+/// Returns the warnings about fence devices. As in the original pcs, all devices with the same
+/// risky option share one line.
 pub(super) fn warnings(state: &ClusterState) -> Vec<String> {
     let is_missing = missing(state).is_some();
     let devices = devices(&state.cib);

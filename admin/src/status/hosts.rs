@@ -1,5 +1,5 @@
-//! The parts of the status that pcsd provides. The status is shown without them if it does not
-//! respond.
+//! The parts of the status that pcsd provides. If pcsd does not respond, the status is shown
+//! without these parts.
 
 use std::collections::BTreeMap;
 use std::os::unix::net::UnixStream;
@@ -15,7 +15,8 @@ use crate::hosts::RemoteHost;
 
 const LOCAL_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// The timeout for an absent node. It is short because a frozen host still accepts connections.
+/// The timeout for asking the pcsd of a node that is not a member. It is short because a frozen
+/// host still accepts connections.
 const ABSENT_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Returns the services of a host whose node daemon is running.
@@ -42,7 +43,7 @@ pub(super) fn absent(host: &Host, info: &LiveInfo) -> BTreeMap<String, HostRepor
     if names.is_empty() {
         return BTreeMap::new();
     }
-    // Only root can read the tokens.
+    // Treat an unreadable `known-hosts` file as empty. Only root can read its tokens.
     let known = host.known_hosts().unwrap_or_default().known_hosts.into_iter();
     let peers: Vec<RemoteHost> = known
         .filter(|(name, _)| names.contains(&name))

@@ -71,7 +71,7 @@ fn time(seconds: Option<i64>) -> Option<Time> {
     seconds.map(Time::from_unix_secs)
 }
 
-/// Returns the JSON object of `value` with the fields of `more`.
+/// Serializes `value` to a JSON object and adds the fields of `more` to it.
 fn extended(value: impl Serialize, more: Value) -> Value {
     let mut value = json!(value);
     if let (Some(fields), Value::Object(more)) = (value.as_object_mut(), more) {

@@ -130,8 +130,8 @@ impl Session {
     }
 }
 
-/// Returns the clones and bundles of a quorate cluster that have unpromoted instances only, unless
-/// their `target-role` asks for that.
+/// Returns the clones and bundles that have unpromoted instances but no promoted one, although
+/// their `target-role` allows promotion. Returns an empty list if the cluster has no quorum.
 fn unpromoted_clones(state: &ClusterState) -> Vec<&str> {
     fn any(resource: &ResourceStatus, matches: fn(&ResourceStatus) -> bool) -> bool {
         match resource.children.as_slice() {
@@ -152,7 +152,7 @@ fn unpromoted_clones(state: &ClusterState) -> Vec<&str> {
         .collect()
 }
 
-/// Returns `true` if a resource may be stopped because a node is absent.
+/// Returns `true` if the absence of a node might be the reason why some resource is stopped.
 fn may_await_nodes(state: &ClusterState) -> bool {
     fn is_stopped(resource: &ResourceStatus) -> bool {
         match resource.children.as_slice() {

@@ -31,7 +31,7 @@ pub enum Condition {
     Unpromoted,
 }
 
-/// The share of the members or instances that must meet a condition.
+/// Specifies whether all, any or none of the members or instances must meet a condition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Quantifier {
     All,
@@ -58,7 +58,7 @@ pub struct StateQuery<'a> {
     pub node: Option<&'a str>,
     /// The members of a group that must meet the condition.
     pub members: Quantifier,
-    /// The instances of a clone or bundle that must meet the condition.
+    /// Specifies how many instances of a clone or bundle must meet the condition.
     pub instances: Quantifier,
 }
 
@@ -98,8 +98,8 @@ fn is_or_holds(resource: &ResourceStatus, id: &str) -> bool {
     resource.configured_id() == id || resource.children.iter().any(|child| is_or_holds(child, id))
 }
 
-/// Collects the primitives that are, or are inside, resource `id`. `is_inside` is `true` if an
-/// ancestor of `resource` has that id.
+/// Collects the primitives inside resource `id`, or that resource itself if it is a primitive.
+/// `is_inside` is `true` if an ancestor of `resource` has that id.
 fn collect<'a>(
     resource: &'a ResourceStatus,
     id: &str,

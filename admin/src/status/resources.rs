@@ -14,7 +14,8 @@ pub struct ResourceFilter {
     /// The id of a resource or a tag.
     pub id: Option<String>,
     pub node: Option<String>,
-    /// `true` to select fence devices, `false` to select other resources. `id` selects either.
+    /// `true` to select fence devices, `false` to select other resources. If `id` is set, it can
+    /// select a resource of either kind.
     pub fence_devices: bool,
     pub active_only: bool,
 }
@@ -26,13 +27,14 @@ pub struct ResourceList<'a> {
     /// The fencing levels, if the filter selects all fence devices.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub fencing_levels: Option<Levels>,
-    /// The text of `resources`.
+    /// The status of `resources`, formatted as lines of text.
     #[serde(skip)]
     pub lines: Vec<String>,
     /// `false` if the filter names an id that is neither a resource nor a tag.
     #[serde(skip)]
     pub is_id_known: bool,
-    /// `true` if the cluster has any resource of the selected class.
+    /// `true` if the cluster has any resource of the kind that the filter selects: fence devices or
+    /// other resources.
     #[serde(skip)]
     pub has_class: bool,
 }
@@ -42,7 +44,7 @@ fn is_fence_device(resource: &ResourceStatus) -> bool {
 }
 
 impl ClusterState {
-    /// Selects resources.
+    /// Returns the status of the resources that match `filter`.
     pub fn resources(&self, filter: &ResourceFilter) -> ResourceList<'_> {
         let status = &self.snapshot.status;
         let tag =

@@ -17,7 +17,8 @@ pub(super) fn problems(state: &ClusterState) -> Vec<Problem> {
     };
     let mut problems = Vec::new();
     for node in state.snapshot.status.nodes.iter().filter(has_servers) {
-        // A director that was killed can leave its attributes behind.
+        // Consider only load balancers that run on this node, because one that was killed can leave
+        // its node attributes behind.
         let is_here = |director: &&Director| {
             node.running.iter().any(|id| id.split(':').next() == Some(&director.id))
         };

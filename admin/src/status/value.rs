@@ -17,7 +17,7 @@ pub struct ClusterState {
     pub is_whole: bool,
     /// The summary, nodes, resources, failures and fencings.
     pub snapshot: ClusterSnapshot,
-    /// The membership and the controller's waits, or `None` for a CIB file.
+    /// The membership and what the controller is waiting for, or `None` for a CIB file.
     pub live: Option<LiveInfo>,
 }
 
@@ -29,14 +29,15 @@ impl ClusterState {
     }
 }
 
-/// The state and the problems of a cluster. [`Self::text`] and `Serialize` give its two views.
+/// The state and the problems of a cluster. It is printed with [`Self::text`] or serialized as
+/// JSON.
 #[derive(Clone, Debug)]
 pub struct ClusterStatus {
     pub cluster_name: String,
     pub state: ClusterState,
     /// All problems, most urgent first.
     pub problems: Vec<Problem>,
-    /// The lines for those problems that no other part of the text shows.
+    /// The warning lines for problems that appear nowhere else in the text output.
     pub warnings: Vec<String>,
     /// The services of this host. Empty unless they were requested from a running cluster.
     pub services: Vec<Service>,

@@ -14,11 +14,11 @@ use std::process::ExitCode;
 /// Runs `systole alert KIND`.
 #[allow(clippy::print_stderr, reason = "an agent speaks by its outputs")]
 pub(crate) fn run(kind: &str) -> ExitCode {
-    let told = Alert { variables: std::env::vars().collect() };
+    let alert = Alert { variables: std::env::vars().collect() };
     let done = match kind {
-        "mail" => mail::send(&told),
-        "webhook" => webhook::post(&told),
-        "file" => add_to_file(&told),
+        "mail" => mail::send(&alert),
+        "webhook" => webhook::post(&alert),
+        "file" => add_to_file(&alert),
         _ => Err(format!(
             "systole:{kind} is unknown: use systole:mail, systole:webhook or systole:file"
         )),
@@ -92,13 +92,13 @@ mod tests {
     use super::*;
 
     pub(super) fn alert(variables: &[(&str, &str)]) -> Alert {
-        let told = variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
-        Alert { variables: told.collect() }
+        let pairs = variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
+        Alert { variables: pairs.collect() }
     }
 
     /// Returns the alert for a failed monitor, with the additional variables in `more`.
     pub(super) fn failed_monitor(more: &[(&str, &str)]) -> Alert {
-        let told = [
+        let variables = [
             ("CRM_alert_kind", "resource"),
             ("CRM_alert_task", "monitor"),
             ("CRM_alert_rsc", "web"),
@@ -109,7 +109,7 @@ mod tests {
             ("CRM_alert_desc", "not running"),
             ("CRM_alert_timestamp", "12:00:00"),
         ];
-        alert(&[&told, more].concat())
+        alert(&[&variables, more].concat())
     }
 
     #[test]

@@ -24,7 +24,8 @@ pub(super) fn post(alert: &Alert) -> Result<(), String> {
     let agent: Agent = Agent::config_builder()
         .timeout_global(Some(REQUEST_TIMEOUT))
         .tls_config(tls)
-        // ureq would follow a redirect with a GET request, which drops the event.
+        // Do not follow redirects. ureq would follow them with a GET request, which drops the
+        // event.
         .max_redirects(0)
         .http_status_as_error(false)
         .build()

@@ -250,8 +250,8 @@ impl Watch<'_> {
         Ok(())
     }
 
-    /// Waits until the unit's state satisfies `is_wanted`. Signals only trigger a new query,
-    /// because any bus client can send them.
+    /// Waits until the unit's state satisfies `is_wanted`. A D-Bus signal only triggers a new query
+    /// of the state. Its content is not trusted, because any bus client can send signals.
     pub(super) async fn until(
         &mut self,
         is_wanted: fn(&State) -> bool,

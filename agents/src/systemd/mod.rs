@@ -1,10 +1,10 @@
 //! Manages systemd units as resources, such as `systemd:nginx`, `systemd:web@one` or
 //! `systemd:backup.timer`.
 //!
-//! A start or stop runs in a process under a runner, like any agent, so it outlives the executor. A
-//! monitor needs no process, because the executor queries systemd over one connection. Only the
-//! unit's state counts. A signal merely triggers a query, because any client of the bus can send
-//! one.
+//! Like any agent action, a start or stop runs in a separate process, so it survives a restart of
+//! the executor. A monitor needs no process, because the executor queries systemd over one D-Bus
+//! connection. Only the unit's state counts. A D-Bus signal merely triggers a query, because any
+//! client of the bus can send one.
 //!
 //! While D-Bus restarts, a monitor waits for it. The monitor fails if the bus is away for its whole
 //! timeout.

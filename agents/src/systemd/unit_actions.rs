@@ -25,9 +25,9 @@ fn write(file: &Path, text: &str) -> io::Result<()> {
 }
 
 fn remove(file: &Path) {
-    // The unit must be stopped even if the drop-in cannot be removed.
+    // Ignore errors, because the unit must be stopped even if its drop-in file cannot be removed.
     let _gone = fs::remove_file(file);
-    // The directory remains if it contains other drop-ins.
+    // Remove the drop-in directory too. This fails harmlessly if it contains other files.
     let _empty = file.parent().map(fs::remove_dir);
 }
 
@@ -37,12 +37,13 @@ pub(super) async fn monitor(manager: &Manager, name: &str) -> Result<OcfCode, Sy
     if !state.is_conclusive() {
         state = manager.watch(&unit).await?.until(State::is_conclusive).await?;
     }
-    // Check this first, because a unit keeps running after its file is removed or masked.
+    // Check for an active unit before checking for load errors, because a unit keeps running after
+    // its file is removed or masked.
     if state.is_active() {
         return Ok(OcfCode::Ok);
     }
-    // `NotInstalled` would ban the node. The unit file may appear later, on a file system that the
-    // same group mounts.
+    // Report a unit that cannot be loaded as not running, because `NotInstalled` would ban the
+    // node. The unit file may appear later, on a file system that the same group mounts.
     if let Some(reason) = load_error(&unit, name) {
         return Ok(fail(OcfCode::NotRunning, reason)?);
     }

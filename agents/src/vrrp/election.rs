@@ -1,12 +1,13 @@
-//! Computes the priority, score and state transitions of a VRRP instance.
+//! Computes the priority, location score and state transitions of an emulated keepalived VRRP
+//! instance.
 
 use serde::{Deserialize, Serialize};
 
 /// The priority of the VRRP address owner. Weights do not change this priority.
 const OWNER_PRIORITY: u8 = 255;
 
-/// The score bonus of the master and of each node that may currently preempt it. The bonus exceeds
-/// every priority.
+/// The bonus added to the score of the master, and of each node that may currently preempt the
+/// master. The bonus is larger than any priority.
 const CLAIM: i64 = 1_000;
 
 /// The state of a VRRP instance, as reported to notify scripts.
@@ -29,7 +30,8 @@ impl VrrpState {
     }
 }
 
-/// The result of a tracked check, or the number in a tracked file.
+/// The result of a check, or the number in a file, that a VRRP instance tracks to adjust its
+/// priority.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Reading {
     Check { passes: bool },
@@ -45,7 +47,8 @@ pub(super) struct Tracked {
 }
 
 impl Tracked {
-    /// Returns the amount to add to the priority, or `None` for a fault.
+    /// Returns the amount that this tracked item adds to the VRRP priority, or `None` if it puts
+    /// the instance into the fault state.
     fn adjustment(self) -> Option<i64> {
         let sign = if self.is_reversed { -1 } else { 1 };
         match (self.reading, self.weight) {
@@ -60,8 +63,8 @@ impl Tracked {
     }
 }
 
-/// This node's effective priority and fault status. A node with a fault must not hold the
-/// addresses.
+/// This node's VRRP priority after applying the weights of tracked checks and files, and its fault
+/// status. A node with a fault must not hold the virtual addresses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct EffectivePriority {
     pub(super) priority: u8,
@@ -89,18 +92,19 @@ pub(super) enum Preemption {
     Never,
 }
 
-/// The state that persists between agent actions.
+/// The state of a VRRP instance that is kept in a file between agent actions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct InstanceState {
     pub(super) is_promoted: bool,
-    /// The time of the start action. It is cleared when the node publishes its first score.
+    /// The time of the start action. It is cleared when the node first publishes its location
+    /// score.
     pub(super) starting_since_ms: Option<u64>,
     /// The state last reported to the notify scripts.
     announced: Option<VrrpState>,
-    /// The time since which this node has a higher priority than the master.
+    /// The time at which this node's priority became higher than the master's.
     outranks_since_ms: Option<u64>,
-    /// `true` if this node was not allowed to preempt when it last saw a master. The value is kept
-    /// until the node sees a master again.
+    /// `true` if this node was not allowed to preempt the master when it last saw one. The value
+    /// does not change while there is no master to be seen.
     is_waiting: bool,
 }
 
@@ -114,10 +118,12 @@ impl InstanceState {
         (self.is_promoted, self.is_waiting) = (false, true);
     }
 
-    /// Returns this node's score for the addresses, or `None` if it must not hold them.
+    /// Returns this node's location score for the virtual addresses, or `None` if it must not hold
+    /// them.
     ///
-    /// A node that may not preempt yet omits [`CLAIM`] as soon as it sees a master, even while its
-    /// own priority is lower. Otherwise it would take over as soon as the master's priority drops.
+    /// A node that may not preempt the master yet omits the [`CLAIM`] bonus as soon as it sees a
+    /// master, even while its own priority is lower. Otherwise it would take over as soon as the
+    /// master's priority drops.
     pub(super) fn score(
         &mut self,
         standing: EffectivePriority,
@@ -141,7 +147,8 @@ impl InstanceState {
     /// Returns the states to report to the notify scripts, in order, and marks them as reported.
     pub(super) fn transitions(&mut self, standing: EffectivePriority) -> Vec<VrrpState> {
         use VrrpState::{Backup, Fault, Master};
-        // Only the address owner skips the backup state, and only at startup.
+        // Only the VRRP address owner (priority 255) becomes master without first being a backup,
+        // and only at startup.
         let skips_backup = standing.priority == OWNER_PRIORITY && self.announced.is_none();
         let is_new = matches!(self.announced, None | Some(Fault));
         let mut states = match (self.is_promoted, standing.has_fault) {

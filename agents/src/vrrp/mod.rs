@@ -36,8 +36,8 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
             memory.starting_since_ms = if memory.is_promoted { None } else { Some(now_ms()?) };
             advance(call, &state, memory).map(|()| OcfCode::Ok)
         }
-        // Leave the notification to the next action, so that a stopping master does not report
-        // BACKUP first.
+        // Do not run the notify scripts on demote. The next action runs them, so that a master that
+        // is being stopped does not report BACKUP first.
         "demote" => {
             memory.demote();
             store(&state, memory)?;
@@ -71,8 +71,8 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
     }
 }
 
-/// Reads the tracked checks and files, publishes the score and runs the notify scripts for any
-/// state change.
+/// Updates the VRRP instance: reads the tracked checks and files, publishes the location score as a
+/// node attribute, and runs the notify scripts for any state change.
 fn advance(call: &Call, state: &State, mut memory: InstanceState) -> Result<(), Failure> {
     if let Some(since) = memory.starting_since_ms
         && startup::awaits_checks(now_ms()?.saturating_sub(since))
@@ -81,8 +81,9 @@ fn advance(call: &Call, state: &State, mut memory: InstanceState) -> Result<(), 
         return store(state, memory);
     }
     let standing = standing(call)?;
-    // After a network partition, the cluster can demote one of two masters before it decides where
-    // the addresses run.
+    // Report no state change while a demoted master still has the address. After a network
+    // partition, the cluster can demote one of two masters before it decides where the addresses
+    // run.
     let is_still_master = memory.is_leaving_master() && has_address(call)?;
     let transitions = if is_still_master { Vec::new() } else { memory.transitions(standing) };
     let announce = || {
@@ -90,8 +91,9 @@ fn advance(call: &Call, state: &State, mut memory: InstanceState) -> Result<(), 
             notify::announce(call, *next, standing.priority);
         }
     };
-    // A new backup must run its notify script before it can receive the addresses. In all other
-    // cases, publishing the score is more urgent.
+    // A node that has just become a backup runs its notify script first, because the script must
+    // run before the node can receive the addresses. In all other cases the score is published
+    // first, because that is more urgent.
     let is_new_backup = transitions == [VrrpState::Backup];
     if is_new_backup {
         announce();
@@ -118,8 +120,8 @@ fn publish(
         return publish_score(call, attribute, memory, standing, now);
     };
     let offer = offer_attribute(attribute);
-    // A node removes its offer only after publishing its score, so reading the offers first cannot
-    // miss a node.
+    // Read the priorities of starting nodes (offers) before the scores. A node removes its offer
+    // only after publishing its score, so this order cannot miss a node.
     let peers = Peers {
         offers: on_other_nodes(call, &offer)?,
         scores: on_other_nodes(call, attribute)?,

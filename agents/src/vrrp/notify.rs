@@ -11,11 +11,12 @@ use crate::child;
 /// The longest time that a state change waits for its notify scripts. Slower scripts continue in
 /// the background.
 ///
-/// keepalived stays a backup for three seconds before it becomes the master, and scripts rely on
-/// that order.
+/// keepalived stays a backup for three seconds before it becomes the master, so scripts assume that
+/// the backup script has that long to finish before the master script starts.
 const SCRIPT_WAIT: Duration = Duration::from_secs(3);
 
-/// Returns the scripts for a state, each with the name of its parameter.
+/// Builds the commands for the notify scripts of a VRRP state, each with the name of the parameter
+/// that configures it.
 pub(super) fn commands(
     call: &Call,
     state: VrrpState,
@@ -35,10 +36,11 @@ pub(super) fn commands(
         // The shell passes the arguments unchanged, and can also run a script without a `#!` line.
         let mut command = Command::new("/bin/sh");
         command.args(["-c", "exec \"$@\"", "notify"]).args(words).args(appended);
-        // A pipe to the executor would break when this agent exits.
+        // Detach the script from this agent's standard streams. They are pipes to the executor,
+        // which would break when the agent exits.
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).process_group(0);
-        // Hide the parameters, because they contain the arguments of other scripts, which may run
-        // as other users.
+        // Remove the resource parameters from the script's environment, because they contain the
+        // arguments of other scripts, which may run as other users.
         for (name, _) in std::env::vars_os() {
             if name.as_encoded_bytes().starts_with(b"OCF_RESKEY_") {
                 command.env_remove(name);

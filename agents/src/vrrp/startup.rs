@@ -7,7 +7,8 @@
 
 use std::collections::BTreeMap;
 
-/// The time for which a node waits for the offers of missing nodes. keepalived also waits three seconds.
+/// The time for which a starting node waits for the other nodes to publish their priorities.
+/// keepalived also waits three seconds.
 const WAIT_MS: u64 = 3_000;
 
 /// The values of an attribute on the other nodes, by node name. `None` stands for a non-numeric
@@ -24,7 +25,9 @@ pub(super) struct Peers {
 }
 
 impl Peers {
-    /// Returns `true` if a node with this priority may publish its score, `waited_ms` after its start.
+    /// Returns `true` if a starting node with this VRRP priority may publish its location score,
+    /// `waited_ms` after its start. It waits a limited time for nodes with a higher priority to
+    /// publish first.
     pub(super) fn may_publish(&self, priority: u8, waited_ms: u64) -> bool {
         if self.scores.values().any(Option::is_some) || waited_ms >= 2 * WAIT_MS {
             return true;
@@ -35,7 +38,8 @@ impl Peers {
     }
 }
 
-/// Returns `true` while a new node still waits for the first results of its own checks.
+/// Returns `true` if a VRRP instance that started `waited_ms` ago should keep waiting for the first
+/// results of its tracked checks.
 pub(super) fn awaits_checks(waited_ms: u64) -> bool {
     waited_ms < 2 * WAIT_MS
 }

@@ -33,7 +33,7 @@ fn at(section: &str) -> Target {
 fn check(request: &Request, expected: Result<(&str, &str), ExitCode>) {
     let old = base();
     let outcome = apply(&old, request);
-    let told = match &outcome {
+    let output = match &outcome {
         Ok(new) => {
             let changes: Vec<String> = diff(&old, new)
                 .children_named("change")
@@ -51,7 +51,7 @@ fn check(request: &Request, expected: Result<(&str, &str), ExitCode>) {
         Err(error) => Err(error.code),
     };
     assert_eq!(
-        told,
+        output,
         expected.map(|(c, v)| (c.to_owned(), v.to_owned())),
         "{request:?} {outcome:?}"
     );
@@ -163,8 +163,7 @@ fn replace_keeps_the_place_and_refuses_an_older_document() {
     }
 }
 
-/// This mirrors passing the output of `cibadmin --query` to
-/// `cibadmin --replace --scope configuration`.
+/// Mirrors passing the whole output of `cibadmin --query` to `cibadmin --replace --scope SECTION`.
 #[test]
 fn only_the_named_section_of_a_full_configuration_is_used() {
     let whole = xml("<cib epoch=\"1\" admin_epoch=\"0\" num_updates=\"0\"><configuration>\

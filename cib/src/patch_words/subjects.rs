@@ -1,4 +1,5 @@
-//! Finds the things that a patchset changes, and recognizes the most common changes.
+//! Finds the resources, nodes and other objects that a patchset changes, and summarizes the most
+//! common changes.
 
 use std::collections::BTreeSet;
 
@@ -31,7 +32,7 @@ fn changes<'a>(before: &'a Element, patch: &'a Element) -> impl Iterator<Item = 
             "delete" => None,
             _ => return None,
         };
-        // The root element only has version counters.
+        // Skip changes of the root element, which holds only version counters.
         let old = (ancestors.len() > 1).then(|| ancestors.remove(0))?;
         Some(Change { ancestors, old: Some(old), new })
     })
@@ -57,8 +58,8 @@ fn referenced(constraint: &Element) -> impl Iterator<Item = &str> {
     REFERENCES.into_iter().filter_map(|name| constraint.get(name)).chain(in_sets)
 }
 
-/// Returns the resources, nodes, constraints, tags and alerts that a patchset changes. A change of a
-/// constraint also changes the resources in it.
+/// Returns the resources, nodes, constraints, tags and alerts that a patchset changes. If a
+/// constraint changes, the resources that it refers to count as changed too.
 pub fn subjects(before: &Element, patch: &Element) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
     for change in changes(before, patch) {
@@ -77,7 +78,8 @@ pub fn subjects(before: &Element, patch: &Element) -> BTreeSet<String> {
     found
 }
 
-/// Describes a patchset with a phrase such as `put ser3 in standby`, if it has only one such purpose.
+/// Describes a patchset with one phrase, such as `put ser3 in standby`. Returns `None` unless all
+/// its changes amount to one such well-known action.
 pub fn summary(before: &Element, patch: &Element) -> Option<String> {
     let mut phrases = BTreeSet::new();
     for change in changes(before, patch) {

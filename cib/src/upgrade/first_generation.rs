@@ -10,8 +10,8 @@ use crate::tree::{Content, Element};
 /// The elements that contain name-value pairs.
 const SETS: [&str; 3] = ["cluster_property_set", "instance_attributes", "meta_attributes"];
 
-/// The meta attributes of all resources that schema 0.6 stored as XML attributes or agent
-/// parameters.
+/// The meta attributes that apply to every kind of resource, and that schema 0.6 stored as XML
+/// attributes or agent parameters.
 const RESOURCE_OPTIONS: [&str; 10] = [
     "allow_migrate",
     "is_managed",

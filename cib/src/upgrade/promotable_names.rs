@@ -27,7 +27,7 @@ fn new_role(text: &str) -> Option<&'static str> {
     }
 }
 
-/// Returns `true` if this meta attribute holds a role. Do not use this for agent parameters, whose
+/// Returns `true` if this meta attribute holds a role. Do not call it for agent parameters, whose
 /// values must not be converted.
 fn is_role_option(pair: &Element) -> bool {
     matches!(pair.get("name"), Some("target-role" | "role"))

@@ -14,7 +14,7 @@ pub struct Feature {
     pub schema: &'static str,
     element: &'static str,
     attribute: Option<&'static str>,
-    /// The attribute values that require the schema. An empty list matches any value.
+    /// The attribute values that older schemas lack. An empty list matches any value.
     values: &'static [&'static str],
 }
 
@@ -106,8 +106,8 @@ const FEATURES: &[Feature] = &[
     element("pacemaker-1.2", "fencing-topology"),
 ];
 
-/// Returns the used feature that requires the newest schema, or `None` if the oldest schema
-/// suffices.
+/// Of the features that the CIB uses, returns the one that requires the newest schema, or `None` if
+/// the oldest schema suffices.
 pub fn newest_feature(document: &Element) -> Option<&'static Feature> {
     let used = document
         .child("configuration")

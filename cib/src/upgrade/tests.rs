@@ -180,7 +180,8 @@ fn operation_options_move_from_instance_to_meta_attributes() {
     }
 }
 
-/// If operations share a parameter set, Pacemaker moves its options to only one of the operations.
+/// Checks that all operations that share a parameter set get the options from it. Pacemaker moves
+/// them to only one of the operations.
 #[test]
 fn operations_that_share_parameters_share_the_options_in_them() {
     check_primitive(
@@ -263,7 +264,8 @@ fn old_options_and_parameters_of_resources() {
     );
 }
 
-/// Pacemaker 2.1.5 converts the option of a resource only if the resource has another outdated setting.
+/// Checks that `resource-failure-stickiness=-INFINITY` is always converted. Pacemaker 2.1.5
+/// converts it only if the resource has another outdated setting.
 #[test]
 fn a_failure_stickiness_of_minus_infinity_becomes_a_migration_threshold() {
     let pair = |id: &str, name: &str, value: &str| {
@@ -288,7 +290,8 @@ fn a_failure_stickiness_of_minus_infinity_becomes_a_migration_threshold() {
     }
 }
 
-/// Pacemaker does not rename legacy roles, but it accepts both names everywhere.
+/// Checks that `Master` and `Slave` are renamed everywhere. Pacemaker does not rename them, but it
+/// accepts both the old and the new names.
 #[test]
 fn roles_get_their_new_names_wherever_one_can_stand() {
     let text = r##"<resources><clone id="c"><meta_attributes id="m"><nvpair id="m1" name="promotable" value="true"/><nvpair id="m2" name="target-role" value="Master"/></meta_attributes>

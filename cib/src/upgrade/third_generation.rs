@@ -169,8 +169,8 @@ pub(super) fn option_upgrade(name: &str) -> OptionUpgrade {
     }
 }
 
-/// Returns `true` if the pair sets `cluster-infrastructure` to a legacy stack that later schemas
-/// reject.
+/// Returns `true` if the `nvpair` sets `cluster-infrastructure` to a legacy stack that later
+/// schemas reject.
 fn is_former_infrastructure(pair: &Element) -> bool {
     let value = pair.get("value").unwrap_or_default();
     pair.get("name") == Some("cluster-infrastructure")
@@ -221,8 +221,8 @@ fn cluster_options(configuration: &mut Element, references: &References) {
     }
 }
 
-/// Returns `true` if the pair sets the failure stickiness option `name` to `-INFINITY`, the only
-/// value with a current equivalent. The spelling with underscores also matches.
+/// Returns `true` if the `nvpair` sets the failure stickiness option `name` to `-INFINITY`, the
+/// only value that current options can express. The spelling with underscores also matches.
 fn moves_at_first_failure(pair: &Element, name: &str) -> bool {
     pair.get("value") == Some("-INFINITY")
         && pair.get("name").is_some_and(|own| own.replace('_', "-") == name)
@@ -254,8 +254,8 @@ fn add_default(configuration: &mut Element, section: &str, set: Element) {
     }
 }
 
-/// Adds a pair to the first unconditional `meta_attributes` set. If there is none, creates a set
-/// with this ID.
+/// Adds an `nvpair` to the first `meta_attributes` set without a rule. If there is none, creates a
+/// set with the given ID.
 fn add_option(parent: &mut Element, pair: impl Into<Arc<Element>>, id: String) {
     let set = parent.children_mut().find(|set| is_unconditional_set(set));
     match set {
@@ -310,8 +310,9 @@ fn resource(primitive: &mut Element, references: &References) {
     }
 }
 
-/// Moves an operation's options to its `meta_attributes`. For start and promote operations, returns
-/// any `requires` option as a set for the resource.
+/// Moves an operation's options to its `meta_attributes`. If a start or promote operation has a
+/// `requires` option, returns that option in a `meta_attributes` set, which belongs on the
+/// resource.
 fn operation_options(operation: &mut Element, references: &References) -> Option<Element> {
     let id = operation.id().unwrap_or_default().to_owned();
     let starts = matches!(operation.get("name"), Some("start" | "promote"));
@@ -360,7 +361,8 @@ fn operation_options(operation: &mut Element, references: &References) -> Option
     requires.filter(|_| starts)
 }
 
-/// Copies the matching pairs of a set that an operation references, and gives the copies new IDs.
+/// Copies the `nvpair` elements that match `predicate` from a set that an operation references, and
+/// gives the copies new IDs.
 fn copy_pairs(
     set: &Element,
     operation: &str,

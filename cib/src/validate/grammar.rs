@@ -73,7 +73,8 @@ fn read(text: &'static str) -> Grammar {
             "=" => {
                 let name = current.trim_start_matches("kind ");
                 kinds.insert(name, Vec::leak(words.collect()));
-                // This arm does not use `rule`, so no grammar entry is created.
+                // A `kind` section only defines a keyword list, so no grammar rule is inserted for
+                // it.
             }
             "@" => rule.or_default().attributes.extend(words.map(|word| attribute(word, &kinds))),
             ">" => rule.or_default().children.extend(words.map(child)),

@@ -137,7 +137,7 @@ fn describe(element: &Element) -> String {
 
 struct Checker<'a> {
     ids: BTreeSet<&'a str>,
-    /// The first element seen with each ID.
+    /// The first element seen with each ID, used to report duplicates.
     taken: BTreeMap<&'a str, &'a Element>,
     findings: Vec<Finding>,
 }
@@ -211,8 +211,8 @@ impl<'a> Checker<'a> {
 
     fn value(&mut self, element: &'a Element, attribute: &Attribute, value: &'a str) {
         let wanted = match attribute.kind {
-            // Only free text needs this check, because the other types already exclude control
-            // characters.
+            // Check free text for characters that XML cannot represent. The other types already
+            // exclude them.
             Kind::Text => return self.findings.extend(unwritable(element, attribute.name, value)),
             Kind::Id => return self.id(element, value),
             Kind::Reference => {

@@ -131,7 +131,8 @@ impl<'a> SemanticChecker<'a> {
             })
             .flat_map(|clone| clone.descendants())
             .chain(
-                // A resource in a bundle may be promotable, depending on the bundle's settings.
+                // Treat every resource in a bundle as promotable, because the bundle's settings may
+                // make it so.
                 resources.iter().filter(|r| r.name() == "bundle").flat_map(|b| b.descendants()),
             )
             .filter_map(Element::id)
@@ -304,8 +305,8 @@ mod tests {
         ))
         .unwrap();
         let found = sense(&document);
-        let told: Vec<_> = found.iter().map(|f| (f.level, f.text.as_str())).collect();
-        assert_eq!(told, expected);
+        let output: Vec<_> = found.iter().map(|f| (f.level, f.text.as_str())).collect();
+        assert_eq!(output, expected);
     }
 
     const NO_FENCING: &str = "<nvpair id=\"s\" name=\"stonith-enabled\" value=\"false\"/>";

@@ -79,7 +79,7 @@ impl ElementChecker<'_> {
         }
     }
 
-    /// Requires exactly one of the given attributes and children.
+    /// Reports an error unless exactly one of the given attributes and child elements is present.
     fn exactly_one(&mut self, attributes: &[&str], children: &[&str]) {
         let found = attributes.iter().filter(|a| self.has(a)).count()
             + children.iter().filter(|c| self.element.child(c).is_some()).count();
@@ -186,7 +186,8 @@ impl ElementChecker<'_> {
         }
     }
 
-    /// Requires either both attributes or a `resource_set` child.
+    /// Reports an error unless the constraint has either the two attributes `one` and `other`, or a
+    /// `resource_set` child.
     fn two_or_sets(&mut self, one: &str, other: &str) {
         let sets = self.element.child("resource_set").is_some();
         for name in [one, other] {

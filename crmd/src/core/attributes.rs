@@ -23,7 +23,7 @@ use model::{BootId, Incarnation, Monotonic, NodeId, View};
 pub struct Stamp {
     /// The Lamport time of the write.
     pub time: u64,
-    /// The ID of the node that wrote the value, or 0 in the default stamp.
+    /// The ID of the node that wrote the value, or 0 in `Stamp::default()`.
     pub author: u32,
 }
 
@@ -32,7 +32,7 @@ pub struct Stamp {
 pub struct AttributeChange {
     /// The node that the attribute belongs to.
     pub node: NodeId,
-    /// The boot of that node to which the value applies, if the writer knew it.
+    /// The boot ID of `node` to which the value applies, if the writer knew it.
     pub boot: Option<BootId>,
     /// The attribute set (`-s`), or `None` for the default set.
     pub set: Option<String>,
@@ -86,7 +86,8 @@ pub enum Effect {
     Broadcast(Vec<AttributeChange>),
     /// Send all known attributes to a member that has just joined.
     Send { to: NodeId, changes: Vec<AttributeChange> },
-    /// Pass this change to the controller as `Event::Attribute`. Its dampening has expired.
+    /// Pass this change to the controller as `Event::Attribute`. Any dampening delay has already
+    /// expired.
     Changed(Changed),
 }
 
@@ -119,8 +120,9 @@ pub struct Attributes {
     revision: u64,
     slots: BTreeMap<(NodeId, String), Slot>,
     boots: BTreeMap<NodeId, BootId>,
-    /// Changes whose boot ID differs from the one known here. They are either stale or from a boot
-    /// that this member has not seen yet. The next membership view decides.
+    /// Received changes whose boot ID differs from the one known here for their node. They are
+    /// either stale or from a boot that this member has not seen yet. They are applied or dropped
+    /// at the next membership change.
     deferred: BTreeMap<(NodeId, String), AttributeChange>,
     members: BTreeMap<NodeId, (BootId, Incarnation)>,
 }
@@ -128,8 +130,8 @@ pub struct Attributes {
 impl Attributes {
     /// Creates an empty attribute store.
     ///
-    /// `since` is the initial Lamport time and must increase with each daemon restart. This makes
-    /// early writes supersede those made before the restart.
+    /// `since` is the initial Lamport time and must increase with each daemon restart, so that
+    /// writes after a restart supersede those made before it.
     pub fn new(me: NodeId, since: u64) -> Self {
         Self {
             me,
@@ -243,8 +245,8 @@ impl Attributes {
             slot.due = None;
             report_change(slot, out);
         } else if slot.due.is_none() {
-            // Do not extend a running timer, or a constantly changing value would never be
-            // reported.
+            // Start the dampening timer only if it is not running. If every change extended it, a
+            // constantly changing value would never be reported.
             slot.due = Some(now + slot.latest.dampening_ms);
         }
     }

@@ -1,9 +1,9 @@
-//! Executes a plan by turning its runnable actions into executor commands.
+//! Executes a plan (a transition graph) by turning its runnable actions into executor commands.
 //!
 //! A new plan may contain operations that are still running from an older plan. They are matched by
 //! resource, action, interval and node, and their results count for the new plan. Queued starts
-//! that the new plan does not contain are withdrawn. Each resource has at most one non-recurring
-//! operation in flight per node.
+//! that the new plan does not contain are cancelled ("withdrawn"). Each resource has at most one
+//! non-recurring operation in flight per node.
 //!
 //! Some operations must finish before the next plan is made. See [`Controller::must_finish_first`].
 
@@ -29,18 +29,18 @@ use super::status::StatusChange;
 use super::task::Task;
 use super::waiting::{LONG_OPERATION_MS, Waiting};
 
-/// The grace period after an operation's timeout before its node is queried (`cluster-delay`). It
-/// allows for queueing and network delays.
+/// The grace period after an operation's timeout before the DC asks the node for its history
+/// (`cluster-delay`). It allows for queueing and network delays.
 const CLUSTER_DELAY_MS: u64 = 60_000;
 
 impl Controller {
-    /// Returns `true` if the next plan must wait for operations in flight.
+    /// Returns `true` if the next scheduler run must wait for operations in flight.
     ///
-    /// There are two cases. Clone notifications must be sent by the plan that contains the
-    /// operation. A pending promotion must finish, because the scheduler treats it as complete and
-    /// would start dependent actions too early.
+    /// There are two cases. The clone notifications that follow an operation must be sent by the
+    /// transition that contains it. A pending promotion must finish, because the scheduler treats
+    /// it as complete and would start dependent actions too early.
     ///
-    /// Unresponsive nodes and unsent operations are not waited for.
+    /// Operations on unresponsive nodes, and those not sent yet, are not waited for.
     pub(super) fn must_finish_first(&self) -> bool {
         let answers = |node: NodeId| self.members.is_responsive(node);
         let is_held = |action: &GraphAction| {
@@ -72,11 +72,12 @@ impl Controller {
             holds_starts && matches!(action.task, Task::Agent(Start | Promote))
         };
         let early_results = &mut transition.early_results;
-        // The scheduler does not order shutdowns or promotions after probes, so postpone them until
-        // the probes are sent.
+        // Postpone shutdowns and promotions to a second pass, after any probes are sent, because
+        // the scheduler does not order them after probes.
         let mut has_postponed = false;
-        // The resources of a restarted executor appear stopped until they are probed. The plan may
-        // move other resources for that reason, so stops wait for those probes.
+        // If any node's executor has restarted, make stops, demotions and migrations wait for that
+        // node's probes. Its resources appear stopped until then, so the transition may move other
+        // resources needlessly.
         let restarted = self.members.with_new_executor();
         let may_be_needless = |action: &GraphAction| {
             use AgentAction::{Demote, MigrateTo, Stop};
@@ -124,8 +125,9 @@ impl Controller {
         if let Some(unfencing) =
             circle.iter().find(|action| action.meta("stonith_action") == Some("on"))
         {
-            // Break an ordering cycle. The unfencing waits for a resource to stop, that stop may
-            // wait for a probe, and all probes wait for the unfencing.
+            // Break an ordering cycle by letting the unfencing run. Such a cycle arises when an
+            // unfencing waits for a resource to stop, that stop waits for a probe, and all probes
+            // wait for the unfencing.
             transition.runner.release(unfencing.id);
             self.transition = Some(transition);
             return self.advance_transition(now, out);
@@ -149,8 +151,9 @@ impl Controller {
         }
     }
 
-    /// Returns `true` if starts must wait for a running stop or demotion that the plan does not
-    /// contain. Aborts the plan once that operation ends or its node becomes unresponsive.
+    /// Returns `true` if starts must wait for a stop or demotion that is still running but is not
+    /// part of this transition. Aborts the transition once that operation ends or its node becomes
+    /// unresponsive.
     fn awaits_unplanned_stops(&self, transition: &mut Transition) -> bool {
         let is_over = |key: &OperationKey| {
             !self.in_flight.contains_key(key) || !self.members.is_responsive(key.node)
@@ -182,7 +185,8 @@ impl Controller {
     fn limits(&self, transition: &Transition) -> Limits {
         let graph_limit = transition.runner.graph().head_number("batch-limit");
         let graph_limit = graph_limit.and_then(|n| usize::try_from(n).ok()).filter(|n| *n > 0);
-        // A limit of 0 holds back actions for a node until its join completes.
+        // Give each node that is still joining a limit of 0, which holds back its actions until the
+        // join completes.
         let joins = |node: NodeId| self.members.get(node).is_some_and(MemberState::is_joining);
         let joining = self.view.members.values().filter(|member| joins(member.id));
         let node = joining.map(|member| (member.name.as_str().to_owned(), 0));
@@ -211,12 +215,13 @@ impl Controller {
             }
             (ActionKind::Cluster, Task::ClearFailCount) => self.clear_fail_count(now, action, out),
             (ActionKind::Cluster, Task::Shutdown) => match executing_node(action) {
-                // The scheduler assumes that an unresponsive member runs nothing. Do not rely on
-                // that.
+                // Fail the shutdown of an unresponsive member. The scheduler assumes that it runs
+                // nothing, but that is not certain.
                 Some(node) if !self.members.is_responsive(node) => StartOutcome::Failed,
-                // Wait for all operations on the node. A probe may find a resource that must be
-                // stopped or recorded. Other operations may delay such a probe, or be missing from
-                // the history after a cleanup or an executor restart.
+                // Delay the shutdown until all operations on the node have ended. A probe may find
+                // a resource that must be stopped or recorded as left running. Other operations may
+                // delay such a probe, or be missing from the history after a cleanup or an executor
+                // restart.
                 Some(node) if self.has_operation_on(node) => StartOutcome::NotYet,
                 Some(node) => {
                     self.complete_shutdown(now, node, status, out);
@@ -241,15 +246,17 @@ impl Controller {
         else {
             return StartOutcome::Failed;
         };
-        // A resource may be activated only after the replicated log records the node's current boot
-        // as active. A coordinator cannot write that record.
+        // Fail starts and promotions if this node controls a partition without being the DC, unless
+        // `no-quorum-policy=ignore` applies. A start must first be recorded in the replicated log,
+        // which only the DC can write.
         let starts = !key.is_cancellation && key.operation.may_activate();
         let unrecorded = self.ignores_missing_quorum();
         if self.duty() == Duty::Coordinator && starts && !unrecorded {
             return StartOutcome::Failed;
         }
-        // Reuse an operation in flight unless another one follows it, it was withdrawn, or it is a
-        // notification.
+        // If the same operation is already in flight, wait for its result instead of sending it
+        // again. This does not apply if another operation is queued behind it, it is being
+        // cancelled, or it is a notification.
         let repeats =
             |o: &&mut InFlight| !o.followed && !o.withdrawn && !key.is(&AgentAction::Notify);
         if let Some(under_way) = self.in_flight.get_mut(&key).filter(repeats) {
@@ -264,8 +271,8 @@ impl Controller {
         if starts && resource.class != "stonith" && self.unknown_members().next().is_some() {
             return StartOutcome::NotYet;
         }
-        // Without fencing, only this wait prevents a start before a returning node has reported its
-        // resources.
+        // If fencing is disabled, delay starts for a while as long as some nodes have not joined.
+        // Nothing else prevents a start before a returning node has reported its resources.
         let listens = now.monotonic < self.listens_until && !self.config.options().fencing;
         if starts && listens && self.not_joined().next().is_some() {
             return StartOutcome::NotYet;
@@ -276,7 +283,8 @@ impl Controller {
         if key.is(&AgentAction::Promote) && self.is_being_probed(&key.resource) {
             return StartOutcome::NotYet;
         }
-        // The new operation supersedes all earlier results for this resource on this node.
+        // Discard the results for this resource on this node that arrived after the scheduler's
+        // input was captured, because the new operation supersedes them.
         early_results.retain(|other, _| !other.is_for(key.node, &key.resource));
         if !self.members.get(key.node).is_some_and(MemberState::has_joined) {
             return StartOutcome::Failed;
@@ -311,8 +319,9 @@ impl Controller {
             operation: Some(Box::new(operation)),
             ..InFlight::new(transition_key, now.monotonic)
         };
-        // Hold back a start until the node's record is committed. A coordinator that ignores quorum
-        // cannot write records, so it sends immediately.
+        // Send the operation now, unless it is a start and the replicated log does not yet record
+        // that the node may run resources. Without quorum and with `no-quorum-policy=ignore`, the
+        // log cannot be written, so starts are sent at once too.
         if !starts || unrecorded || self.may_start(key.node) {
             self.send(now, key.node, &mut under_way, out);
         }
@@ -339,11 +348,11 @@ impl Controller {
         self.in_flight.of(node, resource).any(|(key, _)| key.runs_once())
     }
 
-    /// Cancels the queued starts that the new plan does not contain. A start that is already
+    /// Cancels the queued starts that the new transition does not contain. A start that is already
     /// running continues.
     ///
-    /// Other operations are not cancelled, because a plan may depend on them without containing
-    /// them.
+    /// Other operations are not cancelled, because a transition may depend on them without
+    /// containing them.
     pub(super) fn withdraw_unwanted(&mut self, out: &mut Vec<Effect>) {
         let Some(transition) = &self.transition else { return };
         let unwanted: Vec<OperationKey> = self
@@ -367,19 +376,19 @@ impl Controller {
         }
     }
 
-    /// Handles the end of a withdrawn operation.
+    /// Handles the end of a queued start that was cancelled because a new transition did not
+    /// contain it.
     ///
-    /// The status section may still show the operation as pending, and only its node knows the
-    /// previous state. The node's history is therefore requested once its last withdrawn operation
-    /// has ended.
+    /// The status section may still show the start as pending, and only its node knows the previous
+    /// state. The node's history is therefore requested once its last such start has ended.
     pub(super) fn withdrawal_ended(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
         if !self.in_flight.iter().any(|(key, o)| key.node == node && o.withdrawn) {
             self.reconnected(now, node, out);
         }
     }
 
-    /// Rewrites the pending entries of a resource after an earlier operation's result was recorded,
-    /// so that the result does not hide them.
+    /// Writes a resource's pending operations to the status section again. Call this after
+    /// recording an earlier operation's result, which would otherwise hide them.
     pub(super) fn restore_pending_entries(
         &mut self,
         node: NodeId,
@@ -456,7 +465,8 @@ impl Controller {
         StartOutcome::InFlight
     }
 
-    /// Sends the operations that were waiting for the node's record to be committed.
+    /// Sends the starts and promotions that were held back until the replicated log recorded that
+    /// `node` may run resources.
     pub(super) fn send_held(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
         if !self.may_start(node) {
             return;
@@ -469,7 +479,7 @@ impl Controller {
             .collect();
         for key in held {
             if let Some(mut under_way) = self.in_flight.remove(&key) {
-                // Do not send the operation if its plan was aborted in the meantime.
+                // Do not send the operation if its transition was aborted in the meantime.
                 let bound = under_way.action.is_some()
                     && self.transition.as_ref().is_some_and(|t| t.runner.aborted().is_none());
                 if bound {
@@ -482,7 +492,7 @@ impl Controller {
         }
     }
 
-    /// Detaches the operations in flight from their plan, and discards those not sent yet.
+    /// Detaches the operations in flight from their transition, and discards those not sent yet.
     pub(super) fn unbind_operations(&mut self) {
         self.in_flight.retain(|_, under_way| !under_way.is_held());
         for under_way in self.in_flight.values_mut() {
@@ -498,15 +508,16 @@ impl Controller {
         }
     }
 
-    /// Stops tracking an operation whose result will not arrive, and fails its action.
+    /// Stops tracking an operation whose result will not arrive, and fails its action in the
+    /// transition.
     pub(super) fn drop_operation(&mut self, key: &OperationKey) {
         if let Some(under_way) = self.in_flight.remove(key) {
             self.fail_action(under_way.action);
         }
     }
 
-    /// Drops a resource's sent recurring operations after an operation that cancels them, such as a
-    /// stop. The executor reports no result for them.
+    /// Stops tracking a resource's sent recurring operations after an operation that cancels them,
+    /// such as a stop. The executor reports no result for them.
     pub(super) fn forget_repeated(&mut self, node: NodeId, resource: &ResourceId) {
         let ended = |key: &OperationKey| key.operation.interval_ms > 0 && !key.is_cancellation;
         let keys: Vec<OperationKey> = self
@@ -520,7 +531,8 @@ impl Controller {
         }
     }
 
-    /// Handles overdue operations.
+    /// Handles the operations whose result has not arrived within their timeout plus
+    /// `cluster-delay`.
     pub(super) fn check_operations(&mut self, now: Now, out: &mut Vec<Effect>) {
         for key in self.in_flight.take_late(now.monotonic, CLUSTER_DELAY_MS) {
             self.operation_overdue(now, &key, out);
@@ -545,12 +557,14 @@ impl Controller {
             let key = OperationKey::of_record(node, record);
             let known = sent.remove(&key).filter(|o| o.transition_key == record.transition_key);
             adopted += usize::from(known.is_none());
-            // The executor lists operations in execution order.
+            // Mark the resource's earlier operations as followed by this one. The executor lists
+            // operations in execution order.
             if record.interval_ms == 0 {
                 self.in_flight.note_followed(key.node, &key.resource);
             }
             let under_way = known.unwrap_or_else(|| InFlight {
-                // The operation's timeout is unknown, so query its node periodically.
+                // This controller did not send the operation and does not know its timeout, so ask
+                // its node periodically.
                 deadline: Some(now.monotonic + CLUSTER_DELAY_MS),
                 pending_entry: history::pending_matters(&record.action)
                     .then(|| Box::new(record.clone())),
@@ -585,12 +599,12 @@ impl Controller {
             self.record_as_pending(now, key.node, &mut under_way, out);
             self.in_flight.insert(key, under_way);
         } else if under_way.operation.is_some() && under_way.action.is_some() {
-            // The command was lost, so send it again.
+            // The executor never received the operation, so send it again.
             self.send(now, key.node, &mut under_way, out);
             self.in_flight.insert(key, under_way);
         } else {
-            // This is a cancellation, or no plan is waiting for it. Plan again from the reported
-            // history.
+            // Do not resend a cancellation, or an operation that no transition is waiting for. Run
+            // the scheduler again on the reported history instead.
             self.fail_action(under_way.action);
             let (action, resource) = (&key.operation.action, &key.resource);
             let what = if key.is_cancellation { "the end of " } else { "" };
@@ -616,7 +630,8 @@ impl Controller {
             .collect()
     }
 
-    /// Resends an operation that was rejected because its sequence number was too low.
+    /// Resends an operation that an executor rejected as outdated because its command sequence
+    /// number was too low.
     pub(super) fn send_again(&mut self, now: Now, key: &OperationKey, out: &mut Vec<Effect>) {
         let Some(mut under_way) = self.in_flight.remove(key) else { return };
         if under_way.operation.is_some() {

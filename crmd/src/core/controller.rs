@@ -1,8 +1,9 @@
-//! The controller's state machine for a DC, a coordinator without quorum and an ordinary member.
+//! The controller's state machine. It runs on every node: on the DC, on the node that controls a
+//! partition without a DC (the coordinator), and on ordinary members.
 //!
 //! This module performs no I/O and defines all controller state. The logic is in
 //! [`super::members`], [`super::planning`], [`super::carrying`] and [`super::results`]. Follow-up
-//! work, such as requesting a plan or sending commands, runs once after each event.
+//! work, such as requesting a scheduler run or sending commands, runs once after each event.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -23,7 +24,8 @@ use super::status::{StatusChange, StatusUpdate};
 use super::unresponsive::Treatment;
 use super::waiting::{self, Waiting};
 
-/// The state machine that joins nodes, requests plans and executes them.
+/// The state machine that joins nodes, requests scheduler runs and executes the resulting
+/// transitions.
 #[derive(Clone, Debug)]
 pub struct Controller {
     pub(super) identity: Identity,
@@ -44,13 +46,15 @@ pub struct Controller {
     pub(super) transition: Option<Transition>,
     pub(super) in_flight: Operations,
     pub(super) fencings: Fencings,
-    /// The nodes that any member's fencer is fencing.
+    /// The nodes that are currently being fenced by the fencer of any member.
     pub(super) being_fenced: BTreeSet<NodeId>,
-    /// The end of the wait for missing nodes after quorum is regained. See [`Event::Listen`].
+    /// The time until which this node waits for missing nodes after regaining quorum. See
+    /// [`Event::Listen`].
     pub(super) listens_until: Monotonic,
     pub(super) quarantines: Quarantines,
     pub(super) reunion: Reunion,
-    /// The new members whose history must be checked for resources that are active twice.
+    /// The nodes that have just become members, and whose history must be checked for resources
+    /// that are also active elsewhere.
     pub(super) returning: BTreeSet<NodeId>,
 }
 
@@ -129,7 +133,7 @@ impl Controller {
     }
 
     /// Runs the follow-up work after an event: checks timers, updates the configuration, requests
-    /// plans and starts actions.
+    /// scheduler runs and starts actions.
     fn proceed(&mut self, now: Now, out: &mut Vec<Effect>) {
         if !self.decides() {
             return;
@@ -177,7 +181,8 @@ impl Controller {
         self.mandate.duty()
     }
 
-    /// Returns `true` if no plan, operation or fencing is in progress or pending.
+    /// Returns `true` if no scheduler run, transition, operation or fencing is in progress or
+    /// pending.
     pub fn is_idle(&self) -> bool {
         self.transition.is_none()
             && self.in_flight.is_empty()
@@ -185,8 +190,8 @@ impl Controller {
             && self.planning.is_idle()
     }
 
-    /// Returns the conditions that the cluster is waiting for, and current problems. A node that is
-    /// neither DC nor coordinator reports only the pending operations in the status section.
+    /// Returns the conditions that the cluster is waiting for, and current problems. A node that
+    /// does not control its partition reports only the pending operations in the status section.
     pub fn waiting(&self, now: Now) -> Vec<Waiting> {
         if !self.decides() {
             return waiting::long_running_operations(self.section.pending(), now.wall);
@@ -253,8 +258,8 @@ impl Controller {
             .leaving()
             .map(|node| (self.name(node), self.failed_stops(node)))
             .partition(|(_, stuck)| !stuck.is_empty());
-        // List stuck nodes first, because they need the user's attention and some displays show
-        // only one entry.
+        // Among the leaving nodes, list those with failed stops first, because they need the user's
+        // attention and some displays show only one entry.
         let leaving = stuck.into_iter().chain(others);
         list.extend(leaving.map(|(node, stuck)| Waiting::Leaving { node, stuck }));
         list.extend(self.awaited_fencings(now));
@@ -275,14 +280,15 @@ impl Controller {
         self.attributes.names(node).filter_map(resource).collect()
     }
 
-    /// Returns `true` if this node is the DC or a coordinator, and the quorum state allows that
-    /// role to act.
+    /// Returns `true` if this node controls its partition, as DC or in place of one, and the quorum
+    /// state allows it to act.
     pub(super) fn decides(&self) -> bool {
         self.mandate.allows(self.view.quorate)
     }
 
-    /// Returns `true` if this node coordinates a partition without quorum under
-    /// `no-quorum-policy=ignore`. Such a partition starts resources without writing node records.
+    /// Returns `true` if this node controls a partition without quorum under
+    /// `no-quorum-policy=ignore`. Such a partition starts resources without first recording that in
+    /// the replicated log.
     pub(super) fn ignores_missing_quorum(&self) -> bool {
         let ignores = self.config.options().ignores_quorum();
         self.duty() == Duty::Coordinator && !self.view.quorate && ignores
@@ -312,7 +318,8 @@ impl Controller {
         }
     }
 
-    /// Sends a command to a node's executor with the next authority sequence number.
+    /// Sends a command to a node's executor. `build` receives the next command number, which lets
+    /// the executor reject outdated commands.
     pub(super) fn command(
         &mut self,
         node: NodeId,
@@ -323,7 +330,7 @@ impl Controller {
         out.push(Effect::Executor { node, command });
     }
 
-    /// Appends an entry to the journal.
+    /// Appends an entry to the cluster's event history.
     pub(super) fn journal(now: Now, what: JournalEvent, out: &mut Vec<Effect>) {
         out.push(Effect::Journal(JournalEntry { time: now.wall, what }));
     }
@@ -393,8 +400,9 @@ impl Controller {
             self.want_plan(now, Urgency::Soon, reason);
         }
         if stays && self.members.is_leaving(node) {
-            // The node daemon that requested to leave has restarted, and the new process does not
-            // know of the request.
+            // Cancel the node's pending shutdown, because its `shutdown` attribute was deleted.
+            // That means its daemon has restarted, and the new process does not know of the
+            // request.
             self.leave_withdrawn(now, node, out);
         }
     }
@@ -405,7 +413,7 @@ impl Controller {
         }
     }
 
-    /// Requests missing cluster properties and node entries to be added to the CIB. The request is
+    /// Asks for missing cluster properties and node entries to be added to the CIB. The request is
     /// made once per configuration and retried after a delay.
     fn request_config_updates(&mut self, now: Now, out: &mut Vec<Effect>) {
         if self.duty() != Duty::Dc || !self.config.may_request_changes(now.monotonic) {
@@ -443,7 +451,8 @@ impl Controller {
         }
     }
 
-    /// Proposes a node record to the replicated log, unless it is already committed or pending.
+    /// Proposes a change of a node's state (such as active or fenced) to the replicated log, unless
+    /// it is already committed or pending.
     pub(super) fn propose(&mut self, now: Now, record: NodeRecord, out: &mut Vec<Effect>) {
         let record = self.with_readmissions(record);
         if self.duty() == Duty::Dc && self.records.propose(now.monotonic, &record) {
@@ -451,7 +460,8 @@ impl Controller {
         }
     }
 
-    /// Returns `record` with the readmission count carried over from the record that it replaces.
+    /// Returns `record` with `readmissions`, the number of times that the node returned from being
+    /// fenced in this boot, updated from the node's previous record.
     pub(super) fn with_readmissions(&self, record: NodeRecord) -> NodeRecord {
         let former = self.records.proposed(record.node).or_else(|| self.records.get(record.node));
         let readmissions = former.filter(|former| former.boot == record.boot).map_or(0, |former| {
@@ -466,8 +476,9 @@ impl Controller {
         out.extend(self.records.take_due(now.monotonic).into_iter().map(Effect::Record));
     }
 
-    /// Returns `true` if resources may be activated on a node. Its current boot must be recorded as
-    /// active, with no other record pending and no fencing in progress.
+    /// Returns `true` if resources may be started or promoted on a node. The replicated log must
+    /// list its current boot as active, with no change of that state pending and no fencing in
+    /// progress.
     pub(super) fn may_start(&self, node: NodeId) -> bool {
         let member = self.view.members.get(&node);
         member.is_some_and(|member| self.records.may_start(node, member.boot))
@@ -475,7 +486,7 @@ impl Controller {
     }
 }
 
-/// Describes the change of a node attribute as the reason for a plan.
+/// Describes the change of a node attribute, as the reason for a scheduler run.
 fn attribute_reason(changed: &Changed, node: &NodeName) -> String {
     let counted =
         ["fail-count-", "last-failure-"].iter().find_map(|p| changed.name.strip_prefix(p));

@@ -1,4 +1,5 @@
-//! The entries of the replicated log: configuration changes, node records and the feature level.
+//! The entries of the replicated log: configuration changes, records of whether resources may be
+//! running on a node, and the cluster's feature level.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,9 +10,10 @@ use model::{AgentSpec, BootId, Incarnation, NodeId, ResourceId, WallTime};
 pub enum Entry {
     /// A change of the configuration.
     Config(ConfigPatch),
-    /// An update of one node's record.
+    /// An update of whether resources may be running on one node.
     Node(NodeRecord),
-    /// A new cluster feature level. It is raised only when all voters support it.
+    /// A new cluster feature level. It is raised only when the software on all voting nodes
+    /// supports it.
     FeatureLevel(u32),
 }
 
@@ -23,7 +25,8 @@ pub struct ConfigPatch {
     /// The digest of the CIB that the patch is based on. If the current CIB differs, the patch is
     /// skipped.
     pub base: String,
-    /// The digest of the patched CIB. A replica that gets another digest stops applying entries.
+    /// The digest of the patched CIB. A node that computes a different digest stops applying log
+    /// entries.
     pub digest: String,
     /// The user who requested the change.
     pub author: String,
@@ -38,7 +41,7 @@ pub struct ConfigPatch {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeRecord {
     pub node: NodeId,
-    /// The boot of the node to which this record applies.
+    /// The node's boot ID. The record applies only to that boot.
     pub boot: BootId,
     pub state: RecordState,
     /// The evidence for a `Fenced` state, such as the device or user that confirmed it. Empty for
@@ -51,12 +54,12 @@ pub struct NodeRecord {
     /// device only cuts off storage or network access.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub stays: bool,
-    /// In the `Clean` state, the resources that the node did not stop. In the `Active` state, those
-    /// of them that have not been probed yet.
+    /// In the `Clean` state, the resources that the node did not stop when it shut down. In the
+    /// `Active` state, those of them that have not been probed since it returned.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub left_running: Vec<LeftRunning>,
     /// The number of times the node went from `Fenced` back to `Active` in this boot. A fencing
-    /// from before the last readmission is no longer valid.
+    /// from before the last such return no longer proves anything.
     #[serde(default, skip_serializing_if = "model::is_default")]
     pub readmissions: u32,
 }
@@ -73,12 +76,12 @@ pub struct LeftRunning {
     pub promoted: bool,
 }
 
-/// A watchdog that resets its host if the host becomes isolated. It is armed from the first
-/// resource start until no resources run there.
+/// A watchdog that resets its host if the host becomes isolated. It is armed when the first
+/// resource starts on the host, and disarmed when no resources run there any more.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Watchdog {
-    /// The incarnation of the node daemon that reported the watchdog. A later incarnation may run
-    /// without one.
+    /// Identifies the run of the node daemon that reported the watchdog. After a restart, the
+    /// daemon may run without one.
     pub life: Incarnation,
     /// The watchdog timeout in milliseconds.
     pub watchdog_ms: u64,
@@ -100,7 +103,7 @@ pub enum RecordState {
 }
 
 impl NodeRecord {
-    /// Creates a record with an empty `proof` and default values.
+    /// Creates a record with an empty `proof` and default values for the other fields.
     pub fn new(node: NodeId, boot: BootId, state: RecordState) -> Self {
         let (proof, left_running) = (String::new(), Vec::new());
         Self {

@@ -52,8 +52,8 @@ impl Controller {
         })
     }
 
-    /// Returns `true` if the `last-failure` attribute shows that the same operation has just failed
-    /// before.
+    /// Returns `true` if the `last-failure` attribute shows that the same operation also failed
+    /// within the last two seconds.
     pub(super) fn failed_just_before(&self, now: Now, node: NodeId, record: &OpRecord) -> bool {
         let name = format!("last-failure-{}#{}", record.resource, record.name());
         let last = self.attributes.get(node, &name).and_then(|secs| secs.parse::<i64>().ok());
@@ -123,8 +123,8 @@ impl Controller {
         *action == AgentAction::Stop && head("failed-stop-offset").unwrap_or(true)
     }
 
-    /// Executes a plan's `clear_failcount` action, which is scheduled when failures expire or the
-    /// resource changes.
+    /// Executes a transition's `clear_failcount` action, which is scheduled when failures expire or
+    /// the resource changes.
     pub(super) fn clear_fail_count(
         &mut self,
         now: Now,
@@ -140,7 +140,8 @@ impl Controller {
             let name = resource.clone();
             self.emit(StatusChange::ForgetFailure { node, resource: name, operation: None }, out);
             let name = resource.clone();
-            // Clear the failure in the executor too, or the next join would restore it.
+            // Clear the failure in the node's executor too. Otherwise the executor would report it
+            // again when the node next joins.
             if self.members.get(node).is_some() {
                 self.command(node, out, |authority| ExecutorCommand::Forget {
                     authority,
@@ -174,7 +175,7 @@ impl Controller {
         }
     }
 
-    /// Executes a plan's action to delete a resource's history on a node.
+    /// Executes a transition's action to delete a resource's history on a node.
     pub(super) fn forget_resource(
         &mut self,
         now: Now,
@@ -345,7 +346,7 @@ fn last_failure_in(history: &Element) -> Option<&Element> {
 }
 
 /// Returns `true` for a probe that found its resource active. Such a probe is stored as a failure,
-/// because the plan expected the resource to be stopped.
+/// because the scheduler expected the resource to be stopped.
 fn is_good_probe(entry: &Element) -> bool {
     let code = entry.get("rc-code").and_then(|rc| rc.parse().ok()).map(OcfCode::from_code);
     entry.get("operation_key").is_some_and(|key| key.ends_with("_monitor_0"))

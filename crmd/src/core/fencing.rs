@@ -1,8 +1,8 @@
-//! Requests the fencings in a plan, and records their results in the replicated log before any
-//! action relies on them.
+//! Requests the fencings in a transition, and records their results in the replicated log before
+//! any action relies on them.
 //!
-//! A fencing targets one boot of a node. It continues if the plan changes or the node is lost.
-//! Failed fencings are retried with an increasing delay.
+//! A fencing targets one boot of a node. It continues if the transition changes or the node is
+//! lost. Failed fencings are retried with an increasing delay.
 
 use std::collections::BTreeSet;
 
@@ -22,13 +22,14 @@ use super::waiting::Waiting;
 /// The node attribute that shows the scheduler that a node is unfenced.
 const UNFENCED: &str = "#node-unfenced";
 
-/// The device digests that are saved after an unfencing, as (action meta attribute, node
-/// attribute).
+/// The digests of fence device parameters that are saved after an unfencing, as (action meta
+/// attribute, node attribute).
 const DIGESTS: [(&str, &str); 2] =
     [("digests-all", "#digests-all"), ("digests-secure", "#digests-secure")];
 
 impl Controller {
-    /// Requests a plan's fencing or unfencing, unless it is already in progress.
+    /// Requests the fencing or unfencing that a transition's action asks for, unless it is already
+    /// in progress.
     pub(super) fn begin_fencing(
         &mut self,
         now: Now,
@@ -38,8 +39,9 @@ impl Controller {
         let Some(node) = executing_node(action) else { return StartOutcome::Failed };
         let verb = action.meta("stonith_action").unwrap_or("reboot").to_owned();
         if verb != "on" && self.has_booted_since(node) {
-            // The membership view may be older than the record, so wait for the executor to confirm
-            // the boot ID.
+            // The node seems to have rebooted, which makes fencing unnecessary. Wait for its
+            // executor to confirm the boot ID, because the membership may be older than the boot ID
+            // in the replicated log.
             match self.members.get(node) {
                 Some(peer) if peer.has_joined() => return StartOutcome::Done,
                 Some(peer) if !peer.is_silent() => return StartOutcome::NotYet,
@@ -51,8 +53,8 @@ impl Controller {
         }
         let (boot, ends_boot) = (self.boot_to_fence(node), verb != "on");
         if let Some(under_way) = self.fencings.get_mut(node, boot, ends_boot) {
-            // Reuse only a fencing of the same boot. Fencing an earlier boot proves nothing about
-            // this one.
+            // Wait for the fencing that is already in progress. It must target the same boot,
+            // because fencing an earlier boot proves nothing about this one.
             under_way.action = Some(action.id);
             return StartOutcome::InFlight;
         }
@@ -72,40 +74,44 @@ impl Controller {
         StartOutcome::InFlight
     }
 
-    /// Returns a substitute result if a node must not be unfenced now, because it may run resources
-    /// that are active elsewhere. Returns `None` if the unfencing may proceed.
+    /// Returns the outcome to give an unfencing action if the node must not be unfenced now,
+    /// because it may run resources that are active elsewhere. Returns `None` if the unfencing may
+    /// proceed.
     fn defer_unfencing(&self, node: NodeId) -> Option<StartOutcome> {
         let member = self.members.get(node).filter(|_| Safeguard::UnfenceAfterStop.is_enabled())?;
         if member.is_joining() {
             Some(StartOutcome::NotYet)
         } else if self.is_quarantined(node) {
-            // Skip the unfencing, so that the probes ordered after it can run.
+            // The node has returned from fencing without a reboot and may still run resources.
+            // Report the unfencing as done without running it, so that the probes ordered after it
+            // can run.
             Some(StartOutcome::Done)
         } else if self
             .records
             .proposed(node)
             .is_some_and(|record| record.state == RecordState::Fenced)
         {
-            // The next plan will take the pending `Fenced` record into account.
+            // Fail the unfencing, because a fencing of this node is just being recorded in the
+            // replicated log. The next transition will take that into account.
             Some(StartOutcome::Failed)
         } else {
-            // A coordinator cannot see in the replicated log whether the other partition has fenced
-            // this node or is fencing it. Unless it ignores quorum, it starts nothing, so the
-            // unfencing can wait for a DC.
+            // If this node controls a partition without being the DC, it cannot see whether the
+            // other partition has fenced the target or is fencing it. Unless it ignores quorum, it
+            // starts nothing, so leave the unfencing to a future DC.
             let starts = !self.view.quorate && self.config.options().ignores_quorum();
             let is_in_doubt =
                 self.duty() == Duty::Coordinator && (!starts || self.may_run_anything(node));
             if is_in_doubt && member.has_joined() && !self.view.quorate && !starts {
-                // Skip the unfencing, because the stops after quorum loss may wait for probes that
-                // are ordered after it.
+                // Report the unfencing as done without running it. The stops that follow a loss of
+                // quorum may wait for probes that are ordered after it.
                 return Some(StartOutcome::Done);
             }
             (!member.has_joined() || is_in_doubt).then_some(StartOutcome::Failed)
         }
     }
 
-    /// Returns `true` if a member's boot ID differs from the one in its record. The node has then
-    /// rebooted and runs no resources.
+    /// Returns `true` if a member's boot ID differs from the one that the replicated log holds for
+    /// it. The node has then rebooted and runs no resources.
     fn has_booted_since(&self, node: NodeId) -> bool {
         let Some(member) = self.view.members.get(&node) else { return false };
         self.records.get(node).is_some_and(|record| record.boot != member.boot)
@@ -113,15 +119,15 @@ impl Controller {
 
     /// Returns the boot that a fencing of the node must target, which is the latest known boot.
     ///
-    /// A boot without a record counts too, because a node of a two-node cluster may have run
-    /// resources on its own.
+    /// A boot that the replicated log does not list counts too, because a node of a two-node
+    /// cluster may have run resources on its own.
     pub fn boot_to_fence(&self, node: NodeId) -> BootId {
         // Nothing was ever started on a node that was never seen, so any boot ID works.
         self.records.latest_boot(node).unwrap_or(BootId(0))
     }
 
-    /// Handles a successful fencing. `asked` is the targeted boot, or `None` if an operator
-    /// confirmed that an absent node is off.
+    /// Handles a successful fencing. `asked` is the boot ID that the fencing targeted, or `None` if
+    /// an operator confirmed that an absent node is off.
     pub(super) fn fenced(
         &mut self,
         now: Now,
@@ -136,7 +142,8 @@ impl Controller {
         let boot = self.boot_to_fence(node);
         let is_here = self.view.members.contains_key(&node);
         if asked.is_some_and(|asked| asked != boot) || (asked.is_none() && is_here) {
-            // The confirmation does not apply to the node's current boot.
+            // Do not record the fencing. It targeted an earlier boot, or an operator confirmed as
+            // off a node that is a member.
             if asked.is_some_and(|asked| self.fencings.get_mut(node, asked, true).is_some()) {
                 self.plan_for_later_boot(now, node, true);
             }
@@ -147,15 +154,16 @@ impl Controller {
             NodeRecord { proof, stays, ..NodeRecord::new(node, boot, RecordState::Fenced) };
         let record = self.with_readmissions(record);
         if self.duty() == Duty::Coordinator || self.records.get(node) == Some(&record) {
-            // Do not wait for the replicated log. A coordinator cannot write to it, and an already
-            // committed record triggers no new event.
+            // Complete the fencing without waiting for the replicated log. Only the DC can write to
+            // the log, and an entry that is already committed would trigger no new event.
             self.fencing_confirmed(now, &record, out);
         } else {
             self.propose(now, record, out);
         }
     }
 
-    /// Replans after a fencing or unfencing completed for an earlier boot of the node.
+    /// Requests a new transition after a fencing or unfencing completed for an earlier boot of the
+    /// node.
     fn plan_for_later_boot(&mut self, now: Now, node: NodeId, ends_boot: bool) {
         let under_way = self.fencings.end(node, ends_boot);
         self.fail_action(under_way.and_then(|under_way| under_way.action));
@@ -164,7 +172,8 @@ impl Controller {
         self.want_plan(now, Urgency::Now, reason);
     }
 
-    /// Completes a fencing once its `Fenced` record takes effect.
+    /// Completes a fencing once the node's `Fenced` state takes effect, normally when it is
+    /// committed to the replicated log.
     pub(super) fn fencing_confirmed(
         &mut self,
         now: Now,
@@ -208,8 +217,8 @@ impl Controller {
         }
     }
 
-    /// Confirms the fencing action of the current plan. Returns `false` if the plan is not waiting
-    /// for one.
+    /// Confirms the current transition's action to fence `node`, or to unfence it if `ends_boot` is
+    /// `false`. Returns `false` if the transition is not waiting for one.
     fn confirm_fencing(&mut self, node: NodeId, ends_boot: bool) -> bool {
         let Some(under_way) = self.fencings.end(node, ends_boot) else { return false };
         let Some((transition, action)) = self.transition.as_mut().zip(under_way.action) else {
@@ -218,7 +227,7 @@ impl Controller {
         transition.runner.confirm(action)
     }
 
-    /// Handles a failed fencing. Dependent actions do not run, and a new plan is made after a
+    /// Handles a failed fencing. Dependent actions do not run, and the scheduler runs again after a
     /// delay.
     pub(super) fn fencing_failed(
         &mut self,
@@ -239,7 +248,7 @@ impl Controller {
         self.fail_action(under_way.and_then(|under_way| under_way.action));
     }
 
-    /// Requests a new plan when the retry delay of a failed fencing has expired.
+    /// Requests a scheduler run when the retry delay of a failed fencing has expired.
     pub(super) fn retry_fencing(&mut self, now: Now) {
         for node in self.fencings.take_due(now.monotonic) {
             let reason = format!("the fencing of {} is tried again", self.name(node));
@@ -247,8 +256,8 @@ impl Controller {
         }
     }
 
-    /// Cancels the fencings that the new plan does not contain. A fencing that a device has already
-    /// started runs to completion, and its result still counts.
+    /// Cancels the fencings that the new transition does not contain. A fencing that a device has
+    /// already started runs to completion, and its result still counts.
     pub(super) fn forget_needless_fencings(&mut self, out: &mut Vec<Effect>) {
         let Some(transition) = &self.transition else { return };
         let mut wanted: BTreeSet<NodeId> = transition
@@ -261,8 +270,8 @@ impl Controller {
             .collect();
         self.fencings.keep_only(&wanted);
         if self.view.quorate {
-            // Keep the fencings of unresponsive members, because the scheduler's input gives it no
-            // reason to plan them.
+            // Also keep the fencings of unresponsive members. The transition does not contain them,
+            // because nothing in the scheduler's input calls for them.
             let silent = self.members.all().filter(|(_, member)| member.is_silent());
             wanted.extend(silent.map(|(node, _)| node));
             out.push(Effect::KeepFencings(wanted));

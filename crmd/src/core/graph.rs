@@ -90,8 +90,8 @@ impl GraphAction {
 /// A set of actions that may start once all their inputs have completed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Synapse {
-    /// The priority. An abort blocks synapses with a lower priority than its own, and 1,000,000
-    /// survives every abort.
+    /// The priority of the synapse. When a transition is aborted, synapses with a lower priority
+    /// than the abort no longer start. A synapse with priority 1,000,000 survives every abort.
     pub priority: i64,
     /// The actions to start. In practice there is exactly one.
     pub actions: Vec<ActionId>,
@@ -99,7 +99,7 @@ pub struct Synapse {
     pub inputs: Vec<ActionId>,
 }
 
-/// A transition graph.
+/// The actions of one scheduler run and the order in which they must be executed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TransitionGraph {
     /// The attributes of the root element, such as `cluster-delay`, `batch-limit` and `recheck-by`.

@@ -18,9 +18,9 @@ pub fn counts_as_failure(record: &OpRecord) -> bool {
     record.is_unexpected() && !is_probe(record) && record.action != AgentAction::Notify
 }
 
-/// Returns `true` if an action must be recorded while it is pending, because it may activate or
-/// promote the resource. For other actions, the older entries remain valid until the result
-/// arrives.
+/// Returns `true` if an action must be recorded in the history while it is pending, because it may
+/// start or promote the resource. For other actions, the existing history entries remain valid
+/// until the result arrives.
 pub fn pending_matters(action: &AgentAction) -> bool {
     use AgentAction::{MigrateFrom, MigrateTo, Promote, Start};
     matches!(action, Start | Promote | MigrateTo | MigrateFrom)
@@ -154,8 +154,9 @@ pub(super) fn find_mut(
     }
 }
 
-/// Returns `true` if `new` must not replace the entry `old`. That is the case if `old` is from a
-/// later call or is a different pending operation.
+/// Returns `true` if the result `new` must not replace the history entry `old`. That is the case if
+/// `old` has a higher call ID, or if `old` is pending and `new` is the result of a different
+/// operation.
 fn must_keep_entry(old: &Element, new: &OpRecord) -> bool {
     let call_id: i64 = old.get("call-id").and_then(|n| n.parse().ok()).unwrap_or(-1);
     let pending = old.get("op-status") == Some("-1");

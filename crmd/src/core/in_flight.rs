@@ -89,20 +89,23 @@ pub(super) fn executing_node(action: &GraphAction) -> Option<NodeId> {
 #[derive(Clone, Debug)]
 pub(super) struct InFlight {
     pub(super) transition_key: String,
-    /// The action of the current transition that this operation's result completes.
+    /// The action of the current transition that is waiting for this operation's result.
     pub(super) action: Option<ActionId>,
-    /// The sequence number of the command. `None` if the operation was adopted from an executor or
-    /// has not been sent yet.
+    /// The sequence number of the command that sent the operation to the executor. `None` if the
+    /// operation has not been sent yet, or if this controller only knows of it from an executor's
+    /// report.
     pub(super) sequence: Option<u64>,
     /// The time at which the operation becomes overdue and its node is queried, if any.
     pub(super) deadline: Option<Monotonic>,
     pub(super) since: Monotonic,
-    /// The operation request. `None` for a cancellation or an operation adopted from an executor.
+    /// The request for the executor. `None` for a cancellation, or if this controller only knows of
+    /// the operation from an executor's report.
     pub(super) operation: Option<Box<Operation>>,
-    /// `true` if the current plan may require other parameters than the operation was sent with.
+    /// `true` if the operation was sent with parameters that may differ from those that the current
+    /// plan requires.
     pub(super) outdated: bool,
-    /// `true` if a later operation is queued for the same resource. This result then cannot
-    /// complete an action of a new plan.
+    /// `true` if a later operation is queued for the same resource. In that case, this operation's
+    /// result must not complete an action of a new plan.
     pub(super) followed: bool,
     /// The pending entry in the status section, if there is one.
     pub(super) pending_entry: Option<Box<OpRecord>>,
@@ -160,7 +163,8 @@ impl InFlight {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Operations {
     all: BTreeMap<OperationKey, InFlight>,
-    /// A lower bound for all deadlines.
+    /// No operation has a deadline before this time, so the search for overdue operations is
+    /// skipped until then.
     no_deadline_before: Option<Monotonic>,
 }
 
@@ -219,7 +223,8 @@ impl Operations {
         self.all.range(from..).take_while(move |(key, _)| key.is_for(node, resource))
     }
 
-    /// Marks all operations for a resource on a node as followed by a later operation.
+    /// Records that a newer operation follows each operation that is in flight for `resource` on
+    /// `node`.
     pub(super) fn note_followed(&mut self, node: NodeId, resource: &ResourceId) {
         let from = OperationKey::first(node, resource.clone());
         let all = self.all.range_mut(from..).take_while(|(key, _)| key.is_for(node, resource));

@@ -29,7 +29,7 @@ pub struct Now {
     pub wall: WallTime,
 }
 
-/// The identity of a controller, which is constant for its lifetime.
+/// The IDs and names of a controller, which do not change while it runs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Identity {
     /// The local node's ID.
@@ -48,8 +48,9 @@ pub enum Duty {
     /// An ordinary member, which makes no decisions.
     #[default]
     Member,
-    /// The leader of members that cannot write to the replicated log. That is a partition without
-    /// quorum, or the survivor of a two-node cluster until its peer is fenced.
+    /// The stand-in for the DC among nodes that cannot write to the replicated log. This happens in
+    /// a partition without quorum, and on the survivor of a two-node cluster until its peer is
+    /// fenced.
     ///
     /// A coordinator normally only stops, demotes, notifies, monitors and fences.
     Coordinator,
@@ -60,7 +61,7 @@ pub enum Duty {
 /// The state of a fencing that has not succeeded yet.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FencingProgress {
-    /// `true` if the node is to be unfenced.
+    /// `true` if this operation unfences the node instead of fencing it.
     pub is_unfencing: bool,
     /// The duration of the current attempt in milliseconds, or `None` between attempts.
     pub running_ms: Option<u64>,
@@ -70,7 +71,7 @@ pub struct FencingProgress {
     pub retry_in_ms: Option<u64>,
 }
 
-/// The reason why a member that sends heartbeats has missed its deadline.
+/// The reason why a cluster member counts as unresponsive although it still sends heartbeats.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Fault {
@@ -94,22 +95,24 @@ pub enum Event {
     View(View),
     /// A configuration was committed. The element is `<cib>` without `<status>`.
     Config(Arc<Element>),
-    /// The complete set of committed node records.
+    /// All committed node records. A node record is an entry of the replicated log that says
+    /// whether resources may be running on a node.
     NodeRecords(BTreeMap<NodeId, NodeRecord>),
-    /// This node becomes the DC or a coordinator. The current `View` must have been delivered
-    /// first.
+    /// This node becomes the DC or a coordinator (the DC's stand-in in a partition without quorum).
+    /// The current `View` must have been delivered first.
     ///
     /// The DC is the leader of the replicated log, once it has quorum and has applied all committed
-    /// entries. A coordinator is the node with the lowest ID in a partition without quorum.
+    /// entries. The coordinator is the node with the lowest ID in its partition.
     TakeOver {
         /// The new role.
         duty: Duty,
-        /// The last known generation of the replicated log.
+        /// The last known generation of the replicated log. The generation increases whenever the
+        /// set of Raft voters is changed by force.
         generation: Generation,
         /// The last known term of the replicated log.
         term: Term,
     },
-    /// This node is no longer the DC or a coordinator.
+    /// This node is no longer the DC, or the DC's stand-in in a partition without quorum.
     StepDown,
     /// The DC sent an update of the status section.
     Status(StatusUpdate),
@@ -117,8 +120,8 @@ pub enum Event {
     SnapshotWanted { node: NodeId },
     /// A node's executor sent a report.
     Executor { node: NodeId, report: ExecutorReport },
-    /// A returning member ran resources on its own while it was away. This event precedes the
-    /// member's history.
+    /// A node that has rejoined ran resources on its own while it was separated from the cluster.
+    /// This event arrives before the node's operation history.
     ServedAlone { node: NodeId },
     /// The connection to a member was restored. Commands may have been lost.
     Reconnected { node: NodeId },
@@ -150,26 +153,27 @@ pub enum Event {
     /// A fence agent or an operator confirmed that a node is fenced.
     Fenced {
         node: NodeId,
-        /// The targeted boot, or `None` if an operator confirmed that an absent node is off.
+        /// The boot ID of the node when it was fenced, or `None` if an operator confirmed that an
+        /// absent node is off.
         boot: Option<BootId>,
         /// The evidence for the fencing, such as the device or user that confirmed it.
         proof: String,
     },
-    /// A member was cut off from its storage or network before this node became the DC. The record
-    /// is not in the replicated log yet.
+    /// A member was fenced from its storage or network before this node became the DC. The given
+    /// record of that fencing is not in the replicated log yet.
     CutOff(NodeRecord),
-    /// The nodes that any member's fencer is fencing.
+    /// The nodes that are currently being fenced, by the fencer of any member.
     BeingFenced(BTreeSet<NodeId>),
     /// A node was powered on or regained access to its storage.
     Unfenced {
         node: NodeId,
-        /// The targeted boot. A later boot must be unfenced again.
+        /// The boot ID of the unfenced node. After a reboot, the node must be unfenced again.
         boot: BootId,
     },
     /// A requested fencing or unfencing failed.
     FencingFailed {
         node: NodeId,
-        /// The targeted boot.
+        /// The boot ID of the node that was to be fenced or unfenced.
         boot: BootId,
         /// `true` for a fencing, `false` for an unfencing.
         ends_boot: bool,
@@ -217,7 +221,8 @@ pub enum Severity {
 pub enum Effect {
     /// Send a command to a node's executor.
     Executor { node: NodeId, command: ExecutorCommand },
-    /// Propose this record to the replicated log. `Event::NodeRecords` reports the commit.
+    /// Propose this record of a node's state to the replicated log. `Event::NodeRecords` reports
+    /// when it is committed.
     Record(NodeRecord),
     /// Broadcast a status update that has already been applied locally.
     Status(StatusUpdate),
@@ -261,17 +266,17 @@ pub enum Effect {
     /// `Event::FencingFailed`.
     Fence {
         node: NodeId,
-        /// The targeted boot. The response must include it, because the result is valid only for
-        /// this boot.
+        /// The boot ID of the target node. The response must include it, because the result is
+        /// valid only for this boot of the node.
         boot: BootId,
         /// The fence action: `reboot`, `off` or `on`.
         action: String,
         /// The `priority-fencing-delay`, which is added to the device's own delay.
         delay_ms: u64,
     },
-    /// Cancel all fencings that have not started, except those of these nodes.
+    /// Cancel all fencings that have not started, except the fencings of the given nodes.
     KeepFencings(BTreeSet<NodeId>),
-    /// Append an entry to the journal and log it.
+    /// Append an entry to the cluster's event journal and write it to the daemon's log.
     Journal(JournalEntry),
 }
 

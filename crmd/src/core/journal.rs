@@ -9,13 +9,15 @@ use model::{BootId, ExecStatus, NodeName, ResourceId, WallTime};
 
 pub use text::list_within;
 
-/// The reason of a plan that follows a [`JournalEvent::Changed`]. Event files store it.
+/// The reason given for a plan that a configuration change ([`JournalEvent::Changed`]) triggered.
+/// This text is stored in the journal's files.
 pub const CONFIGURATION_CHANGED: &str = "the configuration changed";
 
-/// The reason of a plan that only takes up the work of the previous one.
+/// The reason given for a plan that only continues the work of an interrupted plan.
 pub const CONTINUED: &str = "the previous plan was interrupted";
 
-/// The client of the change with which a node offers its existing cib.xml to a new cluster.
+/// The client name that is recorded when a node imports its existing `cib.xml` as the configuration
+/// of a new cluster.
 pub const TAKE_OVER_CLIENT: &str = "take-over";
 
 /// A timestamped journal event.
@@ -30,20 +32,22 @@ pub struct JournalEntry {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum JournalEvent {
-    /// A node became the DC or a coordinator.
+    /// A node became the DC, or the DC's stand-in in a partition without quorum.
     TookOver {
         dc: NodeName,
-        /// `false` if the node only coordinates a partition without quorum.
+        /// `false` if the node leads a partition without quorum.
         quorate: bool,
     },
     /// A member joined and reported its operation history.
     Joined {
         node: NodeName,
         boot: BootId,
-        /// The number of already running operations that the DC adopted.
+        /// The number of operations that were already running on the node and whose results the DC
+        /// now waits for.
         adopted: usize,
     },
-    /// A member did not respond to the join request. Its resources are assumed to be active.
+    /// A member did not answer the DC's request for its operation history. Its resources are
+    /// assumed to be active.
     Silent { node: NodeName },
     /// A member left the cluster or was lost.
     Lost {
@@ -104,8 +108,10 @@ pub enum JournalEvent {
     Cleared {
         resource: ResourceId,
         node: NodeName,
-        /// The trigger: `cleanup`, `refresh` or `plan`. Empty in events of older versions.
-        // In a stored event, `by` is the recording node.
+        /// The trigger: `cleanup`, `refresh` or `plan`. Empty if an older version recorded the
+        /// event.
+        // Serialized as `trigger`, because a stored event already uses `by` for the node that
+        // recorded it.
         #[serde(rename = "trigger", default)]
         by: String,
         /// `true` if the resource is no longer in the configuration.
@@ -129,10 +135,11 @@ pub enum JournalEvent {
         changes: Vec<String>,
         /// The number of changes omitted from `changes`.
         more: usize,
-        /// The resources, nodes, constraints, tags and alerts that all the changes affect.
+        /// The resources, nodes, constraints, tags and alerts that are affected by any change,
+        /// including the changes omitted from `changes`.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         subjects: Vec<String>,
-        /// The purpose of a common change, such as `put ser3 in standby`.
+        /// A summary such as `put ser3 in standby`, if the change is of a well-known kind.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         summary: Option<String>,
     },
@@ -151,7 +158,8 @@ pub enum JournalEvent {
         /// The originating node and tool, such as `ser1/pcs`.
         client: String,
     },
-    /// Two nodes have reconnected after both ran `resources`. `node` stops its copies.
+    /// A split brain has ended: `node` and `peer` have reconnected after both ran `resources`.
+    /// `node` stops its instances.
     SplitHealed { node: NodeName, peer: NodeName, resources: Vec<ResourceId> },
     /// The heartbeats of `peer` on one link have stopped or resumed reaching `node`.
     Link { node: NodeName, peer: NodeName, link: u32, up: bool },
@@ -171,10 +179,12 @@ pub struct PlannedAction<'a> {
 }
 
 impl<'a> PlannedAction<'a> {
-    /// The maximum number of listed actions. One more item then counts the others.
+    /// The maximum number of actions that a journal entry lists for a plan. If there are more, one
+    /// extra item gives the number of omitted actions.
     pub const LISTED_MAX: usize = 40;
 
-    /// Parses an item of the list. Returns `None` unless it is an operation of a resource.
+    /// Parses an item such as `start web:1 on ser2`. Returns `None` unless the item describes an
+    /// operation of a resource.
     pub fn parse(item: &'a str) -> Option<Self> {
         let [node, _on, resource, name] = item.rsplitn(4, ' ').collect::<Vec<_>>()[..] else {
             return None;
@@ -183,7 +193,8 @@ impl<'a> PlannedAction<'a> {
     }
 }
 
-/// Separates the listed actions of a plan from the number of the others.
+/// Splits the action list of a plan's journal entry into the listed actions and the number of
+/// omitted actions.
 fn split_unlisted(actions: &[String]) -> (&[String], usize) {
     match actions.split_at_checked(PlannedAction::LISTED_MAX) {
         Some((listed, [last])) => {
@@ -248,9 +259,11 @@ impl JournalEvent {
         }
     }
 
-    /// Returns `true` if the event is about the resource, node, server or other thing called `name`.
+    /// Returns `true` if the event is about the resource, node, server or other thing called
+    /// `name`.
     ///
-    /// The node on which a user typed a command is not a subject of the change.
+    /// A configuration change does not concern a node merely because the user typed the command
+    /// there.
     pub fn concerns(&self, name: &str) -> bool {
         let is_in = |texts: &[String]| texts.iter().any(|text| mentions(text, name));
         self.node().is_some_and(|node| node.as_str() == name)

@@ -1,5 +1,5 @@
-//! Clean node shutdown. A node may leave once its resources are stopped and the replicated log
-//! records that.
+//! Clean node shutdown. A node may leave once its resources are stopped and this fact is committed
+//! to the replicated log.
 
 use model::NodeId;
 use pengine::status::Status;
@@ -25,7 +25,8 @@ impl Controller {
         let was_leaving = self.members.stay(node);
         let member = self.view.members.get(&node).map(|member| member.boot);
         if let Some(boot) = member.filter(|_| self.decides()) {
-            // The node's record may already be `Clean`, so make it `Active` again.
+            // Mark the node as `Active` in the replicated log again. Its shutdown may already have
+            // been recorded there.
             self.propose_active(now, node, boot, false, out);
         }
         if self.decides() && (was_leaving || self.attributes.get(node, SHUTDOWN).is_some()) {
@@ -35,8 +36,8 @@ impl Controller {
         }
     }
 
-    /// Executes a plan's shutdown action by recording the node as `Clean`. The node may leave once
-    /// the record is committed.
+    /// Executes a plan's shutdown action by proposing to the replicated log that the node has shut
+    /// down cleanly (`Clean`). The node may leave once that entry is committed.
     pub(super) fn complete_shutdown(
         &mut self,
         now: Now,
@@ -47,8 +48,9 @@ impl Controller {
         let Some(member) = self.view.members.get(&node) else { return };
         let boot = member.boot;
         if self.duty() == Duty::Coordinator {
-            // A coordinator cannot write the record, so the other nodes will have to fence this
-            // node.
+            // Let the node leave at once. A coordinator (the DC's stand-in without quorum) cannot
+            // record the clean shutdown in the replicated log, so the other nodes will have to
+            // fence the node.
             self.may_leave(now, node, out);
             return;
         }
@@ -58,10 +60,11 @@ impl Controller {
         self.release_leavers(now, out);
     }
 
-    /// Allows the leaving nodes with a committed `Clean` record to shut down.
+    /// Allows each leaving node to shut down once its clean shutdown (a `Clean` record) is
+    /// committed to the replicated log.
     ///
-    /// Each departure may cost quorum, so no node leaves while another `Clean` record is pending.
-    /// If all members are leaving, all must be `Clean` first.
+    /// Each departure may cost quorum, so no node leaves while another `Clean` record is
+    /// uncommitted. If all members are leaving, all must be `Clean` first.
     pub(super) fn release_leavers(&mut self, now: Now, out: &mut Vec<Effect>) {
         let clean = |node: &NodeId| {
             self.records.proposed(*node).is_none()
@@ -74,7 +77,8 @@ impl Controller {
         if self.records.has_proposed_clean() || (all_leave && !members.all(clean)) {
             return;
         }
-        // The local node leaves last, because it releases the others.
+        // Release the local node last, because it must still tell the other nodes that they may
+        // leave.
         let me = self.identity.me;
         let mut free: Vec<NodeId> = self.members.leaving().filter(clean).collect();
         free.sort_by_key(|node| *node == me);

@@ -1,10 +1,10 @@
 //! Tracks the resources that stay active when their node shuts down cleanly, for example in
 //! maintenance mode.
 //!
-//! The node's record lists them, so the list survives a DC failure or a full cluster restart. While
-//! the node is away, the status section shows them in a synthetic history, and the scheduler does
-//! not touch them. A probe on that node, a fencing, a manual confirmation or a reboot clears an
-//! entry.
+//! They are listed in the node's entry in the replicated log, so the list survives a DC failure or
+//! a full cluster restart. While the node is away, the status section shows them in a synthetic
+//! operation history, and the scheduler does not touch them. A probe on that node, a fencing, a
+//! manual confirmation or a reboot removes a resource from the list.
 
 use std::collections::BTreeSet;
 
@@ -36,13 +36,14 @@ impl Controller {
         }
         let histories = self.section.state_of(node).and_then(|s| s.at(&["lrm", "lrm_resources"]));
         let candidates = histories.into_iter().flat_map(Element::children).filter(|history| {
-            // A fence device has no running service.
+            // Skip stopped resources, and fence devices, which have no running service.
             history.get("class") != Some("stonith") && !is_plainly_stopped(history)
         });
         let mut found = self.unprobed(node, boot);
         let node_id = node.to_string();
         for history in candidates {
-            // Only the scheduler can determine which failures leave a resource active.
+            // Ask the scheduler whether the resource is active. Only it can determine which
+            // failures leave a resource running.
             let status = status.get_or_insert_with(|| self.read_status(now));
             let mut running =
                 status.nodes.iter().filter(|n| n.id == node_id).flat_map(|n| &n.running);
@@ -63,8 +64,9 @@ impl Controller {
         !self.find_left_running(now, (node, member.boot), &mut None).is_empty()
     }
 
-    /// Returns `true` for an instance of a promotable clone that no history shows as promoted. An instance whose
-    /// role is unknown may then be the promoted one.
+    /// Returns `true` if `id` is an instance of a promotable clone and no operation history shows a
+    /// promoted instance of that clone. In that case, an instance whose role is unknown may be the
+    /// promoted one.
     fn lacks_promoted_instance(&self, id: &str) -> bool {
         let says_promotable = |pair: &Element| {
             pair.get("name") == Some("promotable") && pair.get("value").is_some_and(model::is_true)
@@ -86,11 +88,11 @@ impl Controller {
         self.planning_document().map(read).unwrap_or_default()
     }
 
-    /// Returns the resources that a node left running earlier in this boot and that have not been
-    /// probed since.
+    /// Returns the resources that stayed active when the cluster was stopped on a node, and that
+    /// have not been probed since. The list is empty if the node has rebooted.
     pub(super) fn unprobed(&self, node: NodeId, boot: BootId) -> Vec<LeftRunning> {
         let record = self.records.get(node).filter(|record| record.boot == boot);
-        // A resource that has been deleted from the configuration is never probed.
+        // Ignore resources that were deleted from the configuration, because they are never probed.
         let is_configured = |id: &str| {
             self.config.document().is_none_or(|config| config.find_id(base_id(id)).is_some())
         };
@@ -102,7 +104,8 @@ impl Controller {
         record.into_iter().flat_map(|r| &r.left_running).filter(is_unprobed).cloned().collect()
     }
 
-    /// Removes the probed resources from the `left_running` lists of the members' records.
+    /// Updates the lists of resources that members left running at their last shutdown, which the
+    /// replicated log stores. Resources that have been probed since are removed.
     pub(super) fn forget_probed(&mut self, now: Now, out: &mut Vec<Effect>) {
         let pruned: Vec<NodeRecord> = self
             .records
@@ -130,8 +133,8 @@ impl Controller {
         self.emit(StatusChange::History { node, boot, executor, records }, out);
     }
 
-    /// Returns `true` if a node's history is the synthetic one that lists the resources it left
-    /// running.
+    /// Returns `true` if a node's history was generated to list the resources that the node left
+    /// running, and was not reported by its executor.
     pub(super) fn shows_left_running(&self, node: NodeId) -> bool {
         self.section.state_of(node).is_some_and(pengine::lists_left_running)
     }
@@ -163,8 +166,8 @@ impl Controller {
         self.in_flight.keys().any(|key| key.node == node && key.runs_once())
     }
 
-    /// Returns the resources that a node left promoted and whose planned probe there has not
-    /// started. Such a probe may be waiting for the node's unfencing.
+    /// Returns the resources that stayed promoted when their node shut down, and whose planned
+    /// probe on that node has not started. Such a probe may be waiting for the node's unfencing.
     pub(super) fn left_promoted(&self, runner: &Runner) -> BTreeSet<String> {
         let is_probe_open = |node: NodeId, resource: &str| {
             runner.graph().actions.values().any(|action| {
@@ -217,8 +220,8 @@ fn is_plainly_stopped(history: &Element) -> bool {
     )
 }
 
-/// Returns `Some(true)` if the newest entry that implies a role may mean promoted. Returns `None`
-/// if no entry implies a role.
+/// Returns whether a resource may be promoted, judging by the newest history entry that implies a
+/// role. Returns `None` if no entry implies a role.
 fn is_promoted(history: &Element) -> Option<bool> {
     use AgentAction::{Demote, Monitor, Promote, Start, Stop};
     use OcfCode::{DegradedPromoted, FailedPromoted, NotRunning, RunningPromoted};

@@ -18,7 +18,8 @@ use super::state::{Fencings, MemberState, Quarantines, Reunion, SHUTDOWN, Urgenc
 use super::status::{self, Presence, StatusChange};
 
 impl Controller {
-    /// Makes this node the DC or a coordinator, and requests the history of every member.
+    /// Makes this node the DC or a coordinator (the DC's stand-in without quorum), and requests the
+    /// operation history of every member.
     pub(super) fn take_over(
         &mut self,
         now: Now,
@@ -31,13 +32,15 @@ impl Controller {
         self.step_down();
         let same_term = self.mandate.begin(now.monotonic, duty, (generation, term), quorate);
         if !same_term || duty != Duty::Dc {
-            // Proposals can still be committed only if this node remains the DC in the same term.
+            // Forget uncommitted proposals to the replicated log. They can still be committed only
+            // if this node remains the DC in the same Raft term.
             self.records.forget_proposed();
         }
         self.section.begin_sequence(now, self.identity.me);
         let had_resources = self.view.members.keys().any(|node| self.may_start(*node));
         self.planning.note_resources(had_resources);
-        // The survivor of a pair coordinates with quorum, and becomes DC only after the fencing.
+        // Add the takeover to the journal, except on the survivor of a two-node cluster. That node
+        // has quorum, but becomes the DC only after its peer is fenced.
         if duty == Duty::Dc || !quorate {
             let dc = self.name(self.identity.me);
             Self::journal(now, JournalEvent::TookOver { dc, quorate }, out);
@@ -61,7 +64,8 @@ impl Controller {
         self.want_plan(now, Urgency::Now, reason.to_owned());
     }
 
-    /// Gives up the DC or coordinator role. Operations that are already running continue.
+    /// Stops acting as the DC, or as its stand-in in a partition without quorum. Operations that
+    /// are already running continue.
     pub(super) fn step_down(&mut self) {
         self.mandate.end();
         self.planning.stop();
@@ -136,13 +140,14 @@ impl Controller {
         self.absence(node)
     }
 
-    /// Returns the state of a node that is not a member, based on its record.
+    /// Returns whether a node that is not a member is lost or safely down, according to the
+    /// replicated log.
     fn absence(&self, node: NodeId) -> Presence {
         match self.records.get(node) {
             Some(record) if record.may_run() => Presence::Lost,
             Some(_) => Presence::Down,
-            // The node has no record, so the scheduler decides whether to fence it
-            // (`startup-fencing`).
+            // The replicated log has no record of this node. Treat it as lost, so that the
+            // scheduler decides whether to fence it (`startup-fencing`).
             None => Presence::Lost,
         }
     }
@@ -172,8 +177,9 @@ impl Controller {
             return;
         }
         if old.quorate != self.view.quorate {
-            // A quorum change invalidates all planned actions. A DC that regains quorum takes over
-            // again here. Other nodes get their new role from a separate event.
+            // Drop the current plan, because a quorum change invalidates all its actions. A DC that
+            // regains quorum takes over again here. Other nodes get their new role from a separate
+            // event.
             let mandate = self.mandate.clone();
             self.step_down();
             self.mandate = mandate;
@@ -202,7 +208,8 @@ impl Controller {
             .cloned()
             .collect();
         if came.iter().any(|member| !old.members.contains_key(&member.id)) {
-            // A plan that is being computed treats the returned node as lost and would fence it.
+            // A node has joined. Discard any plan that is being computed, because it treats that
+            // node as lost and would fence it.
             self.planning.discard_pending_plan();
         }
         for member in came {
@@ -242,8 +249,8 @@ impl Controller {
         self.want_plan(now, Urgency::Now, format!("{} {what}", member.name));
     }
 
-    /// Returns `true` if a member's previous boot was fenced and its current boot never joined. The
-    /// same fencing may have hit the new boot too.
+    /// Returns `true` if a member was fenced, has rebooted, and has not reported to the DC since,
+    /// so that it cannot have started any resource. The same fencing may have hit the new boot too.
     ///
     /// This never applies to a two-node cluster, where a node may run resources on its own.
     fn was_never_active(&self, member: &Member) -> bool {
@@ -269,7 +276,7 @@ impl Controller {
         let node = member.id;
         self.expect_reunion(node);
         if self.members.has_restarted(member) {
-            // A shutdown request does not survive a restart of the node daemon.
+            // Withdraw the node's shutdown request, which does not survive a restart of its daemon.
             self.leave_withdrawn(now, node, out);
         }
         let since = self.ask_to_join(now, member, out);
@@ -303,8 +310,8 @@ impl Controller {
         self.command(node, out, |authority| ExecutorCommand::Join { authority });
     }
 
-    /// Handles an executor that follows a DC with a higher term. Its node then receives only
-    /// periodic join requests.
+    /// Handles a member whose executor obeys another DC with a higher Raft term. The member counts
+    /// as unresponsive and from now on receives only periodic join requests.
     pub(super) fn shut_out(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
         let Some(member) = self.members.get_mut(node) else { return };
         if !member.shut_out(now.monotonic) {
@@ -328,7 +335,8 @@ impl Controller {
         }
     }
 
-    /// Retries the joins of paused members, and marks members with an overdue join as unresponsive.
+    /// Sends a new join request to members whose commands were paused for lack of quorum, and marks
+    /// members that have not answered a join request in time as unresponsive.
     pub(super) fn check_members(&mut self, now: Now, out: &mut Vec<Effect>) {
         for node in self.members.release_held(now.monotonic) {
             self.reconnected(now, node, out);
@@ -356,16 +364,17 @@ impl Controller {
         self.members.deadline().into_iter().chain(first).min()
     }
 
-    /// Returns the deadline for the first plan while expected nodes have not joined
-    /// (`dc-deadtime`). Returns `None` if planning has begun or members may already run resources.
+    /// Returns the time until which the first plan waits for nodes that have not joined
+    /// (`dc-deadtime`). Returns `None` if there is no need to wait, for example because planning
+    /// has begun or members may already run resources.
     pub(super) fn first_plan_at(&self) -> Option<Monotonic> {
         let starts = self.duty() == Duty::Dc || self.ignores_missing_quorum();
         let waits = starts && !self.planning.has_begun() && self.not_joined().next().is_some();
         waits.then(|| self.mandate.since() + self.config.options().dc_deadtime_ms)
     }
 
-    /// Returns the configured nodes and members that have not joined. Absent nodes that were fenced
-    /// are excluded.
+    /// Returns the nodes that have not joined, out of all configured nodes and all members. Absent
+    /// nodes that were fenced are excluded.
     pub(super) fn not_joined(&self) -> impl Iterator<Item = NodeId> {
         let all: BTreeSet<NodeId> =
             self.nodelist.keys().chain(self.view.members.keys()).copied().collect();
@@ -409,8 +418,8 @@ impl Controller {
         let adopted = self.reconcile_operations(now, node, &records, asked_at, out);
         self.propose_active(now, node, boot, first, out);
         if first && self.members.is_leaving(node) && self.attributes.get(node, SHUTDOWN).is_none() {
-            // The node requested to leave while its previous boot was being fenced, and the fencing
-            // cleared its attributes.
+            // Restore the `shutdown` attribute. It is missing if the node asked to leave while its
+            // previous boot was being fenced, because a fencing clears the node's attributes.
             self.set_attribute(node, SHUTDOWN, Some(now.wall.secs().to_string()), out);
         }
         if first {
@@ -422,8 +431,8 @@ impl Controller {
         let has_changed =
             !status::same_history(before.as_deref(), self.history_of(node).as_deref());
         if first || has_changed {
-            // A plan that is being computed could start or promote a resource that is active on
-            // this node.
+            // Discard any plan that is being computed, because it could start or promote a resource
+            // that is active on this node.
             self.planning.discard_pending_plan();
         }
         if first && node != self.identity.me {
@@ -434,8 +443,8 @@ impl Controller {
         self.continue_reunion(now, node, out);
     }
 
-    /// Stores a member's watchdog and adds it to the node's record, so that a later DC also knows
-    /// about it.
+    /// Stores the watchdog that a member reported, and writes it to the replicated log so that a
+    /// later DC also knows about it.
     pub(super) fn watchdog_reported(
         &mut self,
         now: Now,
@@ -447,7 +456,8 @@ impl Controller {
         self.record_watchdog(now, node, out);
     }
 
-    /// Adds a member's watchdog to its record if the record is `Active`.
+    /// Adds a member's watchdog to its record in the replicated log, if that record marks the
+    /// member's current boot as `Active`.
     fn record_watchdog(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
         let boot = self.view.members.get(&node).map(|member| member.boot);
         let is_active = |boot: &BootId| {
@@ -459,7 +469,7 @@ impl Controller {
         }
     }
 
-    /// Returns the watchdog reported by the current incarnation of a member's node daemon.
+    /// Returns the watchdog that a member has reported since its daemon last started.
     fn watchdog_of(&self, node: NodeId) -> Option<Watchdog> {
         let member = self.view.members.get(&node)?;
         let is_current_incarnation = |watchdog: &Watchdog| watchdog.life == member.incarnation;
@@ -468,12 +478,13 @@ impl Controller {
         reported.or_else(|| recorded?.watchdog.filter(is_current_incarnation))
     }
 
-    /// Proposes an `Active` record for a boot, which must be committed before any resource starts
-    /// there.
+    /// Proposes to the replicated log that resources may run on a node in the given boot (an
+    /// `Active` record). No resource starts there before this is committed.
     ///
-    /// A condemned boot is never made active. A fenced boot is made active only if it was absent
-    /// when fenced and has just joined, which disproves the fencing. A leaving node with a `Clean`
-    /// record is skipped, because it may be gone before the commit.
+    /// A boot that must be fenced (`Condemned`) is never made active. A boot recorded as fenced is
+    /// made active only if the node was absent at the fencing and has just joined, which disproves
+    /// the fencing. A leaving node whose clean shutdown is already recorded is skipped, because it
+    /// may be gone before the commit.
     pub(super) fn propose_active(
         &mut self,
         now: Now,
@@ -487,7 +498,8 @@ impl Controller {
             let begins_anew = match record.state {
                 RecordState::Clean => true,
                 RecordState::Fenced => has_joined && !record.stays,
-                // Resources may start only after the record names the current watchdog.
+                // Propose a new record if the node's watchdog has changed. Resources may start only
+                // after the replicated log names the current watchdog.
                 RecordState::Active => record.watchdog != watchdog,
                 RecordState::Condemned => false,
             };
@@ -495,8 +507,8 @@ impl Controller {
         });
         let clean = |record: &NodeRecord| record.boot == boot && record.state == RecordState::Clean;
         let goes = self.members.is_leaving(node) && self.records.get(node).is_some_and(clean);
-        // The last committed record wins, so do not override a pending record that must remain in
-        // effect.
+        // Check for an uncommitted record of this boot that must stay in effect, such as a clean
+        // shutdown. An `Active` record would override it, because the last committed record wins.
         let is_on_its_way = self.records.proposed(node).is_some_and(|record| {
             let gives_way = match record.state {
                 RecordState::Active => true,
@@ -534,7 +546,8 @@ impl Controller {
         state.shared_children().find(|child| child.name() == "lrm").cloned()
     }
 
-    /// Handles newly committed node records.
+    /// Reacts to newly committed node records, the entries of the replicated log that say whether
+    /// resources may be running on a node.
     pub(super) fn records_changed(
         &mut self,
         now: Now,
@@ -561,7 +574,8 @@ impl Controller {
                     self.handle_clean_record(now, &record, out);
                     let NodeRecord { node, boot, .. } = record;
                     if !self.members.is_leaving(node) && self.view.has_boot(node, boot) {
-                        // The node withdrew its shutdown request after this record was proposed.
+                        // Mark the node as active again. It withdrew its shutdown request after its
+                        // clean shutdown was proposed to the replicated log.
                         self.propose_active(now, node, boot, false, out);
                     }
                 }
@@ -611,17 +625,18 @@ impl Controller {
         for node in added {
             self.mark_down(node, out);
             if self.records.get(node).is_none() {
-                // Write a record, so that the next DC also knows that the node is down.
+                // Record in the replicated log that the node is down, so that the next DC also
+                // knows it.
                 self.propose(now, NodeRecord::new(node, BootId(0), RecordState::Clean), out);
             }
         }
     }
 
-    /// Removes from the status section the absent nodes that are no longer in `corosync.conf`.
+    /// Removes absent nodes from the status section if they are no longer in `corosync.conf`.
     ///
     /// If fencing is enabled, a node that may run resources is kept until it is fenced. A node that
-    /// is still in the CIB's configuration is kept too, because without a state it would be fenced
-    /// as unseen.
+    /// is still in the CIB's configuration is kept too, because the scheduler fences a configured
+    /// node that has no state.
     pub(super) fn forget_removed(&mut self, now: Now, out: &mut Vec<Effect>) {
         if self.nodelist.is_empty() || self.duty() != Duty::Dc {
             return;

@@ -2,12 +2,13 @@
 //! contract.
 //!
 //! [`controller`] is the state machine. It joins nodes ([`members`]), requests plans ([`planning`])
-//! and executes them ([`carrying`]). It also fences nodes ([`fencing`]), readmits them
-//! ([`quarantine`]), records results ([`results`]) and handles shutdowns ([`leaving`]).
+//! and executes them ([`carrying`]). It also fences nodes ([`fencing`]), readmits fenced nodes that
+//! return without a reboot ([`quarantine`]), records results ([`results`]) and handles shutdowns
+//! ([`leaving`]).
 //!
 //! [`state`] and [`in_flight`] hold its data. The [`runner`] walks a plan's [`graph`]. [`status`]
 //! and [`history`] write the status section. [`waiting`] and [`journal`] produce reports for users.
-//! [`attributes`] is a separate state machine.
+//! [`attributes`] is a separate state machine for transient node attributes.
 
 #![warn(clippy::wildcard_enum_match_arm)]
 

@@ -10,29 +10,30 @@
 //! - If the new plan repeats a pending operation, the controller does not send it again, and
 //!   applies its result to the new plan. Node, resource, action and interval identify the
 //!   operation.
-//! - While a start is pending, the scheduler does not see the failure before it. Otherwise it would
-//!   restart the resource.
+//! - While a start is pending, the failure that preceded it is hidden from the scheduler. Otherwise
+//!   the scheduler would restart the resource.
 //! - Actions that are ordered after a group or clone wait for the pending starts of its members
 //!   (`pengine::Options::for_controller`).
 //! - A result that the current plan does not expect causes a new plan.
 //! - A new plan does wait for outstanding clone notifications. It also waits for promotions,
 //!   because the scheduler treats a pending promotion as finished.
-//! - The scheduler treats a stopping resource as active. A plan that lacks this stop starts and
-//!   promotes nothing, and another plan follows the stop.
+//! - The scheduler treats a resource as active while its stop is running. If the new plan does not
+//!   contain that stop, the controller starts and promotes nothing, and plans again when the stop
+//!   has finished.
 //!
 //! # Other delays
 //!
 //! - With fencing, a new DC starts and promotes nothing until every member that may run resources
-//!   has sent its history, because the previous DC may have started anything there. A history that
-//!   arrives during planning voids the plan.
+//!   has sent its history, because the previous DC may have started anything there. If a history
+//!   arrives during planning, the plan is discarded.
 //! - A promotion waits for the probes of its resource on all nodes, because a probe may find a
-//!   promoted instance. The scheduler does not order them.
-//! - A node leaves only when no operation runs on it. After a cleanup, its history would not show
-//!   what that operation starts.
+//!   promoted instance. The scheduler does not add this ordering itself.
+//! - A node leaves only when no operation is running on it. If its history has been cleaned up,
+//!   nothing else would show that such an operation is starting a resource.
 //! - A resource that fails again within two seconds is recovered one second later, so that a broken
 //!   agent cannot keep its node busy.
-//! - A node attribute causes no plan unless a rule, a constraint or a score depends on it. Agents
-//!   that measure something change their attributes every second.
+//! - A change of a node attribute triggers a plan only if a rule, a constraint or a score depends
+//!   on the attribute. Agents that measure something change their attributes every second.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -89,8 +90,8 @@ impl Controller {
     }
 
     pub(super) fn planning_deadline(&self) -> Option<Monotonic> {
-        // While planning is blocked, for example by a pending join, other deadlines trigger the
-        // next tick.
+        // Set no deadline for the next plan while planning is blocked, for example by a pending
+        // join. Whatever blocks it has its own deadline.
         let may_plan = || self.may_plan(Monotonic(u64::MAX));
         self.planning.deadline(|| may_plan().then(|| self.first_plan_at().unwrap_or_default()))
     }
@@ -219,8 +220,8 @@ impl Controller {
         self.forget_needless_fencings(out);
         self.note_quarantine_probes();
         for reason in asked.later_changes {
-            // Start this plan, then request another for the events that arrived while it was
-            // computed.
+            // Start executing this plan, then request a new plan for each event that arrived while
+            // this one was being computed.
             self.advance_transition(now, out);
             self.want_plan(now, Urgency::Soon, reason);
         }
@@ -251,12 +252,12 @@ impl Controller {
     /// `recheck-by`, whichever is earlier.
     fn set_recheck(&mut self, now: Now, graph: &TransitionGraph) {
         let interval = Some(self.config.options().recheck_ms).filter(|ms| *ms > 0);
-        let told = graph.head_number("recheck-by").map(|secs| {
+        let recheck_by = graph.head_number("recheck-by").map(|secs| {
             let until = WallTime::from_secs(secs).0.saturating_sub(now.wall.0);
             // Expiry times are whole seconds, so add a margin to be sure that they have passed.
             u64::try_from(until).unwrap_or(0).max(500) + 500
         });
-        let wait = interval.into_iter().chain(told).min();
+        let wait = interval.into_iter().chain(recheck_by).min();
         self.planning.recheck(wait.map(|ms| now.monotonic + ms));
     }
 }
@@ -276,17 +277,17 @@ fn describe_actions(graph: &TransitionGraph) -> Vec<String> {
     });
     // Remove duplicates, because a resource can have several monitors.
     let mut known = BTreeSet::new();
-    let mut told: Vec<String> = actions
+    let mut descriptions: Vec<String> = actions
         .into_iter()
         .filter_map(describe)
         .filter(|text| known.insert(text.clone()))
         .collect();
-    if told.len() > PlannedAction::LISTED_MAX {
-        let more = told.len() - PlannedAction::LISTED_MAX;
-        told.truncate(PlannedAction::LISTED_MAX);
-        told.push(format!("and {more} more"));
+    if descriptions.len() > PlannedAction::LISTED_MAX {
+        let more = descriptions.len() - PlannedAction::LISTED_MAX;
+        descriptions.truncate(PlannedAction::LISTED_MAX);
+        descriptions.push(format!("and {more} more"));
     }
-    told
+    descriptions
 }
 
 /// Returns a human-readable description of an action, or `None` for a pseudo-action.

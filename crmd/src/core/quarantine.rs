@@ -1,7 +1,9 @@
-//! Readmits a node that was cut off from its storage and has returned without a reboot.
+//! Readmits a node that was fenced from its storage and has returned without a reboot. Until then,
+//! the node is said to be in quarantine.
 //!
 //! Such a node may still run resources that are now active elsewhere. It must not be unfenced until
-//! they are known to be stopped, so its record stays `Fenced` during the first two stages:
+//! they are known to be stopped, so the replicated log keeps it as `Fenced` during the first two
+//! stages:
 //!
 //! 1. While its history shows anything that may be active, its executor stops everything. The
 //!    scheduler sees the node as down, so it does not restart the copies that run elsewhere.
@@ -33,14 +35,15 @@ impl Controller {
             && self.records.get(node).into_iter().chain(self.records.proposed(node)).any(is_fenced)
     }
 
-    /// Returns `true` if unfencing a member could give storage access to resources that are also
-    /// active elsewhere.
+    /// Returns `true` if a member must not be unfenced yet. It may be running resources that are
+    /// also active elsewhere, and unfencing would give them access to the storage.
     pub fn must_stay_cut_off(&self, node: NodeId) -> bool {
         let is_cut_off = self.config.options().unfencing && self.is_cut_off(node);
         self.is_quarantined(node) || (is_cut_off && self.may_run_anything(node))
     }
 
-    /// Returns `true` unless the last operation of each resource on a node shows that it is stopped.
+    /// Returns `true` if any resource may be active on a node. A resource counts as inactive only
+    /// if its last operation shows that it is stopped.
     pub(super) fn may_run_anything(&self, node: NodeId) -> bool {
         let activates =
             self.in_flight.iter().any(|(key, _)| key.node == node && key.operation.may_activate());
@@ -48,7 +51,8 @@ impl Controller {
             || self.history_of(node).is_some_and(|history| scheduler_input::may_be_active(&history))
     }
 
-    /// Moves each node in quarantine to its next stage.
+    /// Advances the readmission of each node that was fenced from its storage and has returned
+    /// without a reboot. Its resources are stopped, then probed, and then it may be unfenced.
     pub(super) fn advance_quarantines(&mut self, now: Now, out: &mut Vec<Effect>) {
         if self.duty() != Duty::Dc {
             return;
@@ -85,7 +89,8 @@ impl Controller {
             }
             (None | Some(Stage::Stopping), false) => {
                 self.quarantines.set(node, Stage::Probing { unknown: None });
-                // After `GiveWay`, an executor accepts commands only after another join.
+                // Send a new join request. An executor that was told to stop everything (`GiveWay`)
+                // accepts no commands until it has joined again.
                 self.reconnected(now, node, out);
                 self.want_plan(
                     now,
@@ -105,15 +110,16 @@ impl Controller {
         }
     }
 
-    /// Makes the stop command be sent again after a quarantined node rejoins, because a broken
-    /// connection may have lost it.
+    /// Handles the join of a fenced node that was told to stop all its resources. The command will
+    /// be sent again, because a broken connection may have lost it.
     pub(super) fn quarantined_node_joined(&mut self, node: NodeId) {
         if self.quarantines.stage(node) == Some(&Stage::Stopping) {
             self.quarantines.remove(node);
         }
     }
 
-    /// Records which resources the new plan probes on quarantined nodes.
+    /// Records which resources the new plan probes on fenced nodes that have returned without a
+    /// reboot. Those probes must finish before such a node is unfenced.
     pub(super) fn note_quarantine_probes(&mut self) {
         let Some(transition) = &self.transition else { return };
         for node in self.quarantines.nodes().collect::<Vec<_>>() {
@@ -143,7 +149,9 @@ impl Controller {
         }
     }
 
-    /// Returns `true` if a member must not be recorded as active yet.
+    /// Returns `true` if a member must not be allowed to run resources yet. Either it is being
+    /// fenced, or it has returned from a fencing without a reboot and its resources are not yet
+    /// known to be stopped.
     pub(super) fn awaits_admission(&self, node: NodeId) -> bool {
         let is_released = self.quarantines.stage(node) == Some(&Stage::Released);
         self.is_being_fenced(node) || (self.is_quarantined(node) && !is_released)
@@ -153,7 +161,8 @@ impl Controller {
         self.being_fenced.contains(&node) && Safeguard::HoldWhileFencing.is_enabled()
     }
 
-    /// Proposes an `Active` record for a member that has joined.
+    /// Proposes to the replicated log that resources may run on a member, provided that it has
+    /// joined.
     fn admit(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
         let joined = self.members.get(node).filter(|member| member.has_joined());
         if let Some(boot) = joined.map(MemberState::boot) {

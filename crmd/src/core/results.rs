@@ -13,10 +13,11 @@ use super::journal::{CONTINUED, JournalEvent};
 use super::state::Urgency;
 use super::status::StatusChange;
 
-/// The age above which a stop without a plan is no longer added to the journal.
+/// The maximum age of a stop that an executor ran on its own, outside any plan, for it to be added
+/// to the journal.
 const UNPLANNED_STOP_AGE_MAX_MS: u64 = 120_000;
 
-/// The classification of an operation result against the recorded history.
+/// The meaning of an operation result, determined by comparing it with the recorded history.
 struct ResultClass {
     is_failure: bool,
     /// `true` if this exact failure has already been counted.
@@ -100,8 +101,8 @@ impl Controller {
         self.plan_after(now, &key, record, &result, under_way.as_ref(), is_expected);
     }
 
-    /// Removes and returns the operation in flight that this result belongs to. For a cancelled
-    /// recurring operation, this is the cancellation.
+    /// Removes and returns the operation in flight that `record` is the result of. If `record`
+    /// reports that a recurring operation was cancelled, the request to cancel it is returned.
     fn take_under_way(&mut self, mut key: OperationKey, record: &OpRecord) -> Option<InFlight> {
         let is_meant = |o: &InFlight| o.transition_key == record.transition_key;
         let own = self.in_flight.get(&key).is_some_and(is_meant);
@@ -109,7 +110,7 @@ impl Controller {
         if record.status != ExecStatus::Cancelled {
             return own;
         }
-        // An action may still be waiting for the first run of the cancelled operation.
+        // Fail any action that is still waiting for the first run of the cancelled operation.
         let first_run = self.in_flight.remove(&key).and_then(|o| o.action);
         self.fail_action(first_run);
         key.is_cancellation = true;
@@ -131,7 +132,8 @@ impl Controller {
         }
     }
 
-    /// Writes a result into the status section and the journal, and counts a failure.
+    /// Writes a result to the status section and the journal. If the result is a failure, also
+    /// updates the fail count.
     fn record(
         &mut self,
         now: Now,
@@ -192,7 +194,8 @@ impl Controller {
     ) {
         let what = format!("{} of {} on {}", record.action, record.resource, self.name(key.node));
         if result.is_failure {
-            // The scheduler already knows about a failure that was counted before.
+            // Request a new plan, unless this failure was counted before and no action was waiting
+            // for it. The scheduler already knows about such a failure.
             if !result.is_counted || is_expected {
                 let reason = if history::is_probe(record) {
                     let (found, node) = (OcfCode::from_code(record.rc), self.name(key.node));
@@ -210,8 +213,8 @@ impl Controller {
         }
         let Some(under_way) = under_way else {
             if record.action == AgentAction::Stop {
-                // The executor stopped the resource on its own, for example because its operation
-                // log was invalid.
+                // Replan, because no plan requested this stop. The executor stopped the resource on
+                // its own, for example because its operation log was invalid.
                 self.want_plan(now, Urgency::Soon, format!("{what} was not planned"));
             }
             return;
@@ -222,7 +225,8 @@ impl Controller {
         }
         let is_cancelled = record.status == ExecStatus::Cancelled;
         if is_cancelled && !is_expected {
-            // A later plan may rely on this monitor, because the status section still listed it.
+            // Replan after a monitor was cancelled for an earlier plan. The current plan may assume
+            // that the monitor still runs, because the status section still listed it.
             return self.want_plan(now, Urgency::Soon, CONTINUED.to_owned());
         }
         if is_expected || is_cancelled || self.planning.is_computing() {
@@ -254,8 +258,9 @@ impl Controller {
         self.withdrawal_ended(now, key.node, out);
     }
 
-    /// Records the stops that an executor has recently run without a plan, for example at the end of a
-    /// split. They arrive in its response to a join, not as results.
+    /// Adds to the journal the stops that an executor has recently run on its own, for example
+    /// after a split brain. Such stops arrive in the executor's response to a join request, not as
+    /// operation results.
     pub(super) fn journal_unplanned_stops(
         &mut self,
         now: Now,
@@ -320,23 +325,24 @@ impl Controller {
     ) {
         let ours = self.mandate.term();
         if (highest.generation, highest.term) > ours && self.duty() == Duty::Coordinator {
-            // The executor has seen a higher term than this partition's log. Adopting that term is
-            // safe, because without quorum the executor accepts only commands that deactivate
-            // resources.
+            // This node leads a partition without quorum, and the executor has seen a higher Raft
+            // term. Take over again with that term. This is safe, because without quorum the
+            // executor accepts only commands that deactivate resources.
             self.take_over(now, Duty::Coordinator, highest.generation, highest.term, out);
             return;
         }
         if (highest.generation, highest.term) > ours {
-            // Either a newer DC exists and the replicated log will report it, or this executor is
-            // wrong. In both cases, only this node is shut out.
+            // The executor has seen a higher Raft term, so stop sending commands to its node, but
+            // do not step down. Either a newer DC exists and the replicated log will report it, or
+            // the executor is wrong.
             self.shut_out(now, node, out);
             return;
         }
         if (authority.generation, authority.term) != ours {
             return; // an older command of this node's, from before
         }
-        // If the sequence number was not too low, the executor rejected the command because it
-        // believes that there is no quorum.
+        // Check whether the executor refused the command because it has already seen a higher
+        // sequence number. Otherwise it refused because it believes that there is no quorum.
         let used_up = (highest.generation, highest.term) == ours && highest > authority;
         self.mandate.advance_past(highest.sequence);
         let key = self

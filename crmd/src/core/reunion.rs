@@ -24,10 +24,12 @@ struct Activity {
     is_promoted: bool,
 }
 
-/// The activity of each resource on the DC (side 0) and on the other node (side 1).
+/// The state of each resource on the two nodes of a cluster: index 0 is the DC, and index 1 is its
+/// peer. `None` means inactive.
 type Copies = BTreeMap<String, [Option<Activity>; 2]>;
 
-/// Returns `true` if a resource in `clone` may be active on two nodes, both promoted or not.
+/// Returns `true` if a resource may be active on two nodes at once. `clone` is the clone that
+/// contains it, if any, and `are_promoted` is `true` if both instances are promoted.
 fn may_run_twice(clone: Option<&Element>, are_promoted: bool) -> bool {
     let allows_two = |pair: &Element| {
         matches!(pair.get("name"), Some("promoted-max" | "master-max"))
@@ -49,15 +51,16 @@ impl Controller {
         }
     }
 
-    /// Returns the resources that are active on `node` and on another member although they may run
-    /// only once, by member. For a lost node, its last known state counts.
+    /// Returns the resources that may run only once but are active on both `node` and another
+    /// member, grouped by that other member. If `node` is lost, its last known state is used.
     pub fn duplicates_of(&self, node: NodeId) -> BTreeMap<NodeId, Vec<ResourceId>> {
         let own = activities(self.history_of(node).as_deref());
         let mut found: BTreeMap<NodeId, Vec<ResourceId>> = BTreeMap::new();
         if own.is_empty() {
             return found;
         }
-        // One pass over the configuration spares a search for each resource.
+        // Map each resource ID to its enclosing clone or bundle in one pass, to avoid a search for
+        // each resource.
         let resources = self.config.document().and_then(|c| c.at(&["configuration", "resources"]));
         let clones: BTreeMap<&str, &Element> = resources
             .into_iter()
@@ -77,21 +80,23 @@ impl Controller {
         found
     }
 
-    /// Records that the returning node ran resources on its own while it was away.
+    /// Records that the node `from`, which is rejoining, ran resources on its own while it was
+    /// separated from this node.
     pub(super) fn served_alone(&mut self, from: NodeId) {
         if let Reunion::Joining { node, served } = &mut self.reunion {
             *served |= *node == from;
         }
     }
 
-    /// Returns `true` if a history report was requested before the node stopped its duplicate
-    /// resources.
+    /// Returns `true` if a node's history report is outdated, because it was requested before the
+    /// node was told to stop resources that were active on both nodes after a split brain.
     pub(super) fn predates_reunion(&self, node: NodeId, asked_at: u64) -> bool {
         let Reunion::Stopping { joins, .. } = &self.reunion else { return false };
         joins.get(&node).is_some_and(|join| asked_at < *join)
     }
 
-    /// Continues the resolution of duplicate resources after a member has reported its history.
+    /// Continues to resolve resources that are active on two nodes after a split brain, now that
+    /// the member `from` has reported its history.
     pub(super) fn continue_reunion(&mut self, now: Now, from: NodeId, out: &mut Vec<Effect>) {
         if self.returning.remove(&from) {
             let duplicates = self.duplicates_of(from);
@@ -112,7 +117,8 @@ impl Controller {
         }
     }
 
-    /// Stops one copy of each resource that runs twice. Resources that must run together stay on the same node.
+    /// Stops one copy of each resource that is active on both nodes. Resources that must run
+    /// together stay on the same node.
     fn stop_second_copies(&mut self, now: Now, other: NodeId, served: bool, out: &mut Vec<Effect>) {
         let me = self.identity.me;
         let mut copies = Copies::new();
@@ -130,7 +136,8 @@ impl Controller {
         for (side, resource) in copies_to_stop(&copies, &ties, served) {
             stops.entry([me, other][side]).or_default().push(resource.into());
         }
-        // A node that ran on its own may have used any address, even one that it has since stopped.
+        // Collect the resources whose IP addresses must be announced again. If the peer ran
+        // resources on its own, it may have used any address, even one that it has since released.
         let shared: BTreeSet<&str> = match served {
             true => copies.keys().map(String::as_str).collect(),
             false => stops.values().flatten().map(ResourceId::as_str).collect(),
@@ -147,8 +154,8 @@ impl Controller {
             Self::journal(now, what, out);
             let command = ExecutorCommand::GiveWay { keeps_authority: true, only: Some(resources) };
             out.push(Effect::Executor { node, command });
-            // The executor responds to this join after its last stop, and the next plan waits for
-            // that response.
+            // Send a join request to learn when the stops are done. The executor responds after its
+            // last stop, and the next plan waits for that response.
             self.members.invite(now, &member);
             self.command(node, out, |authority| {
                 joins.insert(node, authority.sequence);
@@ -159,8 +166,8 @@ impl Controller {
         self.end_reunion(out);
     }
 
-    /// Finishes the reunion once all duplicate resources are stopped, and announces the affected IP
-    /// addresses.
+    /// Finishes the recovery from a split brain once all duplicate resource instances are stopped,
+    /// and announces the affected IP addresses.
     fn end_reunion(&mut self, out: &mut Vec<Effect>) {
         let Reunion::Stopping { joins, addresses, .. } = &mut self.reunion else { return };
         if joins.is_empty() {
@@ -171,7 +178,8 @@ impl Controller {
         }
     }
 
-    /// Returns the duplicate resources that are still being stopped, with their nodes.
+    /// Returns the resource instances that are still being stopped because they were active on both
+    /// nodes after a split brain, each with its node.
     pub(super) fn second_copies(&self) -> Vec<(NodeId, &str)> {
         let Reunion::Stopping { joins, stops, .. } = &self.reunion else { return Vec::new() };
         let stopping = stops.iter().filter(|(node, _)| joins.contains_key(node));
@@ -192,7 +200,8 @@ impl Controller {
     }
 }
 
-/// Returns the primitives of each group and of each colocation that keeps resources together.
+/// Returns the sets of primitives that must run together: one set for each group, and one for each
+/// colocation that keeps resources together.
 fn ties(config: &Element) -> Vec<BTreeSet<&str>> {
     let below =
         |section| config.at(&["configuration", section]).into_iter().flat_map(Element::descendants);
@@ -220,11 +229,12 @@ fn ties(config: &Element) -> Vec<BTreeSet<&str>> {
     groups.chain(colocations).map(primitives).collect()
 }
 
-/// Returns the resource copies to stop, each with its side (0 for the DC, 1 for its peer).
+/// Chooses which instances to stop when resources are active on both nodes after a split brain.
+/// Returns each with its node (0 for the DC, 1 for its peer).
 ///
-/// Resources that must run together stay on the side that runs more of them. On a tie, the side
-/// that started first wins. A peer that did not run on its own, for example because it was paused,
-/// always loses.
+/// Resources that must run together stay on the node that runs more of them. On a tie, the node
+/// that started them first wins. A peer that did not run resources on its own (`served` is
+/// `false`), for example because it was paused, always loses.
 fn copies_to_stop<'a>(
     copies: &'a Copies,
     ties: &[BTreeSet<&str>],
@@ -270,7 +280,8 @@ fn activity(history: &Element) -> Option<Activity> {
         ("monitor", code) if code != "0" => return None,
         _ => false,
     };
-    // A copy that has failed or is still starting counts as the more recently started one.
+    // Treat an instance that has failed or is still starting as started last, so that a healthy
+    // instance on the other node is preferred.
     let has_failed = entry("_last_failure_0").is_some_and(|failure| {
         let is_probe = failure.get("operation_key").is_some_and(|key| key.ends_with("_monitor_0"));
         !is_probe && number(failure, "call-id") >= number(last, "call-id")
@@ -283,7 +294,8 @@ fn activity(history: &Element) -> Option<Activity> {
 mod tests {
     use super::{Activity, Copies, copies_to_stop, ties};
 
-    /// Returns the stops for resources with their start times on both sides. Zero means "not active".
+    /// Returns the instances that `copies_to_stop` chooses, given each resource's start times on
+    /// the two nodes. A time of zero means "not active".
     fn stops(started: &[(&str, [i64; 2])], served: bool) -> Vec<String> {
         let config = cib::parse(
             "<cib><configuration><resources><group id='g'><primitive id='fs'/><primitive id='db'/></group>\

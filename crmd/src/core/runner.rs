@@ -77,14 +77,14 @@ pub struct Abort {
     pub reason: String,
 }
 
-/// A transition in execution.
+/// The execution state of a transition graph: which actions are waiting, running or finished.
 #[derive(Clone, Debug)]
 pub struct Runner {
     graph: TransitionGraph,
     states: BTreeMap<ActionId, ActionState>,
     /// The number of unsatisfied inputs of each synapse.
     missing: Vec<usize>,
-    /// The indices of the synapses that have each action as an input.
+    /// For each action, the indices of the synapses that wait for it.
     waiters: BTreeMap<ActionId, Vec<usize>>,
     /// The synapses that have not started and whose inputs are all satisfied. This set avoids a
     /// scan of the graph after each result.
@@ -222,8 +222,8 @@ impl Runner {
         self.finish(id, ActionState::Failed)
     }
 
-    /// Aborts the transition, so that actions below `priority` no longer start. Returns `false` if
-    /// it was already aborted with at least that priority.
+    /// Aborts the transition, so that actions with a priority below `priority` no longer start.
+    /// Returns `false` if the transition was already aborted with at least that priority.
     pub fn abort(&mut self, priority: i64, reason: impl Into<String>) -> bool {
         if self.abort.as_ref().is_some_and(|abort| abort.priority >= priority) {
             return false;

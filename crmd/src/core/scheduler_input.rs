@@ -1,13 +1,14 @@
 //! Adjusts the status section for the scheduler in cases where the real state would lead to a wrong
 //! plan.
 //!
-//! - The scheduler ignores the state of a node that is not configured, and fences a configured node
-//!   that has no state. So the input names every member and every removed node that may still run
-//!   resources, and has a state for every added node.
-//! - The scheduler would assume that nothing runs on a node whose executor does not respond, so
-//!   that node is shown in maintenance.
-//! - The `shutdown` attribute is hidden while its node is not a member. The scheduler would treat
-//!   that node as cleanly stopped.
+//! - The scheduler ignores the state of a node that is not configured. So the input lists every
+//!   member as configured, and also every removed node that may still run resources.
+//! - The scheduler fences a configured node that has no state. So the input has a state for every
+//!   added node.
+//! - The scheduler would assume that nothing runs on a node whose executor does not respond. So the
+//!   input shows that node in maintenance.
+//! - The scheduler would treat a non-member that has the `shutdown` attribute as cleanly stopped.
+//!   So the input hides that attribute while its node is not a member.
 
 use std::sync::Arc;
 
@@ -58,8 +59,9 @@ impl Controller {
                 status::apply(section, &StatusChange::Attribute { node, set, name, value });
             }
         }
-        // A lost node's shutdown request can arrive before the node rejoins. The scheduler would
-        // then consider the node cleanly stopped.
+        // Hide the `shutdown` attribute of nodes that are not members. A lost node's shutdown
+        // request can arrive before the node rejoins, and the scheduler would then consider the
+        // node cleanly stopped.
         let absent = self.attributes.nodes().filter(|node| !self.view.members.contains_key(node));
         for node in absent.filter(|node| self.attributes.get(*node, SHUTDOWN).is_some()) {
             let (set, name, value) = (None, SHUTDOWN.to_owned(), None);
@@ -88,15 +90,17 @@ impl Controller {
             _ => true,
         };
         if self.duty() == Duty::Coordinator && !self.view.quorate && stops_resources {
-            // A stop in this partition must not wait for a stop on a node that can be neither
-            // reached nor fenced.
+            // Hide the histories of the nodes outside this partition, which has no quorum.
+            // Otherwise a stop here could wait for a stop on a node that can be neither reached nor
+            // fenced.
             let absent = self.nodelist.keys().filter(|node| !self.view.members.contains_key(*node));
             for node in absent.copied().filter(|node| self.history_of(*node).is_some()) {
                 status::apply(Arc::make_mut(&mut section), &StatusChange::ForgetHistory { node });
             }
         }
-        // A pending start has replaced the stop in the history, so an older failure would count as the last result,
-        // and each new plan would restart the resource.
+        // Hide the old failure of each resource whose start is pending. Otherwise the scheduler
+        // would take that failure for the resource's last result, and each new plan would restart
+        // the resource.
         for key in self.in_flight.keys().filter(|key| key.is(&AgentAction::Start)) {
             let resource = key.resource.as_str();
             let has_failure = history(&section, key.node, resource)
@@ -137,7 +141,8 @@ impl Controller {
             .map(|(key, _)| (key.node, key.resource.as_str()))
     }
 
-    /// Returns the clone or bundle that lets a resource be active on several nodes.
+    /// Returns the clone or bundle that contains a resource, if any. Such a resource may be active
+    /// on several nodes.
     pub(super) fn clone_of(&self, resource: &str) -> Option<&Element> {
         let is_copier = |e: &&Element| matches!(e.name(), "clone" | "master" | "bundle");
         let resources = self.config.document().and_then(|c| c.at(&["configuration", "resources"]));
@@ -163,12 +168,13 @@ pub fn is_active(section: &Element, node: NodeId, resource: &str) -> bool {
     })
 }
 
-/// Returns `true` unless the last operation of each resource in a node's `<lrm>` element shows that it is stopped.
+/// Returns `true` if any resource in a node's `<lrm>` element may be active, which means that its
+/// last operation does not show it as stopped.
 pub(super) fn may_be_active(lrm: &Element) -> bool {
     let is_stopped = |last: &Element| {
         let result = (last.get("operation").unwrap_or_default(), last.get("rc-code"));
         let is_probe = last.get("interval") == Some("0");
-        // 7 is "not running", and 5 is "not installed".
+        // OCF exit code 7 is "not running", and 5 is "not installed".
         matches!(result, ("stop", Some("0")) | ("monitor", Some("7")))
             || (is_probe && result == ("monitor", Some("5")))
     };

@@ -51,8 +51,8 @@ pub enum StatusChange {
     History {
         node: NodeId,
         boot: BootId,
-        /// The incarnation of the executor. It is serialized as `hands` for compatibility with the
-        /// first version.
+        /// The ID of the executor process, which changes when it restarts. It is serialized as
+        /// `hands`, the executor's former name, for compatibility with the first version.
         #[serde(rename = "hands")]
         executor: ExecutorId,
         /// The executor's operation records. Running operations have the status `Pending`.
@@ -86,8 +86,8 @@ pub enum StatusChange {
 
 /// Applies a change to the `<status>` element.
 ///
-/// A snapshot that is not valid XML results in an empty section. The sender's next snapshot repairs
-/// it.
+/// A `Replace` with invalid XML leaves the section empty, until the DC next sends the whole
+/// section.
 pub fn apply(status: &mut Element, change: &StatusChange) {
     match change {
         StatusChange::Replace { xml } => {
@@ -221,7 +221,8 @@ fn set_history(state: &mut Element, boot: BootId, executor: ExecutorId, records:
         .insert(0, cib::Content::from(Element::new("lrm").with("id", id).with_child(resources)));
 }
 
-/// Carries over the details that only the old status section has.
+/// Copies details from a resource's `old` history in the status section to the history that was
+/// rebuilt from an executor's report.
 ///
 /// The executor keeps just the last result of each operation, so it reports neither earlier
 /// failures nor an entry's additional attributes.
@@ -269,10 +270,11 @@ pub(super) fn is_last_failure(entry: &Element) -> bool {
     entry.id().is_some_and(|id| id.ends_with("_last_failure_0"))
 }
 
-/// Returns `true` if the record is a cancellation, which must not create a resource history.
+/// Returns `true` if the record reports a cancelled operation. Such a record must not create a
+/// resource history.
 ///
-/// A restarted executor does not know the agent of the operation, and the scheduler restarts a
-/// resource whose history names another agent.
+/// It may name the wrong agent, because a restarted executor does not know the agent of the
+/// cancelled operation. The scheduler would then restart the resource.
 fn is_cancellation(record: &OpRecord) -> bool {
     record.status == model::ExecStatus::Cancelled
 }
@@ -317,8 +319,8 @@ fn search_history(resources: &Element, id: &str) -> Result<usize, usize> {
     resources.content().binary_search_by(|child| id_of(child).cmp(&Some(id)))
 }
 
-/// Sorts each node's histories by id, as [`search_history`] requires. Another version may send them
-/// in a different order.
+/// Sorts each node's resource histories by id, as [`search_history`] requires. A node that runs
+/// another software version may send them in a different order.
 fn sort_histories(status: &mut Element) {
     for state in status.children_mut() {
         let Some(resources) = state.at_mut(&["lrm", "lrm_resources"]) else { continue };

@@ -187,7 +187,8 @@ impl World {
         }
     }
 
-    /// Returns the scheduler's response to the last request.
+    /// Returns the mock scheduler's response to the last plan request: the next scripted graph, or
+    /// an empty one.
     pub(crate) fn answer(&mut self) -> Event {
         let text = self.graphs.pop_front().unwrap_or_else(|| graph(""));
         Event::Planned {

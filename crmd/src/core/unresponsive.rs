@@ -18,13 +18,14 @@ pub(super) enum Treatment {
     Wait,
     /// The member must be fenced.
     Fence,
-    /// The member counts as stopped, so that it delays nothing and is not fenced after each boot.
+    /// The member is treated as stopped. It therefore delays no actions, and the cluster does not
+    /// fence it again every time it boots.
     Ignore,
 }
 
 impl Controller {
-    /// Marks a member as having missed its deadline. The mark is cleared when its executor responds
-    /// to a join request.
+    /// Marks a member as having been unresponsive for too long, and requests a new plan. The mark
+    /// is cleared when the member's executor responds to a join request.
     pub(super) fn unresponsive(
         &mut self,
         now: Now,
@@ -52,15 +53,16 @@ impl Controller {
         }
     }
 
-    /// Returns `true` if the replicated log shows that the cluster has started nothing in a
-    /// member's current boot, or has stopped everything again.
+    /// Returns `true` if the replicated log shows that a member runs no resources. Either the
+    /// cluster has started none since the member booted, or it has stopped all of them again.
     pub fn has_started_nothing(&self, node: NodeId) -> bool {
         let Some(record) = self.records.get(node) else { return false };
         let has_rebooted = !self.view.has_boot(node, record.boot);
         let has_stopped_all = record.state == RecordState::Clean && record.left_running.is_empty();
-        // A partition that ignores quorum starts resources without a record. A boot that has never
-        // joined a DC still counts as empty, because a persistent fault would otherwise get the
-        // node fenced after every boot.
+        // The node runs nothing if it has rebooted, or if it stopped everything. The latter is not
+        // trusted with `no-quorum-policy=ignore`, where resources start without an entry in the
+        // replicated log. A reboot is always trusted, because a persistent fault would otherwise
+        // get the node fenced after every boot.
         let is_empty = has_rebooted || (has_stopped_all && !self.config.options().ignores_quorum());
         is_empty && self.records.proposed(node).is_none()
     }
@@ -81,7 +83,8 @@ impl Controller {
             return self.reconnected(now, key.node, out);
         }
         let operation = self.in_flight.get(key).and_then(|sent| sent.operation.as_deref());
-        // A failed probe would count as a second active copy of a resource that runs elsewhere.
+        // Drop a probe or a recurring operation instead of recording a timeout. A failed probe
+        // would count as a second active copy of a resource that runs elsewhere.
         let Some(operation) = operation.filter(|_| key.runs_once() && !key.is_probe()) else {
             self.drop_operation(key);
             let reason = format!("{} sent no result for {}", self.name(key.node), key.resource);

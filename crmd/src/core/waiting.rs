@@ -23,9 +23,9 @@ pub enum Waiting {
     },
     /// A member does not respond. Plans assume that its resources are still active.
     Silent { node: NodeName },
-    /// A member has missed its deadline. It is fenced if fencing is enabled.
+    /// A member has been unresponsive for too long. It is fenced if fencing is enabled.
     Unresponsive { node: NodeName, fault: Fault },
-    /// A member on which nothing was started does not respond, and counts as stopped.
+    /// A member does not respond. It counts as stopped, because no resource was started on it.
     NotJoined { node: NodeName },
     /// This partition has no quorum.
     NoQuorum {
@@ -38,7 +38,7 @@ pub enum Waiting {
     Fencing { node: NodeName, progress: FencingProgress },
     /// The next plan is held back by `transition-delay`.
     TransitionDelay {
-        /// The time since the first change that needs the plan, in milliseconds.
+        /// The time since the first change that made a new plan necessary, in milliseconds.
         elapsed_ms: u64,
         remaining_ms: u64,
     },
@@ -63,13 +63,13 @@ pub enum Waiting {
         /// The operation's timeout, if this node knows it.
         limit_ms: Option<u64>,
     },
-    /// A node's record is not committed to the replicated log yet. No resource starts on the node
+    /// A node's state is not committed to the replicated log yet. No resource starts on the node
     /// until it is.
     Record { node: NodeName },
     /// A node was fenced but is still a member, because the device cut off its storage or network
     /// and not its power.
     StillHere { node: NodeName },
-    /// A node has returned without a reboot after it was cut off from its storage or network.
+    /// A node was fenced by cutting off its storage or network, and has rejoined without rebooting.
     Quarantine { node: NodeName },
     /// A node is shutting down, and its resources are being stopped.
     Leaving {
@@ -81,8 +81,8 @@ pub enum Waiting {
     Maintenance,
 }
 
-/// Returns the long-running operations in the status section. Used on nodes other than the DC or
-/// coordinator.
+/// Returns the operations that the status section has shown as pending for a long time. Used on
+/// nodes that do not execute plans themselves.
 pub(super) fn long_running_operations<'a>(
     pending: impl Iterator<Item = &'a PendingOperation>,
     now: WallTime,

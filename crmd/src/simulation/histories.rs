@@ -14,7 +14,7 @@ pub(super) struct Histories(BTreeMap<String, BTreeMap<String, Position>>);
 
 #[derive(Clone, Copy, Debug)]
 struct Position {
-    /// The index in the content of `lrm_resources`.
+    /// The index of the `lrm_resource` element among the children of `lrm_resources`.
     index: usize,
     is_repeated: bool,
 }
@@ -22,12 +22,13 @@ struct Position {
 /// The history of one resource on one node.
 pub(super) struct History<'a> {
     pub(super) element: &'a mut Element,
-    /// `true` if a later element of the same node has the same id.
+    /// `true` if the node has a second `lrm_resource` element with the same ID.
     is_repeated: bool,
 }
 
 impl History<'_> {
-    /// Returns the call id for a new result. A duplicated history counts as empty.
+    /// Returns the call ID for a new result, one above the highest in this history. Returns 1 if
+    /// the node has two histories for the resource.
     pub(super) fn next_call(&self) -> i64 {
         if self.is_repeated {
             return 1;
@@ -55,7 +56,8 @@ impl Histories {
         let lrm = super::node_state(document, node, uuid).child_or_insert("lrm");
         let list = super::with_id(lrm, uuid.unwrap_or(node)).child_or_insert("lrm_resources");
         let positions = self.0.entry(node.to_owned()).or_insert_with(|| positions(list));
-        // An existing history keeps its name. A new one has no instance number.
+        // Use the name with the clone instance number only if such a history already exists. A new
+        // history is named without it.
         let plain = action.resource.as_ref().map_or(resource, |resource| resource.id.as_str());
         let name = if positions.contains_key(resource) { resource } else { plain };
         let position = *positions.entry(name.to_owned()).or_insert_with(|| {

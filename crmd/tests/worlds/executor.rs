@@ -1,7 +1,7 @@
 //! A mock executor with the guarantees that the controller relies on.
 //!
-//! It runs one operation at a time per resource, never runs a transition key twice, refuses stale
-//! authority, and repeats results until they are acknowledged.
+//! It runs one operation at a time per resource, never runs a transition key twice, refuses
+//! commands from an outdated DC, and repeats results until they are acknowledged.
 
 use std::collections::{BTreeMap, VecDeque};
 

@@ -58,14 +58,16 @@ enum Payload {
 struct Envelope {
     from: u32,
     to: u32,
-    /// The boot, or the incarnation of the node daemon, to which the message is addressed.
+    /// Identifies the run of the recipient that the message is meant for: a boot of the host, or a
+    /// start of its daemon.
     life: u128,
     mail: Payload,
 }
 
 struct Node {
     controller: Controller,
-    /// The incarnation of the node daemon. It increases with each start, across reboots.
+    /// A number that identifies the current run of the node's daemon. It increases with each start,
+    /// across reboots.
     life: u64,
     executor: Executor,
     up: bool,
@@ -419,7 +421,8 @@ impl World {
             for id in up.iter().copied().filter(|id| *id != dc) {
                 self.tell(id, Event::StepDown);
             }
-            // A leader is elected only after the membership change has been detected.
+            // Deliver the new membership view to the new DC before it takes over, because a real
+            // leader is elected only after the membership change has been detected.
             self.nodes.get_mut(&self.dc).unwrap().view_due_at = None;
             let view = self.view();
             self.tell(self.dc, Event::View(view));
@@ -544,7 +547,8 @@ impl World {
         self.letters.retain(|_, letter| {
             (letter.from, letter.to) != (id, dc) && (letter.from, letter.to) != (dc, id)
         });
-        // Replicated state still arrives.
+        // Resend the configuration, node states and attributes. A real cluster replicates them
+        // again after a broken connection.
         for (a, b) in [(id, dc), (dc, id)] {
             for event in
                 [Event::Config(Arc::clone(&self.config)), Event::NodeRecords(self.records.clone())]
@@ -639,7 +643,7 @@ fn run_seed(scheduler: Scheduler, seed: u64, verbose: bool) {
     let refresh = Cleanup { only_failed: true, ..Cleanup::default() };
     world.tell(world.dc, Event::Cleanup(refresh));
     world.run(85_000, false);
-    // More starts may have failed since the first cleanup.
+    // Clean up again, because more starts may have failed since the first cleanup.
     let refresh = Cleanup { only_failed: true, ..Cleanup::default() };
     world.tell(world.dc, Event::Cleanup(refresh));
     world.run(110_000, false);
@@ -656,8 +660,8 @@ fn run_seeds(scheduler: Scheduler) {
         return;
     }
     for seed in 1..=number("WORLD_SEEDS").unwrap_or(20) {
-        let told = std::panic::catch_unwind(|| run_seed(scheduler, seed, false));
-        if told.is_err() {
+        let result = std::panic::catch_unwind(|| run_seed(scheduler, seed, false));
+        if result.is_err() {
             panic!(
                 "seed {seed}: WORLD_SEED={seed} cargo test -p crmd --test worlds -- \
                  --nocapture"

@@ -1,7 +1,8 @@
 //! Checks that servers accept TCP connections.
 //!
-//! This is the most common check, and a director can have thousands of servers. Checks are batched,
-//! because a task, a timer and an epoll entry for each would cost more than the connection itself.
+//! This is the most common check, and a load balancer can have thousands of servers. Checks are
+//! batched, because a task, a timer and an epoll entry for each would cost more than the connection
+//! itself.
 //!
 //! A check ends with a TCP reset. After an orderly close, each connection would stay in the
 //! kernel's tables for two minutes, and 2,000 servers checked every second would fill them.
@@ -74,7 +75,7 @@ fn begin(address: SocketAddr) -> io::Result<Socket> {
 fn ended(open: &[(usize, Socket)]) -> Vec<bool> {
     let mut all: Vec<PollFd<'_>> =
         open.iter().map(|(_, socket)| PollFd::new(socket.as_fd(), PollFlags::POLLOUT)).collect();
-    // A failed poll is repeated in the next round.
+    // Ignore errors from `poll`, because the caller polls again.
     let _count = poll(&mut all, PollTimeout::ZERO);
     all.iter().map(|one| one.any().unwrap_or(false)).collect()
 }

@@ -22,12 +22,14 @@ pub struct HttpRequest<'a> {
     pub status: &'a Status,
     pub expect: Option<&'a Regex>,
     pub digest: Option<&'a str>,
-    /// `true` if a redirect is returned to the caller instead of being checked.
+    /// `true` if the caller follows redirects. A redirect's location is then returned, and the
+    /// response is not checked.
     pub follows: bool,
 }
 
 impl HttpRequest<'_> {
-    /// Sends the request and checks the response. Returns the location of a redirect that is to be followed.
+    /// Sends the request and checks the response. If the response is a redirect and `follows` is
+    /// set, returns its location so that the caller can follow it.
     pub async fn send(
         &self,
         mut stream: impl AsyncRead + AsyncWrite + Unpin,
@@ -45,7 +47,8 @@ impl HttpRequest<'_> {
         let mut response = Vec::new();
         let mut status = None;
         while response.len() < RESPONSE_BYTES_MAX {
-            // Many servers close a TLS connection without sending `close_notify`.
+            // Treat an unexpected EOF as the end of the response. Many servers close a TLS
+            // connection without sending `close_notify`.
             let length = match stream.read_buf(&mut response).await {
                 Ok(length) => length,
                 Err(error) if error.kind() == std::io::ErrorKind::UnexpectedEof => 0,

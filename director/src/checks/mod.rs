@@ -22,7 +22,7 @@ use regex::bytes::Regex;
 use self::result::{CheckResult, timeout_message};
 use crate::core::{Check, CheckOutcome, Probe, Settings};
 
-/// Runs the health checks of a director and holds their shared state.
+/// Runs the load balancer's health checks of real servers and holds the state that they share.
 #[derive(Clone, Debug)]
 pub(crate) struct Checker {
     timeout: Duration,

@@ -1,4 +1,5 @@
-//! An HTTP check: requests its pages one after the other, and follows redirects.
+//! The HTTP health check, which requests the configured pages one after the other and follows
+//! redirects.
 
 use std::net::SocketAddr;
 
@@ -19,8 +20,8 @@ struct Target {
 }
 
 impl Target {
-    /// Applies a `Location` header. The IP address stays the same, because the check is about this
-    /// server.
+    /// Updates the target from the `Location` header of a redirect. The IP address stays the same,
+    /// because the health check is about this server.
     fn redirect(&mut self, location: &str) -> CheckResult {
         if !location.bytes().all(|byte| byte.is_ascii_graphic()) {
             return Err("it redirects to an invalid URL".to_owned());

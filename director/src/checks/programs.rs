@@ -1,4 +1,5 @@
-//! Runs user-defined commands, as health checks and as hooks for changes of the server quorum.
+//! Runs user-defined commands, either as health checks or as hooks that fire when a virtual server
+//! gains or loses its minimum of healthy servers.
 
 use std::process::{Output, Stdio};
 
@@ -57,7 +58,8 @@ pub(crate) async fn run(program: &Program) -> Result<Output, String> {
     let child = child.map_err(failed)?;
     let mut group = ProcessGroupGuard(child.id());
     let output = child.wait_with_output().await.map_err(failed)?;
-    // The process has exited and its id may be reused, so the guard must not kill it.
+    // Disarm the guard that kills the process group. The process has exited, and its ID may be
+    // reused.
     group.0 = None;
     Ok(output)
 }

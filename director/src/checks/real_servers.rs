@@ -37,7 +37,7 @@ async fn start(program: &str, arguments: &[&str], port: u16) -> Child {
     child
 }
 
-/// Runs a check with a timeout that is long enough for a busy machine.
+/// Runs a health check with a timeout that is long enough for a busy machine.
 async fn check(text: &str, port: u16) -> Result<(), String> {
     run_check(text, port, &[("timeout", "30s")]).await
 }

@@ -49,7 +49,8 @@ async fn smtp_reply(stream: impl AsyncBufRead + Unpin, code: &str) -> Result<Str
     }
 }
 
-/// Returns the result of a query for `name`, or `None` if the datagram is not the response to it.
+/// Returns the result of a DNS check that queried `name`, or `None` if the datagram is not the
+/// response to that query.
 pub fn dns(datagram: &[u8], name: &str) -> Option<CheckResult> {
     let header: &[u8; 12] = datagram.first_chunk()?;
     let is_response = header.starts_with(&DNS_ID) && header[2] & 0x80 != 0;

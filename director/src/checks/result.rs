@@ -1,12 +1,12 @@
-//! The result of a check, and the reasons that several kinds of check give for a failure.
+//! The result type of health checks, and failure messages that several kinds of health check share.
 
 use std::io;
 use std::time::Duration;
 
 use regex::bytes::Regex;
 
-/// The result of a check that reports no weight. The error is the reason why the server is
-/// unhealthy.
+/// The result of a health check that reports no server weight. The error is the reason why the
+/// server is unhealthy.
 pub(super) type CheckResult = Result<(), String>;
 
 pub(super) fn error_message(error: &io::Error) -> String {

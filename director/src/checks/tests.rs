@@ -1,4 +1,4 @@
-//! Tests of each check against a healthy and an unhealthy server.
+//! Tests of each kind of health check against a healthy and an unhealthy server.
 
 use std::net::{IpAddr, Ipv4Addr};
 
@@ -9,7 +9,8 @@ use super::*;
 
 const HERE: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
 
-/// Runs one check with the given parameters.
+/// Runs one health check against a local port, with additional load balancer parameters from
+/// `options`.
 pub(super) async fn run_check(check: &str, port: u16, options: &[(&str, &str)]) -> CheckResult {
     answer(check, port, options).await.map(drop)
 }
@@ -32,7 +33,7 @@ async fn server(waits: bool, text: &'static str) -> u16 {
     let port = listener.local_addr().unwrap().port();
     tokio::spawn(async move {
         while let Ok((mut stream, _)) = listener.accept().await {
-            // A TCP check only connects and sends no request.
+            // Skip a client that disconnects without a request, as the TCP health check does.
             if waits && stream.read_buf(&mut Vec::new()).await.is_err() {
                 continue;
             }

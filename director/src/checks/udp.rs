@@ -1,5 +1,6 @@
-//! The health check for UDP services. A working service may ignore a datagram, just like a host
-//! that is powered off. A ping and ICMP errors distinguish the two.
+//! The health check for UDP services. A missing reply proves nothing, because a working service may
+//! ignore the datagram. The check uses a ping and ICMP errors to tell such a service from a host
+//! that is powered off.
 
 use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
@@ -13,7 +14,7 @@ use tokio::time::{sleep, timeout};
 use super::result::{CheckResult, error_message, timeout_message};
 use super::simple;
 
-/// A running host refuses a datagram for a closed port within this time.
+/// The time to wait for an ICMP "port unreachable" error from a host that is known to be running.
 const REFUSAL_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// The time to wait for a "host unreachable" error. Linux reports a missing neighbour after three
@@ -28,7 +29,8 @@ pub(super) struct UdpCheck {
 }
 
 impl UdpCheck {
-    /// Sends an empty datagram and an echo request.
+    /// Checks a UDP service by sending an empty datagram to it and an ICMP echo request to its
+    /// host.
     pub(super) async fn run(&self, address: SocketAddr, limit: Duration) -> CheckResult {
         let socket = simple::socket(address).await?;
         // Without this option, a UDP socket does not receive "host unreachable" errors.
@@ -46,7 +48,8 @@ impl UdpCheck {
         }
     }
 
-    /// Returns the result for a host that neither answers nor refuses the datagram.
+    /// Decides by ping whether a server is healthy when it neither answers nor refuses a UDP
+    /// datagram.
     async fn without_reply(&self, ip: IpAddr, limit: Duration) -> CheckResult {
         if timeout(limit, simple::echo(ip)).await == Ok(Ok(())) {
             self.echoing().insert(ip);
@@ -56,7 +59,8 @@ impl UdpCheck {
         if self.echoing().contains(&ip) {
             return Err(format!("{}, not even to a ping", timeout_message(limit)));
         }
-        // The host may filter echo requests.
+        // The host has never answered a ping and may filter them. Wait for a "host unreachable"
+        // error, and assume that the server is healthy if none arrives.
         sleep(UNREACHABLE_TIMEOUT.saturating_sub(limit).max(REFUSAL_TIMEOUT)).await;
         Ok(())
     }

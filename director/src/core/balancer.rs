@@ -1,4 +1,4 @@
-//! Selects the load balancer for a director: IPVS or nftables.
+//! Selects the kernel mechanism that a load balancer uses: IPVS or nftables.
 
 use std::net::IpAddr;
 
@@ -15,10 +15,10 @@ pub enum Balancer {
 }
 
 impl Settings {
-    /// Selects the balancer for these settings, on a kernel with or without IPVS.
+    /// Selects IPVS or nftables for these settings, on a kernel with or without IPVS.
     ///
     /// # Errors
-    /// Returns an error that suggests an alternative if no available balancer supports the
+    /// Returns an error that suggests an alternative if no available mechanism supports the
     /// settings.
     pub fn balancer(&self, has_ipvs: bool) -> Result<Balancer, SettingsError> {
         if self.is_unchanged() {
@@ -87,7 +87,7 @@ impl Settings {
         Ok(Balancer::Ipvs)
     }
 
-    /// Returns an error if a server that receives untranslated packets has a different port than
+    /// Returns an error if a server is reached without NAT but its port differs from the port of
     /// the virtual address.
     fn check_ports(&self, is_unchanged: impl Fn(IpAddr) -> bool) -> Result<(), SettingsError> {
         for address in &self.virtuals {

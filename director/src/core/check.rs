@@ -63,7 +63,7 @@ impl Check {
         }
     }
 
-    /// Returns `true` if the check requires a port.
+    /// Returns `true` if this kind of health check needs a port number.
     pub(super) fn needs_port(&self) -> bool {
         match self {
             Self::Tcp | Self::Http(_) | Self::Smtp | Self::Dns(_) | Self::Udp => true,

@@ -1,25 +1,28 @@
-//! The errors in the parameters of a director.
+//! Errors in the parameters of a load balancer resource.
 
 use std::net::IpAddr;
 
-/// An invalid parameter of a director, or a combination that no balancer of this host supports.
+/// An invalid parameter of a load balancer resource, or a combination of parameters that this
+/// host's kernel does not support.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SettingsError {
     #[error("{parameter}: {reason}")]
     Invalid { parameter: &'static str, reason: String },
     #[error("{parameter}={value}: there are {}", choices.join(", "))]
     UnknownChoice { parameter: &'static str, value: String, choices: &'static [&'static str] },
-    /// `feature` is the setting that nftables cannot implement, such as `forward=tun`.
+    /// A setting requires IPVS, which cannot be used. `feature` is that setting, such as
+    /// `forward=tun`.
     #[error("{feature} needs the kernel's balancer IPVS{obstacle}")]
     NeedsIpvs { feature: String, obstacle: IpvsObstacle },
-    /// A server would receive untranslated packets on another port than its own.
+    /// A real server's port differs from the virtual port, although the forwarding method does not
+    /// translate ports.
     #[error(
         "forward={forward} leaves packets to {server} as they are: it must have port {port}, like the virtual address"
     )]
     PortMismatch { forward: String, server: IpAddr, port: u16 },
 }
 
-/// The reason why a director cannot use IPVS.
+/// The reason why a load balancer cannot use IPVS.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum IpvsObstacle {
     #[error(": leave out backend=nftables")]

@@ -11,11 +11,11 @@ use super::{Check, CheckOutcome, Probe};
 pub struct Timing {
     /// The time from the start of one check to the start of the next.
     pub interval_ms: u64,
-    /// The timeout of a check.
+    /// The timeout of one health check.
     pub timeout_ms: u64,
     /// The number of retries before a healthy server is marked as down.
     pub retries: u32,
-    /// The delay before a retry.
+    /// The delay before a failed health check is retried.
     pub delay_ms: u64,
     /// The time for which a server that was down must pass its checks before it receives
     /// connections again.
@@ -27,8 +27,8 @@ pub struct Timing {
 pub enum Health {
     /// The server's first check has not completed yet.
     Unknown,
-    /// The server was healthy under the previous director, and its first check here has not
-    /// completed yet.
+    /// The server was healthy according to the load balancer instance that ran before this one, and
+    /// its first check here has not completed yet.
     Presumed,
     Up,
     Down,
@@ -39,7 +39,7 @@ pub enum Health {
 pub enum Event {
     /// Time has passed.
     Tick,
-    /// A check has completed.
+    /// A health check has completed.
     Checked(Probe, CheckOutcome),
 }
 
@@ -48,7 +48,7 @@ pub enum Event {
 pub enum Effect {
     /// Run this check and report the result as `Event::Checked`.
     Check(Probe),
-    /// Report this change and apply the new server table.
+    /// Report this change of a server's health, and update the kernel's list of servers.
     Changed(Change),
 }
 
@@ -68,19 +68,19 @@ pub struct Change {
 #[derive(Clone, Debug)]
 struct ServerHealth {
     health: Health,
-    /// The last dynamic weight that the check reported.
+    /// The server weight that the health check last reported, if weights are dynamic.
     weight: Option<u32>,
     /// The number of consecutive failed checks while the server is up.
     failures: u32,
-    /// The time since which a server that is down has passed its checks.
+    /// For a server that is down, the time at which it began to pass its checks again.
     passing_since: Option<Monotonic>,
     /// The reason for the last failed check of a server that is down.
     failure: Option<String>,
-    /// The start time of the running check.
+    /// The start time of the health check that is in progress, if any.
     began: Option<Monotonic>,
 }
 
-/// The health monitor for all servers of a director.
+/// Schedules the health checks of all real servers of a load balancer, and tracks their health.
 #[derive(Clone, Debug)]
 pub struct Monitor {
     timing: Timing,
@@ -120,7 +120,8 @@ impl Monitor {
         }
     }
 
-    /// Adopts the previous director's result for a server that has not been checked here yet.
+    /// Initializes the health of a server from the load balancer instance that ran before this one.
+    /// Does nothing if the server has already been checked here.
     pub fn inherit(&mut self, probe: &Probe, was_up: bool) {
         if let Some(known) = self.known.get_mut(probe)
             && matches!(known.health, Health::Unknown | Health::Presumed)
@@ -300,7 +301,8 @@ mod tests {
     fn a_failed_first_check_marks_a_server_down_and_recovery_takes_several_checks() {
         let (asked, changes) = simulate(&[false, true, false, true, true, true]);
         assert_eq!(asked, [0, 1000, 2000, 3000, 4000, 5000]);
-        // The reason changes whenever the server starts or stops responding.
+        // Besides going down and up, the server gets a change event whenever it starts or stops
+        // responding while it is down.
         let reasons = [(1000, false), (2000, false), (3000, false)];
         assert_eq!(changes, [&[(0, false)], &reasons[..], &[(5000, true)]].concat());
     }
@@ -314,8 +316,8 @@ mod tests {
         monitor.inherit(&probe(1), true);
         monitor.inherit(&probe(2), false);
         assert_eq!(monitor.health(&probe(1)), Health::Presumed);
-        // There are no retries, because the server may have been lost together with the previous
-        // director.
+        // One failed check marks the server as down, without retries. It may have been lost
+        // together with the previous load balancer's node.
         monitor.handle(Monotonic(1), Event::Checked(probe(1), Err("gone".into())), &mut out);
         assert_eq!(monitor.health(&probe(1)), Health::Down);
         monitor.handle(Monotonic(1), Event::Checked(probe(2), Ok(None)), &mut out);

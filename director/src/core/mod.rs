@@ -1,5 +1,5 @@
-//! The director's logic without I/O: parsing parameters, tracking server health and distributing
-//! connections.
+//! The load balancer's logic without I/O: parsing parameters, tracking server health and
+//! distributing connections.
 
 #![warn(clippy::wildcard_enum_match_arm)]
 

@@ -4,7 +4,7 @@ use std::fmt;
 
 use super::words::quoted_words;
 
-/// One request of an HTTP check. Unset options default to the director's settings.
+/// One request of an HTTP health check. Unset options default to the load balancer's settings.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Page {
     /// The path with its leading slash.
@@ -27,7 +27,8 @@ impl Page {
     /// Parses a list of pages, each followed by its options:
     /// `http:/a status=200 http:/b expect='all well'`.
     pub(super) fn parse_list(text: &str) -> Result<Vec<Self>, String> {
-        // In a single path without options, quotes are literal characters.
+        // Split the text only if it contains whitespace. Otherwise it is a single path without
+        // options, in which quotes are literal characters.
         let is_list = text.contains(char::is_whitespace);
         let words = if is_list { quoted_words(text)? } else { vec![text.to_owned()] };
         let mut pages: Vec<Self> = Vec::new();

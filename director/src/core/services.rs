@@ -33,7 +33,7 @@ impl ServiceKey {
 /// The scheduling options of an IPVS virtual server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Options {
-    /// The scheduler's name.
+    /// The name of the IPVS scheduling algorithm, such as `wlc`.
     pub scheduler: String,
     /// A bit set of flags such as [`Options::PERSISTENT`].
     pub flags: u32,
@@ -70,7 +70,7 @@ pub struct Service {
     pub targets: BTreeMap<ServerAddress, Target>,
 }
 
-/// All virtual servers of a director.
+/// All IPVS virtual servers of one load balancer resource.
 pub type Services = BTreeMap<ServiceKey, Service>;
 
 /// One change to the IPVS tables.
@@ -95,7 +95,8 @@ pub fn protocol_number(protocol: Protocol) -> u8 {
 }
 
 impl Settings {
-    /// Returns the desired IPVS services for a server table.
+    /// Converts `table`, the real servers and weights of each virtual address, to the IPVS services
+    /// that should exist.
     pub fn services(&self, table: &Table) -> Services {
         let mut services = Services::new();
         for (address, pool) in table {

@@ -154,7 +154,7 @@ pub struct Server {
     pub weight: u32,
     /// The maximum number of connections.
     pub max: Option<u32>,
-    /// A check that overrides the director's check for this server.
+    /// A health check for this server that overrides the load balancer's common check.
     pub check: Option<Check>,
     /// The port to check, or `None` to use the server's port.
     pub check_port: Option<u16>,
@@ -172,7 +172,7 @@ impl Server {
     }
 }
 
-/// The complete configuration of a director.
+/// The complete configuration of a director (a load balancer resource).
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[allow(missing_docs, reason = "each has the name of a parameter; docs/balancer.md describes them")]
 pub struct Settings {

@@ -17,7 +17,8 @@ pub fn turns(servers: &BTreeMap<ServerAddress, u32>) -> Vec<ServerAddress> {
     let mut turns = Vec::new();
     for (place, weight) in reduced {
         let count = if total > TURNS_MAX { (weight * TURNS_MAX / total).max(1) } else { weight };
-        // Divide the round into `count` equal parts and place one turn in the middle of each.
+        // Give this server `count` evenly spaced positions in the sequence, each in the middle of
+        // one of `count` equal parts.
         turns.extend((0..count).map(|turn| ((2 * turn + 1) * TURNS_MAX * 64 / count, place)));
     }
     turns.sort_unstable();
@@ -29,8 +30,8 @@ fn gcd(a: u32, b: u32) -> u32 {
 }
 
 /// Returns each server's share of the next connections, chosen to make the open connections
-/// proportional to the weights. `coming` is the number of connections expected before the next
-/// count.
+/// proportional to the weights. `coming` is the number of new connections expected before the
+/// shares are computed again.
 pub fn least(
     servers: &BTreeMap<ServerAddress, u32>,
     connections: &BTreeMap<ServerAddress, u64>,
@@ -44,11 +45,13 @@ pub fn least(
     live.sort_by(|a, b| {
         (u128::from(a.2) * u128::from(b.1)).cmp(&(u128::from(b.2) * u128::from(a.1)))
     });
-    // Raise the least loaded servers to a common load until the expected connections are used up.
+    // Distribute the expected connections among the least loaded servers, so that these servers end
+    // up with the same load.
     let (mut weights, mut total) = (0, coming.max(1));
     let mut count = 0;
     for (_, weight, open) in &live {
-        // Stop if this server is already at the load that the others would reach without it.
+        // Stop if this server's load is already at or above the level that the less loaded servers
+        // would reach by taking all expected connections.
         if weights > 0
             && u128::from(*open) * u128::from(weights) >= u128::from(total) * u128::from(*weight)
         {

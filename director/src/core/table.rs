@@ -20,7 +20,8 @@ pub struct Pool {
     /// The weight of each server that may have connections. A server with weight 0 gets no new
     /// clients.
     pub servers: BTreeMap<ServerAddress, u32>,
-    /// `true` if the total weight of the healthy servers reaches the quorum.
+    /// `true` if the total weight of the healthy servers reaches the load balancer's `quorum`
+    /// parameter.
     pub has_quorum: bool,
     /// `true` if the first check of at least one server has not completed yet.
     pub has_unknown: bool,
@@ -62,8 +63,9 @@ impl Settings {
                 presumed.extend((health == Health::Presumed).then_some(place));
             }
         }
-        // A server may have been lost together with the previous director, so new clients go only
-        // to servers that have passed a check here.
+        // Once a server has passed a check on this node, give weight 0 to servers that are only
+        // presumed healthy from before a failover. They may have failed together with the node that
+        // ran the load balancer.
         if has_confirmed && !self.is_sticky() {
             servers.extend(presumed.into_iter().map(|place| (place, 0)));
         }
@@ -147,7 +149,8 @@ mod tests {
         for (probe, was_up) in probes.iter().zip([true, true, false]) {
             monitor.inherit(probe, was_up);
         }
-        // Clients are never sent to `checkport`.
+        // The table must list the servers with the service port, never with the port of the health
+        // check (`checkport`).
         let at = |last: u8| ServerAddress { ip: [10, 0, 0, last].into(), port: Some(80) };
         assert_eq!(settings.table(&monitor)[address].servers, [(at(1), 1), (at(2), 1)].into());
         monitor.handle(Monotonic(1), Event::Checked(probes[0].clone(), Ok(None)), &mut Vec::new());
@@ -174,7 +177,8 @@ mod tests {
         assert_eq!(weights(&[sorry], &[1, 2, 3]), [(9, 1)]);
         assert_eq!(weights(&[sorry, ("quorum", "3")], &[2]), [(1, 0), (3, 0), (9, 1)]);
         assert_eq!(weights(&[sorry, ("quorum", "3")], &[1]), [(2, 3), (3, 1)]);
-        // Without a sorry server, the remaining servers keep serving below the quorum.
+        // Without a fallback server (`sorry`), the remaining servers keep serving even if their
+        // total weight is below `quorum`.
         assert_eq!(weights(&[("quorum", "3")], &[2]), [(1, 1), (3, 1)]);
     }
 }

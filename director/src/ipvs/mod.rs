@@ -47,7 +47,7 @@ fn open() -> Result<Connection, String> {
 }
 
 impl Ipvs {
-    /// Creates the handle without changing the kernel.
+    /// Creates the handle for the load balancer resource `id` without changing the kernel.
     pub(crate) fn new(id: &str) -> Self {
         Self { id: id.to_owned(), applied: Services::new() }
     }
@@ -58,8 +58,8 @@ impl Ipvs {
         fs::write(EXPIRE_NODEST_CONN, "1")
             .map_err(|error| format!("cannot write 1 to {EXPIRE_NODEST_CONN}: {error}"))?;
         let wanted = settings.services(table);
-        // Record the old and new keys first, so that all of them can be cleaned up if this process
-        // dies midway.
+        // Save the keys of both the old and the new virtual servers to a file before changing the
+        // kernel, so that all of them can be cleaned up if this process dies midway.
         let mut keys = load_keys(&self.id);
         keys.extend(self.applied.keys().chain(wanted.keys()));
         save_keys(&self.id, &keys)?;

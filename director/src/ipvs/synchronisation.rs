@@ -21,8 +21,8 @@ const STATE: u16 = 1;
 const MCAST_IFN: u16 = 2;
 const SYNC_ID: u16 = 3;
 
-/// The state of the sending sync daemon. Every director runs both a sender and a receiver, because
-/// the cluster can make any director active.
+/// The value of the `STATE` attribute that selects the sending sync daemon. Every director runs
+/// both a sender and a receiver, because the cluster can make any director active.
 const SENDS: u32 = 1;
 const RECEIVES: u32 = 2;
 
@@ -100,7 +100,7 @@ impl Synchronisation {
         [SENDS, RECEIVES].iter().try_for_each(|state| {
             let parts = [nested(DAEMON, &[attribute(STATE, &state.to_ne_bytes())])];
             match kernel.command(DEL_DAEMON, &parts) {
-                // The daemon is not running.
+                // `ESRCH` means that this sync daemon is not running, which counts as stopped.
                 Err(error) if error.raw_os_error() == Some(Errno::ESRCH as i32) => Ok(()),
                 ended => ended.map_err(SyncError::Stop),
             }

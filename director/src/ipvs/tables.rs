@@ -145,7 +145,7 @@ pub(super) fn apply_step(kernel: &Connection, step: &Step) -> Result<(), String>
     let Err(error) = kernel.command(number, &parts) else { return Ok(()) };
     let is = |errno: Errno| error.raw_os_error() == Some(errno as i32);
     match step {
-        // Another process has already removed the entry.
+        // Treat the removal as successful if another process has already removed the entry.
         Step::RemoveService(_) | Step::RemoveTarget(..)
             if is(Errno::ESRCH) || is(Errno::ENOENT) =>
         {

@@ -47,8 +47,8 @@ pub(crate) fn count(settings: &Settings) -> io::Result<BTreeMap<ServerAddress, u
     Ok(counts)
 }
 
-/// Deletes the connections to removed servers, whose clients would otherwise wait for a response in
-/// vain.
+/// Deletes the connections to removed servers. Otherwise their clients would wait for a response
+/// that never comes.
 pub(crate) fn close_connections(settings: &Settings, gone: &[ServerAddress]) -> io::Result<()> {
     let is_gone = |server: SocketAddr| {
         gone.iter()
@@ -104,7 +104,8 @@ fn request(family: NetfilterProtoFamily, message: ConntrackMessage) -> Netfilter
 /// as health checks, of which there can be a hundred thousand.
 fn list(family: NetfilterProtoFamily) -> io::Result<Vec<Connection>> {
     let kernel = Socket::open(Protocol::NetlinkNetFilter)?;
-    // Older kernels ignore the filter and return all connections.
+    // Ask only for connections with destination NAT. Older kernels ignore this filter and return
+    // all connections.
     let bits = Status::DstNat;
     let mask = DefaultNla::new(STATUS_MASK, bits.bits().to_be_bytes().to_vec());
     let filter = vec![ConntrackAttribute::CtaStatus(bits), ConntrackAttribute::Other(mask)];
@@ -149,7 +150,7 @@ fn connection(
     Some(Connection { family, key, to, server, protocol, is_open })
 }
 
-/// Returns source, destination and protocol.
+/// Returns the source address, destination address and protocol number of a conntrack tuple.
 fn ends(tuple: &[Tuple]) -> Option<(SocketAddr, SocketAddr, u8)> {
     let (mut from, mut to): (Option<IpAddr>, Option<IpAddr>) = (None, None);
     let (mut from_port, mut to_port, mut protocol) = (None, None, None);

@@ -1,8 +1,8 @@
-//! Detects a firewall that drops client packets on their way to the real servers. Health checks
-//! miss this, because they do not pass the forward hook.
+//! Detects a firewall that drops client packets on their way to the real servers. Health checks do
+//! not notice such a firewall, because their packets do not pass the forward hook.
 //!
-//! The first packet of a connection is traced through the ruleset. An unrecognized condition is
-//! assumed to have the outcome that lets the packet pass.
+//! The first packet of a connection is traced through the ruleset. If a rule has an unrecognized
+//! condition, the trace assumes whichever outcome lets the packet pass.
 
 use std::net::IpAddr;
 
@@ -14,8 +14,8 @@ use crate::core::{Settings, VirtualAddress};
 /// The kernel's limit on the depth of chain jumps.
 const JUMPS_MAX: usize = 16;
 
-/// The maximum number of servers to trace. A firewall that drops everything is already detected
-/// with the first ones.
+/// The maximum number of real servers for which a packet is traced through the firewall rules. A
+/// few servers are enough to detect a firewall that drops everything.
 const SERVERS_MAX: usize = 32;
 
 /// The first packet of a connection, after its destination was translated.
@@ -73,7 +73,8 @@ impl Packet<'_> {
             && !self.is_accepted(table, base, 0).unwrap_or(!chain.hook.contains("policy drop"))
     }
 
-    /// Returns the verdict of a chain, or `None` if the packet leaves it without one.
+    /// Returns `Some(true)` if the chain `name` accepts this packet, `Some(false)` if it drops it,
+    /// or `None` if the packet leaves the chain without a verdict.
     fn is_accepted(&self, table: &[Chain<'_>], name: &str, depth: usize) -> Option<bool> {
         let chain = table.iter().find(|chain| chain.name == name && depth < JUMPS_MAX)?;
         for rule in &chain.rules {

@@ -12,7 +12,7 @@ pub(super) struct Chain<'a> {
     pub(super) rules: Vec<&'a str>,
 }
 
-/// Returns the chains of a listing.
+/// Parses the chains in the output of `nft list`.
 pub(super) fn chains(listing: &str) -> Vec<Chain<'_>> {
     let mut chains = Vec::new();
     let mut table = ("", "");

@@ -25,7 +25,7 @@ const DIRECT: &str = "netdev";
 
 const NOT_INSTALLED: &str = "`nft` is not installed on this node; install the package nftables";
 
-/// The tables of one director in the kernel.
+/// The nftables tables of one load balancer resource.
 #[derive(Debug)]
 pub(crate) struct Nftables {
     name: String,
@@ -126,7 +126,8 @@ async fn run(script: &str) -> Result<(), String> {
         .spawn()
         .map_err(failed)?;
     if let Some(mut input) = child.stdin.take() {
-        // If `nft` has already exited, its stderr gives the reason.
+        // Ignore a write error. It means that `nft` has already exited, and its stderr gives the
+        // reason.
         let _unread = input.write_all(script.as_bytes()).await;
     }
     let output = child.wait_with_output().await.map_err(failed)?;

@@ -10,10 +10,11 @@ use crate::core::{
     Forward, Pool, Scheduler, ServerAddress, Settings, Table, VirtualAddress, turns,
 };
 
-/// A fixed hash seed, so that all directors choose the same server for a client.
+/// A fixed hash seed, so that the load balancer chooses the same server for a client on every node.
 const SEED: &str = "0x5f3759df";
 
-/// The capacity of each server's set of sticky clients.
+/// The capacity of the per-server nftables set that remembers which clients must return to that
+/// server.
 const CLIENTS_MAX: u32 = 262_144;
 
 /// The rules of one director for one table family. Sets and chains are keyed by name, so that an
@@ -43,17 +44,17 @@ impl Family {
     }
 }
 
-/// The definition of a per-server set that sends a packet to the same server as earlier packets
-/// with the same key.
+/// The definition of an nftables set that keeps packets with the same key on the same server. Each
+/// server has its own set.
 #[derive(Clone, Debug)]
 pub(super) struct StickySet {
     /// The prefix of the set names.
     pub(super) letter: char,
     /// The nftables type of the elements.
     pub(super) kind: String,
-    /// The packet expression that yields an element.
+    /// The nftables expression that computes a set element from a packet.
     pub(super) key: String,
-    /// The idle time after which an element expires.
+    /// The idle time in seconds after which an element expires.
     pub(super) seconds: u64,
 }
 
@@ -180,7 +181,8 @@ impl Rules {
         }
         let turns = turns(&servers);
         let choice = match turns.as_slice() {
-            // An accepted packet would get a conntrack entry without translation, and a UDP flow
+            // No server is available, but some have not been checked yet, so drop the packet. If it
+            // were accepted, it would get a conntrack entry without translation, and a UDP flow
             // would keep that entry.
             [] if pool.has_unknown => "drop".to_owned(),
             [] => return virtual_chain,
@@ -190,8 +192,8 @@ impl Rules {
                     Scheduler::SourceHash => {
                         format!("jhash {client} mod {} seed {SEED}", several.len())
                     }
-                    // This sequence is rebuilt every second, so a counter would always restart at
-                    // the same server.
+                    // Choose at random instead of with a counter. For these schedulers the rule is
+                    // rebuilt every second, so a counter would always restart at the same server.
                     Scheduler::LeastConnections | Scheduler::WeightedLeastConnections => {
                         format!("numgen random mod {}", several.len())
                     }
@@ -252,10 +254,12 @@ impl Rules {
     }
 }
 
-/// Returns the statement that translates the destination.
+/// Returns the nftables statement that rewrites a packet's destination to the address of a real
+/// server.
 fn target(place: &ServerAddress) -> String {
     match (place.ip, place.port) {
-        // DNAT cannot send external packets to a loopback address.
+        // Use `redirect` for a server on a loopback address, because DNAT cannot send external
+        // packets there.
         (ip, Some(port)) if ip.is_loopback() => format!("redirect to :{port}"),
         (ip, None) if ip.is_loopback() => "redirect".to_owned(),
         (ip, Some(port)) => format!("dnat to {}", SocketAddr::new(ip, port)),

@@ -40,7 +40,7 @@ pub fn settings(parameters: &BTreeMap<String, String>) -> Result<Settings, Direc
 /// Validates newly set parameters, without checking this host's capabilities.
 ///
 /// # Errors
-/// Returns an error if a parameter is invalid, has no effect, or no host could support it.
+/// Returns an error if a parameter is invalid, has no effect, or cannot work on any host.
 pub fn validate(parameters: &BTreeMap<String, String>) -> Result<Settings, DirectorError> {
     let settings = settings(parameters)?;
     settings.reject_ineffective(parameters)?;
@@ -94,10 +94,11 @@ pub fn start(
         .map_err(|error| {
             DirectorError::Failure(format!("the checks cannot be started: {error}"))
         })?;
-    // The parameters go through stdin. On the command line, they could match a health check that
+    // Pass the parameters through stdin. On the command line, they could match a health check that
     // searches for a process.
     if let Some(mut input) = child.stdin.take() {
-        // If the process has already exited, its output gives the reason.
+        // Ignore a write error. It means that the child has already exited, and its output gives
+        // the reason.
         let _unread = input.write_all(text.as_bytes());
     }
     let mut first_line = String::new();

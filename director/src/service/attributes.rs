@@ -55,8 +55,8 @@ impl Attributes {
             self.change(name, None);
         }
         self.changes = None;
-        // After a timeout, leftover attributes are overwritten by the next director or discarded
-        // when the cluster stops.
+        // Ignore a timeout. Leftover attributes are overwritten when the load balancer next starts,
+        // or discarded when the cluster stops.
         let _late = tokio::time::timeout(CLEANUP_TIMEOUT, &mut self.task).await;
     }
 }

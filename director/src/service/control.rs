@@ -16,8 +16,8 @@ use serde::{Deserialize, Serialize};
 use super::Server;
 use crate::nftables::sanitize_name;
 
-/// The timeout of a request. The director responds between two steps of its loop, and no step takes
-/// longer than this.
+/// The timeout of a request on the control socket. The load balancer process responds between two
+/// steps of its event loop, and no step takes longer than this.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// A request on a director's control socket.

@@ -1,7 +1,8 @@
-//! Hands the states of the real servers to the next director.
+//! Passes the health of the real servers to the next instance of a load balancer (director), after
+//! a restart or failover.
 //!
-//! A director keeps them in one private node attribute. The other members remember the attributes of a lost node
-//! until it returns, so its successor can still read them.
+//! Each instance keeps this state in one private node attribute. The other cluster members remember
+//! the attributes of a lost node until it returns, so the next instance can still read them.
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -16,17 +17,20 @@ use tokio::task::JoinHandle;
 use super::State;
 use crate::core::Settings;
 
-/// The timeout of a request to the node daemon. After it, the director continues without the
-/// record.
+/// The timeout for reading or writing the node attribute that holds the servers' states. After it,
+/// the load balancer continues without that attribute.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The time in seconds after which the record of a stopped director is stale.
+/// The time in seconds after which the server states saved by a stopped load balancer are too old
+/// to reuse.
 const STOPPED_MAX_S: i64 = 300;
 
-/// The handover state that is stored in the node attribute.
+/// The health of the real servers, as stored in a node attribute for the next instance of the load
+/// balancer.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Record {
-    /// A counter that each director sets one higher than its predecessor.
+    /// A counter that identifies the newest record. Each instance of the load balancer sets it one
+    /// higher than the previous instance did.
     generation: u64,
     /// The Unix time at which the director stopped, or 0 if it has not stopped.
     stopped: i64,
@@ -38,7 +42,8 @@ struct Record {
     echoing: Vec<bool>,
 }
 
-/// The server states inherited from the previous director.
+/// The server states saved by the previous instance of this load balancer, before a restart or
+/// failover.
 #[derive(Debug)]
 pub(super) struct Inherited {
     /// One state for each server, in the order of the settings.
@@ -81,13 +86,15 @@ impl Record {
         values.filter_map(Self::parse).max_by_key(|record| record.generation)
     }
 
-    /// Returns the states if they are recent and describe these servers.
+    /// Returns the saved server states if they are recent and `servers`, a digest of the server
+    /// names, matches. Otherwise returns an empty list.
     fn states_of(self, servers: &str, now: i64) -> Vec<State> {
         let is_recent = self.stopped == 0 || now.saturating_sub(self.stopped) < STOPPED_MAX_S;
         if is_recent && self.servers == servers { self.states } else { Vec::new() }
     }
 
-    /// Returns the parts of the record that apply to these settings.
+    /// Returns the saved server states and the hosts that answered pings. Both are empty if the
+    /// record is stale or describes other servers than `settings`.
     fn inherited(mut self, settings: &Settings, now: i64) -> Inherited {
         let echoing = std::mem::take(&mut self.echoing);
         let states = self.states_of(&digest(settings), now);
@@ -126,8 +133,9 @@ pub fn published_states(id: &str, settings: &Settings) -> Vec<State> {
     record.states_of(&digest(settings), now())
 }
 
-/// Publishes the record of one director. If changes arrive faster than they can be written, only
-/// the latest is written.
+/// Publishes the health of a load balancer's servers in a node attribute, for the instance that
+/// runs after a restart or failover. If changes arrive faster than they can be written, only the
+/// latest is written.
 #[derive(Debug)]
 pub(super) struct Handover {
     record: watch::Sender<Record>,
@@ -135,7 +143,8 @@ pub(super) struct Handover {
 }
 
 impl Handover {
-    /// Starts publishing, and returns the previous director's states.
+    /// Starts publishing this instance's server states, and returns those that the previous
+    /// instance of the load balancer saved.
     pub(super) async fn begin(id: &str, settings: &Settings) -> (Self, Inherited) {
         let previous = read(id).await;
         let generation = previous.generation.saturating_add(1);
@@ -159,8 +168,8 @@ impl Handover {
     /// Records the stop time and waits until the record is written.
     pub(super) async fn end(&mut self) {
         self.record.send_modify(|record| record.stopped = now());
-        // A timeout is harmless, because the next director can use the record without the stop
-        // time.
+        // Ignore a timeout. The next instance of the load balancer can use the saved states without
+        // the stop time.
         let _late = tokio::time::timeout(REQUEST_TIMEOUT, &mut self.task).await;
     }
 }

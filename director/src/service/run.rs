@@ -34,10 +34,12 @@ const OPEN_FILES_MAX: u64 = 16_384;
 /// The number of TCP checks that one task runs as a batch.
 const TCP_BATCH_SIZE: usize = 256;
 
-/// The reason shown for a server that was inherited as down, until its first check completes.
+/// The reason shown for a server that the previous instance of the load balancer had marked as
+/// down, until this instance has checked it.
 const INHERITED: &str = "it was down under the previous director";
 
-/// The prefix of the reason shown for a server that is waiting out the `return=` delay.
+/// The prefix of the reason shown for a recovered server that gets no clients until the delay in
+/// the `return` parameter has passed.
 const RETURNING: &str = "it answers, and gets clients at";
 
 /// The delay before retrying a kernel update that failed.
@@ -92,13 +94,13 @@ async fn serve(id: &str) -> Result<(), String> {
     let mut director = Director::new(id, settings, kernel, results, handover);
     director.inherit(&inherited);
     director.apply().await?;
-    // The agent stops reading stdout after this line.
+    // Tell the resource agent that startup is complete. It stops reading stdout after this line.
     let _unread = writeln!(std::io::stdout(), "ready");
     let mut counting = tokio::time::interval(COUNT_INTERVAL);
     counting.set_missed_tick_behavior(MissedTickBehavior::Skip);
     loop {
         director.tick();
-        // An error is stored in `last_error`.
+        // Ignore the result, because `apply` stores an error in `last_error` and retries later.
         let _tried = director.apply().await;
         let wait = director.wait();
         tokio::select! {
@@ -119,8 +121,8 @@ async fn serve(id: &str) -> Result<(), String> {
             _ = counting.tick(), if director.needs_counts() => {
                 let began = Instant::now();
                 director.count();
-                // The kernel can hold very many connections, so counting is limited to 1% of the
-                // time.
+                // Delay the next count so that counting takes at most 1% of the time, because the
+                // kernel can hold very many connections.
                 counting.reset_after(COUNT_INTERVAL.max(began.elapsed() * 100));
             }
             () = tokio::time::sleep(wait) => {}
@@ -138,7 +140,7 @@ struct Director {
     checker: Checker,
     results: mpsc::UnboundedSender<CompletedCheck>,
     kernel: Kernel,
-    /// The server table that was last applied to the kernel.
+    /// The real servers and weights that were last applied to the kernel.
     table: Table,
     /// The time and message of the last kernel update, if it failed.
     last_error: Option<(Instant, String)>,
@@ -193,7 +195,7 @@ impl Director {
         settings.virtuals.iter().map(move |address| settings.probe(address, server))
     }
 
-    /// Updates the monitor with the configured servers, and drops the state of removed servers.
+    /// Passes the configured servers to the health monitor, and drops the state of removed servers.
     fn watch(&mut self) {
         let probes: BTreeSet<Probe> =
             self.settings.servers.iter().flat_map(|server| self.probes(server)).collect();
@@ -231,7 +233,7 @@ impl Director {
         }
     }
 
-    /// Adopts the server states of the previous director.
+    /// Adopts the server states saved by the previous instance of this load balancer.
     fn inherit(&mut self, Inherited { states, echoing }: &Inherited) {
         self.checker.echoing().extend(echoing);
         let mut down = Vec::new();
@@ -253,7 +255,8 @@ impl Director {
         }
     }
 
-    /// Publishes the server states for the next director.
+    /// Publishes the server states, so that the next instance of this load balancer can adopt them
+    /// after a restart or failover.
     fn publish(&self) {
         let states = self.settings.servers.iter().map(|server| {
             let healths: Vec<Health> =
@@ -286,7 +289,8 @@ impl Director {
 
     fn tick(&mut self) {
         self.handle(Event::Tick);
-        // A host can start responding to pings without any change of its health.
+        // Publish again if the number of hosts that answer pings has changed, which can happen
+        // without any change of health.
         let count = self.checker.echoing().len();
         if std::mem::replace(&mut self.echoing_count, count) != count {
             self.publish();
@@ -370,8 +374,8 @@ impl Director {
         for name in still_down {
             let Some(server) = self.servers.get_mut(&name) else { continue };
             let former = std::mem::replace(&mut server.why, why.clone());
-            // Each attribute update triggers an alert, and the failure text can differ with each
-            // check, so only significant changes are published.
+            // Publish only significant changes, because each attribute update triggers an alert and
+            // the failure text can differ with each check.
             if former == INHERITED || former.starts_with(RETURNING) != why.starts_with(RETURNING) {
                 self.attributes.set(Server::attribute(&self.id, &name), server.value());
             }
@@ -417,7 +421,8 @@ impl Director {
         let weight = |weight: &u32| if is_weighted { *weight } else { (*weight).min(1) };
         let weights = pool.servers.iter().map(|(place, value)| (*place, weight(value))).collect();
         let open: u64 = self.connections.values().sum();
-        // This estimates the number of new connections before the next count.
+        // Estimate the number of new connections that will arrive before connections are counted
+        // again.
         let coming = 64 + open / 4;
         Pool { servers: least(&weights, &self.connections, coming), ..*pool }
     }
@@ -449,7 +454,9 @@ impl Director {
         Ok(())
     }
 
-    /// Closes the connections to removed servers, logs quorum changes, and runs the quorum hooks.
+    /// Closes the connections to removed servers. If a virtual server has gained or lost its
+    /// required weight of healthy servers (`quorum`), logs that and runs `quorum_up` or
+    /// `quorum_down`.
     fn after_table_change(&self, former: &Table) {
         let mut gone = Vec::new();
         for (address, pool) in former {
@@ -468,7 +475,8 @@ impl Director {
         }
         for (address, pool) in &self.table {
             let had_quorum = former.get(address).map(|pool| pool.has_quorum);
-            // A lack of quorum at startup is not reported.
+            // Skip a virtual server whose quorum is unchanged, or that has too few healthy servers
+            // right at startup.
             if had_quorum == Some(pool.has_quorum) || (had_quorum.is_none() && !pool.has_quorum) {
                 continue;
             }
@@ -522,9 +530,9 @@ impl Director {
             ControlRequest::Status => {
                 self.count();
                 let rates = self.kernel.rates(&self.settings);
-                let told =
+                let servers =
                     self.servers.values().map(|server| self.with_load(server, rates.as_ref()));
-                answer.servers = told.collect();
+                answer.servers = servers.collect();
             }
             ControlRequest::Check => {
                 if !self.kernel.verify().await {
@@ -533,7 +541,8 @@ impl Director {
                         self.id
                     );
                     self.is_changed = true;
-                    // An error is stored in `last_error`.
+                    // Ignore the result, because `apply` stores an error in `last_error`, which is
+                    // reported below.
                     let _tried = self.apply().await;
                 }
                 self.check_firewall().await;

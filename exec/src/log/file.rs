@@ -84,7 +84,8 @@ impl LogFile {
             None => {
                 let file = open(&self.path, self.file_options)?;
                 if self.takes_stderr {
-                    // Output that children write to stderr must go to the new file too.
+                    // Redirect stderr to the new file, so that the error output of child processes
+                    // goes there too.
                     nix::unistd::dup2_stderr(&file)?;
                 }
                 Ok(self.file.insert(file))
@@ -95,8 +96,8 @@ impl LogFile {
     /// Rotates the log files, unless another process is already doing so.
     fn rotate(&self) -> io::Result<()> {
         let Some(file) = &self.file else { return Ok(()) };
-        // The lock is on the file that gets renamed. A process that locks it later finds a
-        // different file at the path and stops.
+        // Lock the file that is about to be renamed. A process that gets this lock afterwards finds
+        // a different file at the log's path and does not rotate again.
         file.try_lock()?;
         let named = fs::metadata(&self.path)?;
         if named.ino() != file.metadata()?.ino() {
@@ -124,7 +125,7 @@ impl Sink for LogFile {
         let written =
             if torn { file.write_all(&[b"\n", lines].concat()) } else { file.write_all(lines) };
         if written.is_err() {
-            // A full disk may have accepted part of the line.
+            // Remember if the failed write left a partial line, as can happen on a full disk.
             let grown = file.metadata().is_ok_and(|now| now.len() > began);
             self.torn |= grown;
         } else {
@@ -161,7 +162,7 @@ mod tests {
         assert_eq!(fs::read_to_string(&path).unwrap(), "two\n");
         fs::remove_file(&path).unwrap();
         say(&mut log, "three");
-        // This is what logrotate does with `copytruncate`.
+        // Truncate the file, as logrotate does with `copytruncate`.
         File::options().write(true).open(&path).unwrap().set_len(0).unwrap();
         say(&mut log, "four");
         assert_eq!(fs::read_to_string(&path).unwrap(), "four\n");

@@ -38,7 +38,8 @@ const JOURNAL_VARIABLE: &str = "JOURNAL_STREAM";
 /// The log target for links, membership and quorum, which corresponds to corosync's log.
 pub const MEMBERSHIP: &str = "membership";
 
-/// The log target for lines that the log file gets from another daemon.
+/// The log target for lines that go only to the system log, because another daemon already writes
+/// them to the shared log file.
 pub const SYSTEM_ONLY: &str = "system_only";
 
 /// The crates for which debug logging can be enabled. Third-party libraries stay at the info level.
@@ -159,8 +160,8 @@ pub fn start(setup: &Setup) -> Log {
     let journal = system::journal_reads_stderr(variable(JOURNAL_VARIABLE).as_deref());
     let is_log = |file: &PathBuf| file::is_stderr(file);
     let mut main = Route::default();
-    // This is checked before the file is opened. The file may not exist yet, and stderr may not be
-    // a file.
+    // Decide whether to copy lines to stderr. This is done before the log file is opened, so that
+    // file may not exist yet, and stderr may not be a file.
     let echoes = setup.to_stderr && !journal && !setup.file.as_ref().is_some_and(is_log);
     if let Some(path) = &setup.file {
         let file = file::LogFile::new(path.clone(), setup.file_options);
@@ -218,7 +219,8 @@ pub fn start(setup: &Setup) -> Log {
     if all.try_init().is_err() {
         tracing::debug!("this process logs already");
     }
-    // The default panic hook writes to stderr, which may block.
+    // Log panics through the log queues, because the default panic hook writes to stderr, which may
+    // block.
     std::panic::set_hook(Box::new(|panic| {
         let trace = std::backtrace::Backtrace::capture();
         tracing::error!("{panic}\n{trace}");

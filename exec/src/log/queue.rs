@@ -67,7 +67,7 @@ impl Queue {
     pub(super) fn flush(&self, timeout: Duration) {
         let (done, written) = mpsc::sync_channel(1);
         if self.lines.send(Message::Flush(done)).is_ok() {
-            // A sink that is too slow is abandoned.
+            // Stop waiting after the timeout, even if lines are still unwritten.
             let _written = written.recv_timeout(timeout);
         }
     }
@@ -92,7 +92,7 @@ impl<S: Sink> Writer<S> {
                     self.state.waiting_bytes.fetch_sub(line.len(), Ordering::Relaxed);
                 }
                 Message::Flush(done) => {
-                    // The caller of `flush` may have timed out.
+                    // Ignore a send error, because the caller of `flush` may have timed out.
                     let _told = done.try_send(());
                 }
             }
@@ -136,7 +136,7 @@ mod tests {
 
     impl Sink for Gate {
         fn write(&mut self, _level: Level, lines: &[u8]) -> io::Result<()> {
-            // The test only waits for the first notification.
+            // Ignore a send error, because the test only waits for the first notification.
             let _unheard = self.begun.send(());
             self.go.recv().unwrap()?;
             self.written.send(String::from_utf8(lines.to_vec()).unwrap()).unwrap();

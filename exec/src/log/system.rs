@@ -30,7 +30,8 @@ pub(super) fn journal_reads_stderr(variable: Option<&str>) -> bool {
     variable == Some(&format!("{}:{}", stderr.st_dev, stderr.st_ino))
 }
 
-/// A sink for the journal, which reads the level from a prefix on each line, see sd-daemon(3).
+/// A sink that writes to the systemd journal. It prefixes each line with its log level, as
+/// described in sd-daemon(3).
 #[derive(Debug)]
 pub(super) struct Journal;
 

@@ -37,13 +37,14 @@ impl Clones {
         Self(outer)
     }
 
-    /// Returns a constraint with each cloned resource replaced by its clone. Returns `None` if the
-    /// constraint then relates a clone only to itself.
+    /// Returns a copy of a constraint in which each cloned resource is replaced by its clone.
+    /// Returns `None` if the result would only relate a clone to itself.
     pub(super) fn rewrite_constraint(&self, object: &Object, plan: &mut Plan) -> Option<Object> {
         let mut named = Object { words: Vec::new(), ..object.clone() };
         let mut reported = BTreeSet::new();
         let mut resources = BTreeSet::new();
-        // In a location constraint, the resources are followed by a score and a node.
+        // Find the last word that can name a resource. In a location constraint, the resources are
+        // followed by a score and a node.
         let last = match object.kind.as_str() {
             "location" if object.word(1).starts_with('{') => {
                 object.words.iter().position(|word| word.ends_with('}'))

@@ -15,7 +15,7 @@ use crate::step::{Constraint, SetKind, pairs, quote};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Set {
     resources: Vec<String>,
-    /// The role or action after the colon of each resource.
+    /// The role or action that follows each resource name, as in `db:promote`.
     mark: String,
     /// The opening bracket: `(` for an unordered set, or `[` if one member is enough.
     bracket: Option<char>,
@@ -77,7 +77,8 @@ fn sets<'a>(words: impl Iterator<Item = &'a String>) -> (Vec<Set>, Vec<(&'a str,
     (sets, options)
 }
 
-/// Returns both resources with their role or action, if there are exactly two and no brackets.
+/// Returns the two resources in `sets`, each with its role or action. Returns `None` if there are
+/// not exactly two, or if a set has brackets.
 fn as_pair(sets: &[Set]) -> Option<[(&str, &str); 2]> {
     if sets.iter().any(|set| set.bracket.is_some()) {
         return None;
@@ -109,7 +110,8 @@ fn with_sets(kind: SetKind, sets: &[Set], options: Vec<(&str, &str)>) -> Constra
     Constraint::Sets { kind, sets: sets.iter().map(convert).collect(), options: pairs(options) }
 }
 
-/// Returns the role after the colon of a resource, if there is one.
+/// Converts the `ROLE` part of `RESOURCE:ROLE` to its current spelling. Returns `None` if it is
+/// empty.
 fn marked_role(mark: &str) -> Option<&str> {
     (!mark.is_empty()).then(|| role(mark))
 }
@@ -219,7 +221,8 @@ fn location(object: &Object, plan: &mut Plan) {
             plan.remark(RemarkKind::NotUnderstood, &object.place, text);
             return;
         }
-        // `role=Started` is redundant, because it applies to every running resource.
+        // Leave out `role=Started`, because a constraint applies to every running resource by
+        // default.
         if name != "role" || role(value) != "Started" {
             options.push((name, if name == "role" { role(value) } else { value }));
         }
@@ -248,7 +251,8 @@ fn location(object: &Object, plan: &mut Plan) {
         };
         let has_role = options.iter().any(|(name, _)| *name == "role");
         let (subject, mut options) = (subject.clone(), pairs(options.iter().copied()));
-        // pcs supports roles only in location rules.
+        // Write a constraint that has a role as a rule on `#uname`, because pcs supports roles only
+        // in location rules.
         plan.push(if has_role {
             options.push(("score".to_owned(), score));
             let options = RuleOptions { constraint_id: Some(id), rule_id: None, options };

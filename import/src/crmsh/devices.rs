@@ -15,7 +15,8 @@ pub(super) struct ExtractedDevices {
     devices: BTreeMap<String, Vec<String>>,
     /// The groups and clones that were removed because they contained only fence devices.
     dissolved: BTreeSet<String>,
-    /// The dissolved clones and their members, and the devices of other clones.
+    /// The ids of the removed clones and their members, and of the fence devices taken out of the
+    /// remaining clones.
     cloned: BTreeSet<String>,
 }
 
@@ -25,7 +26,8 @@ impl ExtractedDevices {
         let is_device =
             |object: &Object| object.kind == "primitive" && object.word(1).starts_with("stonith:");
         let ids = objects.iter().filter(|object| is_device(object));
-        // This maps each resource that has no parent yet to the devices that it contains.
+        // Map each resource that has not been found in a group or clone yet to the fence devices
+        // that it is or contains.
         let mut inside: BTreeMap<String, Vec<String>> = ids
             .map(|device| (device.word(0).to_owned(), vec![device.word(0).to_owned()]))
             .collect();
@@ -79,8 +81,8 @@ impl ExtractedDevices {
         freed
     }
 
-    /// Returns the devices of a dissolved group or clone, or the name itself for any other
-    /// resource.
+    /// If `name` is a group or clone that was removed because it held only fence devices, returns
+    /// those devices. Otherwise returns `name` itself.
     pub(super) fn replacements<'a>(&'a self, name: &'a str) -> Vec<&'a str> {
         match self.devices.get(name).filter(|_| self.dissolved.contains(name)) {
             Some(devices) => devices.iter().map(String::as_str).collect(),
@@ -88,8 +90,8 @@ impl ExtractedDevices {
         }
     }
 
-    /// Returns a constraint with each dissolved group or clone replaced by its devices. Returns
-    /// `None` if that would change the constraint's meaning.
+    /// Returns a constraint in which each removed group or clone of fence devices is replaced by
+    /// those devices. Returns `None` if that would change the constraint's meaning.
     pub(super) fn rewrite_constraint(&self, object: Object, plan: &mut Plan) -> Option<Object> {
         if object.kind == "location" {
             return Some(self.location(object));
@@ -125,7 +127,8 @@ impl ExtractedDevices {
         Some(Object { words, ..object })
     }
 
-    /// Extends a location constraint on a group or clone to the devices that were taken out of it.
+    /// Extends a location constraint on a group or clone to the fence devices that were taken out
+    /// of that group or clone.
     fn location(&self, object: Object) -> Object {
         let last = match object.word(1).starts_with('{') {
             true => object.words.iter().position(|word| word.ends_with('}')),

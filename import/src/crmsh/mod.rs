@@ -24,7 +24,7 @@ use crate::step::{NodeSetting, Step, pairs, quote};
 use objects::Object;
 use words::{is_label, pair};
 
-/// The keywords that start a constraint.
+/// The crmsh keywords that start a constraint.
 const CONSTRAINTS: [&str; 5] = ["location", "colocation", "collocation", "order", "rsc_ticket"];
 
 /// Imports all files in crmsh format.

@@ -43,7 +43,7 @@ pub(super) const OBJECTS: [&str; 33] = [
     "verify",
 ];
 
-/// The keywords that can only continue an object.
+/// The keywords that cannot start a crmsh statement, and therefore continue the previous one.
 const CONTINUE: [&str; 11] = [
     "params",
     "meta",
@@ -58,7 +58,7 @@ const CONTINUE: [&str; 11] = [
     "storage",
 ];
 
-/// One crmsh statement: its kind and the words that follow.
+/// One crmsh statement: its keyword, such as `primitive`, and the words that follow.
 #[derive(Clone, Debug)]
 pub(super) struct Object {
     pub(super) place: SourceLocation,
@@ -67,7 +67,8 @@ pub(super) struct Object {
 }
 
 impl Object {
-    /// Returns the word at this index after the kind, or an empty string if there is none.
+    /// Returns the word at this index, counting from the first word after the statement's keyword.
+    /// Returns an empty string if there is none.
     pub(super) fn word(&self, number: usize) -> &str {
         self.words.get(number).map_or("", String::as_str)
     }
@@ -81,15 +82,15 @@ impl Object {
     }
 }
 
-/// Parses a file into objects.
+/// Parses a file into crmsh statements.
 pub(super) fn read(file: &File, plan: &mut Plan) -> Vec<Object> {
     let mut joined: Vec<(SourceLocation, String)> = Vec::new();
     let mut continues = false;
     for line in &file.lines {
         let place = file.place(line.number);
         let mut text = without_prompt(&line.text).trim().to_owned();
-        // Blank lines and comments are skipped even inside an object, where crmsh would have ended
-        // the object.
+        // Skip blank lines and comments, even inside an object. crmsh itself would end the object
+        // at such a line.
         if text.is_empty() || text.starts_with('#') {
             continue;
         }

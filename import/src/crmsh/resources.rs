@@ -104,7 +104,8 @@ pub(super) fn create(objects: &[Object], plan: &mut Plan) {
     }
 }
 
-/// Copies the description of a group or clone.
+/// Adds an import step that sets the description of a group or clone, if the crmsh statement has
+/// one.
 fn describe(object: &Object, plan: &mut Plan) {
     let text = object.words.iter().find_map(|word| word.strip_prefix("description="));
     if let Some(text) = text {
@@ -213,7 +214,8 @@ fn primitive(
                     read.id
                 );
                 plan.remark(RemarkKind::NotUnderstood, &object.place, text);
-                // The rule and its values end where the next set or operation begins.
+                // Skip the rule and its values, which end where the next attribute set or operation
+                // begins.
                 let sections = ["params", "meta", "utilization", "operations", "op"];
                 while words.next_if(|word| !sections.contains(&word.as_str())).is_some() {}
             }

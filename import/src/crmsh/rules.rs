@@ -143,7 +143,7 @@ mod tests {
             let words: Vec<&str> = crm.split(' ').collect();
             assert_eq!(expression(&words).as_deref(), Some(pcs));
         }
-        // These values were quoted in the input.
+        // Test values with spaces or quotes, which were quoted in the crmsh input.
         for (words, pcs) in [
             (["site", "eq", "a b"], "site eq \"a b\""),
             (["site", "eq", "say \"a\""], "site eq 'say \"a\"'"),

@@ -56,7 +56,8 @@ impl<'a> Tags<'a> {
             .filter(|word| !word.ends_with(':') && pair(word).is_none())
             .count();
         let has_brackets = object.words.iter().skip(1).any(|word| word.starts_with(BRACKETS));
-        // Outside a set, a tag stands for a set whose members do not depend on each other.
+        // Choose the brackets to put around a tag's members. Outside a resource set, a tag stands
+        // for a set whose members do not depend on each other.
         let (open, close) = match object.kind.as_str() {
             _ if has_brackets => ("", ""),
             "location" => ("{", "}"),

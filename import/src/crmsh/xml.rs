@@ -17,14 +17,15 @@ fn is_whole_resource(element: &Element) -> bool {
         && element.descendants().all(|inner| inner.name() != "crmsh-ref")
 }
 
-/// Creates the object if it is a resource.
+/// Adds an import step for a crmsh `xml` statement if its XML is a complete resource.
 pub(super) fn create_resource(object: &Object, plan: &mut Plan) {
     if let Some(element) = cib::parse(object.word(0)).ok().filter(is_whole_resource) {
         plan.push(Step::AddXml { section: "resources", element, text: object.word(0).to_owned() });
     }
 }
 
-/// Creates the object if it is a constraint, and reports it if it is neither that nor a resource.
+/// Adds an import step for a crmsh `xml` statement if its XML is a constraint. Reports XML that is
+/// neither a constraint nor a complete resource.
 pub(super) fn create_other(object: &Object, plan: &mut Plan) {
     let Ok(element) = cib::parse(object.word(0)) else {
         plan.remark(

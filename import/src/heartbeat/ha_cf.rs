@@ -368,7 +368,8 @@ impl HaCf {
     }
 }
 
-/// Returns the values of a directive, without any trailing comment that lacks its `#`.
+/// Returns the values of a directive. Extra words at the end are dropped, because they are taken as
+/// a comment with a missing `#`.
 fn without_trailing_comment<'a>(
     directive: &str,
     values: &'a [&'a str],

@@ -70,8 +70,8 @@ fn is_resource_name(word: &str) -> bool {
     is_address(word) || (has_start && !name.starts_with("//") && name.chars().all(is_allowed))
 }
 
-/// Reports the trailing words of a line that are treated as a comment, because the first of them
-/// cannot be a node or script.
+/// Reports that the trailing `words` of a line are treated as a comment. This happens if the first
+/// of them cannot be the name of a node or script.
 fn report_remark(words: &[&str], place: &SourceLocation, plan: &mut Plan) {
     let Some(first) = words.first() else { return };
     let may_have_resource = first.starts_with(|c: char| c.is_ascii_alphanumeric())
@@ -162,8 +162,8 @@ fn node(written: &str, nodes: &[String], place: &SourceLocation, plan: &mut Plan
     if let Some(node) = nodes.iter().find(|node| node.eq_ignore_ascii_case(written)) {
         return node.clone();
     }
-    // Different nodes often differ in one letter, so only a missing domain and swapped letters are
-    // corrected.
+    // Correct only a missing domain or swapped letters. A name with one wrong letter is not
+    // corrected, because the names of different nodes often differ in just one letter.
     let mut same = nodes.iter().filter(|node| letters(node) == letters(written));
     match same.next().filter(|_| same.next().is_none()) {
         Some(near) => {
@@ -185,8 +185,7 @@ fn node(written: &str, nodes: &[String], place: &SourceLocation, plan: &mut Plan
     }
 }
 
-/// Returns the sorted letters and, separately, the other characters of a host name without its
-/// domain.
+/// Splits a host name into its sorted letters and its other characters. The domain is ignored.
 fn letters(name: &str) -> (Vec<char>, String) {
     let name = name.split('.').next().unwrap_or_default().to_lowercase();
     let (mut letters, rest): (Vec<char>, String) = (

@@ -14,11 +14,12 @@ use crate::step::{Constraint, NewResource, Step};
 use ha_cf::HaCf;
 use scripts::ImportContext;
 
-/// The location score for the node named in haresources. It must be lower than the stickiness used
-/// for `auto_failback off`.
+/// The location score for a group's preferred node, the first word of its haresources line. It must
+/// be lower than the stickiness used for `auto_failback off`.
 const PREFERENCE: &str = "50";
 const STICKINESS: u32 = 100;
-/// The score for each reachable ping host. It exceeds stickiness and preference combined.
+/// The location score that a node gets for each ping host it can reach. It exceeds `STICKINESS` and
+/// `PREFERENCE` combined.
 const PER_HOST: u32 = 1_000;
 
 /// The default time for which a starting cluster waits for the other nodes.
@@ -101,7 +102,8 @@ fn form_cluster(settings: &HaCf, names: &Names, plan: &mut Plan) {
     service::form_cluster(&settings.name, &nodes, settings.deadtime_ms, &settings.place, plan);
 }
 
-/// Returns the nodes with their link addresses, and adds a remark for each of Heartbeat's links.
+/// Returns the nodes with their link addresses, and adds a note for the user about each
+/// communication link in ha.cf.
 fn links(settings: &HaCf, names: &Names, plan: &mut Plan) -> Vec<(String, Vec<String>)> {
     let service::Links { nodes, named: count, names_are_link } =
         service::Links::of(&settings.nodes, names, &settings.place, plan);

@@ -14,7 +14,7 @@ use crate::step::{Constraint, NewResource, quote};
 #[derive(Debug)]
 pub(super) struct ImportContext<'a> {
     pub(super) files: &'a [File],
-    /// The names of the ldirectord files that a line has already imported.
+    /// The names of the ldirectord files already imported for an earlier haresources line.
     pub(super) used: BTreeSet<String>,
     pub(super) mail: Mail,
     /// The stickiness of each group, or `None` if there is no ha.cf.
@@ -37,11 +37,12 @@ const AGENTS: [(&str, &str, &[&str], Fixed); 9] = [
     ("IPsrcaddr", "ocf:heartbeat:IPsrcaddr", &["ipaddress"], &[]),
     ("Xinetd", "ocf:heartbeat:Xinetd", &["service"], &[]),
     ("portblock", "ocf:heartbeat:portblock", &["protocol", "portno", "action"], &[]),
-    // This agent also sleeps in its monitor, by default for longer than the timeout.
+    // Set `mondelay` to 0, because this agent also sleeps in its monitor, by default for longer
+    // than the timeout.
     ("Delay", "ocf:heartbeat:Delay", &["startdelay", "stopdelay"], &[("mondelay", "0")]),
 ];
 
-/// The other supported scripts, with their number of arguments.
+/// The supported Heartbeat scripts that are not in `AGENTS`, with their number of arguments.
 const OTHERS: [(&str, usize); 9] = [
     ("IPaddr", 1),
     ("IPaddr2", 1),
@@ -68,7 +69,8 @@ pub(super) fn create(
 ) -> Option<String> {
     let group = plan.id("service");
     let mut promoted = Vec::new();
-    // Directors are created last, because each one joins the group of its address.
+    // Create the load balancers for `ldirectord` last, because each one joins the group of its
+    // virtual address.
     let mut resources: Vec<&Resource> = line.resources.iter().collect();
     resources.sort_by_key(|resource| resource.script.eq_ignore_ascii_case("ldirectord"));
     for resource in resources {
@@ -80,7 +82,8 @@ pub(super) fn create(
     let has_members = if plan.has_members(&group) {
         true
     } else if context.incomplete_groups.contains(&group) {
-        // The group's constraints must be postponed as well.
+        // The group has only members that the user must create by hand. Mark it as missing, so that
+        // its constraints are postponed too.
         plan.note_missing(&group, &line.place);
         true
     } else {
@@ -132,8 +135,8 @@ fn script(resource: &Resource, plan: &mut Plan) -> String {
     }
 }
 
-/// Creates one resource. If it is a promotable clone on which the group depends, returns the
-/// clone's id.
+/// Creates one resource of a haresources line. If it is a promotable clone on which `group`
+/// depends, returns the clone's id.
 fn create_resource(
     resource: &Resource,
     group: &str,

@@ -29,7 +29,7 @@ pub(super) struct VirtualAddress {
     pub(super) place: SourceLocation,
     pub(super) ip: IpAddr,
     pub(super) address: Address,
-    /// `true` if the loss of the address's interface is ignored (`no_track`).
+    /// `true` if keepalived ignores a link failure on this address's interface (`no_track`).
     pub(super) is_untracked: bool,
 }
 
@@ -106,8 +106,8 @@ impl VirtualAddress {
     }
 }
 
-/// Adds the addresses of an instance to a group, and returns them. Addresses that are already in
-/// `taken` are skipped.
+/// Adds the addresses of a VRRP instance to a group, and returns them. `sides` holds the instance's
+/// definition on each node. Addresses that are already in `taken` are skipped.
 pub(super) fn create(
     group: &str,
     sides: &[Instance],
@@ -127,8 +127,9 @@ pub(super) fn create(
         let all = &versions[ip];
         let is_new = taken.insert(*ip);
         if is_new {
-            // The tracking rules handle a lost link. If the address resource failed too, it could
-            // not move back later.
+            // Turn off the address agent's own link check, because location rules already move the
+            // group off a node that has lost its link. If the address resource failed too, the
+            // group could not move back later.
             let ignore_link =
                 plan.facts.address_checks_link.then_some(("check_link_status", "false"));
             plan.at(&all[0].place);

@@ -8,7 +8,7 @@ use crate::plan::Plan;
 use crate::remark::{RemarkKind, SourceLocation};
 use crate::text::{Line, shell_words, without_comment};
 
-/// The node configuration from which a definition comes: one main file with its includes.
+/// The source of a definition: one node's main configuration file and the files that it includes.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Origin {
     /// The index of the main file among the files of all nodes.
@@ -54,8 +54,8 @@ enum Token {
 /// The maximum depth of includes and variable expansion. Anything deeper is assumed to be a cycle.
 const DEPTH_MAX: usize = 8;
 
-/// The number of bytes that variables and repeated includes may add beyond four times the input
-/// size.
+/// The limit on expansion by variables and repeated includes: the expanded text may be four times
+/// the input size plus this many bytes.
 const EXPANSION_BYTES_MAX: usize = 1 << 20;
 
 /// The maximum nesting of blocks, which bounds the parser's recursion. Real files nest up to five
@@ -110,8 +110,9 @@ pub(super) fn included<'a>(file: &File, all: &'a [File]) -> Vec<&'a File> {
 
 /// Returns the files that an `include` refers to.
 ///
-/// Files at the exact path take precedence. Otherwise, files match by base name, except those of
-/// another node and, for a wildcard, those that contain includes themselves.
+/// If there are files at the exact path, only those are returned. Otherwise, files are matched by
+/// base name. That match skips the files of other nodes. If the `include` has a wildcard, it also
+/// skips files that contain includes themselves.
 fn resolve_include<'a>(file: &File, written: &str, all: &'a [File]) -> Vec<&'a File> {
     let path = resolve_relative(&file.name, written);
     let folder = |path: &str| path.rsplit_once('/').map(|(folder, _)| folder.to_owned());
@@ -313,7 +314,8 @@ impl Reader<'_> {
             let key = match token {
                 Token::Close => return entries,
                 Token::Open => {
-                    // This block has no header, probably because of an incomplete copy.
+                    // Skip and report a `{` block that has no keyword in front of it, probably
+                    // because the file was copied incompletely.
                     self.at += 1;
                     let head = Entry { place: place.clone(), ..Entry::default() };
                     self.block(&head);
@@ -407,10 +409,10 @@ mod tests {
     fn variables_of_several_lines_and_unknown_ones_are_reported() {
         let text =
             "$A= \\\npriority 1\nvrrp_instance a {\nnotify ${B}/x\nnotify_stop ${_PWD}/y\n}\n";
-        let said = remarks(&[("keepalived.conf", text.to_owned())]);
-        assert!(said.contains(":1: a variable of several lines"), "{said}");
-        assert!(said.contains(":4: the name of this script has a variable"), "{said}");
-        assert!(!said.contains(":5: the name"), "{said}");
+        let output = remarks(&[("keepalived.conf", text.to_owned())]);
+        assert!(output.contains(":1: a variable of several lines"), "{output}");
+        assert!(output.contains(":4: the name of this script has a variable"), "{output}");
+        assert!(!output.contains(":5: the name"), "{output}");
     }
 
     #[test]

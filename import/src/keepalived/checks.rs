@@ -26,18 +26,19 @@ const PARAMETERS: [&str; 9] = [
     "user",
 ];
 
-/// The seconds added to a script's timeout to get the operation timeout. The default of 20 s is
-/// kept unless the sum is larger.
+/// The number of seconds added to a script's timeout to get the operation timeout. If the sum is 20
+/// s or less, the operation keeps the default timeout of 20 s.
 const OPERATION_MARGIN: u64 = 10;
 
 /// The maximum number of names with which a misspelled name is compared. This keeps the run time
 /// linear in the input.
 const SUGGESTIONS_MAX: usize = 100;
 
-/// The kind and name of a tracked object.
+/// The kind and name of something that keepalived tracks: a script, process, file or interface.
 pub(super) type Key = (Subject, String);
 
-/// The source of a tracked result that affects a group's placement.
+/// The cluster's replacement for a keepalived `track_…` entry: the check or file whose value
+/// affects a group's placement.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Source {
     /// The id of an `ocf:systole:check` resource.
@@ -50,7 +51,8 @@ pub(super) enum Source {
 #[derive(Debug)]
 pub(super) struct Resolved {
     pub(super) key: Key,
-    /// The command or path from the definition on the same node.
+    /// The script's command or the file's path, as defined in the same node's configuration as the
+    /// `track_…` entry.
     text: String,
     pub(super) weight: i32,
     pub(super) is_reversed: bool,
@@ -62,7 +64,8 @@ pub(super) struct Checks<'a> {
     files: &'a [File],
     ids: BTreeMap<Key, String>,
     purposes: BTreeMap<Key, Purpose>,
-    /// The pairs of group and script for which a service resource has been created.
+    /// Each group and tracking script for which the service that the script kept running has
+    /// already been added as a resource.
     services: BTreeSet<(String, Key)>,
     used: BTreeSet<Key>,
 }
@@ -126,8 +129,8 @@ impl<'a> Checks<'a> {
         near
     }
 
-    /// Returns the source of an entry's result, creating its check resource if necessary. Returns
-    /// `None` if there is no result to track.
+    /// Returns the check resource or file that replaces a `track_…` entry, creating the check
+    /// resource if necessary. Returns `None` if the entry is a script that does more than check.
     pub(super) fn source(
         &mut self,
         resolved: &Resolved,
@@ -241,7 +244,8 @@ impl<'a> Checks<'a> {
         id
     }
 
-    /// Reports the definitions that no instance tracks.
+    /// Reports the scripts, processes and files that are defined for tracking but that no VRRP
+    /// instance tracks.
     pub(super) fn finish(&self, plan: &mut Plan) {
         let unused = self.definitions.iter().filter(|(key, _)| !self.used.contains(*key));
         for definition in unused.flat_map(|(_, sides)| sides) {

@@ -24,7 +24,7 @@ pub(super) struct Notify {
     pub(super) user: String,
 }
 
-/// The notify scripts of an instance or a sync group, by key.
+/// The notify scripts of a VRRP instance or a sync group, by keyword, such as `notify_master`.
 pub(super) type Notifications = BTreeMap<String, Notify>;
 
 /// Parses `notify… COMMAND [USER [GROUP]]`.

@@ -12,7 +12,8 @@ use crate::plan::Plan;
 use crate::remark::{RemarkKind, SourceLocation};
 use crate::service::milliseconds;
 
-/// The default check interval of keepalived, which is also the shortest supported one.
+/// keepalived's default check interval in milliseconds, which is also the shortest one that the
+/// import supports.
 pub(super) const INTERVAL_MS: u64 = 1_000;
 
 /// A `vrrp_script`, a `vrrp_track_process` or a `track_file` in the file of one node.
@@ -64,7 +65,8 @@ impl Definition {
         definition
     }
 
-    /// Returns `true` if `other` is equivalent to this definition.
+    /// Returns `true` if `other` has the same command or path, interval, weight and parameters,
+    /// wherever it was defined.
     pub(super) fn is_equivalent_to(&self, other: &Self) -> bool {
         let effect = |one: &Self| (one.interval_ms, one.weight, one.is_reversed);
         effect(self) == effect(other)
@@ -109,8 +111,8 @@ impl Definition {
             }
             "file" => return value.clone_into(&mut self.text),
             "user" => ("user", Some(user(&entry.values, place, plan))),
-            // `init_fail` needs no translation. Every check counts as failed until its first
-            // result, which decides alone, as in keepalived.
+            // Ignore `init_fail`, because the check agent always behaves that way: a check counts
+            // as failed until its first run, whose result takes effect at once, as in keepalived.
             "init_fail" => return,
             "full_command" if self.parameters.contains_key("match") => return,
             "full_command" => ("match", Some("command".to_owned())),
@@ -163,13 +165,15 @@ impl Definition {
             "terminate_delay" => &["failures"],
             _ => &["successes", "failures"],
         };
-        // Processes are checked once per second, and the delay starts with the first result.
+        // Convert the delay to a number of consecutive check results. Processes are checked once
+        // per second, and one is added because the delay starts with the first result.
         self.parameters.extend(names.iter().map(|name| (*name, (seconds + 1).to_string())));
     }
 }
 
 fn script_line(entry: &Entry, plan: &mut Plan) -> String {
-    // This script is replaced by a service resource or dropped, so its syntax needs no remark.
+    // Do not report syntax problems in a script that restarts a service or stops keepalived,
+    // because such a script is replaced by a service resource or dropped.
     if matches!(purpose(&entry.text(), &[]), Purpose::RestartsService(_) | Purpose::StopsKeepalived)
     {
         return join(crate::text::shell_words(&entry.text()));

@@ -8,16 +8,16 @@ use super::instances::{Instance, SyncGroup};
 use crate::plan::Plan;
 use crate::remark::RemarkKind;
 
-/// The maximum cluster size, which also limits the number of definitions of one instance.
+/// The maximum cluster size, which also limits the number of definitions of one VRRP instance.
 const NODES_MAX: usize = 32;
 
-/// The instances that become one resource group.
+/// The VRRP instances that become one resource group.
 #[derive(Debug)]
 pub(super) struct Group {
     pub(super) name: String,
-    /// Each node's definition of the sync group. Empty for a single instance.
+    /// Each node's `vrrp_sync_group` definition. Empty if the group is a single VRRP instance.
     pub(super) sync: Vec<SyncGroup>,
-    /// For each instance, its definition on each node. Neither the outer nor any inner list is
+    /// For each VRRP instance, its definition on each node. Neither the outer nor any inner list is
     /// empty.
     pub(super) members: Vec<Vec<Instance>>,
 }
@@ -72,8 +72,8 @@ pub(super) fn build(instances: Vec<Instance>, sync: &[SyncGroup], plan: &mut Pla
     groups
 }
 
-/// Collects the per-node definitions of each instance. They are matched by a common address or,
-/// failing that, by router id and interface.
+/// Collects the per-node definitions of each VRRP instance. They are matched by a common address
+/// or, failing that, by router id and interface.
 fn match_instances(instances: Vec<Instance>, plan: &mut Plan) -> Vec<Vec<Instance>> {
     let mut pairs: Vec<Vec<Instance>> = Vec::new();
     let mut by_address = BTreeMap::<IpAddr, usize>::new();
@@ -83,7 +83,8 @@ fn match_instances(instances: Vec<Instance>, plan: &mut Plan) -> Vec<Vec<Instanc
         let router = (instance.router_id.clone(), instance.interface.clone(), is_ipv6);
         let lacks_file =
             |at: &usize| pairs[*at].iter().all(|side| side.origin.file != instance.origin.file);
-        // Users sometimes paste the files of both nodes into one.
+        // Also match two definitions from the same file, because users sometimes paste the
+        // configurations of both nodes into one file.
         let is_pasted = |at: &usize| {
             instance.origin.node.is_none()
                 && pairs[*at].len() < NODES_MAX

@@ -101,8 +101,8 @@ impl Instance {
         (self.nopreempt, self.preempt_delay_ms) = (false, 0);
     }
 
-    /// Tracks the instance's own interface and the interfaces of its addresses and routes. Losing
-    /// any of them is always a fault.
+    /// Adds the VRRP instance's own interface, and those of its addresses and routes, to the
+    /// tracked interfaces. Losing any of them always puts the instance into the fault state.
     fn track_needed_interfaces(&mut self, needs_own: bool, plan: &mut Plan) {
         let of_addresses = self.addresses.iter().filter(|line| !line.is_untracked);
         let of_addresses = of_addresses.filter_map(|line| line.address.interface.as_deref());
@@ -198,7 +198,8 @@ pub(super) struct SyncGroup {
     pub(super) name: String,
     pub(super) members: Vec<String>,
     pub(super) tracked: Vec<Tracked>,
-    /// `true` if the members' weighted scripts and files take effect.
+    /// `true` if the weights of scripts and files tracked by the member instances take effect
+    /// (`sync_group_tracking_weight`).
     pub(super) allows_weights: bool,
     pub(super) notifications: Notifications,
 }

@@ -12,7 +12,8 @@ macro_rules! check_keys {
     };
 }
 
-/// The valid keys of each block. A block without keys contains names or addresses.
+/// The valid keys of each block. If no keys are listed for a block, it contains names or addresses
+/// instead.
 const BLOCKS: &[(&str, &[&str])] = &[
     (
         "global_defs",
@@ -311,8 +312,8 @@ pub(super) fn is_block(key: &str, values: &[String]) -> bool {
     !of(key).is_empty() && (key != "host" || values.is_empty())
 }
 
-/// Returns `true` if `word` implies that the innermost open block lacks its closing brace, because
-/// it starts a block that belongs to an outer level.
+/// Returns `true` if `word` starts a block that belongs to an outer level. This means that the
+/// innermost open block is missing its closing brace.
 pub(super) fn implies_missing_brace(open: &[String], word: &str) -> bool {
     let Some((block, around)) = open.split_last() else { return false };
     let begins_block = BLOCKS.iter().any(|(name, _)| *name == word);
@@ -323,7 +324,8 @@ pub(super) fn implies_missing_brace(open: &[String], word: &str) -> bool {
 /// Splits an entry whose line contains several keys.
 pub(super) fn split_line(block: &str, mut entry: Entry) -> Vec<Entry> {
     let keys = of(block);
-    // The words of a command must not be mistaken for keys.
+    // Do not split a line that holds a command, because the command's words could be mistaken for
+    // keys.
     if ["script", "process", "misc_path"].contains(&entry.key.as_str()) && !entry.is_inline {
         return vec![entry];
     }
@@ -339,7 +341,7 @@ pub(super) fn split_line(block: &str, mut entry: Entry) -> Vec<Entry> {
             last.values.push(word);
         }
     }
-    // A block that follows the line belongs to the last key that can open one.
+    // If a block follows the line, attach it to the last key on the line that can open a block.
     let inside = std::mem::take(&mut all[0].children);
     let is_block = |entry: &Entry| BLOCKS.iter().any(|(name, _)| *name == entry.key);
     let owner = all.iter().rposition(is_block).unwrap_or(0);

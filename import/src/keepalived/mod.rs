@@ -31,21 +31,22 @@ use instances::{Instance, SyncGroup};
 pub(crate) use scripts::named as scripts_named;
 use tracking::Subject;
 
-/// The contents of the files of all nodes.
+/// The parsed keepalived configuration of all nodes.
 #[derive(Debug, Default)]
 struct Config {
     mail: Mail,
     definitions: BTreeMap<checks::Key, Vec<Definition>>,
     sync_groups: Vec<SyncGroup>,
     instances: Vec<Instance>,
-    /// The objects tracked by the instances read so far from the current file.
+    /// The scripts, processes, files and interfaces tracked by the VRRP instances read so far from
+    /// the current file.
     tracked_so_far: BTreeSet<checks::Key>,
     servers: Vec<VirtualServer>,
     /// The index in `servers` for each address and protocol.
     server_positions: BTreeMap<(String, Option<String>), usize>,
 }
 
-/// Imports the files of all nodes.
+/// Imports the keepalived.conf files of all nodes.
 pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
     let own: Vec<File> =
         files.iter().filter(|file| file.format == Format::Keepalived).cloned().collect();
@@ -92,7 +93,8 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
         for sides in &group.members {
             routes::create(&id, sides, plan);
         }
-        // Virtual servers with a firewall mark go into the first group.
+        // Add the virtual servers of this group's addresses. Those with a firewall mark have no
+        // address (`None`), and go into the first group.
         for ip in ips.into_iter().map(Some).chain([None]) {
             for server in servers.remove(&ip).unwrap_or_default() {
                 server.create(Some(&id), plan);
@@ -291,14 +293,16 @@ fn form_cluster(
     plan: &mut Plan,
 ) {
     let pairs = || groups.iter().flat_map(|group| &group.members);
-    // keepalived considered a peer lost after slightly more than three advertisement intervals.
+    // Derive the corosync token timeout from the advertisement interval. keepalived considered a
+    // peer lost after slightly more than three intervals.
     let token = pairs().flatten().map(|instance| instance.advert_ms * 3).min();
     let place: SourceLocation = files.first().map(|file| file.place(0)).unwrap_or_default();
     if files.len() == 1 && pairs().all(|sides| sides.len() == 1) {
         let text = "this is the file of one node: import that of the other node, too, 'pcs import NODE=FILE NODE=FILE'";
         plan.remark(RemarkKind::Todo, &place, text);
     }
-    // With a token below one second, a busy node could be mistaken for a lost one.
+    // Raise the token timeout to at least one second. Otherwise a busy node could be mistaken for a
+    // lost one.
     let token = token.map(|ms| ms.max(corosync_conf::TOKEN_MS_SAFE));
     if named.len() < 2 {
         if !plan.facts.has_cluster {

@@ -1,8 +1,8 @@
 //! Places a group on the node that keepalived would have made master, and arranges for its notify
 //! scripts to run.
 //!
-//! Location rules and stickiness suffice for most instances. The others get a clone of
-//! `ocf:systole:vrrp`, which computes the priority on each node.
+//! Location rules and stickiness are enough for most VRRP instances. The other instances get a
+//! clone of `ocf:systole:vrrp`, which computes the priority on each node.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,8 +20,8 @@ use crate::step::{Constraint, NewResource, pairs};
 /// The stickiness that emulates `nopreempt`. It exceeds any difference between priorities.
 const STICKINESS: u32 = 1_000;
 
-/// The effect of a tracked result on the priority. With weight 0, a failure causes the VRRP fault
-/// state.
+/// The effect of a tracked check or file on a node's VRRP priority. With weight 0, a failure causes
+/// the VRRP fault state.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct TrackEffect {
     source: Source,
@@ -29,10 +29,10 @@ struct TrackEffect {
     is_reversed: bool,
 }
 
-/// One node's configuration of a group.
+/// One node's keepalived settings for the VRRP instances that become one resource group.
 #[derive(Debug)]
 struct NodeConfig<'a> {
-    /// The group's first instance, whose priority applies to the whole group.
+    /// The group's first VRRP instance, whose priority applies to the whole group.
     instance: &'a Instance,
     effects: Vec<TrackEffect>,
     nopreempt: bool,
@@ -40,8 +40,8 @@ struct NodeConfig<'a> {
 }
 
 impl<'a> NodeConfig<'a> {
-    /// Collects everything that the group's instances track on the node that defines
-    /// `group.members[0][column]`.
+    /// Collects the checks and files that the group's VRRP instances track on one node. `column`
+    /// selects the node, as an index into `group.members[0]`.
     fn read(
         id: &str,
         group: &'a Group,
@@ -118,15 +118,19 @@ impl<'a> NodeConfig<'a> {
     }
 }
 
-/// Returns an instance's definition in the given file. A file that contains several nodes lists
-/// them in the same order for each instance.
+/// Returns the definition of a VRRP instance that comes from the file with index `file`, among its
+/// per-node definitions `sides`.
+///
+/// If that file holds several nodes, `column` selects one, because the nodes appear in the same
+/// order for each instance.
 fn in_file(sides: &[Instance], column: usize, file: usize) -> Option<&Instance> {
     let is_there = |side: &&Instance| side.origin.file == file;
     sides.get(column).filter(is_there).or_else(|| sides.iter().find(is_there))
 }
 
 impl TrackEffect {
-    /// Returns the change in priority while the weight applies.
+    /// Returns the amount by which this entry changes the VRRP priority when it takes effect: its
+    /// weight, negated for `reverse`.
     fn change(&self) -> i32 {
         if self.is_reversed { -self.weight } else { self.weight }
     }
@@ -177,8 +181,8 @@ pub(super) fn create(
         sides.iter().map(|side| side.effects.iter().collect()).collect();
     let has_scripts = group.sync.iter().any(|sync| !sync.notifications.is_empty())
         || group.members.iter().flatten().any(|instance| !instance.notifications.is_empty());
-    // With rules alone, the group would start on the node whose checks finish first, and stay
-    // there.
+    // A `nopreempt` group with checks needs the `ocf:systole:vrrp` agent to choose its node. With
+    // location rules alone, it would start on the node whose checks finish first, and stay there.
     let needs_election = first.nopreempt
         && !check_clones(&sides).is_empty()
         && sides.iter().all(|side| side.instance.origin.node.is_some());
@@ -188,8 +192,8 @@ pub(super) fn create(
         && sides.iter().all(|side| side.fits_rules() && side.nopreempt == first.nopreempt);
     let stays = fits_rules && first.nopreempt;
     service::set_stickiness(id, if stays { STICKINESS } else { 0 }, plan);
-    // A fault that all nodes track always becomes a rule, because a rule reacts slightly sooner
-    // than the agent.
+    // Even if `ocf:systole:vrrp` computes the priority, use a location rule for a check with weight
+    // 0 that all nodes track, because a rule reacts slightly sooner than that agent.
     let is_rule = |effect: &&TrackEffect| {
         fits_rules || (effect.weight == 0 && sets.iter().all(|set| set.contains(effect)))
     };
@@ -219,8 +223,8 @@ fn check_clones(sides: &[NodeConfig<'_>]) -> BTreeSet<String> {
     clones.collect()
 }
 
-/// Bans the group from nodes that lack the instance, and reports priorities that cannot be
-/// imported.
+/// Bans the group from nodes whose keepalived.conf lacks its VRRP instance, and reports priorities
+/// that cannot be imported.
 fn report_nodes(
     id: &str,
     group: &Group,
@@ -269,8 +273,9 @@ struct Notifier<'a> {
     notifications: &'a Notifications,
 }
 
-/// Creates an `ocf:systole:vrrp` clone for each instance or sync group with notify scripts. One
-/// clone also publishes the score, based on the first instance's priority.
+/// Creates an `ocf:systole:vrrp` clone for each VRRP instance or sync group with notify scripts.
+/// One clone also publishes each node's priority for the group's location rule, based on the first
+/// instance.
 fn create_agents(id: &str, group: &Group, sides: &[NodeConfig<'_>], plan: &mut Plan) {
     let has_scripts =
         |member: &[Instance]| member.iter().any(|side| !side.notifications.is_empty());
@@ -305,7 +310,8 @@ fn create_agents(id: &str, group: &Group, sides: &[NodeConfig<'_>], plan: &mut P
     }
 }
 
-/// The duties of an `ocf:systole:vrrp` clone besides running notify scripts.
+/// The options of an `ocf:systole:vrrp` clone: whether it publishes the node's priority as a
+/// location score, and whether it stands for a sync group.
 #[derive(Clone, Copy)]
 struct Role {
     scores: bool,
@@ -366,10 +372,12 @@ fn parameters(
     };
     let is_named = sides.iter().all(|side| side.instance.origin.node.is_some());
     add("priority", &|side, own| match (&side.instance.origin.node, sides.len()) {
-        // The other nodes are unknown and keep the default priority.
+        // Only one node's file was imported, so set the priority for that node alone. The other
+        // nodes keep the default.
         (Some(node), 1) => format!("@{node}={}", own.priority),
         _ if is_named => own.priority.to_string(),
-        // `report_nodes` asks the user to name the nodes.
+        // Leave the priority unset, because it is unknown which node each file belongs to.
+        // `report_nodes` asks the user to name them.
         _ => String::new(),
     });
     add("track", &|side, _| side.tracked(false));

@@ -129,7 +129,7 @@ impl Route {
         options.push((name.to_owned(), value.to_owned()));
     }
 
-    /// Applies the device in `via A or B dev D` to both next hops.
+    /// Copies the device `D` to both next hops if the route has the form `via A or B dev D`.
     fn share_device(&mut self) {
         if self.options.extract_if(.., |(name, _)| name == "or").count() > 0 {
             for device in self.options.extract_if(.., |(name, _)| name == "dev") {
@@ -177,8 +177,8 @@ fn is_destination(word: &str) -> bool {
     word == "default" || word.split('/').next().is_some_and(is_ip)
 }
 
-/// Adds the routes of an instance to a group. Routes from different nodes are matched by
-/// destination, in order of appearance.
+/// Adds the routes of a VRRP instance to a group. `sides` holds the instance's definition on each
+/// node. Routes from different nodes are matched by destination, in order of appearance.
 pub(super) fn create(group: &str, sides: &[Instance], plan: &mut Plan) {
     let mut rows: Vec<Vec<Option<&Route>>> = Vec::new();
     let mut rows_by_destination = std::collections::BTreeMap::<&str, Vec<usize>>::new();

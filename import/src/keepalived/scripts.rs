@@ -17,7 +17,8 @@ pub(super) enum Purpose {
     Unknown,
 }
 
-/// The command fragments that test for a service, and are followed by its name.
+/// The command fragments that check whether a service is running. In a script, the service's name
+/// follows the fragment.
 const CHECK_COMMANDS: [&str; 8] = [
     "killall -0",
     "pidof",
@@ -29,8 +30,8 @@ const CHECK_COMMANDS: [&str; 8] = [
     "pkill -0",
 ];
 
-/// Services that commonly run behind keepalived. As a last resort, a script is assumed to be about
-/// the first of these that it mentions.
+/// Services that commonly run behind keepalived. If nothing else shows which service a script
+/// checks, the import assumes the first service in this list that the script mentions.
 const SERVICES: [&str; 18] = [
     "haproxy",
     "nginx",
@@ -136,7 +137,7 @@ fn restarts(text: &str) -> bool {
     commands(text).filter_map(started_service).any(|name| !name.contains("keepalived"))
 }
 
-/// Returns the service that a script starts or checks.
+/// Returns the name of the service that a shell script starts or checks.
 fn service(text: &str) -> Option<String> {
     let name_of = |word: &str| {
         let word = word.trim_matches(|c: char| !c.is_alphanumeric());

@@ -14,7 +14,7 @@ use crate::service::{self, duration, endpoint, is_ip, milliseconds};
 use crate::step::quote;
 use crate::text::shell_words;
 
-/// The maximum number of addresses in a range, which equals a `/24` network.
+/// The maximum number of addresses in a range, which is the size of a `/24` network.
 const RANGE_MAX: u32 = 256;
 
 /// The default check interval if `delay_loop` is not set.

@@ -7,7 +7,7 @@ use super::values::report_surplus;
 use crate::plan::Plan;
 use crate::remark::{RemarkKind, SourceLocation};
 
-/// The kind of a tracked object. Each kind has its own namespace.
+/// The kind of thing that a keepalived `track_…` block lists. Each kind has its own namespace.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Subject {
     Interface,
@@ -46,7 +46,8 @@ impl Subject {
     }
 }
 
-/// An entry of a `track_…` block. Unset options default to those of the object's definition.
+/// An entry of a `track_…` block. An option that the entry does not set is taken from the
+/// definition of the tracked object, such as a script.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Tracked {
     pub(super) place: SourceLocation,
@@ -57,7 +58,8 @@ pub(super) struct Tracked {
 }
 
 impl Tracked {
-    /// Creates an entry for an interface whose loss is a fault.
+    /// Creates a tracking entry without a weight for an interface, so that losing the interface
+    /// causes the VRRP fault state.
     pub(super) fn interface(name: &str, place: &SourceLocation) -> Self {
         let (place, name) = (place.clone(), name.to_owned());
         Self { place, subject: Subject::Interface, name, weight: None, is_reversed: None }

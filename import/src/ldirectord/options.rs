@@ -102,7 +102,7 @@ impl Options {
     }
 }
 
-/// The unconverted section of one virtual server.
+/// One `virtual=` section of ldirectord.cf, with its options as parsed.
 #[derive(Clone, Debug)]
 pub(super) struct Section {
     pub(super) place: SourceLocation,

@@ -26,7 +26,8 @@ pub(super) fn host_and_port(text: &str) -> (String, Option<String>) {
     }
 }
 
-/// Parses the address of a virtual server: a host and a port, or a firewall mark.
+/// Parses the address of a virtual server into a host and a port. For a firewall mark, the host is
+/// `None` and the mark takes the place of the port.
 pub(super) fn service(text: &str) -> Option<(Option<String>, String)> {
     if text.parse::<u32>().is_ok() {
         return Some((None, text.to_owned()));
@@ -35,7 +36,7 @@ pub(super) fn service(text: &str) -> Option<(Option<String>, String)> {
     Some((Some(host), port?))
 }
 
-/// Adds the real servers of a section.
+/// Adds the real servers from the `real=` lines of `section` to `server`.
 pub(super) fn add(
     server: &mut VirtualServer,
     section: &Section,

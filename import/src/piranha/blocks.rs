@@ -96,7 +96,7 @@ impl Block {
         found.map_or(&self.place, |(.., place)| place)
     }
 
-    /// Adds a remark for each key that the import has not read.
+    /// Adds a message for the user about each key of this block that the import has not read.
     pub(super) fn report_unused(&self, plan: &mut Plan) {
         let used = self.used.borrow();
         for (key, _, place) in self.values.iter().filter(|(key, ..)| !used.contains(key)) {
@@ -158,7 +158,8 @@ pub(super) fn read(file: &File, plan: &mut Plan) -> Block {
         let head = text.split(['{', ' ', '\t']).next().unwrap_or_default();
         let is_block = ["virtual", "failover", "server"].contains(&head) && !text.contains('=');
         if is_block {
-            // Services cannot be nested, and neither can servers.
+            // Close any block that is still open at this depth, because `virtual` and `failover`
+            // blocks cannot be nested, and neither can `server` blocks.
             let depth = if head == "server" { 2 } else { 1 };
             while open.len() > depth {
                 let name = open.last().map(|block| block.name.clone()).unwrap_or_default();
@@ -221,19 +222,21 @@ fn value(open: &mut [Block], text: &str, place: &SourceLocation, plan: &mut Plan
     }
     let mut values = shell_words(rest);
     if matches!(key, "address" | "nat_router") {
-        // Both values may be inside one pair of quotes.
+        // Split the values at whitespace, because the address and its interface may be inside one
+        // pair of quotes.
         values =
             values.iter().flat_map(|value| value.split_whitespace()).map(str::to_owned).collect();
     }
     let count = match key {
         "address" if block.kind == "server" => 1,
         "address" | "nat_router" => 2,
-        // A command may have been written without quotes.
+        // Accept any number of words, because a command may have been written without quotes.
         "start_cmd" | "stop_cmd" | "send_program" | "active_cmd" | "inactive_cmd" => usize::MAX,
         _ => 1,
     };
     if count == usize::MAX {
-        // The shell that runs the command would ignore everything from `#` on.
+        // Drop everything from a word that starts with `#`, as the shell that runs the command
+        // would.
         let comment = values.iter().position(|word| word.starts_with('#'));
         values.truncate(comment.unwrap_or(count));
     }

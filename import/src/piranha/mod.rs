@@ -13,8 +13,8 @@ use crate::service::{self, Address, duration, endpoint, milliseconds, prefix};
 use crate::step::{Constraint, quote};
 use blocks::Block;
 
-/// The location score of the primary. It is lower than the stickiness, so resources do not fail
-/// back.
+/// The location score for Piranha's `primary` node. It is lower than `STICKINESS`, so resources do
+/// not fail back.
 const PREFERENCE: &str = "50";
 const STICKINESS: u32 = 100;
 
@@ -86,8 +86,8 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
     }
 }
 
-/// Adds the steps that form the cluster if the node names are known. Returns the name of the
-/// primary.
+/// Adds the import steps that form the cluster if the node names are known. Returns the name of
+/// Piranha's `primary` node.
 fn form_cluster(config: &Block, names: &Names, plan: &mut Plan) -> Option<String> {
     let primary = config.get("primary").unwrap_or_default();
     let backup = config.get("backup").filter(|address| *address != "0.0.0.0");
@@ -296,7 +296,8 @@ fn check(block: &Block, port: &str, plan: &mut Plan) -> Check {
     if block.get("send_program").is_some() {
         let program = block.command("send_program");
         let Some(expected) = expect else { return Check::new(format!("command:{program}")) };
-        // Piranha required the output to match exactly.
+        // Compare the program's whole output with the `expect` text, because Piranha required an
+        // exact match.
         let quoted = expected.replace('\'', "'\"'\"'");
         return Check::new(format!("command:test \"$({program})\" = '{quoted}'"));
     }
@@ -322,7 +323,8 @@ fn check(block: &Block, port: &str, plan: &mut Plan) -> Check {
     }
     let mut check = Check::new(format!("http:{path}"));
     match expect {
-        // Piranha compared only the text and ignored the status code.
+        // Accept any HTTP status, because Piranha compared only the response text and ignored the
+        // status code.
         None | Some("HTTP") => check.options.push(("status", "any".to_owned())),
         Some(text) if text.starts_with("HTTP") => {
             let code = text.split_whitespace().find(|word| {

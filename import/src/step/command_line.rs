@@ -25,18 +25,21 @@ pub struct CommandLine {
 }
 
 impl CommandLine {
-    /// Creates a command from a program and the words of a subcommand.
+    /// Creates a command line from a program and the words of its subcommand, such as
+    /// `resource create`.
     pub(super) fn new(program: &'static str, subcommand: &str) -> Self {
         let (words, subject) = (Vec::new(), String::new());
         Self { program, words, subject, keywords: &[], ambiguous_word: None }.syntax(subcommand)
     }
 
-    /// Sets the prefix of the shell variables for the options that follow.
+    /// Sets the prefix for the names of the shell variables that stand in for secrets in options
+    /// appended later.
     pub(super) fn about(self, subject: &str) -> Self {
         Self { subject: subject.to_owned(), ..self }
     }
 
-    /// Sets the keywords that the names that follow must differ from.
+    /// Sets the words that the program would read as keywords. A name appended later that equals
+    /// one of them is recorded as ambiguous.
     pub(super) fn reserving(self, keywords: &'static [&'static str]) -> Self {
         Self { keywords, ..self }
     }
@@ -105,7 +108,7 @@ impl CommandLine {
         }
     }
 
-    /// Returns a valid shell variable name for an option that is unique within this command.
+    /// Returns a valid shell variable name for `option`. The name is unique within this command.
     fn free_variable(&self, option: &str) -> String {
         let start = if self.subject.starts_with(|c: char| c.is_ascii_digit()) { "_" } else { "" };
         let name = format!("{start}{}_{option}", self.subject);
@@ -120,8 +123,8 @@ impl CommandLine {
         free
     }
 
-    /// Returns the first name that the program would read as a keyword or an option. Such a command
-    /// does not do what its step does.
+    /// Returns the first name on this command line that the program would misread as a keyword or
+    /// an option. If there is one, running the printed command would not have the intended effect.
     pub fn ambiguous_word(&self) -> Option<&str> {
         self.ambiguous_word.as_deref()
     }

@@ -19,10 +19,11 @@ pub(crate) use command_line::{has_secret, quote};
 pub use constraint::{Constraint, SetKind};
 pub(crate) use resource::NewResource;
 
-/// The agent that synchronises connections between directors.
+/// The resource agent that copies IPVS connections between load balancing nodes.
 pub const CONNECTIONS_AGENT: &str = "ocf:systole:connections";
 
-/// One request of an import. [`Step::command_line`] returns the equivalent command.
+/// One configuration change that an import produces. [`Step::command_line`] returns the equivalent
+/// command.
 #[derive(Clone, Debug)]
 pub enum Step {
     Hosts(HostStep),
@@ -90,7 +91,7 @@ pub enum Step {
         roles: Vec<String>,
     },
     CreateAlert(AlertSettings),
-    /// Adds a recipient. `number` counts the recipients of the alert from 1.
+    /// Adds a recipient to an alert. `number` counts that alert's recipients from 1.
     AddRecipient {
         alert: String,
         number: usize,
@@ -104,7 +105,7 @@ pub enum Step {
     },
 }
 
-/// A request that forms the cluster.
+/// A step that creates the cluster on its hosts, such as authenticating, setting up or starting.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum HostStep {
     /// Authenticates to hosts. A host without an address is reached by its name.
@@ -149,7 +150,7 @@ pub enum NodeSetting {
     Utilization(Pairs),
 }
 
-/// The part of the setup that a step changes.
+/// The part of the cluster setup that an import step changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scope {
     /// The step forms the cluster.

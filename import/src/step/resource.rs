@@ -3,7 +3,7 @@
 use pcs::resource::create::{Request, Target};
 use pcs::resource::group::InsertPosition;
 
-/// The monitor interval for resources that the old software did not monitor.
+/// The monitor interval for resources that the imported configuration did not monitor.
 const MONITOR_INTERVAL: &str = "10s";
 
 /// A resource to create.

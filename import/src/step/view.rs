@@ -16,7 +16,8 @@ use super::{HostStep, NodeSetting, OptionSection, Step};
 const CREATE_KEYWORDS: [&str; 8] =
     ["op", "meta", "clone", "promotable", "bundle", "group", "before", "after"];
 
-/// The subcommands of `pcs constraint location`, which take the position of the resource.
+/// The subcommands of `pcs constraint location`. They appear at the same position on the command
+/// line as the resource id.
 const LOCATION_COMMANDS: [&str; 6] = ["add", "config", "show", "list", "delete", "remove"];
 
 fn pcs(subcommand: &str) -> CommandLine {
@@ -135,7 +136,8 @@ fn resource(subcommand: &str, request: &Request) -> CommandLine {
     let mut previous = None;
     for operation in &request.operations {
         let name = nvset::get(operation, "name").unwrap_or_default();
-        // The monitors for the roles of a clone share one `op`.
+        // Write the keyword `op` before each operation, except that a clone's consecutive
+        // operations of one name, such as its per-role monitors, share one.
         if previous.replace(name) != Some(name) || !is_clone {
             command = command.syntax("op");
         }
@@ -181,7 +183,8 @@ fn subject_text(subject: &Subject) -> String {
     }
 }
 
-/// Returns a resource id as the first argument of `pcs constraint location`.
+/// Formats a resource id as the first argument of `pcs constraint location`. An id that equals a
+/// subcommand gets the prefix `resource%`.
 fn resource_text(id: &str) -> String {
     if LOCATION_COMMANDS.contains(&id) { format!("resource%{id}") } else { id.to_owned() }
 }

@@ -20,7 +20,7 @@ use crate::web_server::WebServer;
 /// The default number of servers to check.
 const SERVERS: u32 = 2000;
 
-/// The virtual address of the Systole director.
+/// The virtual address of Systole's load balancer.
 const DIRECTOR_ADDRESS: Ipv4Addr = Ipv4Addr::new(172, 25, 0, 100);
 
 /// The real servers, shared by Systole and keepalived.
@@ -64,8 +64,8 @@ pub(crate) fn run(
     Ok(())
 }
 
-/// Measures the CPU time of the health checks. A single socket in the lab acts as all servers, by
-/// listening on a whole network.
+/// Measures the CPU time of the load balancer's health checks. A single socket acts as all real
+/// servers, by listening on a whole network.
 fn checks(cluster: &Cluster, options: &Options, table: &mut Table) -> Result<(), LabError> {
     ip("route add local 10.99.0.0/16 dev lo")?;
     for host in 0..2 {
@@ -100,12 +100,13 @@ fn checks(cluster: &Cluster, options: &Options, table: &mut Table) -> Result<(),
 }
 
 /// Steers the processing of received packets to the second CPU, as a network card would. The
-/// servers share this kernel, so their work would otherwise be charged to the director.
+/// simulated web servers share this kernel, so their work would otherwise be charged to the load
+/// balancer process.
 fn steer_to_second_cpu(host: &Host) -> Result<(), LabError> {
     if std::thread::available_parallelism().map_or(1, usize::from) < 2 {
         return Ok(());
     }
-    // The lab's own network devices only appear in a newly mounted sysfs.
+    // Mount a new sysfs first, because only there do the devices of this network namespace appear.
     let steer = "mount -t sysfs lab /sys && for queue in /sys/class/net/p*/queues/rx-0/rps_cpus; do \
                  echo 2 > $queue || exit; done";
     run_program("sh", &["-c", steer])?;
@@ -156,7 +157,8 @@ fn lost_servers(
             let took = noticed.duration_since(died_at).unwrap_or_default();
             table.row("keepalived_notices_server_ms").add_ms(took);
         }
-        // The deciding check starts at most two intervals after the server stops.
+        // Wait until three check intervals after the server stopped. The check that marks it as
+        // down starts within two.
         pause((INTERVAL * 3).saturating_sub(died.elapsed()));
         let last = client.last_failure(died).ok_or_else(|| failed("no request has failed"))?;
         table.row("requests_fail_for_ms").add_ms(last - died);
@@ -208,7 +210,8 @@ fn lost_directors(
         )?;
         let outage = lose_power(cluster, DIRECTOR_ADDRESS, home, after)?;
         table.row(&format!("address_outage{suffix}_ms")).add_ms(outage);
-        // The first check of the unreachable server is still running.
+        // Count the failed requests right after the failover, while the new load balancer's first
+        // check of an unreachable server may still be running.
         let failures =
             (0..10).filter(|_| fetch_page(SocketAddrV4::new(DIRECTOR_ADDRESS, 80).into()).is_err());
         table
@@ -223,8 +226,8 @@ fn lost_directors(
     Ok(())
 }
 
-/// Returns keepalived's advertisement interval. Three missed advertisements correspond to one
-/// token.
+/// Returns keepalived's advertisement interval: a third of the corosync token timeout, because
+/// keepalived fails over after three missed advertisements.
 fn advertisements(options: &Options) -> Duration {
     Duration::from_millis(options.token_ms.unwrap_or(3000) / 3)
 }

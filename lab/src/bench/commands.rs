@@ -26,8 +26,8 @@ const READ_ONLY: &[(&str, &str)] = &[
     ("pcs_property_same", "pcs property set maintenance-mode=false"),
 ];
 
-/// The commands that change the configuration or depend on such a change. In this order, they
-/// restore the initial state.
+/// The benchmarked commands that change the configuration or depend on such a change. Run in this
+/// order, they leave the configuration as it was.
 const CHANGES: &[(&str, &str)] = &[
     ("pcs_property_set", "pcs property set cluster-recheck-interval=10min"),
     ("pcs_property_unset", "pcs property unset cluster-recheck-interval"),
@@ -63,7 +63,8 @@ pub(crate) fn run(cluster: &Cluster, options: &Options, table: &mut Table) -> Re
     until_idle(cluster, 0)?;
     let last = cluster.lab.hosts().last().map(|host| host.name().to_owned()).unwrap_or_default();
     for _ in 0..options.runs {
-        // This is the lab's overhead for each command: entering the host and starting a shell.
+        // Measure the overhead of any command, which is entering the simulated host and starting a
+        // shell, so that it can be subtracted.
         let entry = cluster.must(0, "true")?.took;
         table.row("nothing_ms").add_ms(entry);
         let mut measure = |name: &str, line: &str| -> Result<(), LabError> {
@@ -82,7 +83,8 @@ pub(crate) fn run(cluster: &Cluster, options: &Options, table: &mut Table) -> Re
         )?;
         for (name, line) in CHANGES.iter().chain(MOVES) {
             measure(name, line)?;
-            // The resulting transition must not delay the next command.
+            // Wait until the cluster has finished reacting, so that it does not delay the next
+            // command.
             until_idle(cluster, 0)?;
         }
     }
@@ -109,6 +111,7 @@ fn serve_many(cluster: &Cluster, count: u32, monitors_s: u32) -> Result<(), LabE
         let file = format!("/run/{section}.xml");
         cluster.must(0, &format!("cibadmin --replace --scope {section} --xml-file {file}"))?;
     }
-    // The start time is not recorded here, because the `scale` benchmark measures it.
+    // Discard the timings of this wait, because the `scale` benchmark measures how long resources
+    // take to start.
     wait_all_started(cluster, count, Instant::now(), &mut Table::default())
 }

@@ -50,7 +50,8 @@ pub(super) fn failover(
     }
 }
 
-/// Measures the same outage with keepalived on the first two hosts, after the cluster has stopped.
+/// Stops the cluster, and measures how long an address served by keepalived on the first two hosts
+/// is unreachable after a power loss.
 fn keepalived_failover(
     cluster: &mut Cluster,
     options: &Options,
@@ -62,8 +63,8 @@ fn keepalived_failover(
         keepalived::set_up(cluster, host, &keepalived::address_configuration(priority, interval))?;
     }
     for run in 0..options.runs {
-        // The other host must have become the backup first. Each run fails at a different point in
-        // the interval.
+        // Wait a second before the power loss, so that the other host has become the VRRP backup.
+        // Add a different fraction of the advertisement interval in each run.
         let phase = interval * u32::from(run) / u32::from(options.runs);
         let outage = keepalived::outage(cluster, 0, Duration::from_secs(1) + phase)?;
         table.row("keepalived_outage_ms").add_ms(outage);
@@ -78,7 +79,8 @@ fn home(cluster: &Cluster, observer: usize) -> Result<usize, LabError> {
     cluster.host_of(observer, "ClusterIP")?.ok_or_else(|| failed("the address runs nowhere"))
 }
 
-/// Moves the address to the requested kind of node if necessary, and returns that node's index.
+/// Moves the floating address to the DC or to another node, as `wanted` requires. Returns the index
+/// of the node that then holds it.
 fn choose_holder(
     cluster: &Cluster,
     wanted: Holder,

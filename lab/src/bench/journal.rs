@@ -11,7 +11,7 @@ use crate::console::pause;
 use crate::error::LabError;
 use crate::hosts::Host;
 
-/// The events per second to which the result is scaled.
+/// The event rate, per second, for which the benchmark reports the CPU cost.
 const RATE: f64 = 50.0;
 
 /// The duration of each CPU time measurement.
@@ -22,8 +22,9 @@ const REFRESH_EVERY: Duration = Duration::from_millis(100);
 
 const EVENTS: &str = "cat /var/lib/pacemaker/events/* | wc -l";
 
-/// Reprobes a resource repeatedly, and measures a node that is not the DC and does not run the
-/// resource. The result is an upper bound, because that node also applies status updates.
+/// Reprobes a resource repeatedly, and measures the CPU time that the resulting events cost on a
+/// node that is not the DC and does not run the resource. The result is an upper bound, because
+/// that node also applies status updates.
 pub(crate) fn run(cluster: &Cluster, options: &Options, table: &mut Table) -> Result<(), LabError> {
     cluster.start_all()?;
     cluster.must(0, "pcs property set stonith-enabled=false")?;

@@ -10,7 +10,7 @@ use crate::error::LabError;
 /// The address that keepalived serves.
 pub(super) const ADDRESS: Ipv4Addr = Ipv4Addr::new(172, 25, 0, 101);
 
-/// The priorities of the preferred host and of the other one.
+/// The VRRP priorities of the two keepalived hosts, preferred host first.
 pub(super) const PRIORITIES: [u32; 2] = [101, 100];
 
 pub(super) fn is_installed() -> bool {

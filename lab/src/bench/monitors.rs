@@ -18,7 +18,8 @@ const ADDRESSES: u32 = 1000;
 /// The duration of each CPU time measurement.
 const WINDOW: Duration = Duration::from_secs(10);
 
-/// Puts all addresses on the first host and measures its executor, agents included.
+/// Runs many IP address resources on the first host, and measures the CPU usage of its executor
+/// (`systole lrmd`), agents included.
 pub(crate) fn run(cluster: &Cluster, options: &Options, table: &mut Table) -> Result<(), LabError> {
     let count = options.resources.unwrap_or(ADDRESSES);
     cluster.start_all()?;

@@ -1,4 +1,4 @@
-//! The command line of `systole bench`, and the settings that follow from it.
+//! The command-line options of `systole bench`, and the settings derived from them.
 
 use std::time::Duration;
 
@@ -85,7 +85,7 @@ pub(crate) enum Holder {
     Other,
 }
 
-/// A token timeout in milliseconds, or `None` for the machine's default.
+/// The corosync token timeout in milliseconds, or `None` to keep the default.
 #[derive(Clone, Copy, Debug)]
 struct Token(Option<u64>);
 
@@ -105,7 +105,8 @@ pub(crate) struct Options {
     pub(crate) own_agents: bool,
     pub(crate) holder: Holder,
     pub(crate) fencing: bool,
-    /// The `advert_int` of the keepalived setup with which `failover` is compared.
+    /// The `advert_int` that keepalived uses when the `failover` benchmark compares Systole with
+    /// it.
     pub(crate) keepalived_interval: Option<Duration>,
     pub(crate) resources: Option<u32>,
     pub(crate) monitors_s: u32,

@@ -39,7 +39,8 @@ pub struct AgentTraits {
     pub parameters: Vec<ParameterTraits>,
 }
 
-/// The digests of one operation.
+/// The digests of one operation's parameters, from which the scheduler detects configuration
+/// changes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Digests {
     pub(crate) all: String,

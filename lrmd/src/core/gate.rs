@@ -1,17 +1,21 @@
-//! Accepts or refuses commands based on their authority and on quorum.
+//! Refuses commands from an outdated DC, and commands that could activate a resource without
+//! quorum.
+//!
+//! Each command carries an `Authority`, a number that grows with each new DC and with each command.
 
 use model::{Authority, OperationName};
 
 /// The reason for refusing a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Refusal {
-    /// The command's authority is lower than the highest seen.
+    /// The command is older than one already seen, so it may come from a DC that has been replaced.
     StaleAuthority,
     /// The command could activate a resource, and this node's partition has no quorum.
     Inquorate,
 }
 
-/// The authority and quorum check that every command from a DC must pass.
+/// The checks that every command from a DC must pass: it is not older than one already seen, and it
+/// activates no resource without quorum.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Gate {
     highest: Authority,
@@ -19,7 +23,8 @@ pub(crate) struct Gate {
 }
 
 impl Gate {
-    /// Returns the highest authority seen.
+    /// Returns the `Authority` (the DC's election term and command number) of the newest command
+    /// seen.
     pub(crate) fn highest(&self) -> Authority {
         self.highest
     }
@@ -29,21 +34,23 @@ impl Gate {
         self.quorate = quorate;
     }
 
-    /// Restores the highest authority seen by a previous executor.
+    /// Restores the newest DC election term that a previous executor process saw, so that commands
+    /// from older DCs are still refused.
     pub(crate) fn restore(&mut self, authority: Authority) {
         self.highest = self.highest.max(authority);
     }
 
-    /// Resets the highest authority, because the replicated log that it came from is no longer
-    /// valid.
+    /// Forgets the newest DC election term and command number seen, so that any DC is accepted.
+    /// Used when the replicated log that numbered those terms has been discarded.
     pub(crate) fn reset_authority(&mut self) {
         self.highest = Authority::default();
     }
 
-    /// Accepts a join unless a later generation or term has been seen.
+    /// Accepts a DC's request to join, unless a command from a newer DC has been seen.
     ///
-    /// A join starts at sequence 0, so the sequence is ignored to let the same DC rejoin. The
-    /// highest authority never decreases.
+    /// Only the `generation` and `term` of `authority`, which identify the DC's time in office, are
+    /// compared. A join always has sequence number 0, so comparing that too would keep the same DC
+    /// from joining again. The stored maximum never decreases.
     pub(crate) fn join(&mut self, authority: Authority) -> Result<(), Refusal> {
         if (authority.generation, authority.term) < (self.highest.generation, self.highest.term) {
             return Err(Refusal::StaleAuthority);
@@ -52,8 +59,8 @@ impl Gate {
         Ok(())
     }
 
-    /// Accepts a command unless its authority is stale. Quorum is not checked, so this suits safe
-    /// commands such as cancel and forget.
+    /// Accepts a command unless it is older than one already seen. Quorum is not checked, so this
+    /// suits commands that start nothing, such as cancel and forget.
     pub(crate) fn command(&mut self, authority: Authority) -> Result<(), Refusal> {
         if authority < self.highest {
             return Err(Refusal::StaleAuthority);
@@ -62,8 +69,8 @@ impl Gate {
         Ok(())
     }
 
-    /// Accepts an operation unless its authority is stale, or it could activate a resource without
-    /// quorum.
+    /// Accepts an operation unless its command is older than one already seen, or it could activate
+    /// a resource while this node has no quorum.
     pub(crate) fn execute(
         &mut self,
         authority: Authority,

@@ -15,7 +15,7 @@ use super::lane::Started;
 pub struct Settings {
     /// The ID of the host's current boot.
     pub boot: BootId,
-    /// The ID of this executor incarnation.
+    /// The random ID of this executor process, which changes when the executor restarts.
     pub executor: ExecutorId,
     /// The number of CPU cores on this node.
     pub cores: usize,
@@ -35,14 +35,14 @@ pub struct Settings {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Token(pub u64);
 
-/// The result of an execution.
+/// The result of one run of a resource agent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outcome {
     /// `Done` if the agent returned an exit code, otherwise the kind of failure.
     pub status: ExecStatus,
-    /// The OCF code.
+    /// The OCF return code.
     pub rc: i32,
-    /// The explanation from the agent or the executor.
+    /// The exit reason, from the agent or from the executor.
     pub exit_reason: String,
     /// The execution time in milliseconds.
     pub exec_time_ms: u64,
@@ -77,33 +77,33 @@ pub enum Event {
     Exited { token: Token, outcome: Outcome },
     /// An agent's metadata has been read. This event precedes the result that needs the metadata.
     Described { agent: AgentSpec, traits: Arc<AgentTraits> },
-    /// An operation from a previous executor incarnation was found, either still running or
+    /// An operation started by a previous executor process was found, either still running or
     /// finished.
     ///
     /// The executor responds with [`Effect::Watch`]. This event is sent before the first node
     /// daemon connects.
     Recovered {
-        /// The call ID that the previous incarnation assigned.
+        /// The call ID that the previous executor process assigned to the operation.
         call_id: i64,
         operation: Arc<Operation>,
         /// The time since the operation started, in milliseconds.
         ran_ms: u64,
     },
-    /// The stored start parameters of a resource that a previous incarnation started.
+    /// The parameters with which a previous executor process started a resource, loaded from disk.
     Remembered { resource: ResourceId, started: Started },
-    /// The last [`Effect::StoreAuthority`] of a previous executor in this boot. Sent before the
-    /// first command.
+    /// The DC election term that a previous executor process saved with [`Effect::StoreAuthority`]
+    /// since the host booted. Sent before the first command.
     StoredAuthority(Authority),
     /// The current load of this node.
     Load {
-        /// The number of running or runnable processes, in percent of the number of cores.
+        /// The number of running or runnable processes, as a percentage of the number of cores.
         percent: u32,
     },
-    /// Time passed.
+    /// A timer event, on which the executor starts due operations and enforces timeouts.
     Tick,
 }
 
-/// An action that the caller must perform.
+/// An action that the executor's state machine asks its caller to perform.
 #[allow(clippy::large_enum_variant, reason = "a handful at a time, consumed at once")]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
@@ -114,23 +114,25 @@ pub enum Effect {
         call_id: i64,
         operation: Arc<Operation>,
     },
-    /// Wait for the runner process of a previous incarnation's call to end, then send
+    /// Wait for an operation that a previous executor process started to end, then send
     /// [`Event::Exited`].
     Watch { token: Token, call_id: i64 },
-    /// End an execution early.
+    /// Kill the agent run identified by `token`.
     Kill { token: Token },
     /// Send a report to the node daemon, if one is connected.
     Report(ExecutorReport),
-    /// Delete this call's files, because the node daemon has recorded the result.
+    /// Delete the files of the operation with this call ID, because its result no longer needs to
+    /// survive an executor restart.
     Discard { call_id: i64 },
-    /// Store a resource's start parameters for a later executor incarnation.
+    /// Store the parameters that a resource was started with, so that they survive an executor
+    /// restart.
     Remember {
         resource: ResourceId,
         /// The start parameters, or `None` if the resource is stopped.
         started: Option<Started>,
     },
-    /// Store this authority for the next executor in this boot. Emitted once per term, not for each
-    /// command.
+    /// Store the current DC's election term, so that a restarted executor still refuses commands
+    /// from older DCs. Emitted once per term, not for each command.
     StoreAuthority(Authority),
     /// Write a line to the log.
     Log { level: Level, resource: Option<ResourceId>, text: String },

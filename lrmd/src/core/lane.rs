@@ -58,7 +58,7 @@ pub(crate) enum Activity {
     Promoted,
 }
 
-/// The scheduling data of a lane's next operation.
+/// The due time and arrival order of a resource's next operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct NextRun {
     pub(crate) at: Monotonic,
@@ -68,7 +68,7 @@ pub(crate) struct NextRun {
     pub(crate) repeat: bool,
 }
 
-/// The operation queue and state of one resource. A lane runs one operation at a time.
+/// The operation queue and state of one resource, which runs one operation at a time.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Lane {
     pub(crate) queue: VecDeque<Job>,
@@ -84,19 +84,21 @@ pub(crate) struct Lane {
     /// own.
     pub(crate) latest: Option<Arc<Operation>>,
     pub(crate) longest_timeout_ms: u64,
-    /// This lane's current entry in the executor's scheduling index.
+    /// The entry under which this resource is currently listed in the executor's index of due
+    /// operations.
     pub(crate) indexed: Option<NextRun>,
 }
 
-/// The next job to run in a lane.
+/// The next operation to run for a resource: a queued one-time operation, or a run of a recurring
+/// one.
 pub(crate) enum Turn {
     Once(Job),
     Repeat(Job),
 }
 
 impl Lane {
-    /// Returns when this lane's next operation is due, or `None` if the lane is busy or has no
-    /// work. Queued operations take priority over recurring ones.
+    /// Returns when this resource's next operation is due, or `None` if an operation is running or
+    /// none is waiting. Queued operations take priority over recurring ones.
     pub(crate) fn next_run(&self) -> Option<NextRun> {
         if self.active.is_some() {
             return None;
@@ -111,7 +113,8 @@ impl Lane {
         })
     }
 
-    /// Takes the next job to run.
+    /// Takes this resource's next operation: the first queued one, or else the recurring operation
+    /// that is due first.
     pub(crate) fn take_turn(&mut self) -> Option<Turn> {
         if let Some(job) = self.queue.pop_front() {
             return Some(Turn::Once(job));
@@ -177,8 +180,9 @@ impl Lane {
         if was == Activity::Inactive && self.activity != Activity::Inactive {
             self.activated = order;
         }
-        // A failed start also counts, because the resource may be partly active and must be stopped
-        // with the same parameters.
+        // Leave the stored start parameters unchanged after a failed operation, unless it was a
+        // start or `migrate_from`. After those, the resource may be partly active and must be
+        // stopped with the same parameters.
         let begins = matches!(record.action, Start | MigrateFrom);
         if record.is_unexpected() && !begins {
             return false;
@@ -206,7 +210,8 @@ impl Lane {
         changed
     }
 
-    /// Returns `true` if the lane holds no state and can be dropped.
+    /// Returns `true` if the resource is inactive and has no operations, history or start
+    /// parameters, so that this entry can be dropped.
     pub(crate) fn is_blank(&self) -> bool {
         self.queue.is_empty()
             && self.recurring.is_empty()

@@ -42,11 +42,11 @@ use results::STUCK_MS;
 use run_stats::RunStats;
 use without_daemon::WithoutDaemon;
 
-/// The minimum time to wait for the result of an operation inherited from a previous incarnation,
+/// The minimum time to wait for the result of an operation started by a previous executor process,
 /// in milliseconds.
 const RECOVERY_GRACE_MS: u64 = 2_000;
 
-/// The reason for killing an execution.
+/// The reason for killing a running agent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum KillReason {
     /// The operation timed out.
@@ -74,7 +74,7 @@ struct Now {
     wall: WallTime,
 }
 
-/// The executor of one node.
+/// The state machine that queues and tracks the resource operations of one node.
 #[derive(Clone, Debug)]
 pub struct Executor {
     settings: Settings,
@@ -83,8 +83,8 @@ pub struct Executor {
     lanes: BTreeMap<ResourceId, Lane>,
     running: BTreeMap<Token, Running>,
     repeats_running: usize,
-    /// The lanes whose next operation was requested by the node daemon, ordered by due time and
-    /// arrival. Repeated runs are indexed in `repeats`.
+    /// The resources whose next operation was requested by the node daemon, ordered by due time and
+    /// arrival. Repeated runs of recurring operations are indexed in `repeats`.
     requested: BTreeSet<(Monotonic, u64, ResourceId)>,
     repeats: BTreeSet<(Monotonic, u64, ResourceId)>,
     traits: BTreeMap<AgentSpec, Arc<AgentTraits>>,
@@ -136,7 +136,8 @@ impl Executor {
                 self.command(now, command, out);
                 let highest = self.gate.highest();
                 if (highest.generation, highest.term) != (before.generation, before.term) {
-                    // Store the authority first, so that the old DC is locked out before the new DC
+                    // Store the new DC's election term before the command's other effects, so that
+                    // the old DC is locked out, even after an executor restart, before the new DC
                     // gets a response.
                     out.insert(position, Effect::StoreAuthority(highest));
                 }
@@ -182,7 +183,8 @@ impl Executor {
             .min()
     }
 
-    /// Returns the highest authority seen.
+    /// Returns the `Authority` (the DC's election term and command number) of the newest command
+    /// seen.
     pub fn highest(&self) -> Authority {
         self.gate.highest()
     }
@@ -303,8 +305,8 @@ impl Executor {
         ExecutorReport::History { authority, boot, executor, records }
     }
 
-    /// Returns `true` if a running job should be reported as pending. A repeated run is not
-    /// reported if it has an earlier result.
+    /// Returns `true` if a running operation should be reported to a new DC as pending. A repeated
+    /// run of a recurring operation is not, if an earlier run has a result.
     fn should_report_pending(&self, lane: &Lane, job: &Job, repeat: bool) -> bool {
         let operation = &job.operation;
         !repeat || lane.history.recurring(&operation.name()).is_none()
@@ -473,8 +475,8 @@ impl Executor {
         }
     }
 
-    /// Kills the execution if it belongs to a recurring operation. Returns `true` if this call
-    /// killed it.
+    /// Kills the agent run identified by `token` if it belongs to a recurring operation. Returns
+    /// `false` if it does not, has ended, or is already being killed.
     fn end_if_recurring(
         &mut self,
         now: Now,
@@ -591,8 +593,9 @@ impl Executor {
         );
         let resource = Some(job.operation.resource.clone());
         out.push(Effect::Log { level: Level::Info, resource, text });
-        // The operation may have succeeded long ago, so allow time to read its result before timing
-        // out. Its runner process enforced the deadline while the executor was down.
+        // Allow at least `RECOVERY_GRACE_MS` before timing out, because the operation may have
+        // succeeded long ago and its result must still be read. Its supervising process enforced
+        // the real deadline while the executor was down.
         let left = timeout_ms.saturating_sub(ran_ms).max(RECOVERY_GRACE_MS);
         let token = self.run(job, false, began, now.wall, now.at + left);
         if let Some(running) = self.running.get_mut(&token) {
@@ -601,7 +604,8 @@ impl Executor {
         out.push(Effect::Watch { token, call_id });
     }
 
-    /// Marks a job as running in its lane and returns a new token for it.
+    /// Marks an operation as running for its resource, and returns a new token that identifies this
+    /// run.
     fn run(
         &mut self,
         job: Job,
@@ -644,7 +648,8 @@ impl Executor {
             let Some(lane) = self.lanes.get_mut(&resource) else { return };
             let repeat = lane.indexed.is_some_and(|next_run| next_run.repeat);
             let Some(turn) = lane.take_turn() else {
-                // The index entry is stale. Refresh it so that it does not block other resources.
+                // The resource is listed as due but has nothing to run. Refresh its index entry so
+                // that it does not block other resources.
                 self.reindex(&resource);
                 continue;
             };
@@ -661,7 +666,8 @@ impl Executor {
         }
     }
 
-    /// Updates a lane's entry in the scheduling index, and drops the lane if it is empty.
+    /// Updates a resource's entry in the index of due operations, and forgets the resource if it
+    /// has no state left.
     fn reindex(&mut self, resource: &ResourceId) {
         let Some(lane) = self.lanes.get_mut(resource) else { return };
         let next_run = lane.next_run();

@@ -8,8 +8,8 @@ use model::{ExecutorReport, OpRecord};
 /// The maximum number of unacknowledged results, which bounds memory use while the node daemon is
 /// disconnected.
 ///
-/// A result takes about 1 KB, so the limit is about 16 MB. Dropped results remain in the history
-/// that the next join reads.
+/// A result takes about 1 KB, so the limit is about 16 MB. A dropped result remains in the
+/// operation history, which the DC reads when this node next joins it.
 const UNACKNOWLEDGED_MAX: usize = 16_384;
 
 /// Results that no node daemon has acknowledged, oldest first.

@@ -270,16 +270,16 @@ fn a_recurring_operation_runs_an_interval_after_the_end_of_its_last_run() {
     assert_eq!(world.results().len(), 1);
     world.tick(10_899);
     assert_eq!(world.spawned(), []);
-    let told = |world: &World| {
+    let reported = |world: &World| {
         let wall = WallTime(1_000_000 + i64::try_from(world.at).unwrap());
-        let mut told = world.executor.repetitions(Monotonic(world.at), wall, "a:0");
-        assert_eq!((told.len(), told[0].usual_ms, told[0].longest_ms), (1, 5, 5));
-        (told[0].last.take(), told[0].next.take())
+        let mut reported = world.executor.repetitions(Monotonic(world.at), wall, "a:0");
+        assert_eq!((reported.len(), reported[0].usual_ms, reported[0].longest_ms), (1, 5, 5));
+        (reported[0].last.take(), reported[0].next.take())
     };
-    assert_eq!(told(&world), (Some(WallTime(1_000_900)), Some(WallTime(1_010_900))));
+    assert_eq!(reported(&world), (Some(WallTime(1_000_900)), Some(WallTime(1_010_900))));
     world.tick(10_900);
     assert_eq!(world.spawned().len(), 1);
-    assert_eq!(told(&world), (Some(WallTime(1_000_900)), None), "it runs now");
+    assert_eq!(reported(&world), (Some(WallTime(1_000_900)), None), "it runs now");
     assert_eq!(world.executor.repetitions(Monotonic(0), WallTime(0), "b"), []);
 }
 
@@ -297,14 +297,14 @@ fn a_recurring_result_is_reported_only_when_it_changes() {
     let mut world = World::new();
     world.done(op("a", "monitor", 1_000, "2:1:0:a"), 0);
     assert_eq!(world.results().len(), 1);
-    let mut told = Vec::new();
+    let mut reported = Vec::new();
     for (at, rc) in [(2_000, 0), (4_000, 7), (6_000, 7), (8_000, 0)] {
         world.tick(at);
         let token = world.one_spawn();
         world.exit(token, rc);
-        told.extend(world.results().into_iter().map(|(_, r)| (r.rc, r.last_rc_change.0)));
+        reported.extend(world.results().into_iter().map(|(_, r)| (r.rc, r.last_rc_change.0)));
     }
-    assert_eq!(told, [(7, 1_004_000), (0, 1_008_000)]);
+    assert_eq!(reported, [(7, 1_004_000), (0, 1_008_000)]);
 }
 
 #[test]
@@ -536,7 +536,9 @@ fn a_demotion_and_a_stop_use_the_parameters_of_the_start() {
             [Some(BTreeMap::from([("state".to_owned(), "/run/a".to_owned())]))],
             "also for a later life"
         );
-        // A deleted resource has no parameters, and a modified resource has different ones.
+        // Try the operation without parameters, as for a resource deleted from the configuration,
+        // and with changed parameters. The agent must get the parameters that the resource was
+        // started with.
         for instead in [None, Some("/run/elsewhere")] {
             let mut down = op("a", action, 0, &format!("5:1:0:{instead:?}"));
             down.parameters.clear();
@@ -641,7 +643,8 @@ fn after_a_discarded_log_the_executor_stops_everything_before_it_rejoins() {
     world.done(start("web"), 0);
     world.results();
     world.command(ExecutorCommand::GiveWay { keeps_authority: false, only: None });
-    // The winning partition has a lower term.
+    // Ask the executor to join the DC of the other partition, whose election term is lower than the
+    // one seen so far.
     let authority = Authority { generation: Generation(1), term: Term(0), sequence: 0 };
     world.command(ExecutorCommand::Join { authority });
     let answered = |world: &World| {
@@ -651,7 +654,8 @@ fn after_a_discarded_log_the_executor_stops_everything_before_it_rejoins() {
             .any(|effect| matches!(effect, Effect::Report(ExecutorReport::History { .. })))
     };
     assert!(!answered(&world));
-    // After a reconnect, both commands are resent. No stop may start twice.
+    // Reconnect and resend `GiveWay` and `Join`, as the node daemon does. No stop operation may run
+    // twice.
     world.event(Event::Disconnected);
     world.event(Event::Connected);
     world.command(ExecutorCommand::GiveWay { keeps_authority: false, only: None });
@@ -664,7 +668,7 @@ fn after_a_discarded_log_the_executor_stops_everything_before_it_rejoins() {
     assert_eq!(second, "address_stop_0");
     world.exit(token, 0);
     assert!(answered(&world));
-    // From now on, the winning partition controls the resources.
+    // Now that the executor has joined the other partition's DC, it accepts that DC's commands.
     world.command(ExecutorCommand::Quorate { quorate: true });
     let operation = op("address", "start", 0, "99:1:0:y");
     world.command(ExecutorCommand::Execute { authority, operation });
@@ -717,10 +721,10 @@ fn an_operation_is_taken_out_of_the_queue_unless_it_has_begun() {
     world.cancel("a", "start", 0, "1:1:0:x");
     assert_eq!(world.results(), []);
     world.cancel("b", "start", 0, "2:1:0:x");
-    let told = world.results();
-    assert_eq!(told.len(), 1);
-    assert_eq!(told[0].1.status, ExecStatus::Cancelled);
-    assert_eq!(told[0].1.transition_key, "2:1:0:x");
+    let reported = world.results();
+    assert_eq!(reported.len(), 1);
+    assert_eq!(reported[0].1.status, ExecStatus::Cancelled);
+    assert_eq!(reported[0].1.transition_key, "2:1:0:x");
     world.exit(a, 0);
     assert_eq!(world.results().len(), 1);
     world.tick(10);

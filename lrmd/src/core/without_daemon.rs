@@ -19,7 +19,7 @@ const STOP_TIMEOUT_MS: u64 = 20_000;
 /// The maximum number of resources that a log line names.
 const LISTED_MAX: usize = 10;
 
-/// The state for stopping resources without commands from a DC.
+/// The state that the executor needs to stop resources on its own, without commands from a DC.
 #[derive(Clone, Debug, Default)]
 pub(super) struct WithoutDaemon {
     policy_ms: Option<u64>,
@@ -28,10 +28,11 @@ pub(super) struct WithoutDaemon {
     lost_at: Option<Monotonic>,
     /// The resources left to stop, or `None` if stopping has not begun.
     stopping: Option<VecDeque<(ResourceId, Stage)>>,
-    /// `true` if resources are being stopped in favor of another partition, and no DC has joined
-    /// since.
+    /// `true` if resources are being stopped because another partition runs them, and the executor
+    /// has not answered a DC's join request since.
     gives_way: bool,
-    /// The authority of a join whose response is deferred until the resources have stopped.
+    /// The sequence stamp (`Authority`) of a DC's join request that is answered only after the
+    /// resources have stopped.
     waiting: Option<Authority>,
 }
 
@@ -49,16 +50,18 @@ impl WithoutDaemon {
         if !self.gives_way {
             self.stopping = None;
         }
-        // The deferred join came from the previous connection. The new node daemon sends its own.
+        // Drop any unanswered join request, because it came from the previous connection. The new
+        // node daemon sends its own.
         self.waiting = None;
     }
 
-    /// Returns `true` if resources are being stopped in favor of another partition.
+    /// Returns `true` if the executor is stopping its resources because another partition runs
+    /// them.
     pub(super) fn gives_way(&self) -> bool {
         self.gives_way
     }
 
-    /// Defers the response to a join until the resources have stopped.
+    /// Remembers a DC's join request, to be answered after the resources have stopped.
     pub(super) fn defer_join(&mut self, authority: Authority) {
         self.waiting = self.waiting.max(Some(authority));
     }
@@ -84,7 +87,8 @@ impl WithoutDaemon {
 impl Executor {
     /// Stops all resources, or those listed in `only`, because another partition runs them.
     pub(super) fn give_way(&mut self, only: Option<&[ResourceId]>, out: &mut Vec<Effect>) {
-        // A second command adds to the stops that remain from the first.
+        // If an earlier command is still stopping resources, keep its remaining resources in the
+        // list to stop.
         let was_giving_way = std::mem::replace(&mut self.without_daemon.gives_way, true);
         let left = self.without_daemon.stopping.iter().flatten().filter(|_| was_giving_way);
         let left = left.map(|(resource, _)| resource);
@@ -96,7 +100,8 @@ impl Executor {
         self.begin_stopping(why, only.as_deref(), out);
     }
 
-    /// Responds to the deferred join once the resources have stopped.
+    /// Answers a DC's postponed join request with the operation history, once the resources that
+    /// another partition runs have stopped here.
     pub(super) fn respond_to_deferred_join(&mut self, out: &mut Vec<Effect>) {
         let stopping = self.without_daemon.stopping.as_ref().is_some_and(|left| !left.is_empty());
         if !self.without_daemon.gives_way || stopping {
@@ -164,7 +169,8 @@ impl Executor {
         }
         active.sort_by(|a, b| b.cmp(a));
         let names: Vec<ResourceId> = active.into_iter().map(|(_, resource)| resource).collect();
-        // Reindex emptied lanes too, or their stale entries would block the index forever.
+        // Update the scheduling index for every resource, including those whose queue was just
+        // emptied. Otherwise their stale entries would block the index forever.
         for resource in &all {
             self.reindex(resource);
         }

@@ -1,5 +1,5 @@
-//! Tests of the built-in IPaddr2 agent and the quick monitor with failed links and with duplicate
-//! addresses on other interfaces.
+//! Tests of the built-in IPaddr2 agent, and of the executor's check that replaces its recurring
+//! monitor, with failed links and with duplicate addresses on other interfaces.
 
 use std::process::Command;
 
@@ -28,8 +28,8 @@ fn ip(arguments: &str) {
     assert!(Command::new("ip").args(arguments.split(' ')).status().unwrap().success());
 }
 
-/// Runs one action. The pseudo-action `recurring` is the first run of a recurring monitor, which
-/// the quick monitor may handle.
+/// Runs one `IPaddr2` action. The pseudo-action `recurring` is the first run of a recurring
+/// monitor, which the executor may answer without running the agent.
 fn run(daemon: &mut Daemon, action: &str, parameters: &[(&str, &str)]) -> OpRecord {
     let resource = format!("vip{}", daemon.authority().sequence);
     let name = if action == "recurring" { "monitor" } else { action };
@@ -59,7 +59,8 @@ fn an_address_fails_on_a_link_without_carrier_unless_that_is_accepted() {
             assert_eq!(run(daemon, action, &unchecked).rc, 0, "{action} {address}");
         }
     }
-    // An interface that is down loses its routes but keeps its IPv4 addresses.
+    // Stop the address while its interface is down. Such an interface loses its routes but keeps
+    // its IPv4 addresses.
     ip("link set lan0 down");
     assert_eq!(run(daemon, "stop", &checked).rc, 0);
     assert!(!addresses().contains("10.9.9.100"));
@@ -101,7 +102,8 @@ fn a_stop_restores_the_loopback_address_only_if_the_start_removed_it() {
     assert_eq!(["start", "stop"].map(&mut labels_after), ["lan0:web", "lo:0"]);
     ip("address del 10.9.9.100/32 dev lo");
     assert_eq!(["start", "stop"].map(&mut labels_after), ["lan0:web", ""]);
-    // Add the address without a state record, as older versions do.
+    // Add the address by hand, without the state file that the agent writes on start. Older
+    // versions of the agent wrote none.
     ip("address add 10.9.9.100/24 dev lan0");
     assert_eq!(["stop", "stop"].map(&mut labels_after), ["lo", "lo"]);
 }

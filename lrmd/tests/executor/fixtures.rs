@@ -184,7 +184,8 @@ impl Daemon {
                 }
             }
         });
-        // Derive the sequence from the clock so that a later daemon has a higher authority.
+        // Take the initial command sequence number from the clock, because the executor rejects
+        // numbers lower than those it saw from an earlier fake daemon.
         let sequence = u64::try_from(
             std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap().as_micros(),
         )
@@ -231,7 +232,7 @@ impl Daemon {
         }
     }
 
-    /// Waits for the result of an operation, by its key.
+    /// Waits for the result of the operation with this key, such as `web_start_0`.
     pub(crate) fn result(&mut self, key: &str) -> OpRecord {
         self.find(key, |report| match report {
             ExecutorReport::Result { record, .. } if record.key() == key => Some(record.clone()),

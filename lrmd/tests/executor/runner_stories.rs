@@ -1,4 +1,5 @@
-//! Tests of runner processes, which outlive the executor.
+//! Tests of runner processes, each of which supervises one agent run and keeps going if the
+//! executor dies.
 
 use std::process::Command;
 
@@ -37,7 +38,8 @@ fn a_start_in_flight_survives_kill_minus_9_of_the_executor() {
     assert_ne!(executor, before, "the history is gone, and says so");
     let known: Vec<_> = records.iter().map(|r| (r.key(), r.status)).collect();
     assert_eq!(known, [("a_start_0".to_owned(), ExecStatus::Pending)], "but not what is in flight");
-    // The DC repeats the request with the same transition key, so the running operation is adopted.
+    // Repeat the request with the same transition key, as the DC does. The executor must adopt the
+    // running operation instead of starting it again.
     daemon.execute(start);
     let record = daemon.result("a_start_0");
     assert_eq!((record.rc, record.status), (0, ExecStatus::Done));
@@ -142,11 +144,13 @@ fn a_killed_runner_is_an_error_and_its_agent_dies() {
     wait_for(|| !is_running(agent));
 }
 
-/// An agent script whose start blocks until the file `go` exists, if the parameter `waits` is set.
+/// An agent script for tests. If the parameter `waits` is set, its start action blocks until the
+/// file `go` exists.
 const WAITS: &str = "[ $1 = start ] || exit 3
 while [ -n \"$OCF_RESKEY_waits\" ] && [ ! -e $DIR/go ]; do sleep 0.05; done";
 
-/// Begins a blocking start and returns the PID of the process that forked its runner.
+/// Begins a start operation that blocks. Returns the PID of the helper process that forked the
+/// operation's supervising process (runner).
 fn begin_a_long_start(node: &Node, daemon: &mut Daemon) -> String {
     node.agent("Waits", WAITS);
     let mut start = with(op("ocf:test:Waits", "a", "start"), &[("waits", "1")]);
@@ -161,7 +165,7 @@ fn begin_a_long_start(node: &Node, daemon: &mut Daemon) -> String {
 }
 
 fn a_runner_survives_its_forker_and_a_new_forker_takes_over() {
-    // The forker is either killed or frozen.
+    // Test both killing and freezing the helper process that forks runners.
     for signal in ["-KILL", "-STOP"] {
         let node = Node::new();
         let mut daemon = node.daemon();
@@ -179,7 +183,7 @@ fn the_forker_exits_when_idle_and_restarts_on_demand() {
     let node = Node::new();
     let mut daemon = node.daemon();
     let forker = begin_a_long_start(&node, &mut daemon);
-    // The forker must also be reaped, leaving no zombie.
+    // Wait until the idle helper process has exited and been reaped, leaving no zombie.
     wait_for(|| !std::path::Path::new("/proc").join(&forker).exists());
     assert_eq!(daemon.run(op("ocf:test:Waits", "b", "start")).rc, 0);
     std::fs::write(node.path("go"), "").unwrap();
@@ -188,7 +192,8 @@ fn the_forker_exits_when_idle_and_restarts_on_demand() {
 
 fn an_agent_inherits_no_file_and_no_signal_mask() {
     let node = Node::new();
-    // The shell changes its mask when it starts a program, so it reads the mask first and with built-in commands.
+    // The agent script records its signal masks and open files. It reads the masks first and with
+    // built-in commands, because the shell changes its mask when it starts a program.
     let looks = "while read -r line; do case $line in SigBlk*|SigIgn*) echo \"$line\";; esac; \
                  done < /proc/$$/status > $DIR/signals; \
                  for file in /proc/$$/fd/*; do readlink $file; done > $DIR/files; exit 0";
@@ -202,8 +207,8 @@ fn an_agent_inherits_no_file_and_no_signal_mask() {
     let files = read("files");
     let is_new = |file: &&str| !inherited.contains(&(*file).into());
     let new: Vec<&str> = files.lines().filter(is_new).collect();
-    // The two pipes are stdout and stderr. The shell has moved stdout to another descriptor for the
-    // redirection.
+    // Expect exactly two pipes, the agent's stdout and stderr. The script's redirection has only
+    // moved stdout to another descriptor.
     assert_eq!(new.iter().filter(|file| file.starts_with("pipe:")).count(), 2, "{files}");
     assert!(!new.iter().any(|file| file.starts_with("socket:")), "{files}");
     // Check only the 31 standard signals, because the C library reserves the next two.

@@ -249,10 +249,12 @@ fn our_agents_take_the_parameters_of_the_installed_ones() {
             .env("OCF_ROOT", "/usr/lib/ocf")
             .env("OCF_RESOURCE_INSTANCE", "RESOURCE_ID")
             .output();
-        // The `ocf:pacemaker` agents come from another package, which may not be installed.
+        // Skip an agent that cannot be run. The `ocf:pacemaker` agents come from a separate
+        // package, which may not be installed.
         let Ok(output) = output else { continue };
         let mut theirs = parameters(&String::from_utf8_lossy(&output.stdout));
-        // The built-in agent may have extra parameters from a newer version of the package.
+        // Check only that the built-in agent has every parameter of the installed one. It may have
+        // more, from a newer version of the package.
         let ours = parameters(agents::metadata(provider, kind).unwrap());
         theirs.retain(|parameter| !ours.contains(parameter));
         assert_eq!(theirs, [], "{kind}");

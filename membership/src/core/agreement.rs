@@ -15,20 +15,21 @@ use super::beat::{Proposal, SetScore};
 /// A safety limit on the steps of one search. With 16 nodes, any network partition needs fewer than 400.
 const SEARCH_STEPS_MAX: usize = 50_000;
 
-/// The nodes that may be chosen for a view, and their connectivity.
+/// The nodes that may be chosen for the next membership, and their connectivity.
 #[derive(Debug, Default)]
 pub(super) struct Candidates {
     /// The votes of each node, including the local node.
     pub(super) votes: BTreeMap<NodeId, u32>,
     /// The pairs of mutually connected nodes, stored in both orders.
     pub(super) pairs: BTreeSet<(NodeId, NodeId)>,
-    /// The number and digest of each node's current view.
+    /// The number and digest of the membership that each node currently belongs to.
     pub(super) views: BTreeMap<NodeId, (u64, u64)>,
-    /// The nodes that a peer has lost contact with, but that still report the contact as working.
+    /// Nodes that still report a working connection to a peer although that peer reports having
+    /// lost them.
     pub(super) doubted: BTreeSet<NodeId>,
 }
 
-/// A set of nodes with its score.
+/// A candidate set of members, with the score that ranks it against other sets.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Choice {
     pub(super) members: Vec<NodeId>,
@@ -73,7 +74,8 @@ impl Candidates {
 
 impl Choice {
     /// Compares this set with another. The greater set has, in order of priority: more votes, more
-    /// nodes, more nodes that already share a view, fewer doubted nodes, lower node IDs.
+    /// nodes, more nodes that already share a membership, fewer nodes whose connectivity a peer
+    /// disputes, lower node IDs.
     pub(super) fn compare(&self, score: &SetScore, members: &[NodeId]) -> Ordering {
         self.score
             .votes
@@ -138,8 +140,8 @@ impl Search<'_> {
     }
 }
 
-/// Returns an FNV-1a hash of the members with their boot IDs and incarnations. The hash is the same
-/// on all nodes.
+/// Returns an FNV-1a hash of the members, including the IDs of each member's host boot and daemon
+/// run. The hash is the same on all nodes.
 pub(super) fn digest(members: impl Iterator<Item = (NodeId, BootId, Incarnation)>) -> u64 {
     let mut hash = 0xcbf2_9ce4_8422_2325_u64;
     let mut mix = |bytes: &[u8]| {

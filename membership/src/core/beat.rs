@@ -34,11 +34,11 @@ pub struct Heartbeat {
     pub from: NodeId,
     /// The boot ID of the sender's host.
     pub boot: BootId,
-    /// The incarnation of the sender's node daemon.
+    /// Identifies the current run of the sender's node daemon. It changes on every restart.
     pub incarnation: Incarnation,
-    /// A counter that increases with each heartbeat of this incarnation.
+    /// A counter that increases with each heartbeat until the sender's daemon restarts.
     pub sequence: u64,
-    /// The token timeout that receivers must allow the sender, in milliseconds.
+    /// The token timeout that receivers must apply to the sender, in milliseconds.
     pub token_ms: u32,
     /// The sender's heartbeat interval in milliseconds.
     pub interval_ms: u64,
@@ -52,23 +52,23 @@ pub struct Heartbeat {
     pub votes: u32,
     /// The total number of votes that the sender expects in the cluster.
     pub expected_votes: u32,
-    /// `true` if the sender's installed view has quorum.
+    /// `true` if the sender's current membership has quorum.
     pub quorate: bool,
     /// `true` if `wait_for_all` no longer blocks quorum on the sender.
     pub wait_for_all_satisfied: bool,
-    /// The number of the sender's last quorate view, and the node whose partition wins an even
-    /// split of that view.
+    /// The number of the sender's last quorate membership, and the node whose partition keeps
+    /// quorum if that membership splits evenly.
     pub tie: Option<(u64, NodeId)>,
-    /// The sender's current view, if any.
+    /// The sender's current membership, if it has one.
     pub installed: Option<ViewStamp>,
-    /// The view that the sender proposes.
+    /// The membership that the sender proposes.
     pub proposal: Proposal,
     /// The peers whose heartbeats the sender receives.
     pub contacts: Vec<ContactReport>,
     /// The sender's own name, if corosync.conf gives it none.
     pub name: Option<NodeName>,
-    /// `true` if the recipient is not listed in the sender's corosync.conf. The flag informs the
-    /// recipient of this.
+    /// `true` if this heartbeat tells the recipient that it is not listed in the sender's
+    /// corosync.conf.
     pub to_unlisted: bool,
 }
 
@@ -76,7 +76,7 @@ pub struct Heartbeat {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ViewStamp {
     pub number: u64,
-    /// A digest of the members with their boot IDs and incarnations.
+    /// A digest of the members' node IDs, boot IDs and daemon run IDs.
     pub digest: u64,
     pub members: Vec<NodeId>,
 }
@@ -86,7 +86,7 @@ pub struct ViewStamp {
 pub struct Proposal {
     /// The number that the view would get.
     pub number: u64,
-    /// A digest of the members with their boot IDs and incarnations.
+    /// A digest of the members' node IDs, boot IDs and daemon run IDs.
     pub digest: u64,
     /// The members, sorted by node ID.
     pub members: Vec<NodeId>,
@@ -99,10 +99,10 @@ pub struct Proposal {
 pub struct SetScore {
     /// The total votes of the members.
     pub votes: u32,
-    /// The size of the largest subset of members that already share a view.
+    /// The size of the largest subset of these nodes that is already in one membership.
     pub largest_shared_view: u8,
-    /// The number of members that a peer has lost contact with, but that still report the contact
-    /// as working.
+    /// The number of nodes in the set that are suspected of a network fault, because a peer has
+    /// lost contact with them while they still report that contact as working.
     pub doubted: u8,
 }
 
@@ -110,7 +110,7 @@ pub struct SetScore {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ContactReport {
     pub node: NodeId,
-    /// The peer's incarnation.
+    /// Identifies the run of the peer's node daemon that this report is about.
     pub incarnation: Incarnation,
     /// The value that the peer must echo to prove that it currently receives the sender's
     /// heartbeats.
@@ -119,7 +119,7 @@ pub struct ContactReport {
     pub echo: u64,
     /// `true` if heartbeats flow in both directions and the sender accepts the peer.
     pub mutual: bool,
-    /// `true` if the contact is mutual but the peer's last three heartbeats are missing.
+    /// `true` if `mutual` is set, but the peer's last three heartbeats have not arrived.
     pub overdue: bool,
 }
 
@@ -146,18 +146,19 @@ const WAIT_OVER: u8 = 4;
 const HAS_VIEW: u8 = 8;
 const HAS_TIE: u8 = 16;
 
-/// A bit in the flags byte that follows the contacts. If no bit is set, the byte is omitted, as in
-/// older versions.
+/// A bit in the second flags byte, which follows the `contacts` list. If none of its bits is set,
+/// the byte is omitted, as in older versions.
 const HAS_NAME: u8 = 1;
 const TO_UNLISTED: u8 = 2;
 const HAS_INTERVAL: u8 = 4;
 
-/// The wire value for a mutual contact. Older versions treat every nonzero value as mutual.
+/// The wire value that means that the sender and a peer receive each other's heartbeats. Older
+/// versions interpret every nonzero value in this way.
 const MUTUAL: u8 = 1;
 const MUTUAL_OVERDUE: u8 = 3;
 
 impl Heartbeat {
-    /// Returns the sender's report about the given incarnation of `node`, if any.
+    /// Returns the sender's report about `node`, if it has one for the daemon run `incarnation`.
     pub fn report_on(&self, node: NodeId, incarnation: Incarnation) -> Option<&ContactReport> {
         self.contacts.iter().find(|c| c.node == node && c.incarnation == incarnation)
     }
@@ -285,7 +286,8 @@ impl Heartbeat {
                 },
             },
             contacts: {
-                // A node may be listed twice, with its old and its new incarnation.
+                // Allow two entries per node, because a restarted node may be listed with both its
+                // old and its new daemon run.
                 let count = from.count(2 * NODES_MAX)?;
                 let mut contacts = Vec::with_capacity(count);
                 for _ in 0..count {

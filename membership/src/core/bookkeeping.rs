@@ -30,10 +30,10 @@ impl Pauses {
     }
 }
 
-/// A token bucket for heartbeats sent in addition to the regular ones.
+/// A token bucket that limits the heartbeats sent in addition to the periodic ones.
 ///
-/// Forming a view takes about four. The limit keeps an unstable network from causing a packet
-/// storm.
+/// Agreeing on a new membership takes about four extra heartbeats. The limit keeps an unstable
+/// network from causing a packet storm.
 #[derive(Clone, Debug)]
 pub(super) struct SendBudget {
     left: u64,
@@ -96,8 +96,8 @@ impl RecentWarning {
 
 const WARN_AGAIN_MS: u64 = 60_000;
 
-/// The time for which a warning about a peer's packets applies after the last such packet. Peers
-/// send at least ten packets a second.
+/// The time for which a warning about a peer's packets stays active after the last packet that
+/// triggered it. Peers send at least ten packets a second.
 const PACKET_WARNING_MS: u64 = 3_000;
 
 /// The maximum number of remembered warnings. The limit is needed because incoming packets can
@@ -110,7 +110,9 @@ impl RecentWarnings {
         self.0.retain(|known| known.applies(now) || now.since(known.logged_at) < WARN_AGAIN_MS);
         if let Some(known) = self.0.iter_mut().find(|known| known.warning.is_same_problem(warning))
         {
-            // Keep the first peer that reported a removal, so that the message is stable.
+            // Update the stored warning, unless it reports this node's removal from corosync.conf.
+            // That warning keeps naming the first peer that reported it, so that its text is
+            // stable.
             if !matches!(warning, Warning::Removed { .. }) {
                 known.warning.clone_from(warning);
             }

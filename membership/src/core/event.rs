@@ -9,17 +9,17 @@ use super::beat::Heartbeat;
 use super::quorum::VoteRules;
 use corosync_conf::{Conf, Transport};
 
-/// The identity of the local node in this incarnation.
+/// The identity of the local node during one run of its node daemon.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Identity {
     pub node: NodeId,
     /// The ID of the host's current boot.
     pub boot: BootId,
-    /// The incarnation of the node daemon.
+    /// Identifies the current run of the node daemon.
     pub incarnation: Incarnation,
-    /// A secret random seed for generating challenges.
+    /// A secret random seed for the challenges that peers must echo in their heartbeats.
     pub seed: u64,
-    /// The highest view number stored by earlier incarnations, or 0 if there is none.
+    /// The highest membership number stored by earlier runs of the daemon, or 0 if there is none.
     pub last_view: u64,
 }
 
@@ -35,7 +35,7 @@ pub struct GroupConf {
     pub rules: VoteRules,
     /// The token timeout in milliseconds. A peer that is silent for this long is lost.
     pub token_ms: u64,
-    /// The `config_version` of the file.
+    /// The `config_version` of corosync.conf.
     pub version: u64,
     /// A digest of the settings that must match on all nodes.
     pub digest: u64,
@@ -44,8 +44,8 @@ pub struct GroupConf {
 /// One node of the nodelist.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeConf {
-    /// The name from corosync.conf. If the file has none, the name that the node announces, or its
-    /// address until then.
+    /// The node's name from corosync.conf. If the file gives no name, this is the node's address
+    /// until the node announces its own name.
     pub name: NodeName,
     /// `true` if the name comes from corosync.conf.
     pub named: bool,
@@ -98,7 +98,7 @@ pub enum Event {
     Unreadable {
         /// The source address, used in warnings.
         address: String,
-        /// The sender that the packet claims to have.
+        /// The node that the packet names as its sender.
         claims: Option<NodeId>,
         why: Unreadable,
     },
@@ -111,13 +111,14 @@ pub enum Event {
     ConfChanged(Box<GroupConf>),
     /// This node should leave the cluster cleanly.
     LeaveRequested,
-    /// The controller's loop has hung (`true`) or resumed (`false`). No heartbeats are sent while
-    /// it hangs.
+    /// The controller's event loop has hung (`true`) or resumed (`false`). No heartbeats are sent
+    /// while it hangs.
     Stuck(bool),
-    /// An operator or the only voter of the replicated log has lifted `wait_for_all`.
+    /// Quorum no longer has to wait for all nodes (`wait_for_all`), because an operator said so or
+    /// the replicated log has only one voting node left.
     WaitForAllSatisfied,
-    /// The replicated log has granted (`true`) or revoked (`false`) this node's tie breaker in a
-    /// two-node cluster.
+    /// This node has gained (`true`) or lost (`false`) the right to keep quorum alone when a
+    /// two-node cluster splits. The replicated log decides this.
     HoldsTieBreaker(bool),
     /// An operator has set the expected votes (`pcs quorum expected-votes`). Every member receives
     /// this event.
@@ -147,25 +148,26 @@ pub enum Effect {
         /// The heartbeat, which is the same on all links.
         heartbeat: Heartbeat,
     },
-    /// Reply to the sender of the last heartbeat, which is not listed in corosync.conf.
+    /// Reply to the node that sent the last heartbeat. That node is not listed in corosync.conf.
     AnswerUnlisted {
         /// The link on which the last heartbeat arrived.
         link: LinkId,
         heartbeat: Heartbeat,
     },
-    /// This view is now installed. The same view number is emitted again only if `quorate` changes.
+    /// This membership is now in effect. The same membership number is emitted again only if
+    /// `quorate` changes.
     View(View),
     /// A member's node daemon restarted within the token timeout, without a reboot. Its resources
     /// are unaffected.
     MemberRestarted {
         node: NodeId,
-        /// The new incarnation.
+        /// Identifies the new run of the member's node daemon.
         incarnation: Incarnation,
     },
     /// This node gained or lost contact with a peer.
     ///
-    /// This effect is informational, so base decisions on views instead. The matching view may come
-    /// before or after it.
+    /// This effect is informational, so base decisions on `Effect::View` instead. The matching
+    /// membership change may be emitted before or after it.
     Peer { node: NodeId, change: PeerChange },
     /// A link to a node went down or came back.
     LinkChange {
@@ -174,10 +176,10 @@ pub enum Effect {
         /// `true` if heartbeats arrive on the link.
         up: bool,
     },
-    /// This node was paused, or its peers have dropped it. For the given time, it must neither
-    /// fence a peer nor continue without one.
+    /// This node was paused, or its peers have dropped it from their membership. For the given
+    /// time, it must neither fence a peer nor continue without one.
     ///
-    /// Emitted before the view that lacks those peers.
+    /// Emitted before the new membership that lacks those peers.
     Listen {
         /// The duration in milliseconds.
         ms: u64,
@@ -188,7 +190,7 @@ pub enum Effect {
     Left,
 }
 
-/// A change in the contact with a peer.
+/// A change in a peer's reachability.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PeerChange {
     /// Two-way contact with the peer is established.
@@ -207,12 +209,13 @@ pub enum PeerChange {
 /// The side that is probably misconfigured when two nodes cannot read each other's packets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum FaultySide {
-    /// There is no third node to compare with.
+    /// The faulty side is unknown, because there is no third node to compare with.
     Unknown,
-    /// The peer is misconfigured, because this node has contact with other nodes.
+    /// The peer is probably the misconfigured side, because this node can communicate with other
+    /// nodes.
     Remote,
-    /// This node is misconfigured, because it cannot read packets from several peers and has
-    /// contact with none.
+    /// This node is probably the misconfigured one. It cannot read the packets of several peers,
+    /// and it has no contact with any peer.
     Local,
 }
 
@@ -226,7 +229,8 @@ pub enum Warning {
         /// The token timeout in milliseconds.
         token_ms: u64,
     },
-    /// The controller's loop has made no progress for `ms` milliseconds, so heartbeats stop.
+    /// The controller's event loop has made no progress for `ms` milliseconds, so this node stops
+    /// sending heartbeats.
     ControllerHung { ms: u64 },
     /// A link cannot be opened, or one of its addresses cannot be resolved.
     LinkUnusable { reason: String },
@@ -245,7 +249,7 @@ pub enum Warning {
     SelfNotInNodelist,
     /// Another node's newer corosync.conf does not list this node.
     Removed {
-        /// The other node's name.
+        /// The name of the node whose corosync.conf no longer lists this node.
         by: String,
     },
     /// Another machine uses this node's `nodeid`.
@@ -257,15 +261,15 @@ pub enum Warning {
         /// The source address of the packets.
         address: String,
         why: Unreadable,
-        /// The side that is probably misconfigured.
+        /// The node that is probably misconfigured: this node or the peer.
         fault: FaultySide,
     },
     /// Some peers send heartbeats to this node but do not receive its heartbeats.
     Unheard {
-        /// The names of those peers.
+        /// The names of the peers that do not receive this node's heartbeats.
         by: Vec<String>,
     },
-    /// Some reachable peers are excluded from the view because they cannot reach all its members.
+    /// Some reachable peers are excluded from the membership because they cannot reach all members.
     NotAllConnected {
         /// The names of the excluded peers.
         left_out: Vec<String>,
@@ -273,8 +277,8 @@ pub enum Warning {
 }
 
 impl Warning {
-    /// Returns `true` if the warning can describe a single event, and `false` if it is always among
-    /// the current warnings for as long as it applies.
+    /// Returns `true` if the warning can describe a one-time event. Returns `false` if it describes
+    /// a lasting condition, which stays in the list of current warnings until it ends.
     pub fn is_event(&self) -> bool {
         matches!(
             self,
@@ -294,7 +298,8 @@ impl Warning {
             (Self::ConfDiffers { node, .. }, Self::ConfDiffers { node: other, .. }) => {
                 node == other
             }
-            // Every peer reports the same removal.
+            // Treat all reports of this node's removal from corosync.conf as one problem, whichever
+            // peer sent them.
             (Self::Removed { .. }, Self::Removed { .. }) => true,
             _ => self == other,
         }

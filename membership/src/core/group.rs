@@ -1,18 +1,19 @@
-//! The membership state machine, which tracks peers, agrees on views and computes quorum.
+//! The membership state machine, which tracks peers, agrees on views (numbered lists of members)
+//! and computes quorum.
 //!
-//! Heartbeats are neither acknowledged nor retried. Each one carries the sender's full state (its
-//! contacts, its proposal and its current view), so a lost heartbeat only delays agreement. A
-//! change triggers an extra heartbeat immediately.
+//! Heartbeats are neither acknowledged nor retried. Each one carries the sender's full state (the
+//! peers it hears, the view it proposes and its current view), so a lost heartbeat only delays
+//! agreement. A change triggers an extra heartbeat immediately.
 //!
 //! # Timing
 //!
-//! - If two nodes have different tokens, the longer one applies.
-//! - A node that was itself late extends its peers' deadlines by the same time.
-//! - A joining node that does not receive all members yet waits for half a token. A view formed
-//!   earlier would lack a healthy member.
-//! - A short token shortens the heartbeat interval, but not the timeouts of the replicated log. The
-//!   view already reports a lost leader to the log, and a disk is no faster because of a short
-//!   token.
+//! - If two nodes have different token timeouts, the longer one applies.
+//! - A node that was itself paused extends its peers' deadlines by the length of the pause.
+//! - A joining node that does not hear all members yet waits for half a token timeout. A view
+//!   formed earlier would lack a healthy member.
+//! - A short token timeout shortens the heartbeat interval, but not the timeouts of the replicated
+//!   Raft log. Raft already learns of a lost leader from the view, and its disk writes take as long
+//!   as before.
 
 use model::group::LinkId;
 use model::group::Quorum;
@@ -39,7 +40,7 @@ const HOLD_MS_WITHOUT_QUORUM: u64 = 3_000;
 /// The maximum time that a leaving node waits for its peers to install a view without it.
 const LEAVE_MS_MAX: u64 = 400;
 
-/// The minimum time that a starting node waits for peers before it forms a view alone.
+/// The minimum time that a starting node waits for peers before it forms a one-node membership.
 const SEARCH_MS_MIN: u64 = 1_000;
 
 /// The membership state machine of one node.
@@ -52,7 +53,7 @@ pub struct Group {
     pub(super) quorum: Quorum,
     pub(super) pauses: Pauses,
     pub(super) warned: RecentWarnings,
-    /// The number of times that each node has joined the view.
+    /// The number of times that each node has joined the membership.
     pub(super) joins: BTreeMap<NodeId, u32>,
     proposal: Proposal,
     /// The highest view number that this node has installed or proposed.
@@ -63,9 +64,9 @@ pub struct Group {
     sequence: u64,
     last_sent: Option<Heartbeat>,
     has_unsent_changes: bool,
-    /// `true` if the view, the votes and the outgoing heartbeat must be recomputed.
+    /// `true` if the membership, the vote count and the outgoing heartbeat must be recomputed.
     has_changes: bool,
-    /// The time at which the view must be recomputed even if no event arrives.
+    /// The time at which the membership must be recomputed even if no event arrives.
     wake_at: Option<Monotonic>,
     next_beat: Monotonic,
     started: Monotonic,
@@ -80,7 +81,7 @@ pub struct Group {
     unreadable_peers: BTreeSet<NodeId>,
 }
 
-/// This node's current view.
+/// The membership that is currently in effect on this node.
 #[derive(Clone, Debug)]
 pub(super) struct InstalledView {
     pub(super) stamp: ViewStamp,
@@ -90,7 +91,7 @@ pub(super) struct InstalledView {
 }
 
 impl Group {
-    /// Creates the state for a new incarnation. The first tick sends the first heartbeat.
+    /// Creates the state for a newly started node daemon. The first tick sends the first heartbeat.
     pub fn new(me: Identity, conf: GroupConf, now: Monotonic) -> Self {
         let expected = configured_votes(&conf.rules, &conf.votes());
         Self {
@@ -170,11 +171,13 @@ impl Group {
         }
         self.expire(now, out);
         self.end_needless_holds(now);
-        // Most heartbeats repeat the previous one, in which case nothing needs recomputing.
+        // Recompute only if something has changed or a timer is due. Most heartbeats repeat the
+        // previous one and change nothing.
         self.has_changes |= self.wake_at.is_some_and(|at| now >= at);
         if self.has_changes {
             self.bar_lost_suspects(now);
-            // Installing a view may enable the next one. This converges within a few rounds.
+            // Repeat the agreement step, because adopting one membership may make the next one
+            // possible. This converges within a few rounds.
             for _ in 0..4 {
                 if !self.agree(now, out) {
                     break;
@@ -198,7 +201,8 @@ impl Group {
             .chain(self.has_unsent_changes.then(|| self.budget.next_at(now)))
             .filter(|at| *at > now)
             .min();
-        // Past deadlines have been handled already. Only the heartbeat can be overdue.
+        // Wake no later than the next heartbeat, and immediately if it is overdue. All other past
+        // deadlines have been handled already.
         let beat = self.next_beat.max(now);
         first.map_or(beat, |first| first.min(beat))
     }
@@ -221,8 +225,8 @@ impl Group {
         peers.chain(alone).chain(self.history.last_man_standing_at)
     }
 
-    /// Returns how long to wait for a peer's competing proposal, or a new peer's contacts, before
-    /// continuing without that peer.
+    /// Returns how long to wait before forming a membership without a peer that proposes a
+    /// different one, or that is new and does not reach all members yet.
     fn settle_timeout_ms(&self) -> u64 {
         self.conf.token_ms / 2
     }
@@ -245,8 +249,8 @@ impl Group {
             self.on_removal_notice(now, &heartbeat, out);
             return;
         }
-        // An ordinary heartbeat shows that the sender's corosync.conf lists this node, so any
-        // removal is undone.
+        // Forget any earlier report from this peer that this node was removed. An ordinary
+        // heartbeat shows that the peer's corosync.conf lists this node.
         if self.removed_by.remove(&from) {
             self.has_changes = true;
             self.warned.remove_resolved(|known| matches!(known, Warning::Removed { .. }));
@@ -338,7 +342,8 @@ impl Group {
         let Some(claims) = claims.filter(|node| self.peers.contains_key(node)) else { return };
         self.unreadable_peers.insert(claims);
         if now.since(self.started) < self.conf.token_ms {
-            // Wait for contact with other peers first, which shows which side is misconfigured.
+            // Do not warn right after startup. Contact with other peers must be established first,
+            // because it shows which side is misconfigured.
             return;
         }
         let hears_others = self.peers.values().any(|peer| peer.contact.is_some());
@@ -440,10 +445,10 @@ impl Group {
 
     /// Ends the readmission delay of flapping peers where waiting would do harm.
     ///
-    /// If both partitions may run the same resources, the peer is admitted immediately, because the
-    /// resources stay active twice until they merge. A node without quorum runs nothing and may
-    /// soon be fenced, so it admits a quorate peer immediately and any other peer after a short
-    /// delay.
+    /// If this node and the peer may both be running the same resources, the peer is admitted
+    /// immediately, because the resources stay active twice until the partitions merge. A node
+    /// without quorum runs nothing and may soon be fenced, so it admits a quorate peer immediately
+    /// and any other peer after a short delay.
     fn end_needless_holds(&mut self, now: Monotonic) {
         let (quorate, anyway) = (self.quorum.quorate, self.serves_without_quorum);
         for contact in self.peers.values_mut().filter_map(|peer| peer.contact.as_mut()) {
@@ -460,9 +465,10 @@ impl Group {
         }
     }
 
-    /// Returns `true` if a member of this node's view has installed a later view without this node.
+    /// Returns `true` if `node` is in this node's membership, but has itself moved on to a later
+    /// membership without this node.
     ///
-    /// This node must then install a view without that member before rejoining, so that the local
+    /// This node must then adopt a membership without `node` before rejoining, so that the local
     /// controller sees the split.
     fn has_left_us_out(&self, node: NodeId, contact: &Contact) -> bool {
         let (Some(ours), Some(theirs)) = (&self.installed, &contact.last.installed) else {
@@ -563,8 +569,8 @@ impl Group {
         let had_quorum = self.quorum.quorate;
         self.update_quorum(stamp.number, &claims);
         if self.quorum.quorate && !had_quorum {
-            // This node was itself cut off from the majority, so do not count its lost contacts
-            // against the absent nodes.
+            // Reset the flap counts of the nodes that are still absent. This node has just regained
+            // quorum, so the lost contacts were probably its own fault.
             let absent = self.peers.iter_mut().filter(|(node, _)| !stamp.members.contains(node));
             absent.for_each(|(_, peer)| peer.reset_flaps(now));
         }
@@ -693,8 +699,8 @@ impl Group {
         }
     }
 
-    /// Completes a clean leave once all peers have installed a view without this node, or after a
-    /// timeout.
+    /// If this node is leaving the cluster, emits `Effect::Left` once all peers have dropped it
+    /// from their membership, or after a timeout.
     fn end_leave(&mut self, now: Monotonic, out: &mut Vec<Effect>) {
         let Some(since) = self.leaving_since else { return };
         let mut others = self.peers.values().filter_map(|peer| peer.contact.as_ref());

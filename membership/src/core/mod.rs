@@ -1,15 +1,19 @@
 //! The membership state machine. It takes heartbeats and the current time, and returns heartbeats
-//! to send and views to install.
+//! to send and new views.
+//!
+//! A *view* is a numbered list of members, like a corosync ring. A node *installs* a view when it
+//! puts it into effect. An *incarnation* is one run of a node's daemon.
 //!
 //! # How a view is formed
 //!
 //! 1. **Contact.** A heartbeat lists every peer that its sender receives from, with a challenge for
 //!    that peer and an echo of that peer's challenge. A peer's incarnation counts only after it
 //!    echoes a fresh challenge, so replayed packets cannot establish contact (`peer`).
-//! 2. **Loss.** A peer is lost if no new heartbeat arrives on any link for the larger of both token
-//!    timeouts, plus any local pause. A peer that was lost, rebooted or left cannot rejoin until a
-//!    view without it is installed, so that users of views always see it leave. A node that has
-//!    missed heartbeats from most members defers to the other nodes (`group::blame`).
+//! 2. **Loss.** A peer is lost if no new heartbeat arrives on any link for the larger of both
+//!    nodes' token timeouts, plus any local pause. A peer that was lost, rebooted or left cannot
+//!    rejoin until a view without it is installed, so that users of views always see it leave. A
+//!    node that has missed heartbeats from most members lets the other nodes decide who is lost
+//!    (`group::blame`).
 //! 3. **Choice.** Each node picks the best fully connected set that includes itself, using a
 //!    ranking shared by all nodes (`agreement`). It proposes that set with a number higher than all
 //!    its earlier views.

@@ -8,43 +8,50 @@ use model::{BootId, Incarnation, Monotonic};
 use super::beat::{ContactReport, HEARTBEAT_INTERVAL_MS_MAX, Heartbeat};
 use super::event::Identity;
 
-/// Returns the silence after which a peer is overdue: three and a half heartbeat intervals.
+/// Returns how long a peer may be silent before it is overdue: three and a half heartbeat
+/// intervals.
 const fn overdue_ms(interval_ms: u64) -> u64 {
     3 * interval_ms + interval_ms / 2
 }
 
-/// The number of token timeouts for which a contact counts as unreliable after it was overdue.
+/// The number of token timeouts for which a peer counts as unreliable after its heartbeats were
+/// overdue.
 ///
-/// A cable that loses half of all packets makes the contact overdue several times in this period.
+/// A cable that loses half of all packets makes the heartbeats overdue several times in this
+/// period.
 const MISS_MEMORY_TOKENS: u64 = 10;
 
 /// The maximum delay before a flapping peer is readmitted. The delay keeps a bad cable from
 /// changing the view constantly.
 const HOLD_MS_MAX: u64 = 10_000;
 
-/// The time without a loss after which a peer's flap count is reset.
+/// A peer's count of lost contacts is reset after this long without another loss.
 const FLAPS_FORGOTTEN_MS: u64 = 60_000;
 
 /// The state of one peer.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Peer {
-    /// The peer's incarnation that has completed the handshake, if any.
+    /// The run of the peer's daemon that has completed the challenge-and-echo handshake, if any.
     pub(super) contact: Option<Contact>,
-    /// An incarnation that has not completed the handshake yet. Its packets may be replays.
+    /// A run of the peer's daemon that has not completed the handshake yet. Its packets may be
+    /// replays.
     candidate: Option<Candidate>,
     pub(super) links: BTreeMap<LinkId, Link>,
-    /// `true` if the peer cannot be a member until a view without it is installed, for example
-    /// after it was lost, rebooted or left.
+    /// `true` if the peer may not rejoin until this node has adopted a membership without it. This
+    /// is set, for example, after the peer was lost, rebooted or left.
     pub(super) barred: bool,
-    /// The time since which the peer has proposed a better set that excludes this node.
+    /// The time since which the peer has been proposing a better-ranked membership that excludes
+    /// this node.
     pub(super) outbid_since: Option<Monotonic>,
-    /// The time since which heartbeats arrive from the peer but do not reach it.
+    /// The time since which this node receives the peer's heartbeats, but the peer does not receive
+    /// this node's.
     pub(super) deaf_since: Option<Monotonic>,
-    /// The last lost incarnation, the time of the loss, and the number of recent losses.
+    /// The run of the peer's daemon that was last lost, the time of that loss, and the number of
+    /// recent losses.
     flaps: Option<(Incarnation, Monotonic, u32)>,
 }
 
-/// A peer incarnation that has completed the challenge-and-echo handshake.
+/// One run of a peer's node daemon that has completed the challenge-and-echo handshake.
 #[derive(Clone, Debug)]
 pub(super) struct Contact {
     pub(super) boot: BootId,
@@ -55,24 +62,24 @@ pub(super) struct Contact {
     their_challenge: u64,
     /// The time at which the last new heartbeat arrived on any link.
     pub(super) heard_at: Monotonic,
-    /// The time that this node was paused since the last heartbeat, which extends the peer's
-    /// deadline.
+    /// How long this node has been paused since the peer's last heartbeat. The peer's deadline is
+    /// extended by this time.
     grace_ms: u64,
-    /// `true` if the token timeout has already been restarted for a local pause since the last
+    /// `true` if a pause of this node has already restarted the token timeout since the peer's last
     /// heartbeat.
     is_renewed: bool,
-    /// The last time at which the contact was found to be overdue.
+    /// The last time at which the peer's heartbeats were overdue.
     missed_at: Option<Monotonic>,
     /// The last heartbeat received.
     pub(super) last: Heartbeat,
     /// `true` if the peer's last heartbeat echoed this node's challenge.
     pub(super) hears_us: bool,
-    /// The time since which the peer has echoed this node's challenge.
+    /// The time at which the peer began to echo this node's challenge.
     pub(super) hears_us_since: Monotonic,
-    /// The earliest time at which the peer may join a view.
+    /// The earliest time at which the peer may join the membership.
     pub(super) eligible_from: Monotonic,
-    /// The time until which a restarted member is presumed to have the same contacts as its
-    /// previous incarnation.
+    /// After the peer's daemon has restarted, the time until which the peer is presumed to reach
+    /// the same nodes as before.
     pub(super) presumed_until: Option<Monotonic>,
 }
 
@@ -103,7 +110,8 @@ pub(super) enum HeartbeatOutcome {
     Changed,
     /// The peer has begun to leave the cluster.
     Leaving,
-    /// A new incarnation completed the handshake. Holds the previous contact, if there was one.
+    /// A run of the peer's daemon completed the handshake. Holds the state of the previous contact
+    /// with the peer, if there was one.
     NewIncarnation(Option<Box<Contact>>),
 }
 
@@ -111,12 +119,13 @@ impl Contact {
     /// Returns the time at which the peer is lost unless a heartbeat arrives. The longer of the two
     /// nodes' token timeouts applies.
     pub(super) fn deadline(&self, token_ms: u64) -> Monotonic {
-        // An older version sends at the longest interval, however short its token is.
+        // Allow at least three and a half heartbeat intervals, because older versions send every
+        // 100 ms however short their token timeout is.
         let allowed_ms = token_ms.max(self.last.token_ms.into()).max(self.overdue_ms());
         self.heard_at + allowed_ms + self.grace_ms
     }
 
-    /// Returns the silence in milliseconds after which the contact is overdue.
+    /// Returns the silence in milliseconds after which the peer's heartbeats count as overdue.
     pub(super) fn overdue_ms(&self) -> u64 {
         overdue_ms(self.last.interval_ms)
     }
@@ -126,12 +135,12 @@ impl Contact {
         now >= self.heard_at + self.overdue_ms() + self.grace_ms
     }
 
-    /// Returns `true` if the contact is overdue or was overdue recently.
+    /// Returns `true` if the peer's heartbeats are overdue or were overdue recently.
     pub(super) fn was_missed(&self, now: Monotonic, token_ms: u64) -> bool {
         self.last_missed(now, token_ms).is_some()
     }
 
-    /// Returns the last time at which the contact was overdue, if that was recently.
+    /// Returns the last time at which the peer's heartbeats were overdue, if that was recently.
     pub(super) fn last_missed(&self, now: Monotonic, token_ms: u64) -> Option<Monotonic> {
         let is_recent = |at: &Monotonic| now.since(*at) < MISS_MEMORY_TOKENS * token_ms;
         if self.is_overdue(now) { Some(now) } else { self.missed_at.filter(is_recent) }
@@ -143,7 +152,7 @@ impl Contact {
     /// detects a dead peer.
     pub(super) fn renew_token(&mut self, now: Monotonic) {
         if self.is_overdue(now) {
-            // The peer was already overdue before the pause.
+            // Remember that the peer was already overdue before this node paused.
             self.missed_at = Some(now);
         }
         if !std::mem::replace(&mut self.is_renewed, true) {
@@ -151,7 +160,8 @@ impl Contact {
         }
     }
 
-    /// Returns the time from which contact is two-way and any readmission delay has ended.
+    /// Returns the earliest time at which heartbeats flow in both directions and any readmission
+    /// delay has ended.
     pub(super) fn usable_since(&self) -> Monotonic {
         self.hears_us_since.max(self.eligible_from)
     }
@@ -202,8 +212,8 @@ impl Peer {
 
     /// Processes a heartbeat from this peer.
     ///
-    /// Only a new heartbeat from an incarnation that has completed the handshake shows that the
-    /// peer is alive. Duplicates and heartbeats from old incarnations do not.
+    /// Only a new heartbeat from a daemon run that has completed the handshake shows that the peer
+    /// is alive. Duplicates and heartbeats from earlier runs do not.
     pub(super) fn on_heartbeat(
         &mut self,
         now: Monotonic,
@@ -257,7 +267,8 @@ impl Peer {
         let report = heartbeat.report_on(me.node, me.incarnation).copied();
         candidate.their_challenge = report.map_or(0, |report| report.challenge);
         if report.is_none_or(|report| report.echo != candidate.challenge) {
-            // This node's next heartbeat must carry the new challenge or echo.
+            // Report a change if the handshake has just begun or the peer's challenge differs, so
+            // that this node sends its challenge and echo at once.
             let same = known == (true, candidate.their_challenge);
             return if same { HeartbeatOutcome::Unchanged } else { HeartbeatOutcome::Changed };
         }
@@ -284,8 +295,8 @@ impl Peer {
             }
             _ => 0,
         };
-        // A peer that was lost and returns with the same incarnation also counts as recently
-        // overdue.
+        // Count the peer as recently overdue if it was lost and returns without having restarted
+        // its daemon.
         let lost_before =
             self.flaps.filter(|(incarnation, ..)| *incarnation == heartbeat.incarnation);
         let missed_at = lost_before.map(|_| now);
@@ -316,7 +327,8 @@ impl Peer {
     pub(super) fn is_deaf(&self, now: Monotonic) -> bool {
         match &self.contact {
             Some(contact) => !contact.hears_us && !contact.last.leaving,
-            // Replayed old packets do not show that the peer is alive.
+            // During the handshake, require a recent heartbeat, because replayed old packets do not
+            // show that the peer is alive.
             None => self
                 .candidate
                 .is_some_and(|c| now.since(c.heard_at) < overdue_ms(HEARTBEAT_INTERVAL_MS_MAX)),
@@ -333,8 +345,9 @@ impl Peer {
         }
     }
 
-    /// Removes a contact that has timed out. If `is_own_fault` is `true`, the loss does not
-    /// lengthen the peer's readmission delay.
+    /// Removes and returns the peer's `Contact` after its heartbeats have timed out. If
+    /// `is_own_fault` is `true`, this node caused the loss, so the peer's readmission delay does
+    /// not grow.
     pub(super) fn lose(&mut self, now: Monotonic, is_own_fault: bool) -> Option<Contact> {
         self.candidate = None;
         self.outbid_since = None;
@@ -371,7 +384,8 @@ impl Peer {
         changed
     }
 
-    /// Drops the candidate incarnation if it has timed out. Returns `true` if it was dropped.
+    /// Abandons an unfinished handshake if the peer has been silent for the token timeout. Returns
+    /// `true` if it did so.
     pub(super) fn forget_candidate(&mut self, now: Monotonic, token_ms: u64) -> bool {
         let silent = self.candidate.is_some_and(|known| now.since(known.heard_at) >= token_ms);
         if silent {
@@ -380,8 +394,8 @@ impl Peer {
         silent
     }
 
-    /// Returns the reports about this peer for an outgoing heartbeat. `taken` is `true` if the peer
-    /// is eligible for a view.
+    /// Returns the reports about this peer for an outgoing heartbeat. `taken` is `true` if this
+    /// node accepts the peer as a possible member.
     pub(super) fn reports(
         &self,
         now: Monotonic,

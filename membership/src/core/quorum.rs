@@ -44,7 +44,7 @@ impl VoteRules {
     }
 }
 
-/// The quorum state that a node keeps between views.
+/// The quorum state that a node keeps across membership changes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct VoteHistory {
     /// The current expected votes. The value starts as configured, rises when nodes join, and is
@@ -54,12 +54,12 @@ pub struct VoteHistory {
     pub highest_expected: u32,
     /// `true` if all nodes have been present at the same time, or `wait_for_all` was lifted.
     pub wait_for_all_satisfied: bool,
-    /// The number and members of this node's last quorate view.
+    /// The number and members of this node's last quorate membership.
     pub last_quorate: Option<(u64, BTreeSet<NodeId>)>,
     /// The time at which `last_man_standing` will lower the expected votes.
     pub last_man_standing_at: Option<Monotonic>,
-    /// `true` if the replicated log has granted this node the tie breaker, because it is the only
-    /// voter and no other node runs resources.
+    /// `true` if this node alone keeps quorum in an even split, because it is the only voting node
+    /// of the replicated log and no other node runs resources.
     pub holds_tie_breaker: bool,
 }
 
@@ -70,12 +70,12 @@ pub struct VoteClaim {
     pub votes: u32,
     /// The total votes that the member expects.
     pub expected: u32,
-    /// `true` if the member's installed view has quorum.
+    /// `true` if the member's current membership has quorum.
     pub quorate: bool,
     /// `true` if `wait_for_all` no longer blocks quorum on the member.
     pub wait_for_all_satisfied: bool,
-    /// The number of the member's last quorate view, and the node whose partition wins an even
-    /// split of that view.
+    /// The number of the member's last quorate membership, and the node whose partition keeps
+    /// quorum if that membership splits evenly.
     pub tie: Option<(u64, NodeId)>,
 }
 
@@ -110,10 +110,11 @@ impl VoteHistory {
     }
 }
 
-/// Computes the quorum of view `number` and updates `history`.
+/// Computes the quorum of membership `number` and updates `history`.
 ///
-/// `members` holds the claims of all members, including this node. `nodelist` holds the votes from
-/// corosync.conf. All members see the same claims, so all get the same result.
+/// `members` holds the vote information announced by each member, including this node. `nodelist`
+/// holds the votes from corosync.conf. All members see the same announcements, so all get the same
+/// result.
 pub fn compute_quorum(
     rules: &VoteRules,
     nodelist: &BTreeMap<NodeId, u32>,
@@ -132,19 +133,20 @@ pub fn compute_quorum(
     }
     let held_back = rules.wait_for_all && !history.wait_for_all_satisfied;
 
-    // The view that was split is the latest quorate view of any member.
+    // Take the tie-breaker node from the latest quorate membership that any member reports, because
+    // that is the membership that has split.
     let winner = members.values().filter_map(|claim| claim.tie).max().map(|(_, winner)| winner);
     let is_half = !two_node && total.saturating_mul(2) == expected;
     let has_winner = winner.is_some_and(|winner| members.contains_key(&winner));
-    // Other members would not know that this node was granted the tie breaker, so it counts only if
-    // the node is alone.
+    // Honor `holds_tie_breaker` only if this node is alone, because other members do not know the
+    // flag and would compute a different result.
     let is_handed_over = history.holds_tie_breaker && members.len() == 1;
     let by_tie_breaker =
         is_half && rules.auto_tie_breaker.is_some() && (has_winner || is_handed_over);
     let enough = total >= needed || by_tie_breaker;
     let quorate = enough && !held_back;
-    // Quorum from a granted tie breaker must end when the grant is revoked, so it must not make
-    // this node the next tie winner.
+    // Record this membership as the last quorate one, unless its quorum comes only from
+    // `holds_tie_breaker`. Otherwise this node would keep winning ties after that flag is cleared.
     if quorate && (total >= needed || has_winner) {
         history.last_quorate = Some((number, members.keys().copied().collect()));
     }
@@ -162,7 +164,8 @@ pub fn compute_quorum(
         two_node,
         wait_for_all: rules.wait_for_all,
         last_man_standing: rules.last_man_standing_ms.is_some(),
-        // An odd number of votes cannot split evenly, so votequorum omits the flag.
+        // Like votequorum, omit this flag for an odd number of votes, which cannot split evenly,
+        // unless `wait_for_all` is set.
         auto_tie_breaker: rules.auto_tie_breaker.is_some()
             && (rules.wait_for_all || expected.is_multiple_of(2)),
         allow_downscale: rules.allow_downscale,
@@ -207,7 +210,8 @@ mod tests {
             Self { rules, nodelist, history, quorate: false, number: 0 }
         }
 
-        /// Installs a view of `members`, all of which share this node's history.
+        /// Computes the quorum of a new membership of `members`, all of which announce the same
+        /// vote information as this node.
         fn view(&mut self, members: impl IntoIterator<Item = u32>) -> Quorum {
             let claim = VoteClaim {
                 votes: 1,

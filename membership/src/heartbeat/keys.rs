@@ -68,10 +68,10 @@ pub fn cluster_key(conf: &Conf, default: &Path) -> Result<Vec<u8>, KeyError> {
     check_length(bytes, path.display().to_string())
 }
 
-/// Returns `true` if the file `default` holds a different key than `key`.
+/// Returns `true` if the key file at `default` holds a key other than `key`.
 ///
-/// Early versions always use the default file, so they cannot communicate with a node that uses a
-/// different key.
+/// Early versions of Systole always use the default key file, so they cannot communicate with a
+/// node that uses a different key.
 pub fn is_other_than_default(key: &[u8], default: &Path) -> bool {
     fs::read(default).is_ok_and(|there| there != key)
 }

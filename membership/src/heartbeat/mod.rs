@@ -54,12 +54,12 @@ pub struct Config {
 /// A notification from the heartbeat thread.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Notice {
-    /// This view is now installed. See [`crate::core::Effect::View`].
+    /// This membership is now in effect. See [`crate::core::Effect::View`].
     View(View),
     /// A member's node daemon restarted within the token timeout, without a reboot.
     MemberRestarted {
         node: NodeId,
-        /// The new incarnation.
+        /// Identifies the new run of the member's node daemon.
         incarnation: Incarnation,
     },
     /// This node gained or lost contact with a peer.
@@ -106,7 +106,8 @@ pub enum StartError {
 
 enum Command {
     Reload(Box<Conf>, Addresses, Option<AuthKey>),
-    /// Newly resolved addresses, tagged with the number of the configuration that they belong to.
+    /// Newly resolved addresses, tagged with the reload count of the corosync.conf that they were
+    /// resolved for.
     Resolved(u64, Addresses),
     Leave,
     WaitForAllSatisfied,
@@ -144,7 +145,8 @@ struct Shared {
 
 #[derive(Clone, Debug, Default)]
 struct Published {
-    /// The time of publication, in milliseconds since `Shared::began`.
+    /// The time at which the heartbeat thread stored this status, in milliseconds since
+    /// `Shared::began`.
     at_ms: u64,
     status: GroupStatus,
     warnings: Vec<Warning>,
@@ -213,9 +215,9 @@ pub fn spawn(
     };
     let handle =
         Handle { commands, wake, shared, thread: Some(thread), conf: Mutex::new(read.clone()) };
-    // Wait for the first status, because the token timeout depends on whether the thread gets
-    // real-time scheduling. If the thread dies here, the caller detects that from the missing
-    // notices.
+    // Wait until the thread has published its first status, because the token timeout depends on
+    // whether it gets real-time scheduling. If the thread dies here, the caller notices that no
+    // notifications arrive.
     is_ready.recv().ok();
     if has_unresolved {
         handle.keep_resolving(read, known);
@@ -268,12 +270,12 @@ impl Handle {
         self.send(Command::Leave);
     }
 
-    /// Lifts `wait_for_all` on behalf of the replicated log or an operator.
+    /// Stops `wait_for_all` from blocking quorum, even though not all nodes have been seen.
     pub fn wait_for_all_satisfied(&self) {
         self.send(Command::WaitForAllSatisfied);
     }
 
-    /// Grants or revokes this node's tie breaker in a two-node cluster.
+    /// Grants or revokes this node's right to keep quorum alone when a two-node cluster splits.
     pub fn holds_tie_breaker(&self, holds: bool) {
         self.send(Command::HoldsTieBreaker(holds));
     }
@@ -283,8 +285,8 @@ impl Handle {
         self.send(Command::ExpectedVotes(votes));
     }
 
-    /// Sets whether a partition without quorum may keep running its resources. If so, partitions
-    /// merge without a readmission delay.
+    /// Sets whether a partition without quorum may keep running its resources. If so, flapping
+    /// peers are readmitted without the usual delay.
     pub fn serves_without_quorum(&self, serves: bool) {
         self.send(Command::ServesWithoutQuorum(serves));
     }
@@ -317,7 +319,8 @@ impl Handle {
         Silence::of(&published.status, age_ms)
     }
 
-    /// Returns the silence in milliseconds after which a peer counts as lost.
+    /// Returns the token timeout in milliseconds. A peer that is silent for this long counts as
+    /// lost.
     pub fn token_ms(&self) -> u64 {
         let published = self.shared.published.lock().unwrap_or_else(PoisonError::into_inner);
         published.status.token_ms
@@ -337,18 +340,20 @@ impl Handle {
         found.into_iter().map(|(_, _, address)| address).collect()
     }
 
-    /// Waits until the thread has ended after a leave.
+    /// Waits for the heartbeat thread to exit. Call this after `leave`.
     pub fn join(mut self) {
         if let Some(thread) = self.thread.take() {
-            // A panic has already been reported by the thread itself.
+            // Ignore the result, because the thread has already reported any panic.
             drop(thread.join());
         }
     }
 
     fn send(&self, command: Command) {
-        // If the thread has exited, the command is irrelevant.
+        // Wake the thread after queuing the command. If the thread has exited, the command no
+        // longer matters.
         if self.commands.send(command).is_ok() {
-            // If the socket buffer is full, a wake-up is already pending.
+            // Ignore write errors, because a full socket buffer means that a wake-up is already
+            // pending.
             drop((&self.wake).write(&[0]));
         }
     }

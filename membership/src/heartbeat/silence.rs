@@ -1,26 +1,26 @@
-//! Measures how long the other members have been silent, which shows whether the current view is
-//! still valid.
+//! Measures how long the other members have been silent, which shows whether the current membership
+//! is still valid.
 
 use model::group::{ContactState, GroupStatus};
 
-/// The time since the last heartbeats from a view's members, in milliseconds. A member without
-/// two-way contact counts as silent forever.
+/// The time since this node last received heartbeats from the members of a view, in milliseconds.
+/// If heartbeats do not flow in both directions, the member's silence counts as infinite.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Silence {
-    /// The number of the view.
+    /// The number of the membership that was measured.
     pub view: u64,
     /// The current token timeout.
     pub token_ms: u64,
     /// The longest silence of any member.
     pub all_ms: u64,
-    /// The shortest period in which heartbeats arrived from a majority of votes, counting this
-    /// node. Equal to `all_ms` if the view has no majority.
+    /// The time since this node last heard from members that, together with itself, hold a majority
+    /// of votes. Equal to `all_ms` if the membership has no majority.
     pub majority_ms: u64,
 }
 
 impl Silence {
-    /// Computes the silence from a status that is `age_ms` old. Returns `None` before the first
-    /// view.
+    /// Computes how long the members have been silent, from a status that is `age_ms` old. Returns
+    /// `None` if there is no membership view yet.
     pub fn of(status: &GroupStatus, age_ms: u64) -> Option<Self> {
         let mut heard: Vec<(u64, u32)> = status
             .members()

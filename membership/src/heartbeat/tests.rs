@@ -62,7 +62,8 @@ fn start_with(conf: &Conf, id: u32, life: u64, key: u8, hangs: bool) -> Node {
     let key = AuthKey::new(&[key; 64], "my").unwrap();
     let config = Config { identity, conf: conf.clone(), key, host_name: "host".into() };
     let handle = Arc::new(spawn(config, move |notice| drop(tell.send(notice))).unwrap());
-    // A controller that hangs in its first millisecond counts as still starting, and gets a minute.
+    // Report progress twice before a later hang. A controller that hangs in its first millisecond
+    // counts as still starting, and heartbeats would continue for a minute.
     let mut rounds_before_hang: u32 = if hangs { 0 } else { 2 };
     let hangs = Arc::new(AtomicBool::new(hangs));
     // Simulate a controller loop that keeps running independently of the test.
@@ -86,7 +87,7 @@ const WAIT_TIMEOUT: Duration = Duration::from_secs(120);
 const PAUSE: Duration = Duration::from_millis(50);
 
 impl Node {
-    /// Waits for a notice.
+    /// Waits for a notice that satisfies `test`, and panics on timeout.
     fn wait_for(&self, what: &str, mut test: impl FnMut(&Notice) -> bool) -> Notice {
         let end = Instant::now() + WAIT_TIMEOUT;
         while Instant::now() < end {
@@ -146,7 +147,7 @@ fn a_thread_that_ends_without_leaving_is_lost_after_the_token() {
     };
     assert!(silent_ms >= 1_000, "{silent_ms}");
     one.wait_for_view(1);
-    // A new incarnation of the same boot joins again.
+    // Restart node 2's daemon without a reboot. It must join again.
     let two = start(&conf, 2, 2, 1);
     one.wait_for_view(2);
     two.wait_for_view(2);

@@ -1,12 +1,13 @@
 //! The loop of the heartbeat thread.
 //!
 //! Heartbeats are sent on every link regardless of `link_mode`, and are encrypted even with
-//! `crypto_cipher: none`. The cost is small, and failure detection then follows a single rule.
+//! `crypto_cipher: none`. The cost is small, and failure detection then works the same way in every
+//! configuration.
 //!
-//! If the node daemon's main loop is late, heartbeats continue for five seconds before the node
-//! counts as stuck. The replicated log waits at least as long before an election, because a change
-//! of the DC adds load to a busy cluster. A starting daemon has a minute to read its log. Otherwise
-//! its node would be fenced after every boot.
+//! If the node daemon's main loop hangs, heartbeats continue for five seconds and then stop. Raft
+//! waits at least as long before an election, because a change of the DC adds load to a busy
+//! cluster. A starting daemon has a minute to read the Raft log from disk. Otherwise its node could
+//! be fenced after every boot.
 
 use model::group::LinkId;
 use std::collections::BTreeMap;
@@ -37,7 +38,8 @@ use corosync_conf::Conf;
 /// normally microseconds apart.
 const PAUSE_THRESHOLD_MS: u64 = 20;
 
-/// The time allowed before the controller's first sign of progress.
+/// The time that the controller's event loop may take to report progress for the first time, before
+/// heartbeats stop.
 ///
 /// At startup, the controller reads the replicated log, which is slow on a busy machine. With a
 /// shorter limit, the node could be fenced after every boot.
@@ -129,7 +131,7 @@ struct Thread<Tell> {
     conf: Conf,
     addresses: Addresses,
     links: BTreeMap<LinkId, Link>,
-    /// The carrier watcher, or `None` if the netlink socket could not be opened.
+    /// Watches for reconnected network cables. `None` if its netlink socket could not be opened.
     neighbors: Option<Neighbors>,
     keyring: Keyring,
     sealer: Sealer,
@@ -138,8 +140,8 @@ struct Thread<Tell> {
     shared: Arc<Shared>,
     real_time: bool,
     stuck: bool,
-    /// The time that this thread was paused since the controller last made progress. It extends the
-    /// controller's timeout.
+    /// The total time for which this thread has been paused since the controller last made
+    /// progress. It is added to the controller's timeout.
     stuck_grace_ms: u64,
     alive_ms: u64,
     /// The time without progress after which the controller counts as hung.
@@ -201,18 +203,19 @@ pub(super) fn run(start: Start, inbox: &Inbox, notify: impl FnMut(Notice)) {
     for error_message in error_messages {
         (thread.notify)(Notice::Warning(Warning::LinkUnusable { reason: error_message }));
     }
-    // Start the controller's timeout now, so that name resolution does not count against it.
+    // Restart the timeout that detects a hung controller, so that the time spent resolving host
+    // names does not count against it.
     thread.shared.alive_ms.fetch_max(now.0, Ordering::Relaxed);
     thread.handle_event(Event::Tick { late_ms: 0 });
     while !thread.left && !thread.stop {
-        // Compute the deadline from the last event, so that any pause since then shows up as
-        // lateness.
+        // Compute the deadline from the time of the last event, not from the current time. If the
+        // thread was paused since that event, `late_ms` then includes the pause.
         let due = thread.group.wake_at(thread.seen_at);
         thread.wait(due, &woken);
         thread.seen_at = thread.now();
         let late_ms = thread.seen_at.since(due);
-        // Report the lateness before any other event, or the state machine would declare its peers
-        // lost.
+        // Report how late this thread woke before handling any other event. Otherwise the state
+        // machine would declare its peers lost after a local pause.
         thread.handle_event(Event::Tick { late_ms });
         thread.refresh_neighbors();
         thread.watch_controller();
@@ -244,7 +247,8 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
 
     fn handle_event(&mut self, event: Event) {
         let now = self.now();
-        // The host can be paused at any moment, not only while this thread sleeps.
+        // Measure the time since the last clock read, because the host can be paused at any moment,
+        // not only while this thread sleeps.
         let late_ms = now.since(self.seen_at);
         self.seen_at = now;
         let late_ms = if late_ms >= PAUSE_THRESHOLD_MS { late_ms } else { 0 };
@@ -351,8 +355,8 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
                         self.open(link, &mut buffer[..bytes], from)
                     }
                     Some(Err(error)) if error.kind() == io::ErrorKind::Interrupted => None,
-                    // There are no more packets, or no socket. Other errors clear when the
-                    // interface comes back.
+                    // Stop reading this link: it has no more packets, no socket, or an error that
+                    // clears when the interface comes back.
                     Some(Err(_)) | None => {
                         self.buffer = buffer;
                         break;
@@ -379,7 +383,8 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
             }
             Err(Refused::Foreign | Refused::Replayed) => None,
             Err(Refused::Unreadable { claims, why }) => {
-                // Another cluster may use the same node IDs, so check the source address too.
+                // Report a packet with another cluster's name only if it comes from the claimed
+                // node's address, because another cluster may use the same node IDs.
                 let known = self.addresses.get(&claims).into_iter().flat_map(BTreeMap::values);
                 let is_ours = known.map(SocketAddr::ip).any(|address| address == from.ip());
                 (is_ours || why != Unreadable::OtherCluster).then(|| Event::Unreadable {
@@ -396,7 +401,8 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
         let alive_ms = self.shared.alive_ms.load(Ordering::Relaxed);
         if alive_ms != self.alive_ms {
             self.alive_ms = alive_ms;
-            // The controller may have run last just before a pause of the whole host.
+            // Do not count the time since the controller's latest progress report against it,
+            // because the whole host may have been paused right after that report.
             self.stuck_grace_ms = self.seen_at.0.saturating_sub(alive_ms);
             self.controller_timeout_ms = STUCK_MS;
         }

@@ -1,7 +1,7 @@
-//! The state machine of the replicated log: its state, event dispatch and queries.
+//! The state machine of the replicated Raft log: its state, event dispatch and queries.
 //!
-//! The rest of its implementation is in `pump` (raft's output), `peers` (sessions and lineages),
-//! `election` (leadership), `voters` (membership changes) and `snapshots` (compaction).
+//! The rest of its implementation is in `pump` (raft's output), `peers` (handshakes and sessions),
+//! `election` (leadership), `voters` (adding and removing voters) and `snapshots` (compaction).
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -24,10 +24,10 @@ pub const TICK_MS: u64 = 20;
 /// The maximum size of an entry. An entry may hold a whole CIB.
 pub const ENTRY_BYTES_MAX: usize = 64 << 20;
 
-/// The maximum number of ticks replayed after a pause.
+/// The maximum number of ticks that are replayed after this process was paused.
 ///
-/// The rest of the pause is ignored, so that a delayed process reads its pending messages before it
-/// times out any peer.
+/// Any further missed ticks are dropped, so that the process reads its pending messages before it
+/// decides that a peer has timed out.
 const CATCH_UP_TICKS: u64 = 5;
 /// The interval between a leader's heartbeats, in ticks.
 const HEARTBEAT_TICKS: usize = 5;
@@ -47,8 +47,8 @@ const ROUNDS_MAX: usize = 16;
 /// This node's role in the replicated log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LogRole {
-    /// The node has no log. It waits for the whole nodelist to create one, or for an existing
-    /// cluster to admit it.
+    /// The node has no log. It waits until all nodes in corosync.conf can create one together, or
+    /// until an existing cluster admits it.
     Empty,
     /// The node waits for a leader to admit it and send a snapshot.
     Blank,
@@ -62,15 +62,16 @@ pub enum LogRole {
     Stopped,
 }
 
-/// The reason that this node cannot commit entries, shown in the cluster status.
+/// The reason that this node cannot commit log entries, shown in the cluster status.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CommitBlocker {
-    /// The log has not been created yet, because the nodes in `waiting_for` are absent or not
-    /// empty.
+    /// The log has not been created yet. Creation needs every node to be present and without a log,
+    /// and the nodes in `waiting_for` are not.
     NotCreated { waiting_for: BTreeSet<NodeId> },
-    /// This node waits for a leader to admit it.
+    /// This node waits for a Raft leader to add it to the log and send it a snapshot.
     NotAdmitted,
-    /// Fewer than a majority of the voters are present with their copy of the log.
+    /// Too few voters are present and still have their copy of the log, so they do not form a
+    /// majority.
     VotersMissing { voters: usize, missing: BTreeSet<NodeId> },
     /// An election is in progress.
     NoLeader,
@@ -94,7 +95,8 @@ pub(super) enum Replacement {
     Emptied,
 }
 
-/// A batch that is being written to disk, with the messages that must wait for it.
+/// A batch of log records that is being written to disk, with the raft messages that may be sent
+/// only after that write.
 #[derive(Debug)]
 pub(super) struct InFlight {
     pub(super) seq: u64,
@@ -108,13 +110,14 @@ pub(super) struct InFlight {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Handover {
     pub(super) id: RequestId,
-    /// `true` if the leader is leaving the cluster. The caller must then repeat its request on the
-    /// new leader.
+    /// `true` if the transfer happens because the leader is leaving the cluster. The caller must
+    /// then repeat its `Leave` request on the new leader.
     pub(super) leaving: bool,
     pub(super) since: Monotonic,
 }
 
-/// The internal state captured when a snapshot is requested from the caller.
+/// The log's own state at the moment when it asked the caller for snapshot data. Both are combined
+/// when the data arrives.
 #[derive(Clone, Debug)]
 pub(super) struct SnapshotPoint {
     /// The index of the last entry delivered to the caller.
@@ -129,14 +132,15 @@ pub(super) struct SnapshotPoint {
 pub struct Consensus {
     pub(super) config: Config,
     pub(super) logger: slog::Logger,
-    /// The raft instance. `None` while the store is empty or being replaced, and after a failure.
+    /// The raft instance. `None` while this node has no log or its log is being replaced, and after
+    /// a failure.
     pub(super) raw: Option<RawNode<MemoryLog>>,
     pub(super) replacing: Option<Replacing>,
     pub(super) stopped: Option<String>,
-    /// The voters at the time this node stopped participating.
+    /// The voters at the time this node stopped participating in the log.
     last_voters: Voters,
-    /// The term at the time this node stopped participating. Later local decisions must rank above
-    /// it.
+    /// The Raft term at the time this node stopped participating in the log. Commands that this
+    /// node issues afterwards must rank above that term.
     last_term: Term,
 
     pub(super) own: InternalState,
@@ -182,7 +186,8 @@ pub struct Consensus {
     /// leadership since.
     pub(super) unconfirmed: bool,
 
-    /// The running attempt to continue without permanently lost voters, if any.
+    /// The running `pcs quorum recover` attempt to continue without permanently lost voters, if
+    /// any.
     pub(super) recovery: Option<RecoveryAttempt>,
     pub(super) recoveries: u64,
 
@@ -191,12 +196,13 @@ pub struct Consensus {
     pub(super) attempts: u32,
     /// `true` if the leader is known to be lost, so an election can start without waiting for it.
     pub(super) leader_lost: bool,
-    /// `true` if this node was a candidate at the previous check.
+    /// `true` if this node was a Raft candidate when `note_candidacy` last ran.
     pub(super) candidate: bool,
-    /// The term in which the licence marker was last proposed.
+    /// The term in which this leader last proposed a marker entry. Once committed, that entry
+    /// proves that both voters of a two-node cluster hold all earlier entries.
     pub(super) marker_proposed: u64,
-    /// The nodes that left cleanly but are still present, each with its incarnation and the time it
-    /// was first noticed.
+    /// The nodes that left the log cleanly but are still cluster members, each with its daemon run
+    /// ID and the time this was first noticed.
     pub(super) lingering: BTreeMap<NodeId, (u64, Monotonic)>,
     /// The time until which the disk counts as too slow for this node to lead.
     pub(super) slow_until: Monotonic,
@@ -218,8 +224,8 @@ impl std::fmt::Debug for Consensus {
 }
 
 impl Consensus {
-    /// Creates the state machine from the store's contents. `state` is `None` if the store is
-    /// empty.
+    /// Creates the state machine from the log that was read from disk. `state` is `None` if there
+    /// is no log yet.
     pub fn open(
         config: Config,
         state: Option<Base>,
@@ -381,8 +387,9 @@ impl Consensus {
             Event::GoAlone { id, licence } => self.go_alone(id, licence, out),
             Event::Condemned { node, condemned } => self.condemn(node, condemned),
             Event::Version { admin_epoch, epoch } => {
-                // The version must never decrease, or two diverged nodes could both conclude that
-                // they lose.
+                // Never lower the recorded CIB version. Otherwise two nodes that compare their
+                // diverged logs could each conclude that the other wins, and both would discard
+                // their log.
                 self.version = self.version.max((admin_epoch, epoch));
             }
             Event::Snapshot { index, data } => self.take_snapshot(index, data, out),
@@ -422,8 +429,8 @@ impl Consensus {
     }
 
     fn tick(&mut self, out: &mut Vec<Effect>) {
-        // After a pause, disk completions may still be queued, so defer the slow-disk check to the
-        // next tick.
+        // Detect a pause of this process, and skip the slow-disk check for this tick if there was
+        // one. Completed writes may still be waiting in the event queue.
         let stood_still = self.now.since(self.tick_seen) > CATCH_UP_TICKS * TICK_MS;
         self.tick_seen = self.now;
         let due = self.now.since(self.ticked) / TICK_MS;
@@ -432,8 +439,8 @@ impl Consensus {
         self.mark_recent_peers_active();
         for _ in 0..due.min(CATCH_UP_TICKS) {
             let Some(raw) = &mut self.raw else { break };
-            // A follower's election timeout is only a fallback. Do not advance it while this node
-            // may not lead.
+            // Advance a follower's election timeout only if this node is allowed to become leader.
+            // That timeout is only a fallback.
             if raw.raft.state == StateRole::Leader || (may_lead && self.in_flight.is_empty()) {
                 raw.tick();
             }
@@ -465,7 +472,7 @@ impl Consensus {
         }
     }
 
-    /// Returns the context that identifies an entry as proposed by this incarnation.
+    /// Returns the metadata that marks a log entry as request `id` of this run of the node daemon.
     pub(super) fn context(&self, id: RequestId) -> Context {
         Context {
             node: self.config.node.0,
@@ -499,7 +506,8 @@ impl Consensus {
             return;
         };
         if !raw.raft.apply_to_current_term() {
-            // Raft would silently drop the read request.
+            // Reject the request until this leader has applied an entry of its own term, because
+            // raft would silently drop it.
             if let Some(id) = id {
                 out.push(Effect::Rejected { id, reason: Rejection::Busy });
             }
@@ -535,33 +543,33 @@ impl Consensus {
         out.push(Effect::Stopped { reason });
     }
 
-    // The following methods are read-only queries.
-
     /// Returns the leadership state that was last reported to the caller.
     pub fn leadership(&self) -> Leadership {
         self.leadership
     }
 
-    /// Returns the lineage's generation and raft's term, for `model::Authority`.
+    /// Returns the log's generation, which increases whenever the voters are changed by force, and
+    /// the Raft term. Together they rank a DC's commands (`model::Authority`).
     pub fn authority(&self) -> (Generation, Term) {
         let term = self.raw.as_ref().map_or(self.last_term, |raw| Term(raw.raft.term));
         (self.generation(), term)
     }
 
-    /// Returns the current generation, or 0 if the log has not been created.
+    /// Returns the log's generation number, which increases whenever the voters are changed by
+    /// force. Returns 0 if the log has not been created.
     pub fn generation(&self) -> Generation {
         Generation(lineage::generation(&self.own.lineage))
     }
 
-    /// Returns the lineage, oldest ancestor first.
+    /// Returns the log's history: its creation and each forced change of its voters, oldest first.
     pub fn lineage(&self) -> &[Ancestor] {
         &self.own.lineage
     }
 
     /// Returns the voters. In a joint configuration, includes both the old and the new voters.
     pub fn voters(&self) -> BTreeSet<NodeId> {
-        // This is called for every input of the node daemon, so avoid the copies that `voters_now`
-        // makes.
+        // Read the voters directly, without the copies that `voters_now` makes, because this runs
+        // for every input of the node daemon.
         match &self.raw {
             Some(raw) => raw.raft.prs().conf().voters().ids().iter().filter_map(node_id).collect(),
             None => node_ids(self.last_voters.voters.iter().chain(&self.last_voters.outgoing)),
@@ -647,8 +655,8 @@ impl Consensus {
         self.raw.as_ref().map_or(0, |raw| raw.raft.raft_log.last_index())
     }
 
-    /// Returns `true` if this incarnation has completed a handshake with `node` under the current
-    /// lineage.
+    /// Returns `true` if this run of the daemon has completed a handshake with `node` since the
+    /// local log was last replaced.
     pub fn has_met(&self, node: NodeId) -> bool {
         self.peers.get(&node).is_some_and(|peer| peer.met)
     }
@@ -687,7 +695,8 @@ impl Consensus {
     fn raft_config(&self) -> raft::Config {
         let token_ms = self.config.token_ms.clamp(1_000, 60_000);
         let election = usize::try_from(token_ms / TICK_MS).unwrap_or(50);
-        // The timeout can be long, because the membership view reports a lost or hung leader first.
+        // Make the election timeout at least as long as the timeout for a hung daemon. It can be
+        // long, because cluster membership reports a lost or hung leader first.
         let stuck_ticks = usize::try_from(STUCK_MS / TICK_MS).unwrap_or(election);
         // Use a fixed timeout per node instead of a random one, to stay deterministic.
         let own =

@@ -1,8 +1,8 @@
 //! Leader election.
 //!
-//! A node may lead only in a quorate membership view that contains a majority of the voters. A lost
-//! leader is replaced within milliseconds, because the view reports the loss long before raft's own
-//! timeout.
+//! A node may lead only in a quorate membership that contains a majority of the Raft voters. A lost
+//! leader is replaced within milliseconds, because membership reports the loss long before raft's
+//! own timeout.
 //!
 //! A leader with a slow disk transfers leadership only to a node that has already written the
 //! entries that the leader is still writing. If all disks are slow, an election would only cost
@@ -20,7 +20,8 @@ use super::consensus::{Consensus, Handover};
 use super::event::{Effect, Leadership, Rejection, RequestId};
 use super::warning::LogWarning;
 
-/// The election delay for each present voter with a lower node ID, in milliseconds.
+/// The delay before a node starts an election grows by this many milliseconds for each present
+/// voter that has a lower node ID.
 const RANK_MS: u64 = 20;
 /// The time to wait for an existing leader before campaigning, in milliseconds. It is longer than
 /// the leader's heartbeat interval.
@@ -46,8 +47,8 @@ const COPIES_WRITTEN: usize = 4;
 const SLOW_MS: u64 = 10_000;
 
 impl Consensus {
-    /// Returns `true` if the view is quorate and contains a majority of the voters with their copy
-    /// of the log.
+    /// Returns `true` if the membership is quorate and contains a majority of the Raft voters.
+    /// Voters that have lost their copy of the log do not count.
     pub(super) fn has_voter_quorum(&self) -> bool {
         let Some(raw) = &self.raw else { return false };
         let conf = raw.raft.prs().conf().to_conf_state();
@@ -60,8 +61,8 @@ impl Consensus {
             && (outgoing.is_empty() || has_quorum(outgoing))
     }
 
-    /// Clears the known leader if it has left the view or the view has no quorum. Otherwise raft's
-    /// leader lease would reject votes until it expires.
+    /// Clears the known leader if it has left the membership or the membership has no quorum.
+    /// Otherwise raft's leader lease would reject votes until it expires.
     pub(super) fn forget_lost_leader(&mut self) {
         let lost = self.known_leader().filter(|leader| !self.is_present(*leader));
         if lost.is_some() || !self.view.quorate {
@@ -127,8 +128,8 @@ impl Consensus {
         let me = self.config.node;
         let ahead =
             self.voters().into_iter().filter(|node| *node < me && self.is_present(*node)).count();
-        // With a slow disk, wait long enough for a faster node to win, but still campaign in case
-        // there is none.
+        // If this node's disk is slow, wait long enough for a faster node to win. This node still
+        // campaigns afterwards, in case there is no faster node.
         let slow = if self.now < self.slow_until { self.disk_limit_ms() } else { 0 };
         RANK_MS * ahead as u64 + slow
     }
@@ -140,7 +141,7 @@ impl Consensus {
             return false;
         }
         if !self.can_reach_quorum() {
-            // Wait for the pending handshakes.
+            // Do not campaign until handshakes with a majority of the voters are complete.
             return false;
         }
         let election_delay = self.election_delay();
@@ -149,8 +150,8 @@ impl Consensus {
         if raw.campaign().is_err() {
             return false;
         }
-        // Voters must write a real vote to disk. Retrying too soon would restart the election
-        // forever.
+        // Wait longer before retrying a real vote than a pre-vote. Voters must write a real vote to
+        // disk, so retrying too soon would restart the election forever.
         let wait = if raw.raft.state == StateRole::Candidate {
             VOTE_MS << self.attempts.min(BACKOFF_DOUBLINGS_MAX)
         } else {
@@ -190,8 +191,8 @@ impl Consensus {
             && granted + rejected >= everybody.iter().filter(here).count()
     }
 
-    /// Adjusts the election timer: extends it when a pre-vote becomes a real vote, and ends a lost
-    /// election early.
+    /// Extends the election timer when a pre-vote becomes a real vote. If this node has already
+    /// lost the election, ends it without waiting for the timer.
     pub(super) fn note_candidacy(&mut self) {
         if self.has_lost_the_votes()
             && let Some(raw) = &mut self.raw
@@ -306,8 +307,8 @@ impl Consensus {
         }
     }
 
-    /// Suspends slow-disk detection for the expected duration of a large write, which any other
-    /// leader would also have to do.
+    /// Suspends slow-disk detection for the expected duration of a large write. Handing over
+    /// leadership would not help, because any other leader would have to write the same data.
     ///
     /// A large CIB is written four times: as an entry, a snapshot, the CIB file and a scheduler
     /// input.
@@ -316,10 +317,10 @@ impl Consensus {
         self.disk_busy_until = self.disk_busy_until.max(self.now) + ms;
     }
 
-    /// Marks followers as active if they have sent a message recently.
+    /// Marks followers as active in raft if they have sent a message recently.
     ///
     /// Raft expects a response within each token timeout, but a follower with a busy disk responds
-    /// less often. The membership view decides which nodes are lost.
+    /// less often. Cluster membership, not raft, decides which nodes are lost.
     pub(super) fn mark_recent_peers_active(&mut self) {
         let now = self.now;
         let Some(raw) = &mut self.raw else { return };
@@ -398,7 +399,8 @@ impl Consensus {
         let twice = waited > 2 * self.disk_limit_ms();
         let Some(raw) = self.leading() else { return };
         if twice {
-            // The transfer has not completed, so step down anyway.
+            // Step down, because the write has taken twice the limit and leadership has still not
+            // been transferred.
             self.forget_leader();
             self.campaign_at = Some(self.now + SLOW_MS / 4);
         } else {

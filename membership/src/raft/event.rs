@@ -13,17 +13,18 @@ use super::warning::LogWarning;
 pub struct Config {
     /// The local node's ID.
     pub node: NodeId,
-    /// The incarnation of the node daemon, which increases with each start.
+    /// Identifies the current run of the node daemon. It increases with each start.
     pub incarnation: Incarnation,
-    /// A random number that differs for each incarnation, used to derive store and session IDs.
+    /// A random number that differs for each run of the daemon. The IDs of newly created local logs
+    /// and of peer sessions are derived from it.
     pub salt: u64,
     /// All nodes in corosync.conf. They are the initial voters, and later the desired members of
     /// the log.
     pub nodelist: BTreeSet<NodeId>,
     /// The token timeout in milliseconds. A peer that is silent for this long is lost.
     pub token_ms: u64,
-    /// `true` if the one-time marker from `pcs cluster setup` exists, which lets an empty store
-    /// create the log without waiting for peers.
+    /// `true` if the one-time marker from `pcs cluster setup` exists, which lets a node without a
+    /// log create one without waiting for peers.
     ///
     /// The caller must remove the marker on `Effect::Born`.
     pub marked: bool,
@@ -59,13 +60,15 @@ pub enum VoterChange {
     Remove(NodeId),
 }
 
-/// The justification for a node becoming the only voter.
+/// The reason that a node may make itself the only Raft voter without the consent of the other
+/// voters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Licence {
     /// Fencing is disabled (`stonith-enabled=false`), so the peer may still be running. The cluster
     /// status shows UNSAFE.
     Unlicensed,
-    /// Fencing of the peer was requested after `Event::Condemned` and has been confirmed.
+    /// The peer is confirmed fenced, and fencing was requested only after `Event::Condemned` made
+    /// this node ignore the peer's messages.
     Fenced,
     /// An operator has confirmed that the peer is off and will stay off (`pcs quorum unblock`).
     /// Changes that only the peer had may be lost.
@@ -73,8 +76,8 @@ pub enum Licence {
     /// An operator has declared most voters permanently lost (`pcs quorum recover`). Changes that
     /// only those voters had are lost.
     Recovered,
-    /// All other voters have returned with empty stores, so this node has the only copy. The state
-    /// machine uses this licence automatically.
+    /// All other voters have returned without their copy of the log, so this node has the only one.
+    /// The state machine detects this case by itself.
     Wiped,
 }
 
@@ -83,7 +86,8 @@ pub enum Licence {
 pub enum Event {
     /// A message was received from a peer.
     Step { from: NodeId, bytes: Vec<u8> },
-    /// Time has passed. An interval of 10 to 20 ms is recommended, but any interval works.
+    /// Time has passed. Sending this event every 10 to 20 ms is recommended, but any interval
+    /// works.
     Tick,
     /// Append an entry to the log. The response is `Commit` with this ID, or `Rejected`.
     Propose { id: RequestId, data: Vec<u8> },
@@ -91,7 +95,7 @@ pub enum Event {
     Token(u64),
     /// The membership view has changed.
     View(View),
-    /// The nodelist has changed.
+    /// The nodelist in corosync.conf has changed.
     ///
     /// The leader adds each listed node that is present as a learner, and promotes it once it has
     /// caught up. If there are more than two voters, the leader also removes voters that are
@@ -102,11 +106,11 @@ pub enum Event {
     /// Transfer leadership to a voter. The response is `Done` once this node is no longer the
     /// leader.
     TransferLeadership { id: RequestId, to: NodeId },
-    /// A node is leaving cleanly, with its resources stopped and its node record `clean`. Send this
-    /// event to the leader.
+    /// A node is leaving cleanly, and the log already records that its resources are stopped. Send
+    /// this event to the leader.
     ///
-    /// Of two voters, the remaining one becomes the only voter of a new generation. With more
-    /// voters, the leaving node's vote is removed if the rest would otherwise lack a majority.
+    /// If there are only two voters, the remaining one becomes the only voter. With more voters,
+    /// the leaving node's vote is removed if the rest would otherwise lack a majority.
     ///
     /// The response `Done` means that the node may go. If the leader itself is leaving and another
     /// voter is present, it transfers leadership and responds with `Rejected(NotLeader)`. Repeat
@@ -115,13 +119,14 @@ pub enum Event {
     /// Make this node the only voter. Requires exactly two voters, except with
     /// `Licence::Recovered`. The response is `Done` or `Rejected(Refused)`.
     GoAlone { id: RequestId, licence: Licence },
-    /// Fencing of the peer has been requested. Its messages are ignored until this event is sent
-    /// with `condemned: false`.
+    /// Fencing of `node` has been requested. Its messages are ignored until this event is sent with
+    /// `condemned: false`.
     Condemned { node: NodeId, condemned: bool },
-    /// The CIB version has changed. The version decides which of two diverged lineages wins.
+    /// The CIB version has changed. If two nodes' logs have diverged, the version decides which log
+    /// is kept.
     Version { admin_epoch: u64, epoch: u64 },
-    /// The response to `NeedSnapshot`, with the caller's state as of that effect. It may be sent
-    /// later. Entries up to `index` may then be discarded.
+    /// The response to `Effect::NeedSnapshot`, which need not be immediate. `data` is the caller's
+    /// state at the time of that effect. Entries up to `index` may then be discarded.
     Snapshot { index: u64, data: Vec<u8> },
     /// Confirm with a quorum that this node is still the leader. The response is `Done` or
     /// `Rejected`.
@@ -151,9 +156,9 @@ pub enum Effect {
     /// If `snapshot` is set, report the result with `SnapshotSent`. Otherwise, report a failure
     /// with `Unreachable`.
     Send { to: NodeId, bytes: Vec<u8>, snapshot: bool },
-    /// Apply a committed entry. Entries are delivered in order, once per incarnation.
+    /// Apply a committed entry. Entries are delivered in order, once per run of the daemon.
     ///
-    /// Gaps in `index` are internal entries. `proposal` is set if the local caller proposed the
+    /// `index` skips the log's internal entries. `proposal` is set if the local caller proposed the
     /// entry.
     Commit {
         index: u64,
@@ -172,10 +177,11 @@ pub enum Effect {
     Rejected { id: RequestId, reason: Rejection },
     /// Send `Event::Snapshot` with this index and the state after all `Commit` effects so far.
     NeedSnapshot { index: u64 },
-    /// The log was created with the whole nodelist as voters. Remove the one-time setup marker.
+    /// The log was created, with all nodes of corosync.conf as voters. Remove the one-time marker
+    /// that `pcs cluster setup` left.
     Born,
-    /// This node's state is superseded. Archive the CIB for the operator, stop local resources and
-    /// reset to an empty state.
+    /// This node must discard its log in favor of the log of `winner`. Archive the CIB for the
+    /// operator, stop local resources and reset to an empty state.
     ///
     /// The `Persist` that follows archives the log's own files. A `Restore` follows once a leader
     /// admits this node.
@@ -196,14 +202,14 @@ pub struct Leadership {
     pub leader: Option<NodeId>,
     /// The raft term.
     pub term: Term,
-    /// The current generation of the log.
+    /// The log's generation number, which increases whenever the voters are changed by force.
     pub generation: Generation,
     /// `true` if this node is the leader.
     pub is_leader: bool,
     /// `true` if this node may act as DC.
     ///
-    /// It must be the leader in a quorate view and have applied an entry of its own term. After a
-    /// pause, a quorum must also have confirmed its leadership.
+    /// It must be the leader in a quorate membership and have applied an entry of its own term.
+    /// After a pause, a quorum must also have confirmed its leadership.
     pub acting: bool,
 }
 
@@ -221,33 +227,34 @@ pub enum Rejection {
     TooLarge,
     /// The request is not possible now, for the given reason. It had no effect.
     Refused(String),
-    /// Another voter objects to a `Licence::Recovered` request. The request had no effect.
+    /// Another voter objects to this node continuing alone (`pcs quorum recover`). The request had
+    /// no effect.
     Objection { node: NodeId, objection: Objection },
 }
 
-/// The reason that a present voter blocks this node's quorum recovery.
+/// The reason that another voter blocks `pcs quorum recover` on this node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Objection {
     /// The voter has a newer log than this node.
     Newer,
-    /// The voter is running its own recovery, which takes precedence.
+    /// The voter is running `pcs quorum recover` itself, and its attempt takes precedence.
     Rival,
     /// The voter did not respond.
     Silent,
 }
 
-/// The reason that a node must discard its state.
+/// The reason that a node must discard its log and CIB.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ResetReason {
-    /// The cluster continued without this node, whose lineage is a prefix of the winner's. Only
-    /// unacknowledged changes are lost.
+    /// The cluster changed its voters by force and continued without this node. Only unacknowledged
+    /// changes are lost.
     Stale,
-    /// Both sides continued independently, and this side lost. Changes acknowledged here remain
-    /// only in the archive.
+    /// This node and a peer each continued without the other, and the peer's log wins. Changes
+    /// acknowledged on this node remain only in the archive.
     ///
     /// The winner has the higher `admin_epoch`, then the higher `epoch`, then more entries since
-    /// the fork, then the lower node ID.
+    /// the logs diverged, then the lower node ID.
     Diverged,
-    /// The log's creation did not complete on all nodes. The store holds no data.
+    /// The creation of the log did not complete on all nodes. The discarded log holds no data.
     CreationIncomplete,
 }

@@ -1,24 +1,26 @@
-//! Compares lineages, the lists of generations of two logs, and decides which of two diverged logs
-//! wins.
+//! Compares the histories of two logs, and decides which of two diverged logs wins.
+//!
+//! A *generation* begins when a log is created or its voters are changed by force. A log's
+//! *lineage* is the list of its generations.
 
 use model::NodeId;
 
 use super::record::Ancestor;
 
-/// The relation of the local lineage to a peer's.
+/// The relation of the local log's lineage (its history of forced voter changes) to a peer's.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Relation {
-    /// The lineages are identical.
+    /// Both logs have the same history.
     Equal,
-    /// The local lineage is a prefix of the peer's, so the peer continued without this node.
+    /// The local history is a prefix of the peer's, so the peer continued without this node.
     Behind,
-    /// The peer's lineage is a prefix of the local one.
+    /// The peer's history is a prefix of the local one, so this node continued without the peer.
     Ahead,
-    /// The lineages share their first `fork` ancestors and then differ.
+    /// The histories share their first `fork` elements and then differ.
     Diverged { fork: usize },
 }
 
-/// Compares two lineages, oldest ancestor first.
+/// Compares two logs' histories of forced voter changes. Both are ordered oldest first.
 pub(super) fn relate(mine: &[Ancestor], theirs: &[Ancestor]) -> Relation {
     let fork = mine.iter().zip(theirs).take_while(|(a, b)| a == b).count();
     match (fork == mine.len(), fork == theirs.len()) {
@@ -29,8 +31,8 @@ pub(super) fn relate(mine: &[Ancestor], theirs: &[Ancestor]) -> Relation {
     }
 }
 
-/// The criteria for choosing between diverged lineages, in order: higher CIB version, more entries
-/// since the fork, lower node ID.
+/// The criteria for choosing between two diverged logs, in order: higher CIB version, more entries
+/// since they diverged, lower node ID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Weight {
     pub(super) admin_epoch: u64,
@@ -40,7 +42,7 @@ pub(super) struct Weight {
 }
 
 impl Weight {
-    /// Returns `true` if this lineage wins over `other`.
+    /// Returns `true` if this log wins over `other`.
     pub(super) fn wins(&self, other: &Self) -> bool {
         let rank =
             |w: &Self| (w.admin_epoch, w.epoch, w.entries_since_fork, std::cmp::Reverse(w.node));
@@ -48,17 +50,19 @@ impl Weight {
     }
 }
 
-/// Returns the number of the caller's entries applied since the fork.
+/// Returns the number of application entries applied since two logs diverged at element `fork` of
+/// `lineage`. `writes` is the current total.
 pub(super) fn entries_since(lineage: &[Ancestor], fork: usize, writes: u64) -> u64 {
     writes.saturating_sub(lineage.get(fork).map_or(writes, |a| a.writes))
 }
 
-/// Returns the number of the latest generation, or 0 if the lineage is empty.
+/// Returns the generation number of the last element in a log's history, or 0 if the history is
+/// empty.
 pub(super) fn generation(lineage: &[Ancestor]) -> u64 {
     lineage.last().map_or(0, |a| a.generation)
 }
 
-/// Returns a 64-bit FNV-1a hash that identifies a lineage.
+/// Returns a 64-bit FNV-1a hash that identifies a log's history of forced voter changes.
 pub(super) fn digest(lineage: &[Ancestor]) -> u64 {
     let mut hash = 0xcbf2_9ce4_8422_2325_u64;
     let mut mix = |number: u64| {

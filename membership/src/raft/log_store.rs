@@ -49,7 +49,7 @@ pub enum OpenError {
         /// The log's directory.
         path: PathBuf,
     },
-    /// Data that was synced is corrupt.
+    /// A part of the log file that had already been synced to disk is corrupt.
     #[error(
         "the log `{path}` is damaged at byte {offset} ({what}): put the file back from a backup, or, \
          if the other nodes are well, move `{dir}` away and start again; this node then receives \
@@ -99,7 +99,7 @@ pub enum AppendError {
         "the log `{path}` could not be written earlier: restart this node to read back what is on disk"
     )]
     EarlierWriteFailed { path: PathBuf },
-    /// The first batch does not contain a `Base` record.
+    /// The first batch written to a new log does not contain a complete state (a `Base` record).
     #[error("the log in `{path}` cannot begin with a change of something that is not there")]
     NoBase {
         /// The log's directory.
@@ -221,7 +221,8 @@ impl LogStore {
             OpenError::Damaged { path: path.clone(), dir: self.dir.clone(), offset, what }
         })?;
         let torn = torn_bytes.map(|bytes| TornTail { path: path.clone(), offset: end, bytes });
-        // This also releases preallocated space, which is allocated again when needed.
+        // Truncate the file after the last complete frame. This also releases preallocated space,
+        // which is allocated again when needed.
         file.set_len(end).map_err(io("shorten"))?;
         file.sync_all().map_err(io("sync"))?;
         self.segment = Some(Segment { file, path, end, synced: end, reserved: end });
@@ -258,8 +259,8 @@ impl LogStore {
         segment.file =
             written.map_err(|source| append_error("write again", segment.path.clone(), source))?;
         (segment.synced, segment.reserved) = (segment.end, segment.end);
-        // Locking fails if only the log file was deleted, because this process still holds the old
-        // lock.
+        // Take the lock again, in case the lock file was deleted too. If it was not, locking fails
+        // harmlessly, because this process still holds the old lock.
         if let Ok(lock) = lock(dir) {
             self._lock = lock;
         }
@@ -295,15 +296,15 @@ impl LogStore {
         let len = frame.len() as u64;
         segment.reserve(segment.end + len);
         if let Err(source) = segment.file.write_all_at(&frame, segment.end) {
-            // If this fails too, the partial frame is truncated at the next start.
+            // Remove the partial frame. If that fails too, it is truncated at the next start.
             drop(segment.file.set_len(segment.end));
             return Err(append_error("write to", segment.path.clone(), source));
         }
         segment.end += len;
         if sync {
             if let Err(source) = segment.file.sync_data() {
-                // After a failed sync, the kernel may mark unwritten pages as clean. Drop them from
-                // the cache so that the next incarnation does not read them.
+                // Drop the file's pages from the cache. After a failed sync, the kernel may mark
+                // unwritten pages as clean, and a restarted daemon must not read them.
                 let forget = PosixFadviseAdvice::POSIX_FADV_DONTNEED;
                 posix_fadvise(&segment.file, 0, 0, forget).ok();
                 return Err(append_error("sync", segment.path.clone(), source));
@@ -326,7 +327,7 @@ impl LogStore {
         let file = match written {
             Ok(file) => file,
             Err(source) => {
-                // If this fails, the file is removed at the next start.
+                // Remove the temporary file. If that fails, it is removed at the next start.
                 drop(std::fs::remove_file(&temporary));
                 return Err(append_error("write", temporary, source));
             }
@@ -355,7 +356,7 @@ impl LogStore {
         let path = self.dir.join("room.tmp");
         let mut filler = io::repeat(0).take(bytes);
         let written = File::create(&path).and_then(|mut file| io::copy(&mut filler, &mut file));
-        // If this fails, the file is removed at the next start.
+        // Remove the test file. If that fails, it is removed at the next start.
         drop(std::fs::remove_file(&path));
         written.is_ok()
     }
@@ -498,7 +499,8 @@ pub fn size_of(records: &[Record]) -> u64 {
 
 /// Encodes a batch as a frame. `synced` is the length of the file that is known to be on disk.
 pub fn frame(records: &[Record], synced: u64) -> Vec<u8> {
-    // Archive records are executed before the write, so they need not be stored.
+    // Leave out `Archive` records. They are commands that are carried out before the write, and
+    // need not be stored.
     let kept = |record: &&Record| !matches!(record.kind, Some(Kind::Archive(_)));
     let batch = Batch { records: records.iter().filter(kept).cloned().collect() };
     let payload = batch.encode_to_vec();
@@ -518,7 +520,7 @@ pub fn frame(records: &[Record], synced: u64) -> Vec<u8> {
 pub struct Replayed {
     /// The state after the last complete frame.
     pub state: Base,
-    /// The offset at which that frame ends.
+    /// The offset at which the last complete frame ends.
     pub end: u64,
     /// The length of a half-written frame after `end`, if there is one.
     pub torn_bytes: Option<u64>,
@@ -548,7 +550,8 @@ pub fn replay(bytes: &[u8]) -> Result<Replayed, Damage> {
                 at = frame.end;
             }
             Ok(None) => break None,
-            // The first frame is synced before the file is renamed, so it cannot be torn.
+            // Report corruption if the bad frame had been synced. The first frame always is,
+            // because it is synced before the file gets its final name.
             Err(what) if at == 0 || was_synced(bytes, at) => {
                 return Err(damaged(at, what.to_owned()));
             }

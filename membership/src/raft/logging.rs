@@ -30,9 +30,9 @@ impl slog::Drain for ToTracing {
     ) -> Result<Self::Ok, Self::Err> {
         let text = || {
             let mut fields = Fields(record.msg().to_string());
-            let told = record.kv().serialize(record, &mut fields);
-            let told = told.and_then(|()| values.serialize(record, &mut fields));
-            if told.is_err() {
+            let result = record.kv().serialize(record, &mut fields);
+            let result = result.and_then(|()| values.serialize(record, &mut fields));
+            if result.is_err() {
                 fields.0.push_str(" (fields could not be shown)");
             }
             fields.0

@@ -18,7 +18,7 @@ const TRAIL_ENTRIES: usize = 256;
 /// snapshot is cheaper.
 const TRAIL_BYTES: usize = 1 << 20;
 
-/// The entries after `start_index` and the latest snapshot.
+/// The in-memory raft log. It holds the latest snapshot and the entries after `start_index`.
 #[derive(Debug, Default)]
 pub(super) struct MemoryLog {
     hard: eraftpb::HardState,
@@ -30,8 +30,8 @@ pub(super) struct MemoryLog {
     /// The total size of the entries after the snapshot.
     bytes: usize,
     snapshot: Snapshot,
-    /// The index of the entry that last added each node. An older snapshot may list the node in an
-    /// outdated role.
+    /// For each node, the index of the latest entry that added it to the raft configuration. A
+    /// snapshot older than that entry may list the node in an outdated role.
     admitted_at: BTreeMap<u64, u64>,
     /// `true` if raft has requested a snapshot that does not exist yet.
     snapshot_requested: AtomicBool,
@@ -67,8 +67,8 @@ impl MemoryLog {
 
     /// Marks entries as committed if they were written while this node was the only voter.
     ///
-    /// Otherwise a lone node would show an old CIB until it leads again, and could wrongly lose
-    /// against a diverged peer.
+    /// Otherwise a restarted lone node would show an old CIB until it leads again, and could
+    /// wrongly discard its log in favor of a peer's diverged one.
     pub(super) fn commit_as_sole_voter(&mut self, me: u64) {
         let mut voters: BTreeSet<u64> = self.conf.voters.iter().copied().collect();
         let mut commit = self.hard.commit;
@@ -143,7 +143,7 @@ impl MemoryLog {
         self.hard = hard;
     }
 
-    /// Sets the configuration raft is restarted with.
+    /// Sets the configuration that raft uses when it restarts.
     pub(super) fn set_conf(&mut self, conf: eraftpb::ConfState) {
         self.conf = conf;
     }
@@ -175,7 +175,8 @@ impl MemoryLog {
         self.snapshot = snapshot;
     }
 
-    /// Stores a local snapshot and discards the entries before it, except for a short trail.
+    /// Stores a local snapshot and discards the entries that it covers, except for the last few,
+    /// which slow followers may still need.
     pub(super) fn compact(&mut self, snapshot: Snapshot) {
         self.snapshot = snapshot;
         self.count_bytes();
@@ -264,7 +265,8 @@ impl Storage for MemoryLog {
     }
 
     fn snapshot(&self, request_index: u64, to: u64) -> raft::Result<eraftpb::Snapshot> {
-        // The receiver would reject a snapshot from before it was added.
+        // Request a new snapshot if the current one predates the addition of node `to`, because
+        // that node would reject it.
         let voters = self.snapshot_voters();
         let knows = voters.voters.contains(&to) || voters.learners.contains(&to);
         let least = self.admitted_at.get(&to).copied().unwrap_or(1).max(request_index);

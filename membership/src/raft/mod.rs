@@ -1,5 +1,8 @@
-//! The replicated log, built on raft and extended with generations and lineages. Entries are opaque
-//! bytes.
+//! The replicated log, built on raft. Entries are opaque bytes.
+//!
+//! Unlike plain Raft, the voters can be changed by force, for example when one node of two is
+//! fenced. Each such change starts a new *generation*, and the list of a log's generations is its
+//! *lineage*.
 //!
 //! Only this module and its children use the `raft` crate. `Consensus` is the state machine and
 //! performs no I/O. `log_store` stores its records on disk.

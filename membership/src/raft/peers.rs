@@ -1,8 +1,9 @@
 //! Sessions between the nodes of the replicated log.
 //!
-//! Every message carries the incarnation and session number of both nodes, so that stale messages
-//! are ignored. A session begins with a handshake that compares lineages and decides whether one
-//! node must discard its log.
+//! Every message carries the daemon run ID (incarnation) and session number of both nodes, so that
+//! stale messages are ignored. A session begins with a handshake, in which the nodes exchange
+//! greetings. They compare their logs' histories of forced voter changes (lineages) and decide
+//! whether one node must discard its log.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,14 +20,14 @@ use super::recovery::Inquiry;
 use super::screening;
 use super::warning::LogWarning;
 
-/// The interval between greetings to a member that has not responded, in milliseconds.
+/// The interval between handshake messages to a member that has not responded, in milliseconds.
 const GREETING_INTERVAL_MS: u64 = 100;
 /// The minimum interval between responses to messages from a stale session, in milliseconds.
 const STALE_REPLY_INTERVAL_MS: u64 = 20;
 /// The maximum packet size, with room for the largest entry and a CIB.
 const PACKET_BYTES_MAX: usize = 3 * super::consensus::ENTRY_BYTES_MAX;
 
-/// The identity of one end of a session: an incarnation and a session number.
+/// The identity of one end of a session: the ID of the daemon's run and a session number.
 #[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
 pub(super) struct SessionToken {
     #[prost(uint64, tag = "1")]
@@ -39,13 +40,14 @@ pub(super) struct SessionToken {
 pub(super) struct Packet {
     #[prost(message, optional, tag = "1")]
     pub(super) from: Option<SessionToken>,
-    /// The receiver's token as known to the sender. In a greeting, it proves that the greeting is
-    /// fresh.
+    /// The receiver's session token as known to the sender. In a handshake message, it proves that
+    /// the message is fresh.
     #[prost(message, optional, tag = "2")]
     pub(super) to: Option<SessionToken>,
     #[prost(oneof = "Body", tags = "3, 4, 6")]
     pub(super) body: Option<Body>,
-    /// The digest of the lineage under which the session began.
+    /// The digest of the log history (`Greeting::lineage`) that both nodes had when the session
+    /// began.
     #[prost(fixed64, tag = "5")]
     pub(super) lineage: u64,
 }
@@ -63,10 +65,12 @@ pub(super) enum Body {
 /// The handshake message, which describes the sender's log.
 #[derive(Clone, PartialEq, prost::Message)]
 pub(super) struct Greeting {
-    /// The sender's lineage, or empty if its store is empty.
+    /// The history of the sender's log: its creation and each forced change of its voters. Empty if
+    /// the sender has no log.
     #[prost(message, repeated, tag = "1")]
     pub(super) lineage: Vec<Ancestor>,
-    /// `true` if the sender has adopted the lineage but has not received a snapshot yet.
+    /// `true` if the sender is joining an existing log but has not received a snapshot of its data
+    /// yet.
     #[prost(bool, tag = "2")]
     pub(super) blank: bool,
     /// `true` if the sender's log has not changed since it was created.
@@ -83,7 +87,8 @@ pub(super) struct Greeting {
     /// `true` if the sender already has a session with the receiver and needs no response.
     #[prost(bool, tag = "8")]
     has_session: bool,
-    /// The version of a CIB that the sender had before the log existed.
+    /// The version of the sender's existing CIB, if it had one before the replicated log was
+    /// created.
     #[prost(message, optional, tag = "9")]
     offer: Option<Offer>,
 }
@@ -93,14 +98,15 @@ pub(super) struct Greeting {
 pub(super) struct Replica {
     /// The local session number for this peer. It changes whenever the session is lost.
     session: u64,
-    /// The peer's token, if a session is established.
+    /// The peer's session token, if a session is established.
     pub(super) theirs: Option<SessionToken>,
-    /// The digest of the lineage under which the session began.
+    /// The digest of the log history (`Greeting::lineage`) that both nodes had when the session
+    /// began.
     pub(super) lineage: u64,
-    /// The peer's latest fresh greeting and the token that it came with.
+    /// The peer's latest fresh handshake message and the session token that came with it.
     heard: Option<(SessionToken, Greeting)>,
-    /// `true` if this incarnation has completed a handshake with the peer under the current
-    /// lineage.
+    /// `true` if this run of the daemon has completed a handshake with the peer since the local log
+    /// was last replaced.
     pub(super) met: bool,
     greeted: Option<Monotonic>,
 }
@@ -111,12 +117,12 @@ impl Replica {
         self.theirs.is_some()
     }
 
-    /// Returns the peer's latest greeting since the last session was lost.
+    /// Returns the peer's latest handshake message since the last session was lost.
     pub(super) fn greeting(&self) -> Option<&Greeting> {
         self.heard.as_ref().map(|(_, greeting)| greeting)
     }
 
-    /// Returns the peer's incarnation according to its latest greeting.
+    /// Returns the ID of the peer's daemon run, according to its latest handshake message.
     pub(super) fn incarnation(&self) -> Option<u64> {
         self.heard.as_ref().map(|(token, _)| token.incarnation)
     }
@@ -140,8 +146,8 @@ impl Consensus {
         SessionToken { incarnation, session: self.peer(peer).session }
     }
 
-    /// Applies a new membership view: ends the sessions with lost or restarted members and greets
-    /// new ones.
+    /// Applies a new membership: ends the sessions with lost or restarted members and starts
+    /// handshakes with new ones.
     pub(super) fn change_view(&mut self, view: View, out: &mut Vec<Effect>) {
         let me = self.config.node;
         let before = std::mem::replace(&mut self.view, view);
@@ -161,7 +167,8 @@ impl Consensus {
             if life.is_some_and(|life| life < incarnation) {
                 self.end_session(node);
                 if self.known_leader() == Some(node) {
-                    // A restarted leader comes back as a follower.
+                    // Forget the leader, because its daemon has restarted and comes back as a
+                    // follower.
                     self.forget_leader();
                 }
             }
@@ -203,7 +210,7 @@ impl Consensus {
         }
     }
 
-    /// Sends a greeting to every other member of the view.
+    /// Sends a handshake message to every other cluster member.
     pub(super) fn greet_all(&mut self, out: &mut Vec<Effect>) {
         let me = self.config.node;
         let members: Vec<NodeId> = self.view.members.keys().copied().collect();
@@ -212,7 +219,7 @@ impl Consensus {
         }
     }
 
-    /// Resends the greeting to members that still have no session.
+    /// Resends the handshake message to members that still have no session.
     pub(super) fn greet_again(&mut self, out: &mut Vec<Effect>) {
         let (me, now) = (self.config.node, self.now);
         let members: Vec<NodeId> = self.view.members.keys().copied().collect();
@@ -228,8 +235,8 @@ impl Consensus {
 
     fn greet(&mut self, to: NodeId, echo: Option<SessionToken>, out: &mut Vec<Effect>) {
         if self.condemned.contains(&to) || self.replacing.is_some() {
-            // While the log is being replaced, neither the old nor the new lineage can be
-            // announced.
+            // Send no handshake to a node that is being fenced, or while the local log is being
+            // replaced. In the latter case, neither the old nor the new log can be announced.
             return;
         }
         let greeting = Greeting {
@@ -265,7 +272,8 @@ impl Consensus {
         let peer = self.peers.get(&to)?;
         let theirs = peer.theirs?;
         if self.is_foreign_store(to) {
-            // The peer has a new store, but raft still tracks the progress of the old one.
+            // Send nothing to a peer that has lost its copy of the log, because raft still tracks
+            // the progress of the old copy.
             return None;
         }
         let packet = Packet {
@@ -277,8 +285,8 @@ impl Consensus {
         Some(packet.encode_to_vec())
     }
 
-    /// Returns `true` if a node has a blank store other than the one it was added with, for example
-    /// after a disk wipe.
+    /// Returns `true` if `node` has lost the copy of the log that it had when it was added, for
+    /// example in a disk wipe, and has no data yet.
     pub(super) fn is_foreign_store(&self, node: NodeId) -> bool {
         let greeting = self.peers.get(&node).and_then(Replica::greeting);
         greeting.is_some_and(|greeting| {
@@ -296,7 +304,8 @@ impl Consensus {
     pub(super) fn receive(&mut self, from: NodeId, bytes: &[u8], out: &mut Vec<Effect>) {
         let is_peer = from != self.config.node && self.is_present(from);
         if !is_peer || self.condemned.contains(&from) || self.replacing.is_some() {
-            // Ignore nodes outside the view, which count as lost until they rejoin.
+            // Ignore the packet if the sender is not a cluster member or is being fenced, or if the
+            // local log is being replaced.
             return;
         }
         let packet = Some(bytes).filter(|bytes| bytes.len() <= PACKET_BYTES_MAX);
@@ -321,8 +330,8 @@ impl Consensus {
         }
     }
 
-    /// Returns `true` if a packet belongs to the current session. Otherwise, greets the sender to
-    /// start a new session.
+    /// Returns `true` if a packet belongs to the current session. Otherwise, sends a handshake
+    /// message to start a new session.
     fn check_session(
         &mut self,
         from: NodeId,
@@ -353,7 +362,8 @@ impl Consensus {
     ) {
         let mine = self.my_token(from);
         if echo != Some(mine) {
-            // The greeting may be stale. Reply with this node's token for the peer to echo.
+            // The message does not echo this node's session token, so it may be stale. Reply with
+            // the token for the peer to echo.
             self.greet(from, Some(token), out);
             return;
         }
@@ -371,7 +381,8 @@ impl Consensus {
         match lineage::relate(&self.own.lineage, &greeting.lineage) {
             Relation::Equal => self.establish(from, token, !greeting.has_session, out),
             Relation::Behind if greeting.blank && !self.blank => {
-                // The peer has the newer lineage but no data, so wait for a node that has the data.
+                // Keep the local log for now. The peer knows a newer history of the log but has
+                // none of its data, so wait for a node that does.
                 self.greet_if(is_new, from, token, out);
             }
             Relation::Behind => self.give_way(greeting.lineage, from, ResetReason::Stale, out),
@@ -395,11 +406,11 @@ impl Consensus {
         }
     }
 
-    /// Commits a generation that this node created but forgot in a restart, if a peer's lineage
-    /// shows that it was committed.
+    /// Commits the entry that made this node the only voter, if a restart lost its commit status
+    /// and the peer's log history `theirs` shows that it was committed.
     ///
-    /// The entry is still in the local log. Discarding the log in favor of the peer would leave the
-    /// generation without its only voter.
+    /// The entry is still in the local log. Otherwise this node would discard its log as outdated,
+    /// and the cluster would lose its only voter.
     fn commit_forgotten_generation(&mut self, theirs: &[Ancestor], out: &mut Vec<Effect>) {
         let known = self.own.lineage.len();
         let mine = theirs.starts_with(&self.own.lineage).then(|| theirs.get(known)).flatten();
@@ -430,10 +441,11 @@ impl Consensus {
         }
     }
 
-    /// Returns `true` if this node's lineage loses against a diverged peer's.
+    /// Returns `true` if this node must discard its log in favor of a peer's diverged log.
     ///
-    /// A node without data loses. Otherwise the weights decide. Weights never decrease, so the two
-    /// nodes cannot both lose.
+    /// A node without data loses. Otherwise the CIB version, the number of entries since the logs
+    /// diverged and the node ID decide. These values never decrease, so the two nodes cannot both
+    /// lose.
     fn loses(&self, from: NodeId, theirs: &Greeting, fork: usize) -> bool {
         let holds =
             |blank: bool, untouched: bool| u8::from(!blank) + u8::from(!blank && !untouched);
@@ -457,7 +469,7 @@ impl Consensus {
         other.wins(&mine)
     }
 
-    /// Completes the handshake with a peer that has the same lineage.
+    /// Completes the handshake with a peer whose log has the same history of forced voter changes.
     fn establish(
         &mut self,
         from: NodeId,
@@ -470,7 +482,8 @@ impl Consensus {
         peer.met = true;
         if peer.theirs == Some(token) {
             if must_answer {
-                // The previous response was lost, so resend it.
+                // Resend this node's handshake response. The peer still asks for one, so the
+                // previous response was lost.
                 self.greet(from, Some(token), out);
             }
             return;
@@ -479,7 +492,7 @@ impl Consensus {
         peer.theirs = Some(token);
         peer.lineage = digest;
         if let Some(raw) = &mut self.raw {
-            // Messages in flight in an earlier session are lost.
+            // Tell raft that any messages sent in an earlier session are lost.
             raw.report_unreachable(u64::from(from.0));
         }
         if self.snapshots_sent.contains_key(&from) {
@@ -491,7 +504,7 @@ impl Consensus {
         self.greet(from, Some(token), out);
     }
 
-    /// Handles a greeting when at least one of the two stores is empty.
+    /// Handles a handshake message when this node, the sender or both have no log.
     fn meet_empty(
         &mut self,
         from: NodeId,
@@ -507,8 +520,9 @@ impl Consensus {
         let first = greeting.lineage.first();
         let witnessed = first.and_then(|a| a.witnesses.get(&me.0));
         if greeting.lineage.len() == 1 && witnessed == Some(&self.config.incarnation.0) {
-            // The peer created the log with this incarnation as a witness. This node has made no
-            // promises yet, so it can create the same log.
+            // Create the same log as the peer, which recorded this run of the daemon as one of the
+            // log's founders. This is safe, because this run has not voted or acknowledged anything
+            // yet.
             let witnesses = first.map(|a| a.witnesses.clone()).unwrap_or_default();
             self.create_log(witnesses, out);
         } else if !greeting.untouched && !greeting.blank {
@@ -547,7 +561,8 @@ impl Consensus {
             Kind::MsgRequestVote | Kind::MsgRequestPreVote => !blank,
             Kind::MsgAppend => !(blank && message.index == 0),
             Kind::MsgSnapshot => is_for_me(&message, self.config.node, blank),
-            // Do not campaign between applying a snapshot and reporting it to raft as applied.
+            // Do not campaign if this node has applied a snapshot but has not reported that to raft
+            // yet.
             Kind::MsgTimeoutNow => !blank && own_index <= raw.raft.raft_log.applied(),
             Kind::MsgPropose
             | Kind::MsgTransferLeader
@@ -565,14 +580,14 @@ impl Consensus {
     }
 
     /// Returns the version of the CIB that a peer had before the log existed. The outer `None`
-    /// means that no greeting has arrived yet.
+    /// means that no handshake message has arrived from the peer yet.
     pub fn offer_of(&self, node: NodeId) -> Option<Option<Offer>> {
         let greeting = self.peers.get(&node).and_then(Replica::greeting);
         greeting.map(|greeting| greeting.offer)
     }
 
-    /// Returns the listed nodes that are not yet present with an empty store. Without the setup
-    /// marker, creating the log waits for them.
+    /// Returns the nodes in corosync.conf that are not yet known to be present and without a log.
+    /// Creating the log waits for them, unless `pcs cluster setup` left its one-time marker.
     pub(super) fn nodes_blocking_creation(&self) -> BTreeSet<NodeId> {
         let me = self.config.node;
         let ready = |node: &NodeId| {
@@ -583,7 +598,8 @@ impl Consensus {
         others.filter(|node| !ready(node)).copied().collect()
     }
 
-    /// Returns the incarnations of all listed nodes, if they are all present with empty stores.
+    /// Returns the daemon run ID of every node in corosync.conf, if they are all present and none
+    /// has a log yet.
     pub(super) fn creation_witnesses(&self) -> Option<BTreeMap<u32, u64>> {
         if !self.is_listed() || !self.nodes_blocking_creation().is_empty() {
             return None;
@@ -598,10 +614,10 @@ impl Consensus {
         self.config.nodelist.iter().map(life).collect()
     }
 
-    /// Returns `true` if the creation of this node's log can never complete.
+    /// Returns `true` if the log that this node created can never be created on all other nodes.
     ///
-    /// This is the case if all nodes are present, none has used the log, and an empty node is not
-    /// in the incarnation recorded at creation.
+    /// This is the case if all nodes are present, none has used the log, and a node without a log
+    /// is not in the daemon run that was recorded at creation.
     pub(super) fn is_creation_incomplete(&self) -> bool {
         let me = self.config.node;
         if !self.is_untouched() || self.config.nodelist.is_empty() {
@@ -624,8 +640,8 @@ impl Consensus {
     }
 }
 
-/// Returns `true` if a snapshot is readable and lists this node. A blank store accepts it only as a
-/// learner.
+/// Returns `true` if a snapshot is readable and lists this node. A node that has no log data yet
+/// (`blank`) must be listed as a learner.
 fn is_for_me(message: &eraftpb::Message, me: NodeId, blank: bool) -> bool {
     let me = u64::from(me.0);
     let Some(snapshot) = &message.snapshot else { return false };

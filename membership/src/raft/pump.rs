@@ -198,15 +198,16 @@ impl Consensus {
             }
         }
         if let Err(error) = raw.apply_conf_change(change) {
-            // The change fails identically on every node, so it is safe to keep the old
-            // configuration.
+            // Keep the old voters and only warn. This is safe, because the change fails identically
+            // on every node.
             out.push(Effect::Warn(LogWarning::VotersUnchanged { error: error.to_string() }));
             return;
         }
         let me = u64::from(self.config.node.0);
         if raw.raft.state == StateRole::Leader && !raw.raft.promotable() {
-            // A previous leader proposed removing this node. Raft cannot handle a leader that is
-            // not a voter, so hand over to the most up-to-date voter immediately.
+            // Hand over to the most up-to-date voter immediately. This leader has just applied its
+            // own removal, which a previous leader proposed, and raft cannot handle a leader that
+            // is not a voter.
             let voters = raw.raft.prs().conf().to_conf_state().voters;
             let matched = |id: &u64| raw.raft.prs().get(*id).map_or(0, |p| p.matched);
             let successor = voters.iter().copied().filter(|id| *id != me).max_by_key(matched);
@@ -226,10 +227,12 @@ impl Consensus {
             ancestor.writes = self.own.writes;
             self.own.lineage.push(ancestor);
         }
-        // The voters have changed, so a new licence marker may be proposed in this term.
+        // The voters have changed, so allow another marker entry in this term. A committed marker
+        // proves that both voters hold all earlier entries.
         self.marker_proposed = 0;
         if self.voters().len() == 1 {
-            // A node that later joins the only voter needs a new licence marker.
+            // Only one voter is left, so forget the last marker entry. A second voter that joins
+            // later must prove anew that it holds all earlier entries.
             self.own.marker = 0;
         }
     }
@@ -239,8 +242,8 @@ impl Consensus {
         let applied = self.applied;
         let Some(raw) = &mut self.raw else { return };
         let log = &raw.raft.raft_log;
-        // A snapshot is applied immediately, but raft may learn that only once the snapshot is on
-        // disk.
+        // Wait until the applied entries are on disk. A snapshot is applied immediately, but raft
+        // may be told so only after it is written.
         if applied > log.applied() && applied <= log.committed.min(log.persisted) {
             raw.advance_apply_to(applied);
         }
@@ -351,15 +354,15 @@ impl Consensus {
     }
 
     /// Resolves all pending requests after this node has lost leadership. Proposals and voter
-    /// changes have an unknown outcome.
+    /// changes are answered with `Rejection::Unknown`, because they may still commit.
     pub(super) fn forget_requests(&mut self, leader: Option<NodeId>, out: &mut Vec<Effect>) {
         let proposals = std::mem::take(&mut self.proposals);
         let changes = std::mem::take(&mut self.changes);
         for id in proposals.into_iter().chain(changes) {
             out.push(Effect::Rejected { id, reason: Rejection::Unknown });
         }
-        // A leave request stays pending until the new leader is known, so that the caller can be
-        // redirected.
+        // Complete the plain leadership transfers. A request to leave the cluster stays pending
+        // until the new leader is known, so that the caller can be redirected.
         for handover in self.handovers.extract_if(.., |handover| !handover.leaving) {
             out.push(Effect::Done { id: handover.id });
         }

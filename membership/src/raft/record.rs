@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use prost::Message;
 
-/// A change of the durable state.
+/// One change to the on-disk state of the replicated log.
 #[derive(Clone, PartialEq, Eq, Message)]
 pub struct Record {
     #[prost(oneof = "Kind", tags = "1, 2, 3, 4")]
@@ -36,7 +36,6 @@ impl Record {
     }
 }
 
-/// The contents of a record.
 #[derive(Clone, PartialEq, Eq, prost::Oneof)]
 pub enum Kind {
     /// Archives the current log for the operator before later records replace it.
@@ -61,7 +60,7 @@ pub struct Archive {
     pub name: String,
 }
 
-/// A complete durable state.
+/// The complete on-disk state of the replicated log on one node.
 #[derive(Clone, PartialEq, Eq, Message)]
 pub struct Base {
     /// The term, vote and commit index.
@@ -76,20 +75,21 @@ pub struct Base {
     /// The term of the entry that precedes `entries`.
     #[prost(uint64, tag = "4")]
     pub start_term: u64,
-    /// The retained entries. Some may precede the snapshot, for the benefit of slow followers.
+    /// The retained entries. Some may be older than the snapshot, so that slow followers can still
+    /// catch up from them.
     #[prost(message, repeated, tag = "5")]
     pub entries: Vec<LogEntry>,
-    /// The ID of this store, which changes if the disk is wiped.
+    /// The ID of this node's copy of the log, which changes if the disk is wiped.
     #[prost(uint64, tag = "6")]
     pub store: u64,
-    /// `true` if the store has adopted a lineage but has not received a snapshot yet. A blank store
-    /// never votes, even if its node is a voter.
+    /// `true` if this node is joining an existing log but has not received a snapshot yet. It then
+    /// never votes, even if it is listed as a voter.
     #[prost(bool, tag = "7")]
     pub blank: bool,
 }
 
 impl Base {
-    /// Returns `true` if the log contains no data from a caller yet.
+    /// Returns `true` if the log contains no application data yet.
     pub fn is_unwritten(&self) -> bool {
         self.snapshot.as_ref().is_none_or(|snapshot| snapshot.data.is_empty())
             && self.entries.iter().all(|entry| entry.data.is_empty())
@@ -110,7 +110,7 @@ pub struct Hard {
     pub commit: u64,
 }
 
-/// The entries to append.
+/// A record that appends entries to the log.
 #[derive(Clone, PartialEq, Eq, Message)]
 pub struct Append {
     /// The entries, with consecutive indexes.
@@ -129,7 +129,7 @@ pub struct LogEntry {
     /// Raft's `EntryType`: 0 for a normal entry, 1 or 2 for a configuration change.
     #[prost(int32, tag = "3")]
     pub kind: i32,
-    /// The caller's data, or an encoded raft configuration change.
+    /// The application's data, or an encoded raft configuration change.
     #[prost(bytes = "vec", tag = "4")]
     pub data: Vec<u8>,
     /// The encoded `Context`.
@@ -152,7 +152,7 @@ pub struct Snapshot {
     /// The log's internal state.
     #[prost(message, optional, tag = "4")]
     pub own: Option<InternalState>,
-    /// The caller's serialized state.
+    /// The application's serialized state.
     #[prost(bytes = "vec", tag = "5")]
     pub data: Vec<u8>,
 }
@@ -177,48 +177,51 @@ pub struct Voters {
     pub auto_leave: bool,
 }
 
-/// The log's internal replicated state, as opposed to the caller's.
+/// The replicated state that the log keeps for itself, as opposed to the application's state.
 #[derive(Clone, PartialEq, Eq, Message)]
 pub struct InternalState {
-    /// The log's generations, oldest first. Empty if this store has never been part of a cluster.
+    /// The log's history: its creation and each forced change of its voters, oldest first. Empty if
+    /// this node has never been part of a cluster.
     #[prost(message, repeated, tag = "1")]
     pub lineage: Vec<Ancestor>,
-    /// The number of the caller's entries applied since the log was created.
+    /// The number of application entries applied since the log was created.
     #[prost(uint64, tag = "2")]
     pub writes: u64,
-    /// The generation of the last applied licence marker. The marker proves that both voters have
-    /// all earlier entries.
+    /// The generation (`Ancestor::generation`) of the last applied marker entry. In a two-node
+    /// cluster, such an entry proves that both voters hold all earlier entries.
     #[prost(uint64, tag = "3")]
     pub marker: u64,
-    /// The store ID that each node had when it was added.
+    /// For each node, the ID that its copy of the log had when the node was added.
     #[prost(btree_map = "uint32, uint64", tag = "4")]
     pub stores: BTreeMap<u32, u64>,
-    /// The nodes that left cleanly, each with its incarnation at that time.
+    /// The nodes that left cleanly, each with the ID of its daemon run at that time.
     #[prost(btree_map = "uint32, uint64", tag = "5")]
     pub departed: BTreeMap<u32, u64>,
 }
 
-/// One element of a lineage, which describes the start of a generation.
+/// The start of one generation of the log. A generation begins when the log is created or its
+/// voters are changed by force.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Message)]
 pub struct Ancestor {
-    /// The generation number.
+    /// The generation number, which increases with each forced change of the voters.
     #[prost(uint64, tag = "1")]
     pub generation: u64,
-    /// The node that created the generation, or 0 for the first generation, which all nodes create
-    /// together.
+    /// The node that forced this change of voters, or 0 for the creation of the log, which all
+    /// nodes perform together.
     #[prost(uint32, tag = "2")]
     pub by: u32,
-    /// A value that distinguishes generations with the same number.
+    /// A value that distinguishes two forced changes of voters that got the same generation number.
     #[prost(uint64, tag = "3")]
     pub salt: u64,
-    /// The value of `InternalState::writes` when the generation began.
+    /// The value of `InternalState::writes` when the log was created or this change of voters was
+    /// forced.
     #[prost(uint64, tag = "4")]
     pub writes: u64,
-    /// `true` if the generation began without the other node being fenced.
+    /// `true` if one node of two made itself the only voter without fencing the other.
     #[prost(bool, tag = "5")]
     pub unlicensed: bool,
-    /// The incarnations of the nodes that created the log together. Empty unless this is a first
-    /// generation created without the setup marker.
+    /// The daemon run ID of each node that took part in creating the log. Empty for later forced
+    /// changes of voters, and if the log was created from the marker of `pcs cluster setup`.
     #[prost(btree_map = "uint32, uint64", tag = "6")]
     pub witnesses: BTreeMap<u32, u64>,
 }
@@ -229,22 +232,23 @@ pub struct Context {
     /// The node that proposed the entry.
     #[prost(uint32, tag = "1")]
     pub node: u32,
-    /// The proposer's incarnation.
+    /// The ID of the proposing node's daemon run.
     #[prost(uint64, tag = "2")]
     pub incarnation: u64,
     /// The proposer's request ID.
     #[prost(uint64, tag = "3")]
     pub request: u64,
-    /// The generation that begins with this entry, if any.
+    /// Set if this entry forces a change of the voters, and so starts a new generation of the log.
     #[prost(message, optional, tag = "4")]
     pub ancestor: Option<Ancestor>,
-    /// The generation for which this entry is the licence marker, or 0 if it is no marker.
+    /// Nonzero if this entry is a marker, which proves once committed that both voters hold all
+    /// earlier entries. The value is the log's generation number.
     #[prost(uint64, tag = "5")]
     pub marker: u64,
-    /// The nodes that this entry adds, each with its store ID.
+    /// The nodes that this entry adds, each with the ID of its copy of the log.
     #[prost(btree_map = "uint32, uint64", tag = "6")]
     pub stores: BTreeMap<u32, u64>,
-    /// The nodes that leave cleanly with this entry, each with its incarnation.
+    /// The nodes that leave cleanly with this entry, each with the ID of its daemon run.
     #[prost(btree_map = "uint32, uint64", tag = "7")]
     pub departed: BTreeMap<u32, u64>,
 }

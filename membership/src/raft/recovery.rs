@@ -20,7 +20,8 @@ const RESPONSE_TIMEOUT_MS: u64 = 3_000;
 /// The interval between repeated queries to voters that have not responded, in milliseconds.
 const RETRY_INTERVAL_MS: u64 = 200;
 
-/// A recovery query or its response. Both carry the sender's last term and index.
+/// A message of `pcs quorum recover`: a query for a voter's consent, or its response. Both carry
+/// the term and index of the sender's last log entry.
 #[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
 pub(super) struct Inquiry {
     /// The ID of the recovery attempt.

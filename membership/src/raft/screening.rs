@@ -30,7 +30,7 @@ pub(super) fn is_well_formed(message: &Message) -> bool {
         return false;
     }
     match kind {
-        // Only forwarded requests have no term.
+        // Only forwarded proposals and read requests may lack a term.
         MessageType::MsgPropose | MessageType::MsgReadIndex => true,
         _ if message.term == 0 => false,
         MessageType::MsgAppend => (message.index + 1..)
@@ -51,7 +51,8 @@ pub(super) fn is_beyond_log(message: &Message, term: u64, last: u64) -> bool {
         MessageType::MsgAppendResponse => {
             message.term == term && !message.reject && message.index > last
         }
-        // Raft treats a missing entry as having term 0, so it would wrongly find a match.
+        // Flag a reference to a missing entry with term 0. Raft treats missing entries as having
+        // term 0, so it would wrongly find a match.
         MessageType::MsgAppend => message.log_term == 0 && message.index > last,
         MessageType::MsgSnapshot => snapshot.term == 0 && snapshot.index > last,
         _ => false,

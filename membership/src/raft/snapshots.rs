@@ -10,7 +10,8 @@ use super::record::{Record, Snapshot};
 const SNAPSHOT_ENTRIES: u64 = 1_000;
 /// The total size of entries after which a new snapshot is requested.
 const SNAPSHOT_BYTES: usize = 4 << 20;
-/// The time after which an unreported snapshot delivery counts as failed, in milliseconds.
+/// The time in milliseconds to wait for the result of sending a snapshot. After that, the delivery
+/// counts as failed.
 const SNAPSHOT_REPORT_MS: u64 = 10_000;
 
 impl Consensus {
@@ -38,7 +39,7 @@ impl Consensus {
         });
         let base = log.base(store, blank);
         let seq = self.persist(vec![Record::base(base)], true, out);
-        // Raft does not wait for this batch, but it still gets a sequence number.
+        // Only log the sequence number of this write, because raft does not wait for it.
         tracing::debug!(index, seq, "the log was cut to a snapshot");
         let lagging: Vec<u64> = self.lagging_peers();
         if let Some(raw) = self.leading() {
@@ -80,7 +81,7 @@ impl Consensus {
             .map(|(node, _)| *node)
             .collect();
         for node in overdue {
-            // Without a report, raft would wait forever.
+            // Report the snapshot as undelivered. Otherwise raft would wait forever for the result.
             self.report_snapshot(node, false);
         }
     }

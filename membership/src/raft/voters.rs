@@ -18,8 +18,8 @@ use super::warning::LogWarning;
 
 /// The maximum number of entries by which a learner may lag when it is promoted to voter.
 const CAUGHT_UP_ENTRIES: u64 = 16;
-/// The time after which a node that left cleanly but is still present is added again, in
-/// milliseconds.
+/// If a node left cleanly but is still present after this many milliseconds, it is added to the log
+/// again.
 const READMIT_AFTER_MS: u64 = 10_000;
 /// The index of a new log's initial snapshot. Raft reserves index 0 for "no entry".
 const INITIAL_INDEX: u64 = 1;
@@ -81,7 +81,7 @@ impl Consensus {
         self.blank = base.blank;
         self.applied = base.snapshot.as_ref().map_or(0, |s| s.index);
         self.delivered_index = self.applied;
-        // The replacement state will report its own version.
+        // Reset the CIB version. The caller reports a new one for the replacement log.
         self.version = (0, 0);
         self.end_all_sessions();
         let mut records = before;
@@ -91,8 +91,10 @@ impl Consensus {
         self.leader_lost = true;
     }
 
-    /// Creates the log with the whole nodelist as voters. All nodes with the same nodelist and
-    /// witnesses create an identical log.
+    /// Creates the log, with all nodes of corosync.conf as voters.
+    ///
+    /// `witnesses` holds each founding node's daemon run ID. Nodes with the same nodelist and
+    /// `witnesses` create identical logs.
     pub(super) fn create_log(&mut self, witnesses: BTreeMap<u32, u64>, out: &mut Vec<Effect>) {
         self.config.marked = false;
         let mut salt: Vec<Ancestor> = Vec::new();
@@ -106,8 +108,8 @@ impl Consensus {
             witnesses,
             ..Ancestor::default()
         };
-        // The log is empty, so every voter already has all entries and the licence marker can be
-        // set.
+        // Set `marker`, which states that every voter holds all earlier entries. That is trivially
+        // true for an empty log.
         let own = InternalState { lineage: vec![ancestor], marker: 1, ..InternalState::default() };
         let voters = self.config.nodelist.iter().map(|node| u64::from(node.0)).collect();
         let base = Base {
@@ -136,7 +138,8 @@ impl Consensus {
         self.replace(Base::default(), Vec::new(), Replacement::Emptied, out);
     }
 
-    /// Archives and discards this node's log, and adopts a peer's lineage.
+    /// Archives and discards this node's log, and prepares to join the log of `winner`, whose
+    /// history is `theirs`.
     pub(super) fn give_way(
         &mut self,
         theirs: Vec<Ancestor>,
@@ -157,7 +160,8 @@ impl Consensus {
         self.adopt(theirs, before, out);
     }
 
-    /// Adopts a lineage with a blank store. The state arrives later, when a leader adds this node.
+    /// Replaces the local log with an empty one that has the history `lineage` of an existing log.
+    /// The data arrives later, when a leader adds this node.
     pub(super) fn adopt(
         &mut self,
         lineage: Vec<Ancestor>,
@@ -168,7 +172,8 @@ impl Consensus {
         let snapshot = Snapshot { own: Some(own), ..Snapshot::default() };
         let store = self.make_store();
         let base = Base { snapshot: Some(snapshot), store, blank: true, ..Base::default() };
-        // The old state is invalid from now on, even before a `Restore` replaces it.
+        // Replace the log now. The caller's old state is invalid from here on, even before
+        // `Effect::Restore` delivers the new one.
         self.replace(base, before, Replacement::Adopted, out);
     }
 
@@ -220,7 +225,8 @@ impl Consensus {
         let reject = if changes.is_empty() {
             Some(Rejection::Refused("there is nothing to change".to_owned()))
         } else if raw.raft.has_pending_conf() || in_joint {
-            // Raft would silently replace the change with an empty entry.
+            // Reject the change while another is in progress, because raft would silently replace
+            // it with an empty entry.
             Some(Rejection::Busy)
         } else {
             let change = conf_change(changes);
@@ -244,8 +250,8 @@ impl Consensus {
             && progress.matched + CAUGHT_UP_ENTRIES >= raw.raft.raft_log.committed
     }
 
-    /// Proposes the next step toward making all present, desired nodes voters. Returns `true` if it
-    /// proposed a change.
+    /// Proposes the next step toward making every present node of corosync.conf a voter. Returns
+    /// `true` if it proposed a change.
     fn grow(&mut self) -> bool {
         let conf = self.voters_now();
         let busy = self.raw.as_ref().is_none_or(|raw| raw.raft.has_pending_conf());
@@ -264,7 +270,8 @@ impl Consensus {
             let is_learner = conf.learners.contains(&id);
             let mut context = Context::default();
             let change = if (is_voter || is_learner) && self.is_foreign_store(node) {
-                // Remove the node first, because raft still tracks the progress of its old store.
+                // The node has lost its copy of the log. Remove it before adding it again, because
+                // raft still tracks the progress of the old copy.
                 VoterChange::Remove(node)
             } else if is_learner && self.has_caught_up(node) {
                 VoterChange::Promote(node)
@@ -298,8 +305,8 @@ impl Consensus {
 
     /// Returns a voter or learner that is absent and no longer in the nodelist.
     ///
-    /// One of exactly two voters is never returned. It must leave cleanly, or the other must
-    /// continue alone.
+    /// If there are only two voters, neither is returned. One of them must leave cleanly, or the
+    /// other must continue alone.
     fn removable_node(&self) -> Option<NodeId> {
         let conf = self.voters_now();
         if !conf.outgoing.is_empty() {
@@ -310,8 +317,8 @@ impl Consensus {
         all.filter(|node| !self.desired_nodes.contains(node) && !self.is_present(*node)).min()
     }
 
-    /// Returns `true` if a node has left cleanly in its current incarnation and is still expected
-    /// to shut down.
+    /// Returns `true` if `node` has left the log cleanly, has not restarted its daemon since, and
+    /// is still expected to shut down.
     fn track_leaving(&mut self, node: NodeId) -> bool {
         let life =
             self.peers.get(&node).filter(|peer| peer.is_usable()).and_then(Replica::incarnation);
@@ -331,8 +338,8 @@ impl Consensus {
         self.now.since(since) < READMIT_AFTER_MS
     }
 
-    /// Proposes the licence marker if there are two voters. Once committed, it proves that both
-    /// have all acknowledged entries.
+    /// Proposes a marker entry if there are exactly two voters. Once committed, it proves that both
+    /// have all acknowledged entries, so either may later continue alone.
     fn propose_licence_marker(&mut self) -> bool {
         let generation = lineage::generation(&self.own.lineage);
         let conf = self.voters_now();
@@ -369,8 +376,8 @@ impl Consensus {
             return;
         }
         if self.removable_node().is_some() {
-            // Wait until deleted nodes have been removed, so that they do not affect the required
-            // majority.
+            // Reject the request until nodes deleted from corosync.conf have been removed from the
+            // log, so that they do not affect the required majority.
             out.push(Effect::Rejected { id, reason: Rejection::Busy });
             return;
         }
@@ -411,8 +418,8 @@ impl Consensus {
         super::consensus::node_id(*other).filter(|_| is_pair && !self.blank)
     }
 
-    /// Returns `true` if all other voters are present with wiped stores, so that this node has the
-    /// only copy of the log.
+    /// Returns `true` if all other voters are present but have lost their logs, so that this node
+    /// has the only copy.
     fn others_were_wiped(&self) -> bool {
         let others = self.other_voters().unwrap_or_default();
         let was_wiped = |node: &NodeId| {
@@ -497,10 +504,11 @@ impl Consensus {
         }
     }
 
-    /// Makes this node the only voter of a new generation.
+    /// Makes this node the only voter without the consent of the others, and increments the log's
+    /// generation number.
     ///
-    /// A single batch commits the rest of the local log, removes the other voters and starts a new
-    /// term.
+    /// A single atomic write commits the rest of the local log, removes the other voters and starts
+    /// a new term.
     pub(super) fn force_sole_voter(
         &mut self,
         licence: Licence,
@@ -515,9 +523,9 @@ impl Consensus {
         let mut log = std::mem::take(raw.mut_store());
         let me = self.config.node;
 
-        // Entries that raft had not yet passed to storage were never acknowledged, so they can be
-        // dropped. Uncommitted voter changes are blanked, because the new generation defines its
-        // own voters.
+        // Keep the uncommitted entries, but blank the voter changes among them, because the voters
+        // are being redefined here. Entries that raft had not yet passed to storage are dropped.
+        // They were never acknowledged.
         let mut tail: Vec<eraftpb::Entry> = log.after(log.hard().commit).cloned().collect();
         for entry in &mut tail {
             if entry.entry_type != 0 {
@@ -536,7 +544,8 @@ impl Consensus {
             unlicensed: matches!(licence, Licence::Unlicensed | Licence::Confirmed),
             ..Ancestor::default()
         });
-        // Remove the voters one at a time, because a joint change would need their votes.
+        // Remove the other voters one at a time. Removing them in a single joint change would
+        // require their votes.
         let mut index = log.last();
         for (at, other) in others.iter().enumerate() {
             index += 1;

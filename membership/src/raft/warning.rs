@@ -2,7 +2,7 @@
 
 use model::NodeId;
 
-/// A fault that the log survives.
+/// A fault that the replicated log reports to the operator and then continues after.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LogWarning {
     /// A write took longer than `limit_ms`.

@@ -29,7 +29,7 @@ const SECRET_WORDS: [&str; 12] = [
     "psk",
 ];
 
-/// Words that look like the name of a secret and are harmless.
+/// Words that resemble the name of a secret but do not indicate one.
 const HARMLESS: [&str; 7] =
     ["passive", "bypass", "passthr", "passdb", "public_key", "transition_key", "operation_key"];
 
@@ -111,7 +111,8 @@ impl Scrubber {
     /// Remembers the parts of a parameter's value that [`mask`] hides.
     pub fn learn(&mut self, name: &str, value: &str, is_private: bool) {
         let parts = secret_parts(name, value, is_private).into_iter();
-        // Logs are written line by line, so each line of a secret counts alone.
+        // Remember each line of a multi-line secret separately, because logs are written line by
+        // line.
         let lines = parts.flat_map(|part| value[part].lines()).map(str::trim);
         let lines = lines.filter(|line| !line.is_empty());
         self.secrets.extend(lines.map(|line| (Reverse(line.len()), line.to_owned())));

@@ -20,8 +20,8 @@ const SHORT_OPTIONS: [(&str, &str); 9] = [
     ("ipmitool", "-P"),
 ];
 
-/// The number of consecutive letters and digits from which a URL path segment is treated as a
-/// token.
+/// A URL path segment is treated as a secret token if it contains at least this many consecutive
+/// letters and digits.
 const TOKEN_LENGTH_MIN: usize = 16;
 
 /// The text that precedes a parameter's old value in the configuration history.
@@ -33,7 +33,8 @@ type Parts = Vec<Range<usize>>;
 pub(super) fn find(name: &str, text: &str) -> Parts {
     let mut parts = Parts::new();
     for (at, _) in text.match_indices("://") {
-        // A webhook URL is itself a credential.
+        // Treat the whole path of a webhook URL as secret, because such a URL is itself a
+        // credential.
         let is_webhook =
             [name, text].iter().any(|one| one.contains("hook") || one.contains("recipient"));
         in_url(text, at, is_webhook, &mut parts);
@@ -82,17 +83,20 @@ fn in_url(text: &str, separator: usize, is_webhook: bool, parts: &mut Parts) {
     let word = &text[start..end_of(text, start, char::is_whitespace)];
     let url = word.trim_end_matches(['"', '\'', ')', ',', ';']);
     let authority = &url[..end_of(url, 0, |c| matches!(c, '/' | '?' | '#'))];
-    // Only the paths of web addresses are likely to contain an at sign.
+    // Decide whether the text after a colon is a port or the start of a password. Digits count as a
+    // port in an HTTP URL, whose path may contain `@`, and in any URL without `@`.
     let is_port = |rest: &str| {
         !rest.is_empty()
             && rest.chars().all(|c| c.is_ascii_digit())
             && (is_http || !url.contains('@'))
     };
     let colon = authority.find(':').filter(|_| !authority.starts_with('['));
-    // People do not escape passwords, so a password may contain a slash or an at sign.
+    // Find the end of `user:password`. People do not escape passwords, so one may contain `/` or
+    // `@`.
     let user_end = authority.rfind('@').or_else(|| {
         colon.filter(|colon| !is_port(&authority[colon + 1..]))?;
-        // The configuration history truncates long values, possibly inside the password.
+        // Without an `@`, treat a trailing `…` as the end of the password. The configuration
+        // history truncates long values, possibly inside it.
         url.rfind('@').or(url.ends_with('…').then_some(url.len()))
     });
     let user_end = match (colon, user_end) {
@@ -139,7 +143,8 @@ fn in_assignment(text: &str, sign: usize, is_colon: bool, parts: &mut Parts) {
     }
     let lower = name.to_ascii_lowercase();
     let is_header = lower.ends_with("authorization");
-    // A colon also follows the name of a resource in logs, so only the clearest names count.
+    // Before a colon, accept only names that clearly mark a secret, because in logs a colon also
+    // follows resource names.
     let is_clear = is_header || lower == "password" || lower.starts_with("x-");
     if is_colon && !is_clear && !before.ends_with(['"', '\'']) {
         return;
@@ -170,7 +175,8 @@ fn value_at(text: &str, start: usize) -> Range<usize> {
         return start + 1..start + 1 + closing.map_or(inside.trim_end().len(), |(at, _)| at);
     }
     let word = &text[start..end_of(text, start, char::is_whitespace)];
-    // A separator belongs to the secret unless another assignment or a space follows it.
+    // End the value at `,`, `;` or `&` only if another assignment or a space follows. Otherwise the
+    // character is part of the secret.
     let ends_value = |(at, _): &(usize, &str)| {
         let rest = &word[at + 1..];
         rest.is_empty() || rest.trim_start_matches(is_name_character).starts_with('=')

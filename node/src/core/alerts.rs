@@ -24,7 +24,8 @@ pub enum AlertEvent {
 /// A pending call of an alert agent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AlertCall {
-    /// The alert ID and recipient ID. Calls with the same value run in order.
+    /// The alert ID combined with the recipient ID. Agent calls that have the same `id` run in
+    /// order.
     pub id: String,
     /// The path of the agent.
     pub path: String,
@@ -123,8 +124,8 @@ impl AlertEvent {
     /// Returns `true` if the `select` element of `alert` matches this event.
     fn is_selected(&self, alert: &Element) -> bool {
         let Some(select) = alert.child("select") else {
-            // Attributes change too often to alert by default. The health of the load balancer's
-            // real servers is the exception.
+            // Without a `select` element, match everything but attribute changes, which are too
+            // frequent. Attributes with the health of a load balancer's back-end servers do match.
             return match self {
                 Self::Attribute { name, .. } => name.starts_with(model::real_server::ATTRIBUTE),
                 Self::Node { .. } | Self::Fencing { .. } | Self::Operation { .. } => true,
@@ -144,8 +145,9 @@ impl AlertEvent {
 
 /// Returns the alert agent calls that the configuration requires for an event.
 ///
-/// Every member calls agents for cluster-wide events, because an agent may record them locally.
-/// Only the first member sends the built-in mail and webhook alerts for such events.
+/// Every member calls agents for cluster-wide events, because an agent may record them locally. The
+/// built-in mail and webhook alerts for such events are sent by only one node, the one that passes
+/// `is_first_member`.
 pub fn calls(
     config: &Element,
     event: &AlertEvent,
@@ -191,7 +193,8 @@ fn call(
     }
     let mut environment = values("instance_attributes");
     environment.extend(event.environment());
-    // Built-in alerts send the value outside the cluster, so mask it. Scripts get the real value.
+    // Mask secrets in the attribute value for built-in alerts, which send it outside the cluster.
+    // Alert scripts get the real value.
     if let AlertEvent::Attribute { name, value, .. } = event
         && alert.get("path").is_some_and(|path| path.starts_with(BUILTIN_ALERT_PREFIX))
     {
@@ -216,7 +219,8 @@ pub(super) fn split_call_id(id: &str) -> (&str, Option<&str>) {
     id.split_once('/').map_or((id, None), |(alert, recipient)| (alert, Some(recipient)))
 }
 
-/// Returns `true` if `config` still has the alert and recipient of a call, with the agent `path`.
+/// Returns `true` if `config` still has the alert and recipient named by the `AlertCall` ID `id`,
+/// and the alert's agent is still `path`.
 pub(super) fn is_configured(config: &Element, id: &str, path: &str) -> bool {
     let (alert, recipient) = split_call_id(id);
     let mut alerts =
@@ -226,7 +230,7 @@ pub(super) fn is_configured(config: &Element, id: &str, path: &str) -> bool {
     })
 }
 
-/// Returns an event for each node that joined or left between two sets of members.
+/// Compares two sets of members, and returns an event for each node that joined or left.
 pub(super) fn membership_events(
     before: &BTreeMap<NodeId, model::Member>,
     after: &BTreeMap<NodeId, model::Member>,

@@ -9,7 +9,7 @@ use model::ExitCode;
 
 use super::message::{Change, Outcome};
 
-/// Returns the CIB that results from applying `change` to `head`.
+/// Returns the CIB that results from applying `change` to the current CIB `head`.
 ///
 /// # Errors
 /// Returns the outcome to send to the caller if the change is rejected.
@@ -34,8 +34,8 @@ pub(super) fn apply_change(head: &Element, change: &Change) -> Result<Element, O
     Ok(document)
 }
 
-/// Keeps a cluster that is migrating from or to Pacemaker in maintenance mode until a tool has
-/// checked the pending transition.
+/// Rejects a change that would end maintenance mode during a migration from or to Pacemaker, unless
+/// a tool has checked which actions would follow.
 ///
 /// The tool runs that check when it receives [`ExitCode::Unsafe`]. The check needs read access to
 /// the whole stored configuration.

@@ -1,8 +1,10 @@
-//! Suspends a DC after a stall until a quorum confirms that it is still the raft leader.
+//! Suspends a DC whose process has stalled, until a quorum confirms that it is still the Raft
+//! leader.
 //!
-//! On a busy machine this happens every few seconds and is almost always confirmed, so the DC does
-//! not step down. Controller events and requests are postponed until the result is known. If
-//! another node has become leader, the controller steps down before it sees the postponed events.
+//! On a busy machine, stalls happen every few seconds and leadership is almost always confirmed, so
+//! the DC does not step down. Controller events and requests are postponed until the result is
+//! known. If another node has become leader, the controller steps down before it sees the postponed
+//! events.
 
 use crmd::core::interface::Duty;
 use crmd::core::{Event, Now};
@@ -11,7 +13,8 @@ use super::interface::Output;
 use super::node_core::{NodeCore, QueuedEffect};
 
 impl NodeCore {
-    /// Returns `true` if this node stalled as DC and no quorum has confirmed its leadership since.
+    /// Returns `true` if this node's daemon stalled while it was the DC, and a quorum has not yet
+    /// confirmed that it is still the leader.
     pub(super) fn is_dc_unconfirmed(&self) -> bool {
         self.duty() == Duty::Dc && self.leads_as_before() && !self.consensus.leadership().acting
     }

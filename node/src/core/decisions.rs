@@ -1,9 +1,10 @@
 //! Standby and maintenance settings that an operator makes while the configuration is read-only for
 //! lack of quorum.
 //!
-//! The reachable nodes store each such decision separately and overlay it on the configuration. A
-//! decision applies to one configuration version. The next DC writes it to the CIB unless the
-//! configuration has changed since, so a node that returns late cannot override newer changes.
+//! Such a setting is called a *decision*. The reachable nodes store it outside the CIB and overlay
+//! it on the configuration. A decision applies to one configuration version. The next DC writes it
+//! to the CIB unless the configuration has changed since, so a node that returns late cannot
+//! override newer changes.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +18,7 @@ use super::controller_updates;
 pub(super) const NODE_ATTRIBUTES: [&str; 2] = ["standby", "maintenance"];
 pub(super) const CLUSTER_PROPERTY: &str = "maintenance-mode";
 
-/// The node attribute or cluster property that a decision sets.
+/// The node attribute or cluster property that an operator sets while there is no quorum.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Subject {
     /// The node's name, or `None` for a cluster property.
@@ -32,9 +33,10 @@ pub struct Decision {
     pub subject: Subject,
     /// The new value, or `None` to remove the setting.
     pub value: Option<String>,
-    /// The `admin_epoch` and `epoch` of the configuration on which the decision was made.
+    /// The `admin_epoch` and `epoch` of the configuration at the time the setting was made.
     pub(super) base: (u64, u64),
-    /// The timestamp in milliseconds. The latest decision for a subject wins.
+    /// The timestamp in milliseconds. If an attribute or property was set several times, the latest
+    /// setting wins.
     pub(super) at: i64,
 }
 
@@ -46,7 +48,8 @@ impl std::fmt::Display for Decision {
     }
 }
 
-/// The decisions that have not been written to the CIB yet.
+/// The standby and maintenance settings that were made without quorum and have not been written to
+/// the CIB yet.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Decisions(BTreeMap<Subject, Decision>);
 
@@ -62,7 +65,7 @@ impl Decisions {
         Self(all.into_iter().map(|one| (one.subject.clone(), one)).collect())
     }
 
-    /// Returns a timestamp later than that of every known decision, even if the nodes' clocks
+    /// Returns a timestamp later than that of every stored setting, even if the nodes' clocks
     /// disagree.
     pub(super) fn time_after(&self, now: i64) -> i64 {
         let last = self.0.values().map(|decision| decision.at).max();
@@ -85,7 +88,8 @@ impl Decisions {
         self.0.is_empty()
     }
 
-    /// Merges `decisions`, keeping the latest for each subject. Returns `true` if anything changed.
+    /// Merges `decisions`, keeping the latest for each attribute or property. Returns `true` if
+    /// anything changed.
     pub(super) fn merge(&mut self, decisions: Vec<Decision>) -> bool {
         let mut changed = false;
         for new in decisions {
@@ -98,12 +102,13 @@ impl Decisions {
         changed
     }
 
-    /// Returns all decisions, ordered by subject.
+    /// Returns all stored settings, ordered by node and name.
     pub(super) fn all(&self) -> impl Iterator<Item = &Decision> {
         self.0.values()
     }
 
-    /// Applies the decisions that were made on `document`'s version to `document`.
+    /// Writes into the CIB `document` the settings that were made without quorum on that same CIB
+    /// version.
     pub(super) fn overlay(&self, document: &mut Element) {
         let base = base_of(document);
         for decision in self.0.values().filter(|decision| decision.base == base) {
@@ -111,8 +116,8 @@ impl Decisions {
         }
     }
 
-    /// Applies the current decisions to `document` to form its next version. If they change
-    /// nothing, increments the epoch so that all nodes still discard them.
+    /// Writes the settings made without quorum into the CIB `document`, to form its next version.
+    /// If they change nothing, increments the epoch so that all nodes still discard them.
     pub(super) fn write_next(&self, document: &mut Element) {
         let base = base_of(document);
         if !self.0.values().any(|decision| decision.base == base) {
@@ -125,8 +130,8 @@ impl Decisions {
         }
     }
 
-    /// Removes the decisions made on a version other than `document`'s. Returns the removed
-    /// decisions whose value `document` does not have.
+    /// Removes the settings that were made on a CIB version other than `document`'s. Returns the
+    /// removed settings whose value `document` does not have.
     pub(super) fn remove_expired(&mut self, document: &Element) -> Vec<Decision> {
         let base = base_of(document);
         let mut ended = Vec::new();

@@ -128,8 +128,8 @@ impl NodeCore {
             raft::ResetReason::Diverged => "diverged",
             raft::ResetReason::CreationIncomplete => "stillborn",
         };
-        // Warn only about real loss. A stale or never-started log has no acknowledged changes to
-        // lose, and neither has a diverged log with an unchanged configuration.
+        // Warn only if acknowledged changes are lost. That requires a diverged log in which the
+        // configuration has changed. A stale or never-started log has no such changes to lose.
         let is_lost = || self.going_alone.has_changed(self.store.committed());
         if reason == raft::ResetReason::Diverged && is_lost() {
             let name = self.name_of(winner);

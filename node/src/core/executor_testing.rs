@@ -157,7 +157,8 @@ impl Executor {
     }
 }
 
-/// Returns the stop that an executor runs on its own initiative.
+/// Returns the stop operation that an executor runs for the resource of `record` without a command
+/// from the DC.
 fn own_stop(record: &OpRecord) -> Operation {
     Operation {
         resource: record.resource.clone(),

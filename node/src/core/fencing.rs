@@ -77,8 +77,8 @@ impl NodeCore {
         self.notify_controller(now, controller::Event::BeingFenced(targets));
     }
 
-    /// Notifies the controller that a lost node has rebooted while a fence agent is still acting on
-    /// it. The node's resources can then start elsewhere without waiting for the agent.
+    /// Notifies the controller if a lost node has rebooted while a fence agent is still fencing it.
+    /// The node's resources can then start elsewhere without waiting for the agent.
     pub(super) fn confirm_rebooted(&mut self, now: Now, former: &View) {
         let rebooted = |target: &Target| {
             let member = self.view.members.get(&target.node?)?;
@@ -97,8 +97,8 @@ impl NodeCore {
         }
     }
 
-    /// Registers that a watchdog resets this host if it loses the cluster. The other nodes can rely
-    /// on that, so resources may run without a fence device.
+    /// Records that this host has a watchdog that resets it if it loses contact with the cluster.
+    /// The other nodes can rely on that reset, so resources may run without a fence device.
     pub(super) fn register_watchdog(&mut self, now: Now, watchdog_ms: u64, ends_after_ms: u64) {
         let node = self.settings.me;
         let Some(own) = self.view.members.get(&node) else { return };
@@ -342,7 +342,8 @@ impl NodeCore {
         self.notify_controller(now, event);
     }
 
-    /// Returns the fencer's confirmation that the last known boot of an absent node is off.
+    /// Returns the fencer's confirmation that an absent node has been fenced since its last known
+    /// boot.
     pub fn fencing_proof(&self, node: NodeId) -> Option<&str> {
         if self.view.members.contains_key(&node) {
             return None;

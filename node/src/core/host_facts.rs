@@ -1,4 +1,5 @@
-//! Observations of the I/O layer, from which the core derives problems.
+//! Facts about this host that the I/O layer observes. The daemon's state machine derives its
+//! problem reports from them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -53,18 +54,19 @@ pub enum Incident {
 pub struct Links {
     /// The address of each node on each link.
     addresses: BTreeMap<(NodeId, LinkId), String>,
-    /// The members whose heartbeats arrive on each link.
+    /// For each link, the members whose heartbeats arrive on that link.
     up: BTreeMap<LinkId, BTreeSet<NodeId>>,
-    /// The members whose heartbeats arrive only on other links.
+    /// For each link, the members whose heartbeats do not arrive on that link but do arrive on
+    /// another.
     down: BTreeMap<LinkId, BTreeSet<NodeId>>,
 }
 
 /// The probable location of a link's fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LinkFault {
-    /// The fault is at this node.
+    /// The fault is at the given node.
     At(NodeId),
-    /// The fault is at this node or its only peer.
+    /// The fault is either at the local node or at the given node, which is its only peer.
     Towards(NodeId),
 }
 
@@ -85,8 +87,8 @@ impl Links {
         links
     }
 
-    /// Returns the faults as seen by the node `me`. If a link reaches none of several members, the
-    /// fault is at `me`.
+    /// Returns the link faults as seen by the node `me`. If a link is down to several members and
+    /// up to none, the fault is attributed to `me`.
     pub fn faults(&self, me: NodeId) -> Vec<(LinkId, LinkFault)> {
         let mut faults = Vec::new();
         for (link, nodes) in &self.down {

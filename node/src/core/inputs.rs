@@ -17,7 +17,8 @@ use super::work::StoreOperation;
 
 impl NodeCore {
     pub(super) fn handle_view(&mut self, now: Now, view: View, out: &mut Vec<Output>) {
-        // The new view replaces any view from which this node had withdrawn in order to leave.
+        // Discard the membership view that was saved when this node began to leave. The new view
+        // supersedes it.
         self.leaving.take_saved_view();
         self.leaving.reset_no_dc_timer();
         let known = self.settings.nodelist.clone();
@@ -37,8 +38,9 @@ impl NodeCore {
         let was_apart =
             !self.view.quorate || (2 * staying <= former.len() && staying < view.members.len());
         if view.quorate && was_apart && is_partial {
-            // This node was itself separated from the majority, or has quorum only with new
-            // members. Wait, because the missing nodes may be only one heartbeat behind.
+            // Wait one token timeout before treating the missing nodes as lost. This node was
+            // itself separated from the majority, or has quorum only with new members, so the
+            // missing nodes may be only one heartbeat behind.
             self.listening.extend(now.monotonic, self.settings.token_ms);
             self.notify_controller(
                 now,
@@ -55,14 +57,15 @@ impl NodeCore {
         self.plan_going_alone(now);
     }
 
-    /// Learns node names from `view` and returns the view with the effective names.
+    /// Learns node names from `view` and returns the view with each member named as in the updated
+    /// node list.
     pub(super) fn name_members(&mut self, view: View) -> View {
         self.nodelist.learn_names(&view);
         self.settings.nodelist = self.nodelist.resolved(self.store.committed());
         self.with_effective_names(view)
     }
 
-    /// Returns `view` with each member's effective name from the node list.
+    /// Returns `view` with each member's name replaced by its name in the node list.
     pub(super) fn with_effective_names(&self, mut view: View) -> View {
         for (id, member) in &mut view.members {
             if let Some(name) = self.settings.nodelist.get(id) {
@@ -103,8 +106,9 @@ impl NodeCore {
         self.publish_watchdogs(now);
     }
 
-    /// Schedules the survivor of a two-node cluster to continue alone once the other node is
-    /// confirmed off. With `stonith-enabled=false`, it continues as soon as the other node is lost.
+    /// Schedules the time at which this node, as the survivor of a two-node cluster, continues
+    /// alone. It does so once the other node is confirmed off or, with `stonith-enabled=false`, as
+    /// soon as the other node is lost.
     pub(super) fn plan_going_alone(&mut self, now: Now) {
         self.going_alone.plan(self.must_go_alone().then_some(now.monotonic));
         self.go_alone_when_due(now);
@@ -158,7 +162,8 @@ impl NodeCore {
             PeerMessage::Command(command) => self.handle_executor_command(from, command, out),
             PeerMessage::Report(report) => {
                 if matches!(report, ExecutorReport::History { .. }) {
-                    // A response to a join proves that the connection works in both directions.
+                    // An executor sends its history in response to this node's join command, so the
+                    // connection works in both directions.
                     self.pings.peer_responded(from);
                 }
                 self.notify_controller(now, controller::Event::Executor { node: from, report });
@@ -190,8 +195,8 @@ impl NodeCore {
                     if self.view.quorate && self.leadership.leader == Some(from) {
                         self.pending_requests.note_dc_applied(applied);
                     }
-                    // Apply pending log entries first, because the tool may read its change from
-                    // this node next.
+                    // Deliver the response only after pending log entries are applied, because the
+                    // requesting tool may next read its change from this node.
                     self.with_store(now, StoreOperation::Answer { id, outcome }, out);
                 }
             }
@@ -212,8 +217,9 @@ impl NodeCore {
 
     /// Passes a command from the DC to the local executor.
     ///
-    /// On a join, first sends all attributes and decisions to the DC. A DC whose daemon has just
-    /// started has none and must not schedule without them.
+    /// Before a `Join` command, sends the DC all node attributes and the configuration changes made
+    /// without quorum. A DC whose daemon has just started has neither and must not schedule without
+    /// them.
     fn handle_executor_command(
         &mut self,
         from: NodeId,
@@ -221,20 +227,22 @@ impl NodeCore {
         out: &mut Vec<Output>,
     ) {
         if self.duty() == Duty::Dc && self.consensus.is_sole_voter() {
-            // Both nodes have continued alone. If the sender's log wins, the sender will be asked
-            // to join this executor again.
+            // Ignore the command, because this node is a DC too: a two-node cluster has split and
+            // each node has continued alone. Queue a request to be joined, which is sent if this
+            // node later accepts another node as DC.
             return self.executor.announce();
         }
         if matches!(command, ExecutorCommand::GiveWay { .. }) && self.executor.dc() != Some(from) {
-            // This command carries no authority, so the executor could not reject one from a former
-            // DC.
+            // Drop a `GiveWay` that is not from the current DC. The command carries no term number,
+            // so the executor could not reject it itself.
             return;
         }
         if let ExecutorCommand::Join { authority } = &command {
             if self.executor.has_served_alone() {
                 if from != self.settings.me && !self.links.contains(&from) {
-                    // The response would be lost, and a later response would not report that this
-                    // node ran resources alone.
+                    // Postpone the join until the sender is connected. Otherwise the `ServedAlone`
+                    // message would be lost, and the DC would never learn that this node ran
+                    // resources on its own.
                     return self.executor.announce();
                 }
                 self.send(from, PeerMessage::Reunion(ReunionMessage::ServedAlone), out);
@@ -267,8 +275,8 @@ impl NodeCore {
         self.notify_consensus(now, raft::Event::Unreachable { node });
     }
 
-    /// Sends a pending request that the DC join this node's executor, if the DC is known and
-    /// connected.
+    /// Asks the DC to join this node's executor, if such a request is queued and the DC is known
+    /// and connected.
     fn announce_executor(&mut self, out: &mut Vec<Output>) {
         let dc = self.dc().filter(|dc| self.links.contains(dc));
         if let Some(dc) = dc
@@ -290,8 +298,9 @@ impl NodeCore {
             }
             Duty::Member => {
                 let dc = self.dc();
-                // A join response or an executor announcement may have been lost with the link. If
-                // the DC is unknown, this peer may be the DC.
+                // Ask the DC to join this node's executor again, because messages may have been
+                // lost while the connection was down. If the DC is unknown, this peer may be the
+                // DC.
                 if dc.is_none_or(|dc| dc == node) {
                     self.executor.announce();
                 }
@@ -385,7 +394,8 @@ impl NodeCore {
             (Duty::Member, Some(dc)) if self.links.contains(&dc) => {
                 self.send(dc, PeerMessage::Report(report), out);
             }
-            // Results are resent later, but a dropped history needs a new join.
+            // No DC is reachable, so drop the report. Operation results are resent later, but the
+            // history is only sent in response to a join, so request a new join.
             (Duty::Member, _) => {
                 if matches!(report, ExecutorReport::History { .. }) {
                     self.executor.announce();

@@ -24,21 +24,22 @@ use super::work::{Job, JobDone};
 /// The position of a node's configuration in the replicated log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LogProgress {
-    /// The last entry that is known to be committed, or 0 if queries on this node need not wait.
+    /// The index of the last entry that is known to be committed, or 0 if queries on this node need
+    /// not wait for the log.
     pub committed: u64,
     /// The last entry applied to the configuration, or `None` while a background job is applying
     /// entries.
     pub applied: Option<u64>,
 }
 
-/// The components of the CIB that tools see. Equality compares the trees by pointer, so it is a
+/// The components of the CIB that tools see. Equality compares the XML trees by pointer, so it is a
 /// cheap test for changes.
 #[derive(Clone, Debug)]
 pub struct DocumentParts {
-    /// The committed configuration, overlaid with the decisions made without quorum.
+    /// The committed configuration, overlaid with the configuration changes made without quorum.
     pub committed: Arc<Element>,
     pub status: Arc<Element>,
-    /// The current DC or coordinator, if known.
+    /// The current DC, or the node that stands in for it in a partition without one, if known.
     pub dc: Option<NodeId>,
     /// `true` if this node's partition has quorum.
     pub quorate: bool,
@@ -72,18 +73,18 @@ pub struct Settings {
     pub me: NodeId,
     /// The boot ID of this host.
     pub boot: BootId,
-    /// This incarnation of the node daemon.
+    /// Identifies this run of the node daemon.
     pub incarnation: Incarnation,
-    /// All nodes in corosync.conf with their effective names.
+    /// All nodes in corosync.conf, with the names that the cluster uses for them.
     pub nodelist: BTreeMap<NodeId, NodeName>,
     /// The nodes without a name in corosync.conf, with their self-reported names if known.
     pub unnamed: BTreeMap<NodeId, Option<NodeName>>,
     pub cluster_name: String,
-    /// A random UUID that identifies this incarnation in transition keys.
+    /// A random UUID that identifies this run of the daemon in transition keys.
     pub uuid: String,
     /// The program's version, for `dc-version`.
     pub version: String,
-    /// A random number that differs in each incarnation.
+    /// A random number that differs in each run of the daemon.
     pub salt: u64,
     /// The token timeout: a peer that is silent for this long is declared lost.
     pub token_ms: u64,
@@ -94,9 +95,10 @@ pub struct Settings {
     pub seed: Option<Arc<Element>>,
     /// The version of the `cib.xml` that this host had before the replicated log was created.
     pub existing_cib_version: Option<Version>,
-    /// The decisions made without quorum, as saved by [`Output::KeepDecisions`].
+    /// The configuration changes made without quorum, as saved by [`Output::KeepDecisions`].
     pub decisions: String,
-    /// The last [`Output::KeepAttributes`] of an earlier incarnation, or an empty string.
+    /// The transient node attributes that an earlier run of the daemon saved with
+    /// [`Output::KeepAttributes`], or an empty string.
     pub attributes: String,
     /// `true` if the survivor of a two-node cluster may continue alone with
     /// `stonith-enabled=false`. Only simulations set this to `false`.
@@ -112,8 +114,8 @@ pub struct Settings {
 pub enum Input {
     /// A new membership view was installed.
     View(View),
-    /// This node was paused or dropped by its peers, and must not fence them or continue without
-    /// them for `ms` milliseconds.
+    /// This node was paused, or its peers dropped it from the membership. For `ms` milliseconds, it
+    /// must neither fence them nor continue without them.
     Listen { ms: u64 },
     /// The token timeout has changed to this many milliseconds.
     Token(u64),
@@ -123,7 +125,8 @@ pub enum Input {
     ReloadEverywhere,
     /// An event on this host that an administrator should know about.
     Incident(Incident),
-    /// The current conditions of this host. The core derives its problems anew on each report.
+    /// The current conditions of this host. Each report replaces the problems that were derived
+    /// from the previous one.
     HostFacts(Box<HostFacts>),
     /// An alert agent has failed, or has succeeded after a failure. `id` and `path` are those of
     /// its [`AlertCall`].
@@ -161,17 +164,20 @@ pub enum Input {
     JobFinished(Box<JobDone>),
     /// The scheduler has produced a transition graph.
     Planned { plan: u64, graph: Arc<Element>, severity: Severity },
-    /// The scheduler's reason for each fencing in the plan that follows, by node name.
+    /// The scheduler's reason for each fencing, by node name. Sent before the `Planned` input that
+    /// contains these fencings.
     FenceReasons(BTreeMap<String, String>),
     /// The scheduler failed, or its transition graph must not be executed.
     PlanFailed { plan: u64, reason: String },
     /// The metadata of a fence agent, or the error from reading it.
     FenceAgentDescribed { agent: String, traits: Result<AgentTraits, String> },
-    /// An earlier incarnation of this daemon started a fence agent; `FenceAgentEnded` follows.
+    /// An earlier run of this daemon started a fence agent. `FenceAgentEnded` will report its
+    /// result.
     FenceAgentInherited { run: u64, origin: stonithd::core::CallOrigin, timeout_ms: u64 },
     /// A fence agent has exited. `result` is its output or the reason for its failure.
     FenceAgentEnded { run: u64, result: Result<String, String> },
-    /// If this node is lost, its watchdog (timeout `watchdog_ms`) has reset it after `ends_after_ms`.
+    /// A watchdog with timeout `watchdog_ms` is armed. If this node loses the cluster, it is reset
+    /// within `ends_after_ms`.
     Guarded { watchdog_ms: u64, ends_after_ms: u64 },
     /// A periodic timer tick.
     Tick,
@@ -191,17 +197,17 @@ pub enum Output {
     SaveDocument(Arc<Element>),
     /// Save a copy of this node's superseded CIB for the operator.
     Archive { document: Arc<Element>, why: String },
-    /// Save the CIB as it is when a two-node cluster splits. From now on, both nodes may change it
-    /// independently.
+    /// Save a copy of the CIB at the moment a two-node cluster splits. After the split, each node
+    /// may change its CIB independently.
     KeepBeforeSplit(Arc<Element>),
-    /// Save the decisions made without quorum for the next incarnation, replacing the saved ones.
-    /// An empty string clears them.
+    /// Save the configuration changes made without quorum for the next run of the daemon, replacing
+    /// the saved ones. An empty string clears them.
     KeepDecisions(String),
-    /// Save this node's transient attributes for the next incarnation. They are discarded if this
-    /// node leaves gracefully.
+    /// Save this node's transient attributes for the next run of the daemon. They are discarded if
+    /// this node leaves gracefully.
     KeepAttributes(String),
-    /// Remove the marker file from `pcs cluster setup`, because the replicated log has been
-    /// created.
+    /// Remove the marker file that `pcs cluster setup` left, because the replicated log has now
+    /// been created.
     LogCreated,
     /// Send a command to the local executor.
     Executor(ExecutorCommand),
@@ -240,7 +246,7 @@ pub enum Output {
     HoldsTieBreaker(bool),
     /// Set the number of expected votes.
     ExpectVotes(u32),
-    /// Announce to the network each of these IP addresses that this host has.
+    /// Announce these IP addresses to the network. Skip any address that this host does not have.
     Announce(Vec<String>),
     /// Read corosync.conf again.
     Reload,

@@ -47,8 +47,8 @@ pub fn describe_change(
 /// A journal synchronization message between members.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum JournalMessage {
-    /// The sender's highest event number for each node. The receiver responds with the newer events
-    /// and, if `asks` is set, with its own numbers.
+    /// The highest event number that the sender has seen from each node. The receiver responds with
+    /// any newer events. If `asks` is set, it also sends its own highest numbers.
     Has { numbers: Vec<(NodeId, u64)>, asks: bool },
     /// Events, in the order in which each node recorded them.
     Events(Vec<Event>),
@@ -61,17 +61,18 @@ pub(super) struct Journal {
     bytes: usize,
     /// The highest known event number of each node.
     seen: BTreeMap<NodeId, u64>,
-    /// The time of each node's last join or departure, with the departure's details if the node is
-    /// still away.
+    /// The time at which each node last joined or left. If the node is still absent, the details of
+    /// its departure are included.
     away: BTreeMap<String, (WallTime, Option<Departure>)>,
-    /// The nodes that left this node's view, with the time. A new DC uses this to record departures
-    /// that the old DC could not.
+    /// The nodes that left the membership, each with the time at which it left. A new DC uses this
+    /// to record departures that the old DC could not.
     departures: BTreeMap<NodeId, WallTime>,
-    /// The members whose journal is synchronized. Only they receive new events immediately, because
-    /// any other member would not notice the gap before a new event.
+    /// The members whose journal is synchronized with this one. Only they are sent new events
+    /// immediately. Any other member would advance its event number and never request the older
+    /// events that it lacks.
     up_to_date: BTreeSet<NodeId>,
-    /// The secret parameters of each fence agent. For other agents, the status section has this
-    /// information.
+    /// The secret parameters of each fence agent. The secret parameters of other agents are listed
+    /// in the status section.
     fence_secrets: BTreeMap<String, PrivateParameters>,
 }
 
@@ -130,8 +131,9 @@ impl Journal {
         true
     }
 
-    /// Returns the events newer than the numbers in `has`, restricted to the originating nodes that
-    /// `include_origin` accepts.
+    /// Returns the events that another node lacks. `has` lists the newest event number that it has
+    /// from each originating node. Only events from the nodes that `include_origin` accepts are
+    /// returned.
     pub(super) fn missing(
         &self,
         has: &[(NodeId, u64)],
@@ -191,7 +193,6 @@ impl Journal {
         self.up_to_date.contains(&member)
     }
 
-    /// Returns the events held in memory.
     #[cfg(test)]
     pub(super) fn kept(&self) -> impl Iterator<Item = &Event> {
         self.kept.iter()

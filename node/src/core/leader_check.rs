@@ -1,9 +1,10 @@
-//! Makes a node of a two-node cluster leave after its replicated log has stopped.
+//! Makes a node leave a two-node cluster after its replicated log has stopped.
 //!
-//! Such a node no longer votes, so the other node has no majority and no failure is recovered. The
-//! node therefore polls its peer. If the peer is healthy but has no DC for some time, the node
-//! stops its resources and leaves, and the peer continues as after any node loss. With three voters
-//! the other two form a majority, so the node stays and follows the DC.
+//! Such a node no longer votes, so the other node has no majority and the cluster cannot recover
+//! from any failure. The node with the stopped log therefore polls its peer. If the peer is healthy
+//! but has had no DC for some time, the node stops its resources and leaves. The peer then
+//! continues as it would after losing any node. With three voters, the other two form a majority,
+//! so the node stays and follows the DC.
 
 use crmd::core::Now;
 use model::ExitCode;
@@ -14,8 +15,8 @@ use super::message::{Action, Ask, Outcome, PeerMessage};
 use super::node_core::NodeCore;
 
 impl NodeCore {
-    /// Polls a peer for the existence of a DC while the local log is stopped, and starts leaving if
-    /// this node has blocked the election for too long.
+    /// While the local replicated log is stopped, asks a peer whether there is a DC. Starts leaving
+    /// the cluster if this node's missing vote has prevented a DC election for too long.
     pub(super) fn check_leader(&mut self, now: Now, out: &mut Vec<Output>) {
         let Some(reason) = self.log_stopped().map(str::to_owned) else { return };
         let voters = self.consensus.voters();
@@ -23,7 +24,8 @@ impl NodeCore {
         let other = match self.others().as_slice() {
             [other] if of_a_pair => Some(*other),
             _ => {
-                // With more nodes, one peer without a DC does not prove that the cluster has none.
+                // Reset the timer for having no DC. Outside a two-node cluster, one peer without a
+                // DC does not prove that the cluster has none.
                 self.stopped_log.note_leaderless(now.monotonic, false);
                 self.dc()
             }
@@ -44,7 +46,8 @@ impl NodeCore {
         self.send(other, PeerMessage::Ask { id, what }, out);
     }
 
-    /// Handles the response to a leader check. Returns `false` if `id` belongs to another request.
+    /// Handles a peer's response to the question whether there is a DC. Returns `false` if `id`
+    /// belongs to another request.
     pub(super) fn handle_leader_check_response(
         &mut self,
         now: Now,

@@ -1,16 +1,18 @@
-//! Graceful shutdown of a node: stop its resources, record it as clean, then leave.
+//! Graceful shutdown of a node: stop its resources, record it as cleanly stopped in the replicated
+//! log, then leave.
 //!
 //! A member sends a leave request to the DC, which stops the node's resources in a normal
-//! transition. Once the node is recorded as clean, the DC reports the departure to the replicated
-//! log and releases the node. A DC that leaves alone first transfers leadership to another voter.
+//! transition. Once the node is recorded as cleanly stopped, the DC reports the departure to the
+//! replicated log and permits the node to leave. If only the DC leaves, it first transfers
+//! leadership to another voter.
 //!
-//! With `all`, the whole cluster shuts down. The DC releases all other nodes together when the last
-//! one is drained, keeps the voters unchanged and leaves last. If a member never sends its request,
-//! the others leave one by one.
+//! If the request has the `all` flag, the whole cluster shuts down. The DC lets all other nodes
+//! leave together once every node has stopped its resources, keeps the voters unchanged and leaves
+//! last. If a member never sends its request, the others leave one by one.
 //!
 //! If a resource cannot be stopped, the node waits for `shutdown-escalation` and then leaves
-//! without a clean record. The other nodes treat it as lost and rely on its watchdog to reset the
-//! host. [`Output::Leave`] distinguishes the two cases.
+//! without being recorded as cleanly stopped. The other nodes treat it as lost and rely on its
+//! watchdog to reset the host. [`Output::Leave`] distinguishes the two cases.
 //!
 //! A partition can have quorum but lack a majority of the log's voters, and thus have no DC. A node
 //! there treats itself as a one-node partition without quorum, stops its resources and leaves.
@@ -46,7 +48,8 @@ impl NodeCore {
         let (dc, me) = (self.dc(), self.settings.me);
         let Some(waited_ms) = self.leaving.due(now.monotonic, dc) else { return };
         if waited_ms >= self.controller.shutdown_escalation_ms() {
-            // A node that has stopped everything may only have been waiting for the other nodes.
+            // The shutdown has timed out, but is still graceful if all local resources have
+            // stopped. This node may only have been waiting for the other nodes.
             let in_order = self.is_recorded_clean();
             if !in_order {
                 let message = "this node goes although not everything could be stopped here in the time that \
@@ -77,7 +80,8 @@ impl NodeCore {
                 let id = self.pending_requests.number();
                 self.send(dc, PeerMessage::Ask { id, what }, out);
             }
-            // A cluster that has never started has no DC and runs no resources.
+            // Leave immediately if the cluster has never started, because it has no DC and runs no
+            // resources.
             (Duty::Member, None)
                 if matches!(
                     self.consensus.obstacle(),
@@ -90,8 +94,8 @@ impl NodeCore {
         }
     }
 
-    /// Handles a shutdown without a DC. After a timeout, this node withdraws from the view so that
-    /// it can stop its own resources.
+    /// Handles a shutdown without a DC. After a timeout, this node treats itself as a one-node
+    /// partition without quorum, so that it can stop its own resources.
     fn leave_without_a_log(&mut self, now: Now, out: &mut Vec<Output>) {
         let missing = "too many voters of the log are missing";
         let unwell = "the log of this node has ended and nobody leads it elsewhere";
@@ -129,7 +133,8 @@ impl NodeCore {
         self.install_view(now, alone, out);
     }
 
-    /// Restores the full view if this node had withdrawn from it in order to leave without a DC.
+    /// Restores the real membership if this node had been treating itself as a one-node partition
+    /// in order to leave without a DC.
     pub(super) fn restore_full_view(&mut self, now: Now, out: &mut Vec<Output>) {
         if let Some(whole) = self.leaving.take_saved_view() {
             self.install_view(now, whole, out);
@@ -143,8 +148,8 @@ impl NodeCore {
         others.find(|node| voters.contains(node) && self.leaving.may_succeed(*node))
     }
 
-    /// Returns `true` if a member that is staying is not a voter yet, and so could not continue
-    /// alone.
+    /// Returns `true` if another member is staying in the cluster but is not a raft voter yet. Such
+    /// a member could not continue alone.
     fn has_newcomer(&self) -> bool {
         let voters = self.consensus.voters();
         let mut others = self.others().into_iter();
@@ -165,15 +170,15 @@ impl NodeCore {
         } else if !self.leaving.add_request(node, all) && self.leaving.take_deferred(node) {
             self.handle_node_drained(now, node, out);
         } else {
-            // Repeat this for every request, because a partition that considered the node lost may
-            // have deleted its `shutdown` attribute.
+            // Notify the controller even of a repeated request, because a partition that considered
+            // the node lost may have deleted its `shutdown` attribute.
             self.notify_controller(now, controller::Event::LeaveAsked { node });
         }
         self.respond(requester, Outcome::done(), out);
     }
 
-    /// Continues a node's departure on the DC after its resources have stopped and it is recorded
-    /// as clean.
+    /// Continues a node's departure once its resources have stopped and the node is recorded as
+    /// clean. Runs on the DC.
     pub(super) fn handle_node_drained(&mut self, now: Now, node: NodeId, out: &mut Vec<Output>) {
         if self.leaving.drain(node) {
             return; // for the others
@@ -187,7 +192,8 @@ impl NodeCore {
         }
     }
 
-    /// Releases all members once every one is drained in a cluster-wide shutdown. Runs on the DC.
+    /// In a cluster-wide shutdown, lets all members leave once all of them have stopped their
+    /// resources. Runs on the DC.
     fn release_all_when_drained(&mut self, now: Now, out: &mut Vec<Output>) {
         if self.duty() == Duty::Member || self.leaving.has_released() {
             return;
@@ -204,8 +210,8 @@ impl NodeCore {
         self.complete_departure(now, self.settings.me, out);
     }
 
-    /// Releases a node after the replicated log has accepted its departure, or if no log entry is
-    /// needed. Runs on the DC.
+    /// Permits a node to leave, after the replicated log has accepted its departure or if no log
+    /// entry is needed. Runs on the DC.
     pub(super) fn complete_departure(&mut self, now: Now, node: NodeId, out: &mut Vec<Output>) {
         self.leaving.release(node);
         self.release(now, node, out);
@@ -219,11 +225,12 @@ impl NodeCore {
         }
     }
 
-    /// Leaves after the DC or coordinator has released this node.
+    /// Leaves the cluster after the DC, or the node that stands in for it, has permitted this node
+    /// to leave.
     ///
-    /// A coordinator cannot record which resources stay active. The other nodes will treat this
-    /// node as lost and rely on its watchdog, so the watchdog must stay armed if any resource is
-    /// still running.
+    /// A stand-in cannot write the replicated log, so it cannot record which resources stay active.
+    /// The other nodes will then treat this node as lost and rely on its watchdog, so the watchdog
+    /// must stay armed if any resource is still running.
     pub(super) fn handle_release(&mut self, now: Now, out: &mut Vec<Output>) {
         let is_unrecorded = (!self.view.quorate || self.duty() == Duty::Coordinator)
             && !self.is_recorded_clean()
@@ -239,10 +246,12 @@ impl NodeCore {
     pub(super) fn leave_refused(&mut self, now: Now, node: NodeId, reason: &Rejection) {
         tracing::debug!(%node, ?reason, "the log does not let a node go yet");
         if *reason == Rejection::Busy {
-            // The node stays drained until it repeats its request.
+            // Defer the departure until the node repeats its leave request. Its resources stay
+            // stopped meanwhile.
             return self.leaving.deferred(node);
         }
-        // The node repeats its request, and the DC at that time starts over.
+        // Discard the leave request. The node will repeat it, and whichever node is the DC then
+        // starts over.
         self.leaving.refuse(node);
         self.notify_controller(now, controller::Event::LeaveWithdrawn { node });
     }
@@ -265,7 +274,8 @@ impl NodeCore {
         out.push(Output::Leave { in_order });
     }
 
-    /// A node is not here any more, or another node decides.
+    /// Discards the leave requests of nodes that are no longer members, or all leave requests if
+    /// this node no longer acts as the DC.
     pub(super) fn forget_leavers(&mut self) {
         let decides = self.duty() != Duty::Member;
         self.leaving.forget_absent(&self.view, decides, self.settings.me);

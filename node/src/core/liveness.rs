@@ -10,8 +10,8 @@
 //! fences it. If both nodes reach their own ports, the faulty one cannot be identified and neither
 //! is fenced.
 //!
-//! A node with sbd does the same in a cluster of any size, because watchdog fencing of a member
-//! requires a connection to deliver the request.
+//! A node with sbd tests its own port in a cluster of any size, because watchdog fencing of a
+//! member requires a connection to deliver the request.
 //!
 //! A ping is a request that every released version responds to.
 
@@ -50,7 +50,9 @@ impl NodeCore {
         if self.pings.has_executor_failed() {
             self.report_fault(now, self.settings.me, Fault::Executor);
         }
-        // Earlier versions do not report a hung executor, and an executor can respond to pings but refuse the DC.
+        // Also report members whose executor has not joined the DC in time. Pings miss them if they
+        // run an earlier version, which does not report a hung executor, or if the executor
+        // responds to pings but refuses the DC's commands.
         let unjoined: Vec<NodeId> = self.controller.unknown_members().collect();
         for node in self.pings.overdue_joins(&unjoined) {
             if self.pings.may_judge() {
@@ -71,8 +73,9 @@ impl NodeCore {
             if !self.pings.is_unreachable(node) {
                 continue;
             }
-            // A node that has started nothing in this boot is not fenced, so reporting it needs no
-            // majority.
+            // Report the unreachable node only if this node reaches a majority, or if that node has
+            // started nothing since it booted. In the second case the report cannot lead to a
+            // fencing.
             if self.pings.may_judge() || self.controller.has_started_nothing(node) {
                 self.report_fault(now, node, Fault::Connection);
             }
@@ -130,8 +133,8 @@ impl NodeCore {
         self.settings.nodelist.len() == 2 && self.consensus.voters().len() == 2
     }
 
-    /// Suspends heartbeats if this node reaches neither its peers nor its own port, and resumes
-    /// them once the port is reachable.
+    /// Handles the result of a test connection to this node's own port. Suspends heartbeats if this
+    /// node can reach neither its peers nor that port, and resumes them once the port is reachable.
     pub(super) fn own_port_tested(&mut self, now: Monotonic, is_open: bool, out: &mut Vec<Output>) {
         let is_withdrawn = self.withdrawal == Withdrawal::Withdrawn;
         let is_cut_off = self.has_lost_connection();

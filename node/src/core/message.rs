@@ -14,9 +14,10 @@ use super::journal::JournalMessage;
 /// A message between the nodes of a two-node cluster without fencing, after a split has healed.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub enum ReunionMessage {
-    /// The sender continued alone and ran resources during the split.
+    /// The sender ran resources on its own while the two nodes were separated.
     ServedAlone,
-    /// A request to announce to the network each of these IP addresses that the receiver has.
+    /// Asks the receiver to announce these IP addresses to the network. The receiver skips the
+    /// addresses that it does not hold.
     Announce(Vec<String>),
 }
 
@@ -29,8 +30,8 @@ pub enum PeerMessage {
     Command(ExecutorCommand),
     /// A report from the sender's executor for the DC.
     Report(ExecutorReport),
-    /// A request that the DC join the sender's executor, because the executor or its node daemon
-    /// has just started.
+    /// A request that the DC take control of the sender's executor and fetch its operation history,
+    /// because the executor or its node daemon has just started.
     ExecutorUp,
     /// An update or a full copy of the status section from the DC. All recipients share one
     /// allocation.
@@ -77,7 +78,7 @@ impl PeerMessage {
     }
 }
 
-/// The identity behind a request.
+/// The user and tool that sent a request.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Caller {
     /// The user name.
@@ -100,7 +101,8 @@ pub enum Ask {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Change {
     pub caller: Caller,
-    /// `create`, `modify`, `replace`, `delete`, `delete-all`, `upgrade`, `erase`, `bump`, `patch`.
+    /// The operation: `create`, `modify`, `replace`, `delete`, `delete-all`, `upgrade`, `erase`,
+    /// `bump` or `patch`.
     pub action: String,
     /// The element, CIB or patch. It may be empty if the action needs no input.
     pub xml: String,
@@ -115,8 +117,8 @@ pub struct Change {
     /// The version on which this change is based, as `admin_epoch.epoch`. If it is empty, any
     /// version is accepted.
     pub base: String,
-    /// `true` if the change may end the maintenance mode of a migration from Pacemaker, because the
-    /// tool has checked the transition or was forced.
+    /// `true` if the change may end the maintenance mode that was set for a migration from
+    /// Pacemaker. A tool sets this after checking the resulting transition, or when it is forced.
     pub ends_migration: bool,
 }
 
@@ -135,12 +137,14 @@ pub enum Action {
     WaitIdle { timeout_ms: u64 },
     /// Set the expected votes on all members. The local node daemon handles this.
     ExpectVotes { votes: u32 },
-    /// Stop waiting for missing nodes. The local node daemon handles this.
+    /// Stop waiting for missing nodes, as in `pcs quorum unblock`. The local node daemon handles
+    /// this.
     Unblock,
     /// Continue without permanently lost nodes, even if they were the majority. The local node
     /// daemon handles this.
     Recover { lost: Vec<String> },
-    /// Set standby or maintenance without quorum. A value of `None` removes the setting.
+    /// Change standby or maintenance settings in a partition without quorum. A value of `None`
+    /// removes the setting.
     Decide(Vec<(Subject, Option<String>)>),
     /// Fence a node, or another host that a fence device controls.
     Fence(FenceParams),

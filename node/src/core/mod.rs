@@ -60,6 +60,7 @@ pub use interface::{DocumentParts, Input, LogProgress, Output, Settings};
 pub use names::Nodelist;
 pub use node_core::NodeCore;
 
-/// The time within which a restarted node daemon in a two-node cluster keeps its previous quorum.
-/// After that, the other node may have continued alone and made changes.
+/// The time within which a restarted node daemon in a two-node cluster keeps the quorum that it had
+/// before the restart. After a longer absence, the other node may have changed the configuration on
+/// its own.
 pub const QUORUM_MEMORY_MS: u64 = 10_000;

@@ -44,7 +44,7 @@ impl Nodelist {
         }
     }
 
-    /// Returns the effective name of every node, given the CIB `configuration`.
+    /// Returns the name that the cluster uses for each node, given the CIB `configuration`.
     pub(super) fn resolved(&self, configuration: &Element) -> BTreeMap<NodeId, NodeName> {
         let mut names = self.names.clone();
         if self.unnamed.is_empty() {
@@ -60,8 +60,8 @@ impl Nodelist {
         let mut unknown = Vec::new();
         for (id, own) in &self.unnamed {
             let address = self.names.get(id);
-            // If the CIB's name is only the node's address and nothing refers to it, it can be
-            // replaced.
+            // Keep the node's name from the CIB, unless that name is only the node's address and
+            // nothing refers to it.
             let kept = documented
                 .get(id)
                 .filter(|name| Some(*name) != address || refers_to(configuration, name.as_str()));

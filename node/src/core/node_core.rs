@@ -69,11 +69,14 @@ pub struct NodeCore {
     pub(super) going_alone: GoingAlone,
     pub(super) listening: Listening,
     pub(super) admitted: Admitted,
-    /// The decisions made without quorum that are not in the CIB yet.
+    /// The standby and maintenance changes that were made without quorum and are not in the CIB
+    /// yet.
     pub(super) unwritten: PendingDecisions,
-    /// Nodes whose old `cib.xml` was refused because it cannot be used.
+    /// The nodes whose existing `cib.xml` was refused as the cluster's initial configuration
+    /// because it cannot be used.
     pub(super) offers_refused: BTreeSet<NodeId>,
-    /// The time at which a change first waited for a node to offer its old `cib.xml`.
+    /// The time since which configuration changes have waited for a node to offer its existing
+    /// `cib.xml` as the cluster's initial configuration.
     pub(super) offer_awaited_since: Option<model::Monotonic>,
     /// `true` while the log is replayed at startup. Only the final configuration is published.
     pub(super) is_opening: bool,
@@ -187,7 +190,8 @@ impl NodeCore {
         let before = out.len();
         self.listening.note_input(now.monotonic, self.settings.token_ms);
         if self.consensus.is_late(now.monotonic) && !matches!(input, Input::Tick) {
-            // After a stall another node may be the leader, so check that first.
+            // Give raft a tick before handling the input. This process has stalled, so another node
+            // may have become the leader.
             self.notify_consensus(now, raft::Event::Tick);
             self.drain_queue(now, out);
         }
@@ -351,7 +355,8 @@ impl NodeCore {
         self.notify_controller(now, crmd::core::Event::Nodelist(nodes));
     }
 
-    /// Returns the current DC or coordinator, if known.
+    /// Returns the current DC, or the node that stands in for it when the replicated log cannot be
+    /// written, if known.
     pub fn dc(&self) -> Option<NodeId> {
         match self.duty() {
             Duty::Dc | Duty::Coordinator => Some(self.settings.me),
@@ -365,7 +370,8 @@ impl NodeCore {
         }
     }
 
-    /// Returns this node's role: DC, coordinator or member.
+    /// Returns this node's role: DC, coordinator (a stand-in for the DC when the replicated log
+    /// cannot be written) or ordinary member.
     pub(super) fn duty(&self) -> Duty {
         self.mandate.duty()
     }

@@ -1,5 +1,5 @@
-//! Builds this node's health reports for sbd, and the watchdog guarantee that it gives to the other
-//! nodes.
+//! Builds this node's health reports for sbd, and its promise to the other nodes of how soon its
+//! watchdog resets it after it is lost.
 
 use std::time::Duration;
 
@@ -12,22 +12,24 @@ use stonithd::core::{Record, State, WatchdogGuarantee};
 use super::interface::Input;
 use super::node_core::NodeCore;
 
-/// The interval between reports. Several fit into the shortest watchdog timeout.
+/// The interval between health reports to sbd. Several intervals fit into the shortest watchdog
+/// timeout.
 const REPORT_INTERVAL: Duration = Duration::from_millis(250);
 
-/// The retry interval after a report was withheld. It is short because the watchdog may be close to
-/// expiry after a stall.
+/// The retry interval after a report to sbd was skipped because the membership may have been stale.
+/// It is short because the watchdog may be close to expiry after a stall.
 const RETRY_INTERVAL: Duration = Duration::from_millis(30);
 
-/// The stall duration above which the other nodes may have declared this node lost without its
-/// knowledge.
+/// The longest stall that is harmless. After a longer stall, the other nodes may have declared this
+/// node lost, and this node would not know it yet.
 const STANDSTILL: Duration = Duration::from_secs(1);
 
 /// The time needed to process the possibly stale input that arrived during a stall.
 const SETTLING: Duration = Duration::from_millis(200);
 
-/// The safety margin in the watchdog guarantee. It covers a view that is stale by [`STANDSTILL`]
-/// and up to a second of flushing disks before the reset.
+/// The safety margin added to the time within which this node promises to be reset by its watchdog.
+/// It covers a membership view that is stale by [`STANDSTILL`] and up to a second of flushing disks
+/// before the reset.
 const ALLOWANCE_MS: u64 = 2_500;
 
 /// Produces the reports for sbd. All times are relative to the start of the node daemon.
@@ -35,9 +37,9 @@ const ALLOWANCE_MS: u64 = 2_500;
 pub struct SbdReporter {
     /// The time of the last report.
     last_report: Option<Duration>,
-    /// The end of the last stall.
+    /// The time at which this daemon's last stall ended.
     stall_ended: Duration,
-    /// `true` if the last report was withheld.
+    /// `true` if the last report was skipped because the membership view may have been stale.
     is_withheld: bool,
 }
 
@@ -48,8 +50,9 @@ impl SbdReporter {
         self.last_report.is_none_or(|last_report| now.saturating_sub(last_report) >= pause)
     }
 
-    /// Returns this node's cluster state, or `None` if its view may be stale. `two_node` is `true`
-    /// if each of two nodes has quorum alone.
+    /// Returns the cluster state that this node reports to sbd, or `None` if its membership view
+    /// may be stale. `two_node` is `true` in a two-node cluster in which either node has quorum on
+    /// its own.
     pub fn report(
         &mut self,
         now: Duration,
@@ -70,8 +73,8 @@ impl SbdReporter {
     }
 }
 
-/// Returns the input that announces how soon this host's watchdog resets it after it loses the
-/// cluster.
+/// Builds the input that reports this host's watchdog guarantee. The guarantee is the maximum time
+/// from losing contact with the cluster until the watchdog resets the host.
 pub fn watchdog_guarantee(guard: report::Protection, token_ms: u64) -> Input {
     match guard {
         report::Protection::Disks => {
@@ -86,8 +89,8 @@ pub fn watchdog_guarantee(guard: report::Protection, token_ms: u64) -> Input {
     }
 }
 
-/// Returns `true` if the view is still valid. All members must have sent recent heartbeats, and a
-/// majority must have done so since the last stall.
+/// Returns `true` if the membership view with the number `view` is still valid. All members must
+/// have sent recent heartbeats, and a majority must have done so since this daemon last stalled.
 fn is_current(view: u64, silence: Silence, awake: Duration) -> bool {
     let longest = Duration::from_millis(silence.token_ms) + STANDSTILL;
     silence.view == view

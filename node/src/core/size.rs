@@ -1,7 +1,7 @@
-//! The size limit of the configuration.
+//! Limits the size of the configuration.
 //!
 //! Every change passes through one event loop on each node, and a joining node receives the whole
-//! configuration. A larger one would block the controllers for seconds.
+//! configuration. A configuration above the limit would block the controllers for seconds.
 
 use cib::Element;
 use model::ExitCode;

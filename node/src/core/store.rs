@@ -1,5 +1,5 @@
-//! The state machine of the replicated log: the configuration, the node records and the feature
-//! level.
+//! The state machine of the replicated log: the configuration, a record for each node of whether it
+//! may run resources, and the version of the entry format (feature level).
 //!
 //! `committed` is the CIB according to the log. The head is that CIB plus this leader's uncommitted
 //! proposals, so each change is built and validated on the CIB it will be applied to. A node that
@@ -25,8 +25,8 @@ use model::NodeId;
 /// The version of the log entry format that this program writes and understands.
 pub const FEATURE_LEVEL: u32 = 2;
 
-/// The first feature level whose entries use tree digests, which do not get slower as the CIB
-/// grows.
+/// The first version of the log entry format that identifies a CIB by a digest cached per subtree,
+/// which does not get slower as the CIB grows.
 const TREE_DIGESTS: u32 = 2;
 
 /// An error from proposing or applying a log entry. A node that cannot apply an entry needs a
@@ -61,9 +61,9 @@ pub enum Applied {
     Config,
     /// The entry was skipped, because it is based on a change that was never committed.
     Skipped,
-    /// The record of the given node changed.
+    /// The record of whether the given node may run resources changed.
     Node(NodeId),
-    /// The feature level changed.
+    /// The version of the log entry format changed.
     Level,
 }
 
@@ -75,7 +75,7 @@ pub struct Store {
     digest: String,
     /// An upper bound for the size of `committed` as XML.
     bytes: usize,
-    /// This leader's uncommitted proposals, each based on the previous one. The last is the head.
+    /// This leader's uncommitted proposals, each based on the previous one.
     proposed: VecDeque<Proposed>,
     records: BTreeMap<NodeId, NodeRecord>,
     feature_level: u32,
@@ -142,7 +142,8 @@ impl Store {
         store
     }
 
-    /// Returns the digest of `document` in the format of the current feature level.
+    /// Returns the digest of `document`, computed as the log's current entry format
+    /// (`feature_level`) requires.
     fn digest_of(&mut self, document: &Element) -> String {
         if self.feature_level < TREE_DIGESTS {
             return cib::digest::v2(document);
@@ -177,7 +178,7 @@ impl Store {
         self.proposed.back().map_or(&self.committed, |last| &last.document)
     }
 
-    /// Returns an upper bound for the size of the head as XML.
+    /// Returns an upper bound for the size of the CIB as XML, including uncommitted proposals.
     pub(super) fn bytes(&self) -> usize {
         self.proposed.back().map_or(self.bytes, |last| last.bytes)
     }
@@ -208,8 +209,8 @@ impl Store {
         }
     }
 
-    /// Builds the log entry that turns the head into `document`, and advances the head. Returns
-    /// `None` if nothing changes.
+    /// Builds the log entry that turns the latest proposed CIB into `document`, and records
+    /// `document` as the latest proposal. Returns `None` if nothing changes.
     ///
     /// `document` must be derived from [`Store::head`].
     ///
@@ -279,18 +280,21 @@ impl Store {
 
     fn apply_patch(&mut self, change: &ConfigPatch) -> Result<Applied, StoreError> {
         if !self.is_at(&change.base) {
-            // Entries arrive in order, so the base of this node's proposal will never be committed.
+            // If the skipped entry is this node's own proposal, discard all its proposals. Entries
+            // arrive in order, so the CIB that they build on will never be committed.
             if self.proposed.iter().any(|own| own.digest == change.digest) {
                 self.proposed.clear();
             }
             return Ok(Applied::Skipped);
         }
-        // The leader already has the resulting CIB and need not apply the patch.
+        // If this node proposed the change, reuse the CIB from its proposal instead of applying the
+        // patch.
         let own = self.proposed.pop_front().filter(|first| first.digest == change.digest);
         let (document, bytes) = match own {
             Some(first) => (first.document, first.bytes),
             None => {
-                // Local proposals are based on a different CIB and will be skipped.
+                // Discard this node's own proposals. They are based on a different CIB and will be
+                // skipped.
                 self.proposed.clear();
                 let bytes = self.bytes.saturating_add(change.patch.len());
                 (Arc::new(self.patched(change)?), bytes)
@@ -299,7 +303,8 @@ impl Store {
         (self.committed, self.bytes) = (document, bytes);
         self.digest.clone_from(&change.digest);
         if !is_tree_digest(&change.digest) {
-            // The leader does not support tree digests, and other nodes may not either.
+            // Fall back to the older digest format. The leader that wrote this entry does not
+            // support tree digests, and other nodes may not either.
             self.feature_level = self.feature_level.min(TREE_DIGESTS - 1);
         }
         Ok(Applied::Config)
@@ -356,8 +361,8 @@ fn check_digest(found: String, wanted: &str) -> Result<(), StoreError> {
     Err(StoreError::Differs { found, wanted: wanted.to_owned() })
 }
 
-/// Returns the serialized patch from `head` to `document`, and the CIB that replicas will get from
-/// it.
+/// Returns the serialized patch from `head` to `document`, and the CIB that replicas get by
+/// applying that patch.
 ///
 /// Verifies that the patch reproduces `document`, and falls back to a full replacement if it does
 /// not.
@@ -565,8 +570,8 @@ mod tests {
         let mut leader = earlier();
         let changes = ["a", "b"].map(|name| propose(&mut leader, name));
         assert!(changes.iter().all(|change| !is_tree_digest(&change.digest)));
-        // A new store starts at the current feature level and must follow a leader at the older
-        // one.
+        // A new store starts with the current entry format and must follow a leader that uses the
+        // older one.
         let mut follower = Store::default();
         for change in &changes {
             assert_eq!(leader.apply(&bytes(change)).unwrap(), Applied::Config);

@@ -1,8 +1,9 @@
-//! Serializes access to the store. [`super::work`] defines the tasks that run on it.
+//! Serializes access to the store, which holds the state built from the replicated log.
+//! [`super::work`] defines the tasks that run on it.
 //!
 //! A task on a large configuration runs on a copy of the store outside the main loop, and changes
-//! wait until it ends. On a busy machine such a task takes longer than a token, and a DC that is
-//! silent for that long is replaced.
+//! wait until it ends. On a busy machine such a task takes longer than a token timeout, and a DC
+//! that is silent for that long is replaced.
 
 use crmd::core::Now;
 use membership::raft;
@@ -48,8 +49,8 @@ impl NodeCore {
 
     /// Runs a small task immediately, and a large one as a background job.
     pub(super) fn start_task(&mut self, now: Now, task: Task, out: &mut Vec<Output>) {
-        // During startup, blocking is harmless, and the node must not be visible without its
-        // configuration.
+        // Run the task inline if it is small or the daemon is starting. At startup, blocking is
+        // harmless, and the node must not be visible without its configuration.
         if self.is_opening || task.bytes(&self.store) <= self.settings.at_once_bytes {
             let done = task.run(&mut self.store);
             return self.handle_task_result(now, done, out);
@@ -60,8 +61,8 @@ impl NodeCore {
         out.push(Output::Work(Box::new(Job { store: self.store.clone(), task })));
     }
 
-    /// Handles a finished background job and adopts its store. Proposals from a term in which this
-    /// node no longer leads are discarded.
+    /// Handles a finished background job, whose copy of the store replaces the current one.
+    /// Proposals from a term in which this node no longer leads are discarded.
     pub(super) fn handle_finished_job(&mut self, now: Now, job: JobDone, out: &mut Vec<Output>) {
         let JobDone { store, done } = job;
         if matches!(done, TaskResult::Snapshot { .. }) {

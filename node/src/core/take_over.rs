@@ -13,11 +13,12 @@ use model::ExitCode;
 use super::controller_updates;
 use super::message::Outcome;
 
-/// The change action with which a node offers its `cib.xml` to the DC. An older DC rejects it.
+/// The name of the CIB change action that a node uses to offer its `cib.xml` to the DC. A DC that
+/// runs an older version rejects it.
 pub const ACTION: &str = "take-over";
 
-/// The timeout for importing an existing `cib.xml`. Other changes and the offering node's executor
-/// wait for the import at most this long.
+/// The timeout for importing a node's existing `cib.xml`. Other configuration changes and that
+/// node's executor wait for the import, but no longer than this.
 pub const TIMEOUT_MS: u64 = 10_000;
 
 /// The cluster properties that the cluster sets itself.
@@ -36,7 +37,8 @@ pub(super) fn offer(version: Version) -> Offer {
     Offer { admin_epoch, epoch, num_updates }
 }
 
-/// Returns the CIB that results from importing the offered `xml` into `head`.
+/// Returns the CIB that results from importing a node's existing `cib.xml` (`xml`) into the current
+/// CIB (`head`).
 ///
 /// # Errors
 /// Returns an error if `xml` is not a valid CIB.
@@ -50,7 +52,8 @@ pub(super) fn import_offer(head: &Element, xml: &str) -> Result<Element, Outcome
 
 fn read(text: &str) -> Result<Element, String> {
     let document = cib::parse(text).map_err(|error| format!("it is no XML: {error}"))?;
-    // The status section is not imported, so its absence must not fail validation.
+    // Add an empty status section for validation. The status is not imported, so its absence must
+    // not be an error.
     let mut whole = document.clone();
     whole.child_or_insert("status");
     match cib::validate::errors(&whole).first() {

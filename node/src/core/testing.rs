@@ -59,7 +59,7 @@ pub(super) struct Host {
     pub(super) warnings: Vec<String>,
     /// `true` if the daemon's event loop is stalled, so that its messages stay queued.
     pub(super) stalled: bool,
-    /// The saved decisions made without quorum.
+    /// The standby and maintenance changes made without quorum, as the daemon saved them.
     decisions: String,
     attributes: String,
     /// `true` if all disk writes fail.
@@ -77,9 +77,11 @@ pub(crate) struct Cluster {
     pub(super) hosts: BTreeMap<NodeId, Host>,
     names: BTreeMap<NodeId, NodeName>,
     messages: VecDeque<(NodeId, NodeId, PeerMessage)>,
-    /// The local inputs to deliver after the current input, each with its node and incarnation.
+    /// The local inputs to deliver after the current input, each with its node and the number of
+    /// the daemon run that it is for.
     own: VecDeque<(NodeId, u64, Input)>,
-    /// The running background jobs, each with its completion time, node and incarnation.
+    /// The running background jobs, each with its completion time, its node and the number of the
+    /// daemon run that started it.
     jobs: Vec<(u64, NodeId, u64, Box<Job>)>,
     /// The duration of a background job.
     pub(super) job_ms: u64,
@@ -87,7 +89,7 @@ pub(crate) struct Cluster {
     pub(super) held: BTreeSet<(NodeId, NodeId)>,
     /// The number of voters at the time each node left.
     pub(super) left_with: BTreeMap<NodeId, usize>,
-    /// The number of attribute messages still to drop.
+    /// The number of upcoming attribute messages that the network drops.
     pub(super) attributes_to_lose: usize,
     pub(super) replies: BTreeMap<ToolId, Outcome>,
     tools: u64,
@@ -219,7 +221,7 @@ impl Cluster {
         cluster
     }
 
-    /// Starts a node daemon, killing the running one first.
+    /// Starts the node daemon on node `id`. If one is already running there, kills it first.
     pub(crate) fn start(&mut self, id: NodeId, marked: bool) {
         self.messages.retain(|(from, to, _)| *from != id && *to != id);
         let (now, nodelist, may_go_alone) = (self.clocks(), self.names.clone(), self.may_go_alone);
@@ -325,7 +327,7 @@ impl Cluster {
         self.hosts.keys().copied().collect()
     }
 
-    /// Returns the DC according to the running daemon with the lowest ID.
+    /// Returns the DC as reported by the lowest-numbered node whose daemon is running.
     pub(super) fn dc(&self) -> NodeId {
         let core = self.hosts.values().find_map(|host| host.core.as_ref()).unwrap();
         core.dc().unwrap()
@@ -385,8 +387,7 @@ impl Cluster {
         self.replies.get(&id).map(|outcome| outcome.code)
     }
 
-    /// Returns the simulated time.
-    /// Returns the text of the conditions that a node is waiting for.
+    /// Returns a description of each thing that the controller of node `id` is waiting for.
     pub(super) fn waiting(&self, id: NodeId) -> Vec<String> {
         self.core(id).waits(self.clocks()).iter().map(|wait| wait.problem.to_string()).collect()
     }

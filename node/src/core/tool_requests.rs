@@ -3,7 +3,7 @@
 //!
 //! A forwarded request keeps its ID while the DC stays the same, so it can be resent after a link
 //! failure and the DC can detect the duplicate. IDs start at a random value so that responses to an
-//! earlier incarnation of this daemon do not match new requests.
+//! earlier run of this daemon do not match new requests.
 
 use crmd::core::attributes;
 use crmd::core::interface::{Cleanup, Duty};
@@ -74,8 +74,8 @@ impl NodeCore {
         }
     }
 
-    /// Executes a local tool's request if this node is the DC or coordinator, and otherwise
-    /// forwards it to the DC.
+    /// Executes a local tool's request if this node is the DC or stands in for it, and otherwise
+    /// forwards the request to the DC.
     fn route_request(&mut self, now: Now, id: ToolId, what: Ask, out: &mut Vec<Output>) {
         if let Ask::Change(change) = &what
             && let Err(outcome) = size::admit_text(&change.xml)
@@ -146,7 +146,7 @@ impl NodeCore {
         )
     }
 
-    /// Executes a request as the DC or coordinator.
+    /// Executes a tool's request on the DC, or on the node that stands in for it.
     pub(super) fn execute_request(
         &mut self,
         now: Now,
@@ -313,8 +313,8 @@ impl NodeCore {
         self.respond(requester, Outcome::done(), out);
     }
 
-    /// Responds to `WaitIdle` requests that have completed or timed out. A plain member forwards
-    /// them instead, because only the DC or coordinator knows about transitions.
+    /// Responds to `WaitIdle` requests that have completed or timed out. A node that is neither the
+    /// DC nor its stand-in forwards them instead, because it does not know about transitions.
     pub(super) fn respond_to_idle_waiters(&mut self, now: Now, out: &mut Vec<Output>) {
         let decides = self.duty() != Duty::Member;
         if decides {
@@ -334,8 +334,8 @@ impl NodeCore {
         if waited.is_empty() && late.is_empty() {
             return;
         }
-        // Computing the obstacles formats a sentence for each of possibly thousands of operations,
-        // so do it only when a response is due.
+        // Describe what the DC is waiting for only now that a response is due. That formats a
+        // sentence for each of possibly thousands of operations.
         let obstacles = if decides && asked { self.obstacles(now) } else { String::new() };
         let busy = "the cluster is still working on it";
         let still_busy =
@@ -349,8 +349,8 @@ impl NodeCore {
         }
     }
 
-    /// Returns the conditions that the DC is waiting for as XML that any node can display, or an
-    /// empty string if there are none.
+    /// Returns an XML list of the conditions that the DC is waiting for, so that any node can
+    /// display them. Returns an empty string if there are none.
     fn obstacles(&self, now: Now) -> String {
         let waits = self.waits(now);
         if waits.is_empty() { String::new() } else { Wait::list_to_xml(&waits) }
@@ -379,12 +379,14 @@ impl NodeCore {
         self.send(to, PeerMessage::Answer { id, outcome, applied }, out);
     }
 
-    /// Returns the log entry that queries must wait for, and the one that the configuration has reached.
+    /// Returns the index of the log entry that queries must wait for, and that of the last entry
+    /// applied to this node's configuration.
     ///
-    /// A change is committed when a majority has it on disk, and the disk of this node may be slower.
+    /// The two can differ because a change is committed when a majority has it on disk, and the
+    /// disk of this node may be slower.
     pub fn log_progress(&self) -> LogProgress {
-        // The DC need not wait, because it acknowledges a change only after applying it. A stopped
-        // log never catches up.
+        // Make queries wait only on a follower whose log is running. The DC acknowledges a change
+        // only after applying it, and a stopped log never catches up.
         let is_follower = self.duty() != Duty::Dc && self.log_stopped().is_none();
         let committed = self.consensus.committed_index().max(self.pending_requests.dc_applied());
         LogProgress {
@@ -434,8 +436,8 @@ impl NodeCore {
     pub(super) fn handle_dc_response(&mut self, id: u64, outcome: Outcome, out: &mut Vec<Output>) {
         if let Some(id) = self.pending_requests.take_forwarded(id) {
             let outcome = match self.log_stopped() {
-                // A retry would not help, because this node no longer receives configuration
-                // updates.
+                // Replace "configuration is outdated" with an error that does not suggest a retry.
+                // This node's log has stopped, so its configuration will never be updated.
                 Some(reason) if outcome.code == ExitCode::Old => Outcome::refused(
                     ExitCode::IoErr,
                     format!(
@@ -478,8 +480,8 @@ impl NodeCore {
             .map_or(Ok(()), |text| Err(Outcome::refused(ExitCode::TempFail, text)))
     }
 
-    /// Delays the first change to a new cluster while a member is about to offer its existing
-    /// `cib.xml`. After that change, the offer would be rejected.
+    /// Refuses the first change to a new cluster, for a limited time, while a member is about to
+    /// offer its existing `cib.xml` for import. After that change, the offer would be rejected.
     fn may_configure(&mut self, now: Now) -> Result<(), Outcome> {
         let head = self.store.head();
         let present = Some(take_over::offer(cib::Version::of(head)));
@@ -501,7 +503,8 @@ impl NodeCore {
     }
 
     /// Returns the version of the `cib.xml` that a node had before the replicated log was created.
-    /// The outer `None` means that the node has not reported yet.
+    /// Returns `None` if the node has not reported this yet, and `Some(None)` if it has no file to
+    /// offer.
     fn offer_of(&self, node: NodeId) -> Option<Option<Offer>> {
         if node == self.settings.me {
             return Some(self.settings.existing_cib_version.map(take_over::offer));
@@ -509,8 +512,8 @@ impl NodeCore {
         self.consensus.offer_of(node)
     }
 
-    /// Returns a reason to wait if another member has, or may have, a newer `cib.xml` than node
-    /// `from`.
+    /// Returns a reason to postpone importing the `cib.xml` of node `from` if another member has a
+    /// newer one or has not reported its version yet.
     fn newer_offer(&self, from: NodeId) -> Option<String> {
         let own = self.offer_of(from).flatten();
         let others = self.view.members.keys().filter(|node| **node != from);

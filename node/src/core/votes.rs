@@ -4,9 +4,9 @@
 //! that would give it quorum without that majority are rejected. In a two-node cluster, one node
 //! can continue alone if an operator confirms that the other is off.
 //!
-//! With `auto_tie_breaker` and two nodes, the only voter has quorum alone while the log records
-//! that the other node runs nothing. Otherwise a clean stop of the tie-breaker node would make the
-//! watchdog reset the other node.
+//! With `auto_tie_breaker` and two nodes, a node that is the only voter has quorum alone while the
+//! log records that the other node runs nothing. Otherwise a clean stop of the tie-breaker node
+//! would make the watchdog reset the remaining node.
 
 use crmd::core::Now;
 use membership::raft::{self, Licence, Objection, Rejection};
@@ -18,12 +18,12 @@ use super::node_core::NodeCore;
 use super::state::{ContinueRequest, Pending};
 
 impl NodeCore {
-    /// Passes the tie breaker of a two-node cluster to this node while the other node has left
-    /// gracefully or is fenced.
+    /// Gives this node the tie breaker of a two-node cluster while the other node is fenced or has
+    /// left gracefully.
     ///
-    /// The other node may rejoin, lose contact again and then win the tie by its node ID. That is
-    /// harmless as long as it runs nothing and is not a voter, so the handover ends as soon as
-    /// either changes.
+    /// The other node could rejoin, lose contact again, and then win the tie by its node ID. That
+    /// is harmless only while it runs no resources and is not a voter. This node therefore gives
+    /// the tie breaker back as soon as the other node may run resources or becomes a voter.
     pub(super) fn update_tie_breaker(&mut self, out: &mut Vec<Output>) {
         let mut others = self.settings.nodelist.keys().filter(|node| **node != self.settings.me);
         let runs_nothing =
@@ -32,7 +32,8 @@ impl NodeCore {
             && self.settings.nodelist.len() == 2
             && self.is_safe_sole_voter()
             && others.all(runs_nothing);
-        // The records may be outdated while the store catches up with the log.
+        // Do not take the tie breaker while log entries wait to be applied, because they may say
+        // that the other node runs resources again.
         if holds && self.jobs.is_behind() {
             return;
         }
@@ -90,8 +91,8 @@ impl NodeCore {
         )
     }
 
-    /// Handles `pcs quorum recover`, which continues without a permanently lost majority and gives
-    /// up changes that only those nodes had.
+    /// Handles `pcs quorum recover`, which lets the cluster continue after a majority of its nodes
+    /// is permanently lost. Changes that only the lost nodes had are discarded.
     ///
     /// Returns the error if the request is rejected, or `None` if the response is deferred.
     pub(super) fn recover(
@@ -146,8 +147,8 @@ impl NodeCore {
         None
     }
 
-    /// Completes an operator's request to continue, after this node has durably become the only
-    /// voter.
+    /// Completes an operator's request to continue without the missing nodes, after this node has
+    /// durably become the only voter.
     pub(super) fn complete_continue(
         &mut self,
         now: Now,
@@ -158,7 +159,8 @@ impl NodeCore {
         for node in lost {
             let name = self.name_of(node);
             if !self.fencer.is_off(&self.target(&name)) {
-                // This fails only for a node that has just returned and needs no confirmation.
+                // Record the lost node as confirmed off. This fails only if it has just returned,
+                // and then it needs no confirmation.
                 let _confirmed = self.confirm_off(now, caller.clone(), &name);
             }
         }
@@ -172,7 +174,8 @@ impl NodeCore {
         out.push(Output::Reply { id: tool, outcome: Outcome::done() });
     }
 
-    /// Returns the error for an operator's rejected request to continue without the missing nodes.
+    /// Builds the error to return when an operator asks to continue without the missing nodes and
+    /// the request is rejected.
     pub(super) fn continue_rejection(&self, reason: &Rejection) -> Outcome {
         if let Some(why) = self.log_stopped() {
             let text = format!("this node takes no part in the log any more: {why}");

@@ -1,5 +1,5 @@
-//! Distributes the standby and maintenance decisions made without quorum, and writes them to the
-//! CIB later. See [`super::decisions`].
+//! Distributes decisions, which are standby and maintenance changes made without quorum, and writes
+//! them to the CIB later. See [`super::decisions`].
 //!
 //! A decision is not an entry of the replicated log. It belongs to one version of the
 //! configuration, and the next DC writes it only on that version, so it never overrides a newer
@@ -21,13 +21,14 @@ use super::node_core::NodeCore;
 use super::work::StoreOperation;
 
 impl NodeCore {
-    /// Loads the decisions that an earlier incarnation saved.
+    /// Loads the standby and maintenance changes that were made without quorum and saved by an
+    /// earlier run of the daemon.
     pub(super) fn load_decisions(&mut self) {
         self.unwritten.decisions = Decisions::read(&std::mem::take(&mut self.settings.decisions));
     }
 
-    /// Handles an operator's standby or maintenance request on the coordinator of a partition
-    /// without quorum.
+    /// Handles an operator's standby or maintenance request in a partition without quorum. Runs on
+    /// the node that stands in for the DC there.
     pub(super) fn decide_without_quorum(
         &mut self,
         now: Now,
@@ -72,7 +73,8 @@ impl NodeCore {
         self.respond(requester, Outcome { message, ..Outcome::done() }, out);
     }
 
-    /// Sends the pending decisions to another node.
+    /// Sends another node the standby and maintenance changes that were made without quorum and are
+    /// not in the CIB yet.
     pub(super) fn send_decisions(&self, to: NodeId, out: &mut Vec<Output>) {
         let decisions = &self.unwritten.decisions;
         if !decisions.is_empty() {
@@ -80,7 +82,8 @@ impl NodeCore {
         }
     }
 
-    /// Merges decisions made on this or another node, and saves and applies the new ones.
+    /// Merges standby and maintenance changes that this or another node made without quorum, and
+    /// saves and applies the new ones.
     pub(super) fn merge_decisions(
         &mut self,
         now: Now,
@@ -88,7 +91,8 @@ impl NodeCore {
         out: &mut Vec<Output>,
     ) {
         let base = base_of(self.store.committed());
-        // A returning node may still have decisions that were written or superseded long ago.
+        // If the CIB is writable, accept only changes made on its current version. A returning node
+        // may still have changes that were written or superseded long ago.
         let counts = |one: &Decision| one.base == base || !self.can_write();
         if !self.unwritten.decisions.merge(decisions.into_iter().filter(counts).collect()) {
             return;
@@ -103,8 +107,8 @@ impl NodeCore {
         self.view.quorate && self.leadership.leader.is_some()
     }
 
-    /// Discards the decisions made on other configuration versions, and warns about those that were
-    /// not written.
+    /// Discards the changes made without quorum that are based on another version of the
+    /// configuration. Warns about those that never reached the CIB.
     pub(super) fn expire_decisions(&mut self, now: Now, out: &mut Vec<Output>) {
         let committed = Arc::clone(self.store.committed());
         if self.unwritten.decisions.is_empty()
@@ -126,21 +130,23 @@ impl NodeCore {
         }
     }
 
-    /// Writes the pending decisions to the CIB if this node is the DC.
+    /// If this node is the DC, writes the standby and maintenance changes made without quorum to
+    /// the CIB.
     pub(super) fn write_decisions(&mut self, now: Now, out: &mut Vec<Output>) {
         if self.duty() == Duty::Dc && self.unwritten.take_write_due(now.monotonic) {
             self.with_store(now, StoreOperation::Decisions, out);
         }
     }
 
-    /// Sends the configuration to the controller, with the pending decisions applied.
+    /// Sends the configuration to the controller, with the changes made without quorum applied.
     pub(super) fn update_controller_config(&mut self, now: Now) {
         self.unwritten.overlay(self.store.committed());
         let config = self.configuration();
         self.notify_controller(now, crmd::core::Event::Config(config));
     }
 
-    /// Returns the effective configuration, including the decisions made without quorum.
+    /// Returns the effective configuration, including the standby and maintenance changes made
+    /// without quorum.
     pub fn configuration(&self) -> Arc<Element> {
         Arc::clone(self.unwritten.document().unwrap_or_else(|| self.store.committed()))
     }
@@ -196,7 +202,7 @@ mod tests {
         assert_eq!(cluster.code(decided), Some(ExitCode::Ok));
         assert!(cluster.active_nodes("a").is_empty(), "it was to be in standby");
         assert!(!is_standby(&cluster, others[0], alone));
-        // The decision survives a restart of the node daemon.
+        // The standby setting made without quorum survives a restart of the node daemon.
         cluster.kill_daemon(alone);
         cluster.start(alone, false);
         cluster.view(&[alone], false);
@@ -239,7 +245,8 @@ mod tests {
             assert!(!is_standby(&cluster, node, alone), "node {node}");
             assert!(cluster.core(node).unwritten_decisions().is_empty(), "node {node}");
         }
-        let said = |text: &String| text.contains("was decided without quorum and does not hold");
-        assert_eq!(cluster.host(alone).warnings.iter().filter(|text| said(text)).count(), 1);
+        let is_warning =
+            |text: &String| text.contains("was decided without quorum and does not hold");
+        assert_eq!(cluster.host(alone).warnings.iter().filter(|text| is_warning(text)).count(), 1);
     }
 }

@@ -25,16 +25,16 @@ pub const AT_ONCE_BYTES: usize = 128 << 10;
 /// A task that modifies the store or reads all of it.
 #[derive(Debug)]
 pub(super) enum Task {
-    /// Applies a tool's change to the head.
+    /// Proposes a tool's configuration change.
     Change { requester: Requester, change: Change, from: NodeId, client: String, time: WallTime },
-    /// Applies the controller's automatic updates to the head.
+    /// Proposes the configuration updates that the controller makes automatically.
     Configure {
         wishes: Vec<RequiredEntry>,
         seed: Option<Arc<Element>>,
         client: String,
         time: WallTime,
     },
-    /// Applies the decisions made without quorum to the head.
+    /// Proposes the standby and maintenance changes that were made without quorum.
     Decide { decisions: Decisions, client: String, time: WallTime },
     /// Applies a committed entry.
     Apply { data: Vec<u8>, proposal: Option<RequestId> },
@@ -95,7 +95,8 @@ impl Job {
 /// The background job that is using the store, and the operations queued behind it.
 #[derive(Debug, Default)]
 pub(super) struct Jobs {
-    /// The term in which the running job started, and the requester of its result.
+    /// The raft term in which the running job started, and the requester that is waiting for its
+    /// result.
     running: Option<(Term, Option<Requester>)>,
     waiting: VecDeque<StoreOperation>,
 }
@@ -156,7 +157,7 @@ impl Task {
     /// Estimates the number of bytes that the task must process.
     pub(super) fn bytes(&self, store: &Store) -> usize {
         match self {
-            // The whole resulting CIB is validated.
+            // Count the whole CIB in addition to the change, because the whole result is validated.
             Self::Change { change, .. } => store.bytes().saturating_add(change.xml.len()),
             Self::Configure { seed, .. } => {
                 let restores = seed.is_some() && controller_updates::is_untouched(store.head());
@@ -218,7 +219,8 @@ impl Task {
     }
 }
 
-/// Proposes `document`, which must be derived from the head. Returns `None` if nothing changes.
+/// Encodes `document` as a log entry to propose. It must be derived from `store.head()`. Returns
+/// `None` if nothing changes.
 fn propose(
     store: &mut Store,
     mut document: Element,

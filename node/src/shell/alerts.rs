@@ -10,7 +10,8 @@ use tokio::sync::mpsc;
 use crate::core::Input;
 use crate::core::alerts::{AlertCall, BUILTIN_ALERT_PREFIX};
 
-/// The maximum number of queued calls per recipient. Further calls are dropped with a warning.
+/// The maximum number of alert agent calls queued per recipient. Further calls are dropped with a
+/// warning.
 const WAITING_MAX: usize = 256;
 
 /// The users to run agents as, in order of preference.
@@ -19,7 +20,7 @@ const USERS: [&str; 2] = ["hacluster", "nobody"];
 /// The queues of alert agent calls, one per recipient.
 #[derive(Debug)]
 pub(super) struct Alerts {
-    /// The sequence number of this node's last event, with which recipients can order alerts.
+    /// The sequence number of this node's last alert event. Recipients can order alerts by it.
     sequence: u64,
     recipients: BTreeMap<String, mpsc::Sender<AlertCall>>,
     result_sender: mpsc::UnboundedSender<Input>,
@@ -58,7 +59,7 @@ impl Alerts {
         }
     }
 
-    /// Waits for the next failure of an agent, or for its first success after a failure.
+    /// Waits until an alert agent fails, or succeeds for the first time after a failure.
     pub(super) async fn next(&mut self) -> Option<Input> {
         self.results.recv().await
     }
@@ -79,7 +80,7 @@ fn format_time(now: &Zoned, format: &str) -> String {
             plain.push_str(&nanoseconds[..width]);
             rest = &letter[end + 1..];
         } else {
-            // Copy both characters, because the second may itself be a percent sign.
+            // Copy the `%` together with the next character, which may itself be a `%`.
             let Some(next) = letter.chars().nth(1).map(|letter| 1 + letter.len_utf8()) else {
                 plain.push_str("%%");
                 rest = "";
@@ -119,7 +120,8 @@ async fn run(call: AlertCall) -> Result<(), String> {
     let mut arguments = vec!["as-user".to_owned(), USERS.join(",")];
     match call.path.strip_prefix(BUILTIN_ALERT_PREFIX) {
         Some(kind) => {
-            // This path works even if the user has no access to the program's directory.
+            // Run a built-in agent through `/proc/self/exe`, which works even if the user has no
+            // access to the program's directory.
             arguments.push("/proc/self/exe".to_owned());
             arguments.extend(["agent", "alert", kind].map(str::to_owned));
         }

@@ -1,5 +1,5 @@
-//! Handles the marker file with which `pcs cluster setup` allows a new replicated log. After
-//! `pcs config restore`, the file contains the initial configuration.
+//! Handles the marker file that allows a node to create a new replicated log. `pcs cluster setup`
+//! writes this file. After `pcs config restore`, the file also contains the initial configuration.
 //!
 //! The marker is valid for one log creation on each node. The configuration is kept until the first
 //! DC writes the first change, because the daemon may restart before that.
@@ -21,15 +21,16 @@ const INITIAL_CONFIG_FILE: &str = "first-configuration.xml";
 pub(super) struct Bootstrap {
     mark: PathBuf,
     first: PathBuf,
-    /// `true` if the marker exists, so that a new replicated log may be created.
+    /// `true` if the marker file from `pcs cluster setup` exists, so that a new replicated log may
+    /// be created.
     pub(super) is_marked: bool,
     /// The initial configuration, kept until the log has its first change.
     pub(super) configuration: Option<Arc<Element>>,
 }
 
 impl Bootstrap {
-    /// Reads the marker and the initial configuration. If a log already exists, the marker is
-    /// consumed.
+    /// Reads the marker file from `pcs cluster setup` and the initial configuration. If a
+    /// replicated log already exists, the marker is removed.
     ///
     /// # Errors
     /// Returns a message if a file cannot be read or parsed.
@@ -46,8 +47,8 @@ impl Bootstrap {
         Ok(birth)
     }
 
-    /// Removes the marker after the log has been created. A configuration in it is kept under
-    /// another name.
+    /// Removes the marker file from `pcs cluster setup` after the replicated log has been created.
+    /// If the file contains an initial configuration, it is renamed instead.
     pub(super) fn consume_marker(&self) {
         let is_empty = fs::metadata(&self.mark).is_ok_and(|mark| mark.len() == 0);
         let done = match is_empty {
@@ -61,7 +62,8 @@ impl Bootstrap {
         log_failure(done, "the mark of the cluster's birth stays");
     }
 
-    /// Deletes the initial configuration once the committed `document` has had its first change.
+    /// Deletes the stored initial configuration once the committed CIB in `document` has been
+    /// changed for the first time.
     pub(super) fn discard_if_configured(&mut self, document: &Element) {
         if self.configuration.take_if(|_| !is_untouched(document)).is_some() {
             let done = fs::remove_file(&self.first);

@@ -4,8 +4,8 @@
 //! A majority can commit a change before this node has it on disk. Without the delay, a command
 //! might not see the result of the previous command.
 //!
-//! The delay ends five seconds after the last progress that the node made before the query. Queries
-//! for transient attributes are never delayed.
+//! A query waits until at most five seconds after this node last applied an entry or fell behind.
+//! Queries for transient attributes are never delayed.
 
 use std::time::Duration;
 
@@ -24,7 +24,8 @@ struct Position {
     committed: u64,
     /// The last log entry that the published CIB includes.
     published: u64,
-    /// The time of the last progress, or the time when the node fell behind.
+    /// The time at which the published CIB last advanced, or at which it fell behind the committed
+    /// entries.
     since: Instant,
 }
 
@@ -67,12 +68,13 @@ impl CatchUp {
 }
 
 impl CaughtUp {
-    /// Waits until the published CIB has all entries that are committed now, for at most
-    /// [`TIMEOUT`].
+    /// Waits until the published CIB includes all log entries that were committed at the time of
+    /// the call. Gives up after [`TIMEOUT`].
     pub(super) async fn wait(&self) {
         let mut position = self.0.clone();
         let Position { committed, since, .. } = *position.borrow();
-        // The committed index decreases when the log is replaced.
+        // Also accept the current committed index, which is lower if the log was replaced
+        // meanwhile.
         let reached = position.wait_for(|now| now.published >= committed.min(now.committed));
         if tokio::time::timeout_at(since + TIMEOUT, reached).await.is_err() {
             tracing::debug!("a query gets a configuration that lacks committed changes");

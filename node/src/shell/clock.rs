@@ -1,4 +1,4 @@
-//! The clocks that the event loop passes to the core.
+//! The clocks that the event loop passes to the daemon's state machine.
 
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
@@ -26,7 +26,7 @@ impl Clock {
         self.start.elapsed()
     }
 
-    /// Converts a time since the daemon's start.
+    /// Converts a time since the daemon's start to an `Instant`.
     pub(super) fn instant(self, since_start: Duration) -> Instant {
         self.start + since_start
     }

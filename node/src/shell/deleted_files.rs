@@ -14,11 +14,11 @@ use tokio::sync::mpsc;
 use super::tools::ToolInput;
 use crate::core::host_facts::Incident;
 
-/// The time between two checks.
+/// The interval between checks for deleted files.
 pub(super) const INTERVAL: Duration = Duration::from_secs(1);
 
-/// The number of checks after which a failing restore is reported again, so that `pcs status` keeps
-/// showing it.
+/// The number of checks between repeated reports that a deleted file cannot be restored. Repeating
+/// the report keeps it visible in `pcs status`.
 const CHECKS_PER_REMINDER: u32 = 300;
 
 /// Starts the thread that restores deleted files. It exits when the daemon's event loop ends.

@@ -89,8 +89,8 @@ pub(crate) fn log_thread(
     Ok(sender)
 }
 
-/// Waits for the next batch, restoring the log files if they are deleted meanwhile. `reported` is
-/// the number of restores reported so far.
+/// Waits for the next batch. If the log files are deleted during the wait, restores them.
+/// `reported` is the number of restores reported so far.
 fn next_batch(
     batches: &std_mpsc::Receiver<Batch>,
     store: &mut LogStore,
@@ -102,7 +102,8 @@ fn next_batch(
             done.send(LogDone::Restored).ok()?;
         }
         match batches.recv_timeout(super::deleted_files::INTERVAL) {
-            // If this fails, the next batch reports the error and stops the log.
+            // Rewrite the log files if they were deleted. If this fails, the next batch reports the
+            // error and stops the log.
             Err(std_mpsc::RecvTimeoutError::Timeout) => drop(store.restore()),
             received => return received.ok(),
         }
@@ -122,15 +123,17 @@ fn wait_for_room(store: &LogStore, bytes: u64, done: &mpsc::UnboundedSender<LogD
 pub(crate) enum FileWrite {
     /// The committed CIB, written to `cib.xml`. Previous versions are kept as `cib-N.raw`.
     Document(Arc<Element>),
-    /// A superseded CIB to archive.
+    /// This node's former CIB, to be archived because another node's replicated log has replaced
+    /// the local one.
     Archive { document: Arc<Element>, why: String },
     /// The CIB at the time a two-node cluster split.
     BeforeSplit(Arc<Element>),
-    /// The decisions made without quorum. An empty string clears them.
+    /// The standby and maintenance changes made without quorum. An empty string clears them.
     Decisions(String),
     /// This node's transient attributes. The string is empty when the node leaves.
     Attributes(String),
-    /// The view number, from which a later incarnation continues counting.
+    /// The number of the current membership view, from which the next run of the daemon continues
+    /// counting.
     View(u64),
     /// A journal event as one line.
     Event(String),
@@ -143,16 +146,17 @@ pub(crate) enum FileWrite {
 /// The nice value of the file writer thread, which gives it about a tenth of a contended CPU.
 const WRITER_NICENESS: i32 = 10;
 
-/// The delay before files are written, which lets the response to a change and its transition go
-/// first.
+/// The delay before files are written, so that the daemon can first respond to a configuration
+/// change and start the resulting transition.
 const WRITE_DELAY: Duration = Duration::from_millis(10);
 
-/// The ratio of sleep to work while a scheduler input is compressed. A constantly busy thread slows
-/// the other CPUs too, whatever its nice value.
+/// The ratio of sleep time to work time while the writer thread compresses a scheduler input. The
+/// thread sleeps because a constantly busy thread also slows the other CPUs, whatever its nice
+/// value.
 const THROTTLE_RATIO: u32 = 4;
 
-/// The maximum number of queued CIB versions, beyond which the oldest are dropped. With this many
-/// scheduler inputs queued, the thread stops throttling.
+/// The limit for the writer thread's backlog. If more CIB versions than this are queued, the oldest
+/// are dropped. If this many scheduler inputs are queued, the thread stops throttling itself.
 const BACKLOG_MAX: usize = 16;
 
 /// The number of previous CIB versions kept on disk.
@@ -318,8 +322,8 @@ impl Writer {
         }
     }
 
-    /// Accepts requests for the duration `time`, or not at all if too many inputs are queued. Then
-    /// writes the pending CIB versions, which take priority.
+    /// Accepts write requests for the duration `time`, without waiting if too many scheduler inputs
+    /// are queued. Then writes the pending CIB versions, which take priority over those inputs.
     fn rest(&mut self, time: Duration) {
         let until = Instant::now() + time;
         while !self.ending {
@@ -366,14 +370,16 @@ impl Writer {
     }
 }
 
-/// The file with the CIB from the time a two-node cluster split.
+/// The file that holds the CIB as it was when a two-node cluster split.
 const BEFORE_SPLIT: &str = "cib-before-split.xml";
 
-/// The file with the decisions that were made without quorum and are not in the CIB yet.
+/// The file with the standby and maintenance changes that were made without quorum and are not in
+/// the CIB yet.
 pub(crate) const DECISIONS: &str = "without-quorum.json";
 
-/// Returns this node's changes since the two-node cluster split, as a patch without version checks.
-/// Returns `None` if there are none or the base is unknown.
+/// Returns the changes that this node made since its two-node cluster split, as a patch without
+/// version checks. Returns `None` if there are none or the CIB from before the split cannot be
+/// read.
 fn own_changes(cib_dir: &Path, document: &Element) -> Option<Element> {
     let text = std::fs::read_to_string(cib_dir.join(BEFORE_SPLIT)).ok()?;
     let mut before = cib::parse(&text).ok()?;
@@ -446,12 +452,12 @@ fn save(cib_dir: &Path, document: &Element) -> std::io::Result<()> {
     files::replace(&file, text.as_bytes(), FileOptions::CONFIGURATION)
 }
 
-/// Returns `true` if `document` fits on the disk. Check this before a retry, because each failed
-/// save overwrites an older checkpoint.
+/// Returns `true` if `document` fits on the disk. Check this before retrying a save, because each
+/// failed save overwrites one of the `cib-N.raw` backups.
 fn has_room(cib_dir: &Path, document: &Element) -> bool {
     let text = document.to_xml();
-    // Skip a trial write that is certain to fail, because it would briefly take the last free space
-    // from the log.
+    // Skip the trial write if it is certain to fail. It would briefly fill the disk and leave no
+    // space for the log.
     let free = rustix::fs::statvfs(cib_dir).map(|disk| disk.f_bavail.saturating_mul(disk.f_frsize));
     if free.is_ok_and(|free| free < u64::try_from(text.len()).unwrap_or(u64::MAX)) {
         return false;

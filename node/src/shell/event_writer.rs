@@ -75,7 +75,7 @@ impl EventWriter {
         let about = file.metadata()?;
         let (bytes, made) = (about.len(), about.created().unwrap_or_else(|_| SystemTime::now()));
         if bytes > 0 {
-            // A power loss may have truncated the last line.
+            // Start a new line, because a power loss may have truncated the last one.
             file.write_all(b"\n")?;
         }
         Ok(CurrentFile { file, bytes, made })

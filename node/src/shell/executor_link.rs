@@ -33,7 +33,8 @@ pub(crate) enum ExecutorInput {
     Report(ExecutorReport),
 }
 
-/// Deletes the executor's stored authority, because a new replicated log restarts its term numbers.
+/// Deletes the file in which the executor stores the highest DC term that it has seen, because a
+/// new replicated log restarts its term numbers.
 pub(crate) fn forget_authority(socket: &std::path::Path) {
     let file = socket.with_file_name(lrmd::AUTHORITY_FILE);
     if let Err(error) = std::fs::remove_file(&file)
@@ -53,7 +54,8 @@ pub(super) struct ExecutorLink {
 }
 
 impl ExecutorLink {
-    /// Spawns the task, which connects once `may_link` resolves.
+    /// Spawns the task that keeps the executor connected. It makes its first connection once
+    /// `may_link` resolves.
     pub(super) fn spawn(socket: PathBuf, may_link: oneshot::Receiver<()>) -> Self {
         let (commands, mut queued) = mpsc::channel(COMMANDS_MAX);
         let (inbox, inputs) = mpsc::channel(INPUTS_MAX);
@@ -92,7 +94,8 @@ async fn run_connection(
 ) -> bool {
     let Ok(channel) = wire::client::connect(socket).await else { return !inbox.is_closed() };
     let mut client = HandsClient::new(channel).max_decoding_message_size(MESSAGE_MAX);
-    // Discard the commands for the previous connection, because the DC will join again.
+    // Discard the commands queued for the previous connection. The DC will resynchronize with the
+    // executor after the reconnection.
     while commands.try_recv().is_ok() {}
     let (forward, outgoing) = mpsc::channel(64);
     let reports = client.link(ReceiverStream::new(outgoing)).await;

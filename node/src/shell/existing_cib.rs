@@ -23,7 +23,7 @@ use super::tools::ToolInput;
 /// The reserved tool ID for the daemon's own requests.
 const INTERNAL_TOOL_ID: ToolId = ToolId(u64::MAX);
 
-/// The interval between attempts while there is no DC.
+/// The interval between attempts to submit a configuration change while there is no DC.
 const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 
 /// The maximum number of `cib-N.raw` backups that Pacemaker keeps.
@@ -67,8 +67,8 @@ pub(super) fn examine(cib_dir: &Path, has_log: bool) -> ExistingCib {
     if has_log { check_for_edits(cib_dir, &text) } else { read_for_import(cib_dir, text) }
 }
 
-/// Detects a manually edited `cib.xml` by its signature and backs it up. The existing replicated
-/// log takes precedence.
+/// Backs up `cib.xml` if its signature shows that it was edited manually. The edits are not
+/// applied, because the existing replicated log takes precedence.
 fn check_for_edits(cib_dir: &Path, text: &[u8]) -> ExistingCib {
     // A crash can leave the old file with the new signature, so also accept the signature of the
     // latest backup.
@@ -179,8 +179,8 @@ pub(super) async fn offer(offer: Offer, tools: &mpsc::Sender<ToolInput>, shown: 
     };
     let outcome = loop {
         let Some(outcome) = submit_with_retry(change.clone(), tools).await else { return };
-        // The DC's configuration has not reached this node yet and may never be committed, so
-        // retry.
+        // Retry if the DC says that the cluster is already configured but this node has no
+        // configuration yet. The DC's configuration may never be committed.
         let is_late = outcome.code == ExitCode::Old && is_unconfigured(&shown.document.borrow());
         if !is_late {
             break outcome;
@@ -188,8 +188,8 @@ pub(super) async fn offer(offer: Offer, tools: &mpsc::Sender<ToolInput>, shown: 
         tokio::time::sleep(RETRY_INTERVAL).await;
     };
     let (name, version, kept) = (&offer.name, offer.version(), offer.kept.display());
-    // Gracefully stopped nodes have the same configuration, so another node's copy may have been
-    // imported.
+    // Count the offer as used if the cluster has an equal configuration. After a graceful stop all
+    // nodes have the same file, so another node's copy may have been imported.
     let is_used = has_same_configuration(&shown.document.borrow(), &offer.document);
     if outcome.code == ExitCode::Ok || is_used {
         tracing::info!(

@@ -24,7 +24,8 @@ pub(super) struct FenceAgents {
 }
 
 impl FenceAgents {
-    /// Takes over the agents that an earlier incarnation of the node daemon started.
+    /// Creates the runner, and takes over the fence agents that an earlier run of the node daemon
+    /// started.
     pub(super) fn new(paths: &Paths) -> Self {
         let (ended, inputs) = mpsc::unbounded_channel();
         let mut agents = Self { paths: paths.clone(), ended, inputs, running: BTreeMap::new() };
@@ -78,7 +79,8 @@ impl FenceAgents {
         });
     }
 
-    /// Returns a future that completes when the run is stopped.
+    /// Returns a future that completes when a stop is requested for the agent run with the number
+    /// `run`.
     fn stop_signal(&mut self, run: u64) -> impl Future<Output = ()> + use<> {
         let (stop, stopped) = oneshot::channel();
         self.running.insert(run, stop);
@@ -89,7 +91,7 @@ impl FenceAgents {
         }
     }
 
-    /// Waits for a result in the background, logs it and passes it to the fencer.
+    /// Waits in the background for a fence agent's result, logs it and passes it to the fencer.
     fn report(
         &self,
         run: u64,

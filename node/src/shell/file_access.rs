@@ -8,7 +8,8 @@ use exec::pacemaker::Settings;
 use model::Paths;
 use tokio::sync::watch;
 
-/// Sets the permissions for the stored configuration now, and returns a task that follows later changes.
+/// Sets the permissions of scheduler inputs and logs according to `enable-acl` in the stored
+/// `cib.xml`. Returns a task that follows later changes of the property.
 pub(super) fn start(
     paths: &Paths,
     mut documents: watch::Receiver<Arc<Element>>,

@@ -32,7 +32,8 @@ pub(super) enum GroupInput {
     Listen { ms: u64 },
     /// A warning for the administrator.
     Warning(Warning),
-    /// A change in the contact with a peer, for the log and for watchers.
+    /// A message about a change in connectivity to a peer. It is logged and sent to the tools that
+    /// follow cluster events.
     Info { kind: &'static str, text: String, is_warning: bool },
     /// A link to a peer went down or came up.
     Link { peer: String, link: u8, up: bool },
@@ -125,7 +126,7 @@ impl Heartbeats {
         self.handle.warnings()
     }
 
-    /// Returns the time since heartbeats last arrived from the current members.
+    /// Returns how long ago heartbeats last arrived from the current members.
     pub(super) fn silence(&self) -> Option<Silence> {
         self.handle.silence()
     }

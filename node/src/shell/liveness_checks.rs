@@ -17,10 +17,12 @@ use wire::hands::hands_client::HandsClient;
 use crate::core::Input;
 use crate::core::host_facts::Incident;
 
-/// The time limit of one check, which keeps the number of open checks small.
+/// The timeout for one check of the executor or of this node's own port. It keeps the number of
+/// running checks small.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Runs the liveness checks that the core requests as background tasks.
+/// Runs background checks of the executor and of this node's own port when the daemon's state
+/// machine requests them.
 pub(super) struct LivenessChecks {
     executor_socket: PathBuf,
     own_addresses: Vec<SocketAddr>,
@@ -32,7 +34,8 @@ impl LivenessChecks {
         Self { executor_socket, own_addresses, running: JoinSet::new() }
     }
 
-    /// Returns the next result for the core, or `None` if no check is running.
+    /// Returns the next result of a check as an input for the state machine, or `None` if no check
+    /// is running.
     pub(super) async fn next(&mut self) -> Option<Input> {
         loop {
             if let Ok(Some(input)) = self.running.join_next().await? {
@@ -81,8 +84,8 @@ impl LivenessChecks {
     }
 }
 
-/// Kills the process that listens on `socket`. The kernel reports its PID even if it does not
-/// accept the connection.
+/// Kills the process that listens on `socket`. The kernel reports the listener's PID even if the
+/// listener never accepts the connection.
 async fn kill_listener(socket: &Path) -> io::Result<()> {
     let pid = UnixStream::connect(socket).await?.peer_cred()?.pid();
     // A process in another PID namespace is reported as 0, which would kill our own process group.

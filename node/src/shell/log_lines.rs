@@ -1,4 +1,4 @@
-//! Writes the cluster's events to the log, each once and at the level that it deserves.
+//! Writes the cluster's events to the system log, each once and at a suitable level.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -6,17 +6,19 @@ use std::time::Duration;
 use crmd::core::journal::JournalEvent;
 use model::{AgentAction, ExecStatus, ExecutorReport, OcfCode, View};
 
-/// The number of characters that the reasons or the actions of a plan may take in a line.
+/// The maximum number of characters for the list of a transition's reasons or actions in one log
+/// line.
 const LIST_CHARS_MAX: usize = 180;
 
-/// The time for which a message of the scheduler must apply before it is logged. While a cluster
-/// starts, its first plans are made from an incomplete configuration.
+/// The time for which a scheduler error or warning must persist before it is logged. While a
+/// cluster starts, its first transitions are computed from an incomplete configuration.
 const REMARK_DELAY: Duration = Duration::from_secs(3);
 
-/// Logs an event that this node, which is called `me`, has recorded.
+/// Logs a journal event that this node has recorded. `me` is this node's name.
 pub(super) fn event(event: &JournalEvent, me: &str) {
     match event {
-        // The executor, the membership or the source of a warning has logged these.
+        // Skip the events that were already logged where they arose, such as in the executor or the
+        // membership layer.
         JournalEvent::Operation { node, .. } | JournalEvent::Joined { node, .. }
             if node.as_str() == me => {}
         JournalEvent::Lost { .. }
@@ -38,8 +40,8 @@ pub(super) fn event(event: &JournalEvent, me: &str) {
     }
 }
 
-/// Logs a failed operation of this node, so that `journalctl -u pacemaker` shows it. The log file
-/// has the executor's line.
+/// Logs a failed operation of this node to the system log only, so that `journalctl -u pacemaker`
+/// shows it. The executor has already written it to the log file.
 pub(super) fn own_failure(report: &ExecutorReport) {
     let ExecutorReport::Result { record, .. } = report else { return };
     let is_probe = record.action == AgentAction::Monitor && record.interval_ms == 0;

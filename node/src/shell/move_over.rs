@@ -12,10 +12,11 @@ use model::{BootId, NodeId};
 
 use super::disk::DECISIONS;
 
-/// The file that records the last migration mark for which the old log was moved aside.
+/// The file that records the last migration from Pacemaker for which the old replicated log was
+/// moved aside.
 const HANDLED: &str = "moved-over";
 
-/// Reads `cib.xml` if it has a migration mark.
+/// Reads `cib.xml` if it contains the cluster property that marks a migration from Pacemaker.
 pub(super) fn marked_file(cib_dir: &Path) -> Option<(Element, Mark)> {
     let text = cib::decode(fs::read(cib_dir.join("cib.xml")).ok()?).ok()?;
     // Search the text first, so that a normal start does not parse a large file.
@@ -26,8 +27,8 @@ pub(super) fn marked_file(cib_dir: &Path) -> Option<(Element, Mark)> {
 /// Moves aside the replicated log from an earlier use of Systole, which would override the changes
 /// made under Pacemaker.
 ///
-/// This happens once per migration mark, so a daemon that restarts before `cib.xml` is written
-/// keeps its new log.
+/// This happens once per migration, identified by `mark`, so a daemon that restarts before
+/// `cib.xml` is written keeps its new log.
 pub(super) fn set_log_aside(cib_dir: &Path, mark: Mark, now_secs: i64) -> io::Result<()> {
     let (handled, mark) = (cib_dir.join(HANDLED), mark.to_string());
     if fs::read_to_string(&handled).is_ok_and(|last| last == mark) {
@@ -45,15 +46,16 @@ pub(super) fn set_log_aside(cib_dir: &Path, mark: Mark, now_secs: i64) -> io::Re
     files::replace(&handled, mark.as_bytes(), FileOptions::CONFIGURATION)
 }
 
-/// Error returned if the host has booted since its attributes were saved.
+/// The error returned if the host has rebooted since its transient attributes were saved for a
+/// migration from Pacemaker.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "the attributes that were saved for the move are not used, because this host has booted since"
 )]
 pub(super) struct Rebooted;
 
-/// Returns the attributes saved for this node during the migration, if its resources were left
-/// running.
+/// Returns the transient attributes that were saved for this node during a migration from
+/// Pacemaker, if its resources were left running.
 pub(super) fn attributes(
     (document, mark): &(Element, Mark),
     (node, boot): (NodeId, BootId),
@@ -76,7 +78,8 @@ pub(super) fn attributes(
         value: Some(value),
         dampening_ms: 0,
         private: false,
-        // This stamp is older than any value that an agent writes.
+        // Use the oldest possible timestamp, so that any value that an agent writes takes
+        // precedence.
         stamp: Stamp { time: 1, author: node.0 },
     };
     Ok(own.flat_map(|saved| saved.attributes).map(change).collect())

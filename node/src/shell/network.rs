@@ -1,4 +1,4 @@
-//! The daemon's contact with the other nodes: heartbeats, connections and probes of pcsd.
+//! The daemon's communication with the other nodes: heartbeats, connections and probes of pcsd.
 
 use std::time::Duration;
 
@@ -26,7 +26,8 @@ pub(super) enum NetworkInput {
 pub(super) struct Network {
     me: NodeId,
     heartbeats: Heartbeats,
-    /// `true` while the heartbeat thread gets no liveness signal, which stops the heartbeats.
+    /// `true` while the event loop withholds its liveness signal from the heartbeat thread, which
+    /// makes that thread stop sending heartbeats.
     is_suspended: bool,
     peers: Peers,
     peer_inputs: mpsc::Receiver<PeerInput>,
@@ -55,7 +56,7 @@ impl Network {
         }
     }
 
-    /// Returns an event of a connection if one is queued.
+    /// Returns an event from the peer connections if one is queued.
     pub(super) fn try_next_peer_input(&mut self) -> Option<PeerInput> {
         self.peer_inputs.try_recv().ok()
     }
@@ -83,13 +84,15 @@ impl Network {
     /// Resets the connections to lost members, and dials new members.
     pub(super) fn follow_view(&self, former: &View, view: &View) {
         for node in former.members.keys().filter(|node| !view.members.contains_key(node)) {
-            // Data stuck in a connection to a dead host must not delay its next incarnation.
+            // Reset the connection, so that data stuck in it does not delay messages to the node
+            // after it restarts.
             self.peers.reconnect(*node);
         }
         self.update_addresses(view);
     }
 
-    /// Gives each unconnected member the addresses from which its heartbeats now arrive.
+    /// For each member without a connection, sets the addresses to dial to those from which its
+    /// heartbeats now arrive.
     fn update_addresses(&self, view: &View) {
         for node in view.members.keys().filter(|node| **node != self.me) {
             if !self.peers.is_up(*node) {
@@ -98,7 +101,8 @@ impl Network {
         }
     }
 
-    /// Looks for unconnected members and absent nodes. `now` is the time since the daemon's start.
+    /// Refreshes the addresses of unconnected members, and checks whether pcsd is reachable on
+    /// offline nodes. `now` is the time since the daemon's start.
     pub(super) fn probe(&mut self, now: Duration, core: &NodeCore) {
         self.update_addresses(core.view());
         let nodes = core.settings().nodelist.iter();
@@ -124,7 +128,8 @@ impl Network {
         self.conf = ConfSummary::of(file);
     }
 
-    /// Returns the facts that are about the network.
+    /// Returns the network-related `HostFacts`: membership warnings, link states and corosync.conf
+    /// settings.
     pub(super) fn facts(&self) -> HostFacts {
         HostFacts {
             membership_warnings: self.heartbeats.warnings(),
@@ -134,7 +139,8 @@ impl Network {
         }
     }
 
-    /// Delivers the queued messages, which may permit other nodes to leave, then leaves.
+    /// Delivers the queued messages, which may permit other nodes to leave, and then leaves the
+    /// membership.
     pub(super) async fn leave(&mut self) {
         self.peers.finish().await;
         self.heartbeats.leave().await;

@@ -268,7 +268,8 @@ impl Peers {
         }
     }
 
-    /// Switches to the connection that [`PeerInput::Up`] announced, and drops earlier messages.
+    /// Switches to the connection that [`PeerInput::Up`] announced, and drops the messages that
+    /// were buffered for the previous connection.
     pub(crate) fn connected(&mut self, peer: NodeId, connection: Connection) {
         if let Some(outbox) = self.outboxes.get_mut(&peer) {
             outbox.connection = connection;
@@ -397,7 +398,8 @@ impl Link {
             return;
         };
         let mut client = PeerClient::new(channel).max_encoding_message_size(MESSAGE_MAX);
-        // Empty the queue before the event loop resends the lost messages.
+        // Discard the messages queued for the previous connection, before the event loop resends
+        // the lost ones.
         while let Ok(batch) = self.messages.try_recv() {
             self.queued.fetch_sub(batch.messages.len(), Ordering::Relaxed);
         }

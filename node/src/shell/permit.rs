@@ -57,7 +57,7 @@ impl LocalUser {
         } else {
             claimed.user
         };
-        // Looking up groups can be slow, so do it only if ACLs are enabled.
+        // Look up the user's groups only if ACLs are enabled, because the lookup can be slow.
         let groups = if acl::enabled(document) { groups_of(&user) } else { Vec::new() };
         Caller { user, client: claimed.client, groups }
     }
@@ -113,8 +113,8 @@ pub(crate) fn may_change_status(caller: &Caller, document: &Element) -> Result<(
         .map_err(|_| refused(caller, "change the status"))
 }
 
-/// Checks that the caller is exempt from ACLs. Actions such as stopping a node correspond to no CIB
-/// section that an ACL could grant.
+/// Checks that the caller is exempt from ACLs. An ACL only grants access to parts of the CIB, so it
+/// cannot permit an action such as stopping a node.
 pub(crate) fn may_manage(caller: &Caller, document: &Element) -> Result<(), Status> {
     match permissions(caller, document) {
         Permissions::All => Ok(()),

@@ -56,12 +56,13 @@ impl Planner {
         self.requests.send_replace(Some(PlanRequest { plan, document, now }));
     }
 
-    /// Logs the scheduler's messages that are due.
+    /// Logs the scheduler's errors and warnings that have persisted long enough.
     pub(super) fn log_remarks(&mut self) {
         self.remarks.log_due(self.clock.elapsed());
     }
 
-    /// Waits for the next result, and returns it as inputs for the core.
+    /// Waits for the next scheduler result, and returns it as inputs for the daemon's state
+    /// machine.
     pub(super) async fn next(&mut self) -> Option<Vec<Input>> {
         Some(match self.results.recv().await? {
             (plan, Err(reason)) => vec![Input::PlanFailed { plan, reason }],

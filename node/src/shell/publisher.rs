@@ -15,14 +15,16 @@ use super::catch_up::{CatchUp, CaughtUp};
 use crate::core::message::{Outcome, ToolId};
 use crate::core::{DocumentParts, LogProgress};
 
-/// The number of events by which a slow watcher may lag.
+/// The number of journal events by which a slow subscribed tool may lag.
 const JOURNAL_MAX: usize = 1024;
 
-/// The publication interval while no tool is waiting. Each publication forces a copy of the lists
-/// that the next change modifies, which is costly when many resources start at once.
+/// The interval at which the CIB is published to tools while none of them is waiting. After each
+/// publication, the next change must copy the shared XML elements that it modifies, which is costly
+/// when many resources start at once.
 const PUBLISH_INTERVAL: Duration = Duration::from_millis(10);
 
-/// The event loop's side of publishing. The tools' socket reads from [`Published`].
+/// Publishes the CIB, journal events and responses from the event loop. The server for local tools
+/// reads them through [`Published`].
 pub(super) struct Publisher {
     published: DocumentParts,
     document: watch::Sender<Arc<Element>>,
@@ -36,7 +38,7 @@ pub(super) struct Publisher {
     catch_up: CatchUp,
 }
 
-/// The reading side of the CIB and the events that the event loop publishes.
+/// The handles through which other tasks read the CIB and the events that the event loop publishes.
 #[derive(Clone, Debug)]
 pub(super) struct Published {
     /// The complete CIB.
@@ -48,7 +50,7 @@ pub(super) struct Published {
 }
 
 impl Publisher {
-    /// Creates both sides and publishes the initial CIB.
+    /// Creates the publisher and its reading side, and publishes the initial CIB.
     pub(super) fn new(parts: DocumentParts) -> (Self, Published) {
         let (document, shown_document) = watch::channel(Arc::new(parts.to_document()));
         let (journal, _nobody_yet) = broadcast::channel(JOURNAL_MAX);
@@ -90,8 +92,8 @@ impl Publisher {
         self.lines.push(line);
     }
 
-    /// Records the configuration's position in the replicated log. A newly applied entry makes a
-    /// publication due immediately.
+    /// Records how far the configuration has advanced in the replicated log. If a new entry has
+    /// been applied, the CIB becomes due for publishing immediately.
     pub(super) fn note_log(&mut self, progress: LogProgress) {
         self.progress = progress;
         self.catch_up.committed(Instant::now(), progress);
@@ -118,7 +120,7 @@ impl Publisher {
         }
         self.catch_up.published(Instant::now(), self.progress);
         for line in self.lines.drain(..) {
-            // There may be no watchers.
+            // Sending fails if no tool is subscribed, which is harmless.
             let _watched = self.journal.send(line);
         }
         for (reply, outcome) in self.answers.drain(..) {

@@ -1,8 +1,8 @@
 //! Lets a restarted node daemon in a two-node cluster keep its previous quorum.
 //!
-//! `wait_for_all` is meant for a node that is starting. If it also applied after a crash, a
-//! survivor whose daemon dies while fencing its peer would wait for that peer and stop its own
-//! resources.
+//! `wait_for_all` is meant for a node that is starting, so it must not apply after a daemon crash.
+//! Otherwise, if the surviving node's daemon crashed while fencing the peer, the node would wait
+//! for that peer and stop its own resources.
 
 use std::path::PathBuf;
 
@@ -28,7 +28,7 @@ impl QuorumMemory {
 
     /// Records whether this node has quorum now.
     pub(super) fn note(&self, has_quorum: bool) {
-        // Without the file a restarted daemon waits for its peer, which is safe.
+        // Ignore errors. Without the file, a restarted daemon waits for its peer, which is safe.
         let _noted = match since_boot_ms().filter(|_| has_quorum) {
             Some(now) => exec::files::replace(
                 &self.0,

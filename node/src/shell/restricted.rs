@@ -35,7 +35,8 @@ const NAMED: [&str; 11] = [
     "rsc_ticket",
 ];
 
-/// The capacity of a filtered event stream. It is small because the journal has its own buffer.
+/// The queue capacity of an ACL-filtered event stream. It is small because the unfiltered stream
+/// that feeds it has its own buffer.
 const EVENTS_MAX: usize = 16;
 
 /// The names that are visible to and hidden from one user.
@@ -83,13 +84,14 @@ impl Visibility {
         words(text).any(|word| self.visible.contains(word))
     }
 
-    /// Returns `true` if the message and the remedy mention no hidden name. The message names the
-    /// subject.
+    /// Returns `true` if the problem's message and suggested remedy mention no name that ACLs hide.
+    /// Its subject needs no separate check, because the message names it.
     fn allows_problem(&self, problem: &status::problem::Problem) -> bool {
         self.allows(&problem.to_string())
     }
 
-    /// Removes the waits that mention a hidden name from the DC's response to `WaitIdle`.
+    /// Filters the DC's response to `WaitIdle`, which lists what the cluster is waiting for.
+    /// Removes the entries that mention a name hidden by ACLs.
     pub(super) fn filter_waits(&self, xml: &mut String) {
         if let Some(mut waits) = status::live::Wait::list_from_xml(xml) {
             waits.retain(|wait| self.allows_problem(&wait.problem));
@@ -125,8 +127,8 @@ impl Visibility {
         }
     }
 
-    /// Returns the visible part of an event. Configuration changes are dropped here and generated
-    /// by [`Watcher::change`].
+    /// Returns the part of an event that the user may see. Returns `None` for a configuration
+    /// change, because [`Watcher::change`] generates those events.
     fn filter_event(&self, line: &str) -> Option<String> {
         let mut event: Value = serde_json::from_str(line).ok()?;
         match serde_json::from_str(line) {
@@ -178,8 +180,8 @@ fn words(text: &str) -> impl Iterator<Item = &str> {
 
 /// Keeps only the `(node, name, value)` attributes that are in the readable part of the CIB.
 ///
-/// An attribute outside the CIB, such as a private one, requires read access to the node's whole
-/// state.
+/// An attribute that is not stored in the CIB, such as a private one, is kept only if the node's
+/// whole state is readable.
 pub(super) fn filter_attributes(
     document: &Element,
     readable: &Element,
@@ -206,7 +208,7 @@ struct Watcher {
     peer: LocalUser,
     caller: Caller,
     document: Arc<Element>,
-    /// The user's visibility, or `None` while no ACL restricts the user.
+    /// The names that the user may and may not see, or `None` while no ACL restricts the user.
     visibility: Option<Visibility>,
 }
 
@@ -233,8 +235,9 @@ impl Watcher {
         Ok(is_changed.then(|| self.change(&before, readable, now)).flatten())
     }
 
-    /// Builds an event for the difference between the readable parts of two configurations. The
-    /// DC's own event cannot be filtered, because its text does not identify the elements.
+    /// Builds a configuration change event from the parts of two configurations that the caller may
+    /// read. The event that the DC recorded cannot be filtered instead, because its text does not
+    /// identify the changed elements.
     fn change(&self, before: &Element, mut after: Element, now: WallTime) -> Option<String> {
         let document = &self.document;
         let mut before =
@@ -242,7 +245,8 @@ impl Watcher {
         for side in [&mut before, &mut after] {
             side.retain_children(|child| child.name() == "configuration");
         }
-        // The status section does not list the secrets of fence agents, so all their parameters are masked.
+        // Mask all parameters of fence agents, because the status section does not say which of
+        // them are secret.
         let masking = Masking::new(|agent| {
             secrets::recorded(document, agent).filter(|_| agent.class != "stonith")
         });
@@ -271,7 +275,8 @@ pub(super) fn lagged() -> Status {
     Status::data_loss("too slow: some events were left out")
 }
 
-/// Starts the event stream for a user who is subject to ACLs now or may be later.
+/// Starts the event stream for a user whom ACLs restrict, or may restrict after a configuration
+/// change.
 pub(super) fn watch(
     peer: LocalUser,
     caller: Caller,
@@ -304,8 +309,8 @@ pub(super) fn watch(
             if is_needed || !is_same_configuration(&document, &watcher.document) {
                 is_first = false;
                 let now = WallTime(jiff::Timestamp::now().as_millisecond());
-                // This can block, because group lookups may use the network and the CIB may be
-                // large.
+                // Update on a blocking thread, because group lookups may use the network and the
+                // CIB may be large.
                 let updated =
                     tokio::task::spawn_blocking(move || (watcher.update(document, now), watcher));
                 let (result, same) =
@@ -313,7 +318,7 @@ pub(super) fn watch(
                 (change, watcher) = (result?, same);
             }
             for text in change.into_iter().chain(line.and_then(|line| watcher.filter(line))) {
-                // The next iteration detects a disconnected client.
+                // Ignore a send error. The next iteration detects a disconnected client.
                 let _sent = client.send(Ok(Json { text })).await;
             }
         }

@@ -1,4 +1,5 @@
-//! The event loop, which feeds inputs to the core one at a time and dispatches its outputs.
+//! The event loop, which feeds inputs to the daemon's state machine one at a time and dispatches
+//! its outputs.
 
 use std::time::Duration;
 
@@ -45,8 +46,8 @@ const INTERNAL_TOOL_ID: ToolId = ToolId(0);
 pub(super) enum End {
     /// This node has left the cluster. If `in_order` is `false`, resources may still be running.
     Left { in_order: bool },
-    /// The daemon must restart to rejoin the replicated log, because a full disk has space again.
-    /// Resources keep running.
+    /// The disk was full and has free space again, so the daemon must restart to rejoin the
+    /// replicated log. Resources keep running.
     StartAgain,
 }
 
@@ -65,7 +66,7 @@ pub(super) struct Components {
     pub(super) rereads: Rereads,
 }
 
-/// The node daemon's core and the components that execute its outputs.
+/// The node daemon's state machine and the I/O components that execute its outputs.
 pub(super) struct Daemon {
     core: NodeCore,
     io: Components,
@@ -139,7 +140,8 @@ impl Daemon {
                 },
                 Some(done) = self.jobs.join_next() => match done {
                     Ok(done) => self.step(Input::JobFinished(Box::new(done))),
-                    // The job's result for the store is lost, so the daemon must restart.
+                    // End the daemon if a background job has panicked, because its updated copy of
+                    // the configuration is lost.
                     Err(error) => return Err(std::io::Error::other(error)),
                 },
                 Some(input) = self.io.executor.next() => {
@@ -171,7 +173,7 @@ impl Daemon {
         Ok(End::Left { in_order })
     }
 
-    /// Notifies the core if the heartbeat thread's token timeout has changed.
+    /// Notifies the state machine if the heartbeat thread's token timeout has changed.
     fn follow_token(&mut self) {
         let token_ms = self.io.network.heartbeats().token_ms();
         if token_ms != self.core.settings().token_ms {
@@ -179,7 +181,8 @@ impl Daemon {
         }
     }
 
-    /// Announces this host's watchdog guarantee if it is new or has changed.
+    /// Announces how soon this host's watchdog resets it after it loses the cluster, if that time
+    /// is new or has changed.
     fn announce_watchdog(&mut self) {
         if let Some(guard) =
             self.io.sbd.new_guarantee(&self.core, self.io.network.heartbeats().token_ms())
@@ -217,7 +220,8 @@ impl Daemon {
         self.report_facts();
     }
 
-    /// Passes the current conditions of this host to the core, which derives the problems.
+    /// Passes the current conditions of this host to the state machine, which derives the problems
+    /// for `pcs status` from them.
     fn report_facts(&mut self) {
         let write_failures = self.io.storage.write_failures();
         let facts = HostFacts { write_failures, ..self.io.network.facts() };
@@ -273,7 +277,8 @@ impl Daemon {
         );
     }
 
-    /// Sends a membership event to watchers. Controller events use a different format.
+    /// Sends a membership event to the tools that are subscribed to events. Controller events use a
+    /// different format.
     fn emit_event(&mut self, kind: &str, text: &str) {
         let now = self.clock.now().wall.0;
         let line = serde_json::json!({ "time": now, "kind": kind, "text": text });

@@ -26,8 +26,8 @@ pub(super) struct SbdClient {
     paths: Paths,
     /// `true` if `two_node` is set, so that each of the two nodes has quorum alone.
     two_node: bool,
-    /// The token timeout and sbd settings from which the last announced watchdog guarantee was
-    /// computed.
+    /// The token timeout and sbd settings from which this node last computed how soon its watchdog
+    /// resets it.
     announced: Option<(u64, report::Protection)>,
     reporter: SbdReporter,
     /// The last saved list of nodes that cannot be fenced through a shared disk.
@@ -63,10 +63,11 @@ impl SbdClient {
         }
     }
 
-    /// Returns the watchdog guarantee to announce, or `None` if there is nothing new.
+    /// Returns the input that announces how soon this host's watchdog resets it, or `None` if there
+    /// is nothing new to announce.
     ///
-    /// An earlier incarnation's guarantee expires when this daemon becomes a member. `token_ms` is
-    /// the current token timeout.
+    /// An announcement from an earlier run of the daemon expires when this run becomes a member.
+    /// `token_ms` is the current token timeout.
     pub(super) fn new_guarantee(&mut self, core: &NodeCore, token_ms: u64) -> Option<Input> {
         if !core.view().members.contains_key(&core.settings().me) {
             return None;
@@ -90,10 +91,11 @@ impl SbdClient {
         }
     }
 
-    /// Notifies sbd after this node has left, and retries until sbd confirms. Otherwise sbd would
-    /// reset the host.
+    /// Tells sbd that this node has left the cluster, so that sbd does not reset the host. Retries
+    /// until sbd confirms.
     ///
-    /// If `in_order` is `false`, sbd is not notified, because the other nodes rely on the reset.
+    /// If the node did not leave cleanly (`in_order` is `false`), sbd is not told, because the
+    /// other nodes rely on the reset.
     pub(super) async fn end(&self, in_order: bool) {
         let until_noted = async {
             while !report::send_left(&self.paths) {
@@ -105,12 +107,13 @@ impl SbdClient {
                 "sbd does not answer: it may reset this host, although the cluster was left in order"
             );
         }
-        // Clear the list, because it cannot be kept up to date outside the cluster.
+        // Clear the list of nodes without sbd, because it cannot be kept up to date outside the
+        // cluster.
         let _noted = report::note_unguarded(&self.paths, &[]);
     }
 
     fn send_state(&self, state: &ClusterState) {
-        // Most hosts do not run sbd, so this is not a warning.
+        // Log a failure only at trace level, because most hosts do not run sbd.
         if let Err(error) = report::send_state(&self.paths, state) {
             tracing::trace!(%error, "nobody guards this host");
         }

@@ -59,7 +59,7 @@ pub(crate) enum SchedulerError {
         #[source]
         source: std::io::Error,
     },
-    /// The child died, or closed its pipe, on this input.
+    /// The child process died or closed its pipe while it was processing this input.
     #[error("the scheduler died on this input")]
     Died(#[source] std::io::Error),
     /// The child did not respond in time.
@@ -123,8 +123,8 @@ impl Scheduler {
         }
     }
 
-    /// Makes one attempt. After any failure the child is killed, and the next call starts a new
-    /// one.
+    /// Runs the scheduler once, without a retry. After any failure the child process is killed, and
+    /// the next call starts a new one.
     async fn try_plan(
         &mut self,
         document: &str,

@@ -66,7 +66,7 @@ const INBOX_MAX: usize = 4096;
 /// The exit status after which systemd does not restart the daemon.
 const NO_RESTART: u8 = 100;
 
-/// The names in `PCMK_debug` of the daemons that this one replaces.
+/// The names of the daemons that the node daemon replaces, as used in `PCMK_debug`.
 const NAMES: [&str; 6] = [
     "pacemakerd",
     "pacemaker-attrd",
@@ -99,8 +99,8 @@ pub fn main() -> ExitCode {
         let mut threads = tokio::runtime::Builder::new_multi_thread();
         threads.worker_threads(2).thread_name(name).enable_all().build()
     };
-    // Use a separate runtime for large CIBs. Parsing or writing one delays its runtime's timers and
-    // I/O, which must not affect the event loop or peer connections.
+    // Use a separate runtime for large CIBs. Parsing or writing a large CIB delays the timers and
+    // I/O of the runtime that does it, and this must not affect the event loop or peer connections.
     let (runtime, large) = match (threads("node"), threads("documents")) {
         (Ok(runtime), Ok(large)) => (runtime, large),
         (Err(error), _) | (_, Err(error)) => return refuse(&format!("failed to start: {error}")),
@@ -113,12 +113,14 @@ pub fn main() -> ExitCode {
         exec::notify::ready("running");
         tracing::info!("the node daemon has started (version {})", model::version::get());
         let ended = daemon.run(first).await.map_err(|e| fatal(format!("failed to run: {e}")));
-        // Wait for the file writer to finish. A daemon that must restart before it is declared lost
-        // skips this, which is safe because files are replaced atomically.
+        // Wait for the file writer thread to finish, unless the daemon is restarting and must be
+        // back before it is declared lost. Not waiting is safe because files are replaced
+        // atomically.
         if !matches!(ended, Ok(End::StartAgain)) && file_writer.join().is_err() {
             tracing::error!("the thread that writes files has failed; cib.xml may be out of date");
         }
-        // A second daemon may have failed to take the lock in the meantime.
+        // Clear the recorded start failure again. A second daemon may have recorded one meanwhile,
+        // when it failed to take the lock.
         StartFailure::clear(&paths);
         drop(lock);
         ended
@@ -141,7 +143,7 @@ pub fn main() -> ExitCode {
     }
 }
 
-/// Leaves the reason of a failed start for `pcs status`.
+/// Saves the reason why the daemon failed to start, so that `pcs status` can show it.
 fn record_start_failure(paths: &Paths, reason: &impl std::fmt::Display) {
     if let Err(error) = StartFailure::record(paths, reason.to_string()) {
         tracing::warn!("'pcs status' cannot show why the start failed: {error}");
@@ -158,7 +160,8 @@ fn refuse(text: &str) -> ExitCode {
 /// `logging` section of corosync.conf.
 fn logging(host: &HostSettings, paths: &Paths) -> Setup {
     let mut setup = Setup::shared("systole-node", &NAMES, host, paths);
-    // Errors in the file are reported later, when the cluster configuration is read.
+    // Ignore errors in corosync.conf here. They are reported later, when the daemon reads the file
+    // again.
     if let Ok(Conf { logging, .. }) = read_conf(&paths.corosync_conf()) {
         let file = logging.logfile.filter(|_| logging.to_logfile);
         setup.membership = exec::log::Membership {
@@ -174,10 +177,12 @@ fn logging(host: &HostSettings, paths: &Paths) -> Setup {
 /// A node daemon that is ready to run.
 struct Started {
     daemon: Daemon,
-    /// The outputs from opening the core, which must be executed first.
+    /// The outputs that the state machine produced when it was created. They must be executed
+    /// first.
     first: Vec<crate::core::Output>,
     file_writer: std::thread::JoinHandle<()>,
-    /// The lock that prevents a second daemon, held while this one runs.
+    /// The lock that prevents a second daemon from starting. It is held for as long as this daemon
+    /// runs.
     lock: Flock<fs::File>,
 }
 
@@ -237,8 +242,8 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     let heartbeats = Heartbeats::start(identity, conf.clone(), key, host_name.clone())
         .await
         .map_err(|e| fatal(model::with_causes(&e)))?;
-    // Use the cluster name, as the heartbeats do. Unlike the UUID, it cannot change while the
-    // cluster runs.
+    // Bind the peer certificates to the cluster name, as the heartbeats do with their key. Unlike
+    // the cluster's UUID, the name cannot change while the cluster runs.
     let trust = Trust::new(&authkey, &cluster_name(&conf), me.id)
         .map_err(|e| fatal(model::with_causes(&e)))?;
     let (peer_sender, peer_inputs) = mpsc::channel(INBOX_MAX);
@@ -253,15 +258,17 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
 
     let has_log = recovered.state.is_some();
     let bootstrap = Bootstrap::read(paths.birth_mark(), has_log).map_err(fatal)?;
-    // The log can exist but be unwritten if the node restarts before the cluster has had a DC.
+    // Treat an empty replicated log like a missing one. It is empty if the node restarts before the
+    // cluster has had a DC.
     let is_written = recovered.state.as_ref().is_some_and(|log| !log.is_unwritten());
     if !is_written {
         executor_link::forget_authority(&paths.lrmd_socket());
     }
-    // This must run before the committed configuration overwrites `cib.xml`.
+    // Examine `cib.xml` now, before the committed configuration overwrites it.
     let mut found =
         existing_cib::examine(&paths.cib_dir(), is_written || bootstrap.configuration.is_some());
-    // A new cluster starts without the attributes of a former one.
+    // Restore the saved transient attributes, unless they belong to a former cluster. Otherwise use
+    // those saved during a migration from Pacemaker, if there are any.
     let kept = fs::read_to_string(&attributes_file).ok();
     let attributes = kept
         .filter(|text| !text.is_empty() && !bootstrap.is_marked && pacemakers_mark.is_none())
@@ -292,7 +299,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         has_setup_marker: bootstrap.is_marked,
         seed: bootstrap.configuration.clone(),
         existing_cib_version: found.offer.as_ref().map(existing_cib::Offer::version),
-        // This file normally does not exist.
+        // The file with changes made without quorum normally does not exist.
         decisions: fs::read_to_string(paths.cib_dir().join(DECISIONS)).unwrap_or_default(),
         attributes: attributes.unwrap_or_default(),
         may_go_alone: true,
@@ -404,7 +411,8 @@ fn lock(path: &Path) -> Result<Flock<fs::File>, Fatal> {
     })
 }
 
-/// Allocates and saves an incarnation number higher than any before, even after a crash.
+/// Allocates and saves the number that identifies this run of the daemon. It is higher than any
+/// before, even after a crash.
 fn next_incarnation(path: &Path) -> Result<Incarnation, Fatal> {
     let cannot = |e: &dyn std::fmt::Display| {
         fatal(format!("cannot count this start in {}: {e}", path.display()))
@@ -414,7 +422,8 @@ fn next_incarnation(path: &Path) -> Result<Incarnation, Fatal> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => 0,
         Err(error) => return Err(cannot(&error)),
     };
-    // The clock keeps the number increasing after a disk wipe, and cannot make it decrease.
+    // Use the wall clock as a lower bound, so that the number still increases after a disk wipe. A
+    // clock that goes back cannot decrease it.
     let clock = u64::try_from(wall_time().0).unwrap_or(0);
     let next = (last + 1).max(clock);
     let text = next.to_string();
@@ -468,7 +477,8 @@ fn listener(address: SocketAddr) -> io::Result<TcpListener> {
         socket2::Type::STREAM,
         Some(socket2::Protocol::TCP),
     )?;
-    // A restarted daemon must not wait for its predecessor's connections to time out.
+    // Reuse the address, so that a restarted daemon need not wait for its predecessor's connections
+    // to time out.
     socket.set_reuse_address(true)?;
     socket.bind(&address.into())?;
     socket.listen(64)?;

@@ -1,5 +1,6 @@
-//! One-time tasks after the daemon starts: offer an existing `cib.xml` to the cluster and apply
-//! `PCMK_node_start_state`. The executor connection waits for them where necessary.
+//! One-time tasks after the daemon starts: offering an existing `cib.xml` to the cluster and
+//! applying `PCMK_node_start_state`. Where necessary, the daemon finishes these tasks before it
+//! connects to the executor.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -25,21 +26,21 @@ pub(super) struct StartupTasks {
     pub(super) name: NodeName,
     pub(super) found: ExistingCib,
     pub(super) state: StartState,
-    /// The marker file that is created once the start state has been applied.
+    /// The marker file that is created once `PCMK_node_start_state` has been applied.
     pub(super) mark: PathBuf,
     pub(super) tools: mpsc::Sender<ToolInput>,
     pub(super) shown: Published,
 }
 
-/// Returns the path of the marker file that records that the start state was applied.
+/// Returns the path of the marker file that records that `PCMK_node_start_state` was applied.
 ///
 /// The state is not applied again after a crash, because an operator may have changed it since.
 pub(super) fn mark(paths: &Paths) -> PathBuf {
     paths.run_dir().join("start-state")
 }
 
-/// Removes the start state marker after a graceful shutdown, so that the next start applies the
-/// state again.
+/// Removes the marker that `PCMK_node_start_state` was applied. Called after a graceful shutdown,
+/// so that the next start applies the state again.
 pub(super) fn remove_marker(paths: &Paths) {
     match std::fs::remove_file(mark(paths)) {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
@@ -50,11 +51,13 @@ pub(super) fn remove_marker(paths: &Paths) {
 }
 
 impl StartupTasks {
-    /// Runs the startup tasks. Drops `may_link` as soon as the executor may be connected.
+    /// Runs the startup tasks. Drops `may_link` to signal that the node daemon may now connect to
+    /// the executor.
     pub(super) async fn run(mut self, may_link: oneshot::Sender<()>) {
         let mut may_link = Some(may_link);
         let is_due = self.state != StartState::AsBefore && !self.mark.exists();
-        // Only standby must take effect before resources can start here.
+        // Delay the executor connection only if the start state is standby, which must take effect
+        // before resources can start here.
         let waits_for_state = is_due && self.state != StartState::Online;
         for remark in std::mem::take(&mut self.found.remarks) {
             // Sending fails only when the process is exiting.
@@ -62,8 +65,9 @@ impl StartupTasks {
                 self.tools.send(ToolInput::Incident(Incident::SettingIgnored(remark))).await;
         }
         if let Some(offer) = self.found.offer.take() {
-            // The node is online once its executor has joined. Delay that, so that scripts waiting
-            // for it find the imported configuration.
+            // Keep the executor disconnected until the existing `cib.xml` is imported or the
+            // timeout expires. The node is online only once its executor has joined, so scripts
+            // that wait for the node find the imported configuration.
             let mut offered = std::pin::pin!(existing_cib::offer(offer, &self.tools, &self.shown));
             if tokio::time::timeout(Duration::from_millis(TIMEOUT_MS), &mut offered).await.is_err()
             {

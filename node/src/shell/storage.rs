@@ -73,15 +73,17 @@ impl Storage {
         }
     }
 
-    /// Saves the quorum state of a two-node cluster for a restart of the daemon.
+    /// Saves the quorum state of a two-node cluster, so that the daemon can restore it after a
+    /// restart.
     pub(super) fn save_quorum(&self, core: &NodeCore) {
-        // Before the first view, keep the value that the previous daemon saved.
+        // Keep the value that the previous daemon saved until the first membership is known.
         if core.settings().nodelist.len() == 2 && !core.view().members.is_empty() {
             self.quorum_memory.note(core.view().quorate);
         }
     }
 
-    /// Discards the state that only a restart after a crash may use.
+    /// Discards the saved transient attributes and quorum state. They are only meant for a restart
+    /// after a crash.
     pub(super) fn discard_restart_state(&self) {
         self.write(FileWrite::Attributes(String::new()));
         self.quorum_memory.note(false);

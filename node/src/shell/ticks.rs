@@ -1,4 +1,5 @@
-//! Schedules the core's ticks: frequent while the node is busy, less frequent while it is idle.
+//! Schedules the timer ticks of the daemon's state machine: frequent while the node is busy, less
+//! frequent while it is idle.
 //!
 //! Waking up is the main cost of an idle node.
 
@@ -6,19 +7,20 @@ use std::time::Duration;
 
 use crate::core::{Input, Output};
 
-/// The tick interval while busy. The core's shortest timers are a few milliseconds.
+/// The tick interval while the node is busy. The state machine's shortest timers are a few
+/// milliseconds.
 const BUSY_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The maximum tick interval while idle. Raft sends heartbeats every 100 ms and treats a longer gap
 /// as a stall.
 const IDLE_INTERVAL: Duration = Duration::from_millis(40);
 
-/// The minimum number of ticks per token timeout, because the core treats a gap of half the timeout
-/// as a stall.
+/// The minimum number of ticks per token timeout, because the state machine treats a gap of half
+/// the timeout as a stall.
 const TICKS_PER_TOKEN: u64 = 8;
 
-/// The time for which the node counts as busy after its last work. A longer timer may fire one idle
-/// interval late.
+/// The time for which the node counts as busy after its last work. After this time, ticks slow down
+/// to the idle interval, so a timer may fire up to one such interval late.
 const BUSY_FOR: Duration = Duration::from_secs(1);
 
 /// The tick schedule. All times are relative to the daemon's start.
@@ -42,7 +44,8 @@ impl Ticks {
         self.last = now;
     }
 
-    /// Records an input to the core. Any non-routine input marks the node as busy.
+    /// Records an input to the state machine. Anything other than ticks, pings, raft messages and
+    /// periodic host reports marks the node as busy.
     pub(super) fn record_input(&mut self, now: Duration, input: &Input) {
         let is_routine =
             matches!(input, Input::Tick | Input::ExecutorResponded | Input::HostFacts(_))
@@ -52,8 +55,8 @@ impl Ticks {
         }
     }
 
-    /// Records the core's outputs. Anything other than pings and raft messages marks the node as
-    /// busy.
+    /// Records the state machine's outputs. Anything other than pings and raft messages marks the
+    /// node as busy.
     pub(super) fn record_outputs(&mut self, now: Duration, outputs: &[Output]) {
         let is_routine = |output: &Output| {
             matches!(output, Output::PingExecutor)

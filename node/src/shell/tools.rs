@@ -135,11 +135,11 @@ fn set_socket_permissions(socket: &Path, uidgid_dir: &Path) -> std::io::Result<(
     Ok(())
 }
 
-/// The cache for building CIB excerpts.
+/// The cache for building CIB excerpts, which omit the parts that a query does not depend on.
 #[derive(Default)]
 struct Excerpts {
     memory: excerpt::ExcerptCache,
-    /// The CIB of the last status query and the excerpt built from it.
+    /// The CIB that the last status query used, and the excerpt that was built from that CIB.
     state: Option<(Weak<Element>, Option<Document>)>,
 }
 
@@ -161,7 +161,8 @@ struct DisconnectGuard {
 impl Drop for DisconnectGuard {
     fn drop(&mut self) {
         if !self.answered {
-            // If the queue is full, the event loop's later response is simply discarded.
+            // Ignore a full queue. The event loop then misses the disconnection, and its later
+            // response is discarded.
             let _sent = self.inputs.try_send(ToolInput::Gone(self.id));
         }
     }
@@ -182,7 +183,7 @@ impl Tools {
         if !cib::acl::enabled(&document) {
             return Ok((peer.caller(claimed, &document), document));
         }
-        // Group lookups may block on the network.
+        // Resolve the caller on a blocking thread, because group lookups may use the network.
         let found = tokio::task::spawn_blocking(move || {
             let caller = peer.caller(claimed, &document);
             (caller, document)
@@ -197,8 +198,8 @@ impl Tools {
         texts.text(part)
     }
 
-    /// Returns an excerpt of the caller's readable CIB, if the request allows one and anything can
-    /// be omitted.
+    /// Returns the caller's readable CIB without the parts that the query does not depend on.
+    /// Returns `None` if the request needs the whole CIB or nothing can be omitted.
     fn excerpt(
         &self,
         request: &QueryRequest,
@@ -289,7 +290,8 @@ impl Cluster for Tools {
     async fn apply(&self, request: Request<Change>) -> Result<Response<Outcome>, Status> {
         let peer = LocalUser::of(request.extensions())?;
         let mut change = request.into_inner();
-        // The DC checks permissions against the CIB that the change is applied to.
+        // Only identify the caller here. The DC checks the permissions, against the CIB that the
+        // change is applied to.
         change.caller = Some(self.resolve_caller(peer, change.caller).await?.0);
         self.ask(ToolRequest::Change(change_from_wire(change))).await
     }

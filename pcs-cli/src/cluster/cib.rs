@@ -269,10 +269,10 @@ fn edit(context: &mut Context, words: &[String]) -> Cli {
         }
     };
     if done.is_err() && is_changed {
-        // Keep the file, so that a typo does not cost the user all edits.
+        // Keep the edited file after an error, so that a typo does not cost the user all edits.
         print_error(&format!("What you wrote is kept in {}", path.display()));
     } else {
-        // A leftover temporary file is harmless.
+        // Ignore a failure to remove the temporary file, which is harmless.
         let _left = std::fs::remove_file(&path);
     }
     done

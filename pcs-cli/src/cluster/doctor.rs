@@ -15,7 +15,8 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
     let report = context.call(|session| session.doctor(&DoctorRequest::default()))?;
     if !context.as_json(|| &report)? {
         for finding in report.findings() {
-            // Wrap only the text. The remedy stays on one line so that it can be pasted.
+            // Wrap only the description of the finding. Its suggested command stays on one line so
+            // that it can be pasted.
             let text = format!("* {}\n", finding.headline());
             let text = terminal::size()
                 .map_or(text.clone(), |(columns, _)| terminal::wrap_text(&text, columns));

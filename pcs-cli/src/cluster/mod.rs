@@ -73,7 +73,8 @@ fn auth(context: &mut Context, words: &[String]) -> Cli {
     if context.has("-f") || words.is_empty() {
         context.supports(&["-u", "-p", "--corosync_conf", "--request-timeout"])?;
     } else {
-        // Accept `--force`, which tutorials pass to the old command to replace a known token.
+        // Accept `--force`, because tutorials use it with the old command to replace a stored
+        // authentication token.
         let old = ["-u", "-p", "--request-timeout", "--force", "--local", "--name"];
         context.supports(&old)?;
         context.deprecated(
@@ -130,7 +131,8 @@ fn stop(context: &mut Context, words: &[String]) -> Cli {
         "--pacemaker",
         "--corosync",
         "--plan",
-        // The command always waits, but Ansible passes this option.
+        // Accept `--wait` because Ansible passes it. It has no effect, since the command always
+        // waits.
         "--wait",
     ])?;
     let request = StopRequest { target: target(context, words)?, force: context.force() };

@@ -1,4 +1,5 @@
-//! The option `--plan` of the commands that fence nodes or clean up resources.
+//! The `--plan` option, which predicts the effect of fencing a node or cleaning up resources
+//! without doing it.
 
 use admin::plan::FenceAction;
 

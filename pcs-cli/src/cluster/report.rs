@@ -23,7 +23,8 @@ use client::peers::{Fields, RemoteHost, send_to_all};
 use client::replace::replace_with_mode;
 use client::tarball::{self, ArchiveEntry};
 
-/// The default request timeout. It is long because collecting large logs is slow.
+/// The default timeout for fetching another node's report. It is long because collecting large logs
+/// is slow.
 const REQUEST_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(300);
 
 /// The maximum number of scheduler inputs to include, newest first. Each contains the whole cluster
@@ -143,8 +144,8 @@ fn gather_from_all_nodes(context: &mut Context, span: Span) -> Cli<Vec<u8>> {
         print_error(&format!("Warning: {why}"));
     }
     if files.is_empty() {
-        // No node responded, perhaps because the hosts are not authenticated, so report the local
-        // data at least.
+        // Fall back to this host's data if no node responded, for example because the hosts are not
+        // authenticated.
         files = gather(context, span);
     }
     if !missing.is_empty() {
@@ -209,13 +210,15 @@ fn gather(context: &mut Context, span: Span) -> Vec<ArchiveEntry> {
     files
 }
 
-/// Returns the systemd journal for the time range, which has the errors of services and the kernel.
+/// Returns the systemd journal for the time range. The journal contains the errors of services and
+/// of the kernel.
 fn journal(span: Span) -> Option<String> {
     let (since, until) = (
         format!("--since=@{}", span.from.as_second()),
         format!("--until=@{}", span.to.as_second() + 1),
     );
-    // With `--since`, only `--reverse` makes `--lines` keep the newest ones in every version of systemd.
+    // Pass `--reverse`. Without it, `--lines` together with `--since` does not keep the newest
+    // entries in every version of systemd.
     let options =
         ["--quiet", "--no-pager", "--reverse", "--output=short-iso-precise", JOURNAL_LINES];
     let output = std::process::Command::new("journalctl")
@@ -224,7 +227,8 @@ fn journal(span: Span) -> Option<String> {
         .output()
         .ok()?;
     let text = String::from_utf8_lossy(&output.stdout);
-    // The lines that continue a message are indented.
+    // Restore the chronological order of the entries. An indented line continues the previous
+    // message and must stay with it.
     let mut entries: Vec<String> = Vec::new();
     for line in text.split_inclusive('\n') {
         match entries.last_mut().filter(|_| line.starts_with(' ')) {
@@ -236,7 +240,8 @@ fn journal(span: Span) -> Option<String> {
     (!entries.is_empty()).then(|| entries.concat())
 }
 
-/// Collects the present and former secrets of this host, because a log may repeat any of them.
+/// Collects the current and former secrets known on this host, so that they can be masked wherever
+/// a log repeats them.
 fn known_secrets(
     masking: &Masking<'_>,
     running: &Element,

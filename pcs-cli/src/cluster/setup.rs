@@ -27,8 +27,8 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
         "--wait",
     ];
     if !to_file {
-        // Old scripts never use `--corosync_conf`, so accept the deprecated `--name` only without
-        // it.
+        // Accept the deprecated `--name` only without `--corosync_conf`, because the old scripts
+        // that use it never pass that option.
         supported.push("--name");
     }
     for old in ["--addr0", "--addr1", "--transport", "--token"] {

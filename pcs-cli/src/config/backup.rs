@@ -22,7 +22,7 @@ pub(crate) const BACKUP_FILES: [(&str, &str); 4] = [
     ("pcs_settings.conf", "/var/lib/pcsd/pcs_settings.conf"),
 ];
 
-/// The uidgid directory, as a pair of the name in the archive and the path on the host.
+/// The uidgid directory, as `(name in the archive, path on the host)`.
 pub(crate) const UIDGID_DIR: (&str, &str) = ("uidgid.d", "/etc/corosync/uidgid.d");
 
 /// Runs `pcs config backup [FILE]`.

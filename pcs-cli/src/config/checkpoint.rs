@@ -19,8 +19,8 @@ use crate::context::{Cli, Context, Failure, fail};
 use crate::hosts;
 use client::{agent_files, cib_source};
 
-/// The number of newest checkpoints listed with their author and changes. It is limited because
-/// each must be parsed.
+/// The maximum number of checkpoints that are listed with their author and changes. Only the newest
+/// ones get these details, because each of them must be parsed.
 const DETAILED_MAX: usize = 30;
 
 /// The number of context lines in a diff on a terminal.
@@ -70,12 +70,12 @@ fn checkpoints() -> Cli<BTreeMap<u64, SystemTime>> {
         .collect())
 }
 
-/// A saved configuration in the list.
+/// One entry in the output of `pcs config checkpoint`: a checkpoint or the live configuration.
 #[derive(Serialize)]
 struct Listed {
     /// The checkpoint's number, or `None` for the live configuration.
     number: Option<u64>,
-    /// The time in the local time zone.
+    /// The modification time of the CIB file, formatted in the local time zone.
     date: Option<String>,
     time: Option<Time>,
     #[serde(flatten)]
@@ -84,7 +84,8 @@ struct Listed {
     path: PathBuf,
 }
 
-/// The author of a configuration, and its differences from the previous one.
+/// The origin of a configuration version (user, tool and node), and its differences from the
+/// previous version.
 #[derive(Serialize)]
 struct Change {
     user: Option<String>,
@@ -162,7 +163,8 @@ fn list(context: &mut Context) -> Cli {
     }
     let listed = |(number, time)| Listed::new(Some(number), path_of(number), time);
     let mut all: Vec<Listed> = saved.into_iter().map(listed).collect();
-    // Scripts get the same text as from the original pcs.
+    // Add authors and changes only with `--full` or on a terminal, so that scripts get the same
+    // text as from the original pcs.
     if context.has("--full") || (!is_json && std::io::stdout().is_terminal()) {
         context.shows_sentences |= !is_json;
         add_details(context, &mut all);
@@ -180,7 +182,8 @@ fn list(context: &mut Context) -> Cli {
     Ok(())
 }
 
-/// Appends the live configuration, and gives the newest entries their authors and changes.
+/// Appends the live configuration to the list of checkpoints, and fills in the author and changes
+/// of the newest entries.
 fn add_details(context: &mut Context, all: &mut Vec<Listed>) {
     let live = hosts::paths().cib_dir().join("cib.xml");
     if let Ok(time) = std::fs::metadata(&live).and_then(|about| about.modified()) {
@@ -201,8 +204,9 @@ fn add_details(context: &mut Context, all: &mut Vec<Listed>) {
     }
 }
 
-/// Returns the running cluster's CIB, whose status section identifies the secret parameters of
-/// agents on other nodes. Returns an empty CIB if the cluster is not running here.
+/// Returns the running cluster's CIB, or an empty CIB if the cluster is not running on this host.
+/// The status section shows which parameters are secret for agents that are installed on other
+/// nodes.
 pub(crate) fn running_document(context: &mut Context) -> Element {
     context.cib().unwrap_or_else(|_| Element::new("cib"))
 }
@@ -223,8 +227,8 @@ fn masked<const N: usize>(context: &mut Context, documents: [&Element; N]) -> [E
     documents.map(|document| masking.document(document, &scrubber))
 }
 
-/// Appends `(changed)` to each value in `shown` that differs between `old` and `new` but looks the
-/// same as in `shown_old` after masking.
+/// Marks changed secrets in `shown`, the masked form of `new`. Appends `(changed)` to each value
+/// that differs between `old` and `new` but looks the same in `shown` and `shown_old`.
 fn mark_changed_secrets([old, new]: [&Element; 2], shown_old: &Element, shown: &mut Element) {
     fn values(document: &Element) -> BTreeMap<&str, &str> {
         document

@@ -42,7 +42,8 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     if context.has("--local") {
         names = vec![this_host(&names)?];
     }
-    // With `--local`, the other members have a newer replicated log, and this host gets their CIB.
+    // Do not restore the CIB with `--local`. The other members have a newer one, which this host
+    // receives when it joins.
     let cib = (!context.has("--local")).then_some(backup.document);
     let request =
         RestoreRequest { nodes: names, files: backup.keys, corosync_conf: backup.conf, cib };
@@ -85,7 +86,7 @@ impl Backup {
                 return broken(format!("the 'cib.xml' of the backup is no configuration: {error}"));
             }
         };
-        // The status section in the backup is stale.
+        // Replace the backup's stale status section with an empty one.
         document.retain_children(|child| child.name() != "status");
         document.push(cib::Element::new("status"));
         if let Some(finding) = cib::validate::errors(&document).first() {

@@ -57,7 +57,8 @@ fn run_deprecated_show(
 }
 
 fn config(context: &mut Context, words: &[String], part: ConstraintKind) -> Cli {
-    // `--all` shows expired constraints, so only location constraints accept it.
+    // Accept `--all` only if location constraints are listed. It shows expired constraints, and no
+    // other kind can expire.
     let with_rules = matches!(part, ConstraintKind::All | ConstraintKind::Location);
     let supported = ["-f", "--full", "--output-format", "--all"];
     context.supports(&supported[..if with_rules { 4 } else { 3 }])?;
@@ -313,8 +314,8 @@ fn order_add(context: &mut Context, words: &[String]) -> Cli {
     if first_action.as_ref().is_some_and(|action| !ACTIONS.contains(&action.as_str())) {
         return Err(USAGE);
     }
-    // If the first word is not an action, it is the resource. The words after the resource are
-    // options.
+    // Treat the first word after `then` as the resource unless it is an action. The words after the
+    // resource are options.
     let (then_action, second, options) = match behind {
         [action, second, options @ ..] if ACTIONS.contains(&action.as_str()) => {
             (Some(action.clone()), second, options)
@@ -379,7 +380,8 @@ fn colocation_add(context: &mut Context, words: &[String]) -> Cli {
     let behind = &words[with + 1..];
     let is_score = |word: &String| word.contains('=') || pcs::options::is_score(word);
     let (who_role, who) = qualified_resource(&words[..with]).ok_or(USAGE)?;
-    // Two leading words are a role and a resource, unless the second is a score or an option.
+    // Treat the first two words after `with` as a role and a resource, unless the second is a score
+    // or an option.
     let (with_role, other, mut rest) = match behind {
         [role, other, rest @ ..] if !is_score(other) => (Some(role.clone()), other, rest),
         [other, rest @ ..] => (None, other, rest),

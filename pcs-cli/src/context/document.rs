@@ -1,4 +1,4 @@
-//! Calls of the library from a command, and the printing of its errors.
+//! Lets commands call the `admin` library, and prints the errors that it returns.
 
 use admin::hosts::{AuthError, AuthFailure};
 use admin::plan::Teardown;
@@ -13,7 +13,8 @@ use pcs::{Environment, Failed, Message, Report, Severity};
 use super::{Cli, Context, Failure, print_error};
 
 impl Context {
-    /// Calls the library, and turns its error into the failure of the command.
+    /// Runs an operation of the `admin` library on this command's session, and converts its error
+    /// to a `Failure`.
     pub(crate) fn call<T>(
         &mut self,
         operation: impl FnOnce(&mut Session) -> admin::Result<T>,
@@ -21,7 +22,7 @@ impl Context {
         operation(&mut self.session).map_err(|error| self.failure(&error))
     }
 
-    /// Prints the reports and hints of an error, and returns the failure for it.
+    /// Prints the reports and hints of an error, and converts the error to a `Failure`.
     pub(crate) fn failure(&self, error: &Error) -> Failure {
         match error {
             Error::Rejected { reports, cause } => return self.rejection(reports, cause),
@@ -73,9 +74,9 @@ impl Context {
         }
     }
 
-    /// Keeps a CIB allocated until the process exits.
+    /// Keeps a CIB allocated until the process exits, except with `--watch`.
     ///
-    /// Freeing a large CIB takes a good part of the time that parsing it takes.
+    /// This saves time, because freeing a large CIB costs a substantial fraction of parsing it.
     pub(crate) fn keep_until_exit(&self, cib: &Element) {
         if !self.has("--watch") {
             std::mem::forget(cib.clone());
@@ -107,7 +108,8 @@ impl Context {
         self.call(Session::cib).inspect(|cib| self.keep_until_exit(cib))
     }
 
-    /// Returns the default request for the status. Only `--watch` reads the status more than once.
+    /// Returns the default `StatusRequest`. The result's memory is freed only with `--watch`,
+    /// because other commands read the status once and then exit.
     pub(crate) fn status_request(&self) -> StatusRequest {
         let teardown = if self.has("--watch") { Teardown::Free } else { Teardown::ProcessExit };
         StatusRequest { teardown, ..StatusRequest::default() }
@@ -124,7 +126,7 @@ impl Context {
         self.call(Session::configuration).inspect(|cib| self.keep_until_exit(cib))
     }
 
-    /// Upgrades a CIB with an old schema, as the cluster does before it plans.
+    /// Upgrades a CIB with an old schema, as the cluster does before it runs the scheduler.
     pub(crate) fn upgraded(&self, cib: Element) -> Cli<Element> {
         admin::plan::upgrade(cib).map_err(|error| self.failure(&error))
     }
@@ -139,7 +141,8 @@ impl Context {
         &mut self,
         edit: impl FnOnce(&mut Environment<'_>) -> pcs::Outcome<T>,
     ) -> Cli<T> {
-        // The session caches what this call reads and keeps until the exit.
+        // Read the configuration first, so that the session edits a cached copy that is never
+        // freed. That saves time on a large CIB.
         self.configuration()?;
         self.call(|session| session.change(edit))
     }
@@ -171,7 +174,7 @@ impl Context {
         Ok(self.call(|session| session.evaluate(Element::new("cib"), query))?.1)
     }
 
-    /// Runs a function that only produces reports, and prints them.
+    /// Runs a function that needs no CIB, and prints the warnings and errors that it reports.
     pub(crate) fn with_reports<T>(
         &self,
         run: impl FnOnce(&mut Vec<Report>) -> pcs::Outcome<T>,
@@ -180,7 +183,8 @@ impl Context {
         Ok(result.map_err(|error| self.failure(&error))?.1)
     }
 
-    /// Prints the plan of a command that has finished its dry run.
+    /// Prints the predicted effects of a command that ran as a dry run, such as with `--plan`. Does
+    /// nothing for other commands.
     pub(crate) fn show_plan(&mut self) -> Cli {
         let Some(dry_run) = self.session.replace_dry_run(None) else { return Ok(()) };
         self.stdout.clear();

@@ -8,7 +8,8 @@ use admin::resource::Location;
 use super::{Cli, Context, fail};
 
 impl Context {
-    /// Parses `--wait` for a command in which it is deprecated, and prints that warning.
+    /// Parses `--wait` for a command that deprecates the option. Prints a deprecation warning if
+    /// the option is given.
     pub(crate) fn wait(&mut self) -> Cli<Option<Duration>> {
         if self.has("--wait") {
             self.deprecated("Using '--wait' is deprecated. Instead, use the 'pcs status wait' command to wait for the cluster to settle into stable state. Use the 'pcs status query resource' commands to verify that the resource is in the expected state after the wait.");
@@ -58,7 +59,7 @@ impl Context {
         if self.is_plan() {
             return Ok(());
         }
-        // The id of a tag has no location.
+        // Skip the check if `id` names a tag, which has no location.
         let Some(location) = self.call(|session| session.locate(id))? else { return Ok(()) };
         if location.active.is_empty() == is_active {
             return fail(location.to_string());
@@ -73,7 +74,8 @@ impl Context {
     }
 }
 
-/// Converts the seconds that a user has typed. Zero selects the default.
+/// Converts a wait timeout in seconds from the command line to a `Duration`. Zero selects the
+/// default timeout.
 pub(crate) fn wait_timeout(seconds: u64) -> Duration {
     if seconds == 0 { DEFAULT_WAIT_TIMEOUT } else { Duration::from_secs(seconds) }
 }

@@ -1,4 +1,4 @@
-//! `pcs director`: load balancers.
+//! `pcs director`: manages directors, which are load balancer resources.
 
 mod servers;
 mod status;
@@ -45,7 +45,7 @@ fn usage(command: &'static str) -> Failure {
     Failure::Usage { area: "director", command }
 }
 
-/// Returns an error for an unknown subcommand that lists the valid ones.
+/// Returns the error for an unknown subcommand. The message lists the valid subcommands.
 fn unknown_command(area: &str, word: &str, commands: &[&str]) -> Cli {
     let near = model::nearest(word, commands.iter().copied());
     let near = near.map(|near| format!("; did you mean '{near}'?")).unwrap_or_default();
@@ -117,7 +117,7 @@ fn config(context: &mut Context, words: &[String]) -> Cli {
     Ok(())
 }
 
-/// Returns the directors named in `words`, or all directors if `words` is empty.
+/// Returns the load balancers (directors) named in `words`, or all of them if `words` is empty.
 fn select_directors(context: &mut Context, words: &[String]) -> Cli<Vec<Director>> {
     let cib = context.configuration()?;
     match words {
@@ -126,7 +126,8 @@ fn select_directors(context: &mut Context, words: &[String]) -> Cli<Vec<Director
     }
 }
 
-/// Checks for address conflicts if the resource is a director and the update changes its addresses.
+/// Checks for address conflicts if the resource is a load balancer (director) and the update
+/// changes its addresses.
 pub(crate) fn check_update(context: &mut Context, id: &str, parameters: &Pairs) -> Cli {
     let is_address =
         |(name, _): &(String, String)| ["virtual", "server", "protocol"].contains(&name.as_str());
@@ -137,7 +138,7 @@ pub(crate) fn check_update(context: &mut Context, id: &str, parameters: &Pairs) 
     let mut all = library::directors(&cib).into_iter();
     let Some(mut director) = all.find(|director| director.id == id) else { return Ok(()) };
     director.parameters.extend(parameters.iter().cloned());
-    // The agent's own validation reports invalid parameters.
+    // Skip the check if the parameters are invalid. The agent's own validation reports that.
     match Settings::parse(&director.parameters) {
         Ok(settings) => check_conflicts(context, id, &settings),
         Err(_) => Ok(()),

@@ -1,4 +1,4 @@
-//! Adds, removes, drains and enables the real servers of a director.
+//! Adds, removes, drains and enables the backend servers of a director (a load balancer resource).
 
 use std::net::IpAddr;
 
@@ -67,7 +67,7 @@ fn remove(context: &mut Context, words: &[String]) -> Cli {
     context.wait_until_done(wait)
 }
 
-/// Drains a server so that it gets no new clients, or enables it again.
+/// Drains a load balancer's backend server so that it gets no new clients, or enables it again.
 pub(super) fn drain(context: &mut Context, words: &[String], is_drained: bool) -> Cli {
     context.supports(&["-f", "--wait"])?;
     let wait = context.wait_quietly()?;
@@ -88,7 +88,8 @@ pub(super) fn drain(context: &mut Context, words: &[String], is_drained: bool) -
     context.wait_until_done(wait)
 }
 
-/// Resolves `server` to a server name. An IP address is accepted if only one server has it.
+/// Resolves `server` to the name of one of the load balancer's backend servers. An IP address is
+/// accepted if only one server has it.
 fn resolve_server(director: &Director, settings: &Settings, server: &str) -> Cli<String> {
     let names: Vec<String> = settings.servers.iter().map(Server::name).collect();
     if names.iter().any(|name| name == server) {
@@ -106,7 +107,8 @@ fn drained(director: &Director) -> Vec<String> {
     split(director.parameters.get("drained").map_or("", String::as_str))
 }
 
-/// Saves the parameters listed in `names`, with their values from `director`.
+/// Writes the load balancer parameters listed in `names` to the CIB, with their values from
+/// `director`.
 fn set(context: &mut Context, director: &Director, names: &[&str]) -> Cli {
     let value = |name: &&str| director.parameters.get(*name).cloned().unwrap_or_default();
     let pairs = names.iter().map(|name| ((*name).to_owned(), value(name))).collect();

@@ -1,4 +1,4 @@
-//! `pcs director status`: the real servers of each director.
+//! `pcs director status`: shows the backend servers of each director (a load balancer resource).
 
 use std::collections::BTreeSet;
 
@@ -11,14 +11,15 @@ use serde::Serialize;
 use crate::context::{Cli, Context, Failure};
 use crate::json;
 
-/// The indices of the rate columns, which are omitted if no server has rates.
+/// The indices of the status table's columns for connections and bytes per second. They are omitted
+/// if no server has these rates.
 const RATES: std::ops::Range<usize> = 4..6;
 
-/// Extra time for a director's first check, to allow for clock skew and for checks that exceed
-/// `timeout=`.
+/// Extra time allowed for a load balancer's first health check of its servers. It covers clock skew
+/// and checks that exceed `timeout=`.
 const FIRST_CHECK_SLACK_MS: i128 = 10_000;
 
-/// The current status of a director.
+/// The current status of a director (a load balancer resource).
 #[derive(Debug, Serialize)]
 struct DirectorStatus {
     id: String,
@@ -34,7 +35,7 @@ struct DirectorStatus {
     warnings: Vec<String>,
 }
 
-/// The status of one real server.
+/// The status of one backend server of a load balancer.
 #[derive(Debug, Serialize)]
 struct Row {
     server: String,
@@ -90,15 +91,16 @@ fn director_status(context: &mut Context, director: &Director) -> Cli<DirectorSt
         }
     };
     let is_here = node.is_some() && context.is_live() && node == context.local_node().ok();
-    // If the director cannot be queried directly, use the node attributes that it sets.
+    // Query the load balancer directly if it runs on this node. Otherwise fall back to the node
+    // attributes that it sets.
     let asked = if is_here { service::status(id) } else { RequestOutcome::Absent };
     let known = match (&node, asked) {
         (None, _) => ServerStates::NotRunning,
         (Some(_), RequestOutcome::Responded(servers)) => ServerStates::Reported(servers),
         (Some(node), RequestOutcome::Absent | RequestOutcome::Failed(_)) => {
             let start = start_time(&cib, node, id);
-            // A server can lack both a check result and an attribute only just after the director
-            // has started.
+            // Look for servers that have not been checked yet only if the load balancer has just
+            // started. Later, every server has a check result or a node attribute.
             let is_new = start.is_some_and(|start| {
                 let age = jiff::Timestamp::now().duration_since(start).as_millis();
                 age < i128::from(settings.timing.timeout_ms) + FIRST_CHECK_SLACK_MS
@@ -132,13 +134,14 @@ fn director_status(context: &mut Context, director: &Director) -> Cli<DirectorSt
     })
 }
 
-/// The available information about a director's servers.
+/// The available information about the backend servers of a director (a load balancer resource).
 enum ServerStates {
     /// The director is not running.
     NotRunning,
     /// The states reported by the director itself.
     Reported(Vec<Server>),
-    /// The servers whose state has changed since the director started. All others are up or `unchecked`.
+    /// The states derived from the director's node attributes. `servers` has those whose state has
+    /// changed since the director started. All others are up, or listed in `unchecked`.
     FromAttributes { servers: Vec<Server>, unchecked: BTreeSet<String>, since: Option<String> },
 }
 
@@ -197,7 +200,8 @@ fn firewall(cib: &Element, node: &str, id: &str) -> Option<String> {
     Some(format!("the firewall of {node} blocks director {id}: {}", pair.get("value")?))
 }
 
-/// Returns the reason why a director failed to start, for each node where it did.
+/// Returns the reason why the load balancer resource `id` failed to start, for each node where it
+/// did.
 fn failed_starts(cib: &Element, id: &str) -> Vec<String> {
     let states = cib.child("status").into_iter().flat_map(|s| s.children_named("node_state"));
     let failure = |state: &Element| {
@@ -212,8 +216,8 @@ fn failed_starts(cib: &Element, id: &str) -> Vec<String> {
     states.filter_map(failure).collect()
 }
 
-/// Reads the server states that a director has published as node attributes. Only servers whose
-/// state has changed since the director started have one.
+/// Reads the backend server states that the load balancer `id` has published as node attributes. A
+/// server has such an attribute only if its state has changed since the load balancer started.
 fn attributes(cib: &Element, node: &str, id: &str) -> Vec<Server> {
     let prefix = Server::attribute(id, "");
     transient_pairs(cib, node)
@@ -224,7 +228,7 @@ fn attributes(cib: &Element, node: &str, id: &str) -> Vec<Server> {
         .collect()
 }
 
-/// Returns the time at which a director was started on a node.
+/// Returns the time at which the load balancer resource `id` was started on a node.
 fn start_time(cib: &Element, node: &str, id: &str) -> Option<jiff::Timestamp> {
     let mut histories = node_states(cib, node).flat_map(Element::descendants);
     let history = histories.find(|e| e.name() == "lrm_resource" && e.id() == Some(id))?;

@@ -23,7 +23,8 @@ pub(crate) fn clone(context: &mut Context, words: &[String], promotable: bool) -
         matches!(element.name(), "primitive" | "group")
             && !pcs::resource::parent(&cib, id).is_some_and(pcs::resource::is_clone)
     });
-    // Skip the warning if the resource cannot be cloned, because an error follows anyway.
+    // Warn about a missing `meta` keyword only if the resource can be cloned. Otherwise an error
+    // follows anyway.
     if !options.is_empty() && is_free {
         context.deprecated("configuring meta attributes without specifying the 'meta' keyword is deprecated and will be removed in a future release");
     }

@@ -8,7 +8,7 @@ use crate::context::{Cli, Context, Failure, fail};
 use crate::node_address;
 use crate::words::{self, Sections};
 
-/// The options for a new resource and for a new fence device.
+/// The command-line options that both `resource create` and `stonith create` accept.
 const OPTIONS: [&str; 6] =
     ["--agent-validation", "--disabled", "--no-default-ops", "--wait", "--force", "-f"];
 
@@ -41,7 +41,8 @@ pub(crate) fn resource(context: &mut Context, words: &[String]) -> Cli {
     if wait.is_some() { context.expect_active(id, expected) } else { Ok(()) }
 }
 
-/// Parses `--wait`. A missing agent is reported before an invalid `--wait`.
+/// Parses `--wait`. If its value is invalid and the agent is also missing, reports the missing
+/// agent.
 fn wait(
     context: &mut Context,
     request: &Request,

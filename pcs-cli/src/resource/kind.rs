@@ -1,4 +1,4 @@
-//! The check that a command for resources gets no fence devices, and vice versa.
+//! Checks that a command for resources is not given fence devices, and vice versa.
 
 use cib::Element;
 use pcs::resource;

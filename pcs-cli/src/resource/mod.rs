@@ -428,7 +428,8 @@ pub(crate) fn enable_resources(context: &mut Context, words: &[String], stonith:
 /// Disables resources or fence devices.
 pub(crate) fn disable_resources(context: &mut Context, words: &[String], stonith: bool) -> Cli {
     let mut options = vec!["--wait", "-f", "--force"];
-    // Like the original pcs, reject the simulation options for fence devices in a file.
+    // Like the original pcs, accept the simulation options unless the command disables fence
+    // devices in a CIB file (`-f`).
     if !(stonith && context.has("-f")) {
         options.extend(["--brief", "--safe", "--simulate", "--no-strict"]);
     }

@@ -12,7 +12,8 @@ fn sets(title: &str, sets: &[SetView]) -> Vec<String> {
     let mut lines = Vec::new();
     for set in sets.iter().filter(|set| !set.nvpairs.is_empty() || set.rule.is_some()) {
         let options: Vec<String> = set.options.iter().map(|(k, v)| format!(" {k}={v}")).collect();
-        // The set synthesized for a legacy `master` element has no id.
+        // Trim the space before an empty ID. The attribute set that is synthesized for a legacy
+        // `master` element has no ID.
         let id = format!(" {}", set.id);
         lines.push(format!("{title}:{}{}", id.trim_end(), options.concat()));
         lines

@@ -11,7 +11,7 @@ use crate::time_option::parse_time;
 /// The number of recent events shown unless `--from` or `--full` is given.
 const DEFAULT_EVENT_COUNT: usize = 50;
 
-/// The length above which `--full` continues an entry on the next line.
+/// The line length above which `pcs status history --full` continues an event on the next line.
 const LINE_CHARS_MAX: usize = 240;
 
 /// Runs `pcs status history [ID…]`.
@@ -46,7 +46,8 @@ pub(super) fn run(context: &mut Context, names: &[String]) -> Cli {
     Ok(())
 }
 
-/// Formats one event a line. An element of the kind `omitted` comes first if events are left out.
+/// Formats events as a JSON array with one element per line. If some events are left out, the first
+/// element has the kind `omitted` and counts them.
 fn json_array(History { entries, omitted }: &History) -> String {
     let time = entries.first().map_or(Time::from_unix_ms(0), |entry| entry.time);
     let note = omitted_text(*omitted).map(|text| {
@@ -71,7 +72,7 @@ fn omitted_text(Omitted { details, older }: Omitted) -> Option<String> {
     (!parts.is_empty()).then(|| format!("Not shown: {}", parts.join(", ")))
 }
 
-/// Breaks a long entry between the items of its lists.
+/// Wraps the text of a long history entry, breaking lines after commas and semicolons.
 fn wrap(entry: &Entry) -> String {
     let (mut text, mut length) = (String::new(), 0);
     for item in entry.to_string().split_inclusive([',', ';']) {
@@ -85,7 +86,7 @@ fn wrap(entry: &Entry) -> String {
     text
 }
 
-/// Returns the message for an empty result, which repeats the filters.
+/// Returns the message that is shown if no event matches. It names the filters that were given.
 fn no_events_text(request: &HistoryRequest) -> String {
     let mut text = "Nothing is known to have happened".to_owned();
     if !request.names.is_empty() {

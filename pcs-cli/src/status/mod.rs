@@ -68,8 +68,8 @@ fn wait(context: &mut Context, words: &[String]) -> Cli {
     if context.is_plan() {
         return Ok(());
     }
-    // An idle cluster may still be blocked, because the resources of a lost node cannot move until
-    // that node is fenced.
+    // Fail if a node still needs fencing. The cluster is then idle but blocked, because that node's
+    // resources cannot move until it is fenced.
     let state = context.cluster_state()?;
     let names = state.nodes_to_fence();
     if names.is_empty() {
@@ -112,8 +112,8 @@ fn full_once(context: &mut Context) -> Cli {
         context.stdout.push_str(&status.text(layout));
     }
     if !context.has("--watch") {
-        // The process is about to exit. With 1,000 resources, freeing the status would take 5% of
-        // the run time.
+        // Skip freeing the status, because the process is about to exit. With 1,000 resources,
+        // freeing it would take 5% of the run time.
         std::mem::forget(status);
     }
     Ok(())

@@ -8,7 +8,7 @@ use pcs::text::quoted;
 
 use crate::context::{Cli, Context, Failure, fail};
 
-/// The supported queries, each written as its key in the usage table.
+/// The supported queries, each written as the command name under which its usage text is stored.
 const QUERIES: [&str; 11] = [
     "query resource <resource-id> exists",
     "query resource <resource-id> get-index-in-group",

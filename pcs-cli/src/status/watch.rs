@@ -83,7 +83,8 @@ fn last_events(context: &Context) -> Vec<String> {
     if !context.is_live() || context.arguments.value("--output-format") == Some("json") {
         return Vec::new();
     }
-    // Only root can read the events, and the status is still useful without them.
+    // Ignore a read error. Only root can read the events, and the status is still useful without
+    // them.
     let entries = context.session.recent_history(EVENTS).unwrap_or_default();
     entries.iter().map(ToString::to_string).collect()
 }
@@ -109,9 +110,9 @@ fn wait(context: &mut Context, interval: Duration) {
     let least = MIN_INTERVAL.min(interval);
     sleep(least);
     let rest = interval.saturating_sub(least);
-    let told =
+    let has_waited =
         context.is_live() && context.live().is_ok_and(|live| live.wait_for_event(rest).is_ok());
-    if !told {
+    if !has_waited {
         sleep(rest);
     }
 }

@@ -89,10 +89,10 @@ fn unfenced(context: &mut Context, attribute: &str) -> Cli<Vec<(String, String)>
     Ok(values.map(|one| (one.node, one.value)).collect())
 }
 
-/// Gives nodes access to the new disks, and returns the nodes that now have access.
+/// Gives nodes access to a fence device's new disks, and returns the nodes that now have access.
 ///
-/// The cluster later unfences a node skipped by `--skip-offline` and restarts its resources. A node
-/// that is down is unfenced when it starts.
+/// If a node is skipped because of `--skip-offline`, the cluster later unfences it and restarts its
+/// resources. A node that is down is unfenced when it starts.
 fn open(
     context: &mut Context,
     device: &pengine::FenceDevice,
@@ -110,8 +110,9 @@ fn open(
     context.call(|session| session.open_disks(disks, &requests, offline))
 }
 
-/// Adds the digests of the changed device to the attributes of `nodes`. The old digests are kept,
-/// because the configuration changes only afterwards.
+/// Adds the parameter digests of the fence device `id` in the CIB `changed` to the unfencing
+/// attributes of `nodes`. The old digests are kept, because the new configuration is pushed only
+/// afterwards.
 fn record_digests(context: &mut Context, changed: &Element, id: &str, nodes: &[String]) -> Cli {
     let (now, _) = clock::scheduler();
     let digests = pengine::unfencing_digests(changed, now, id);

@@ -31,7 +31,8 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     }
 }
 
-/// Parses a target: `node1`, `%node1`, `node%node1`, `regexp%db.*` or `attrib%rack=r1`.
+/// Parses the target of a fencing level: `node1`, `%node1`, `node%node1`, `regexp%db.*` or
+/// `attrib%rack=r1`.
 fn target(text: &str) -> Cli<Target> {
     match text.split_once('%') {
         None => Ok(Target::Node(text.to_owned())),
@@ -135,7 +136,7 @@ fn config(context: &mut Context, words: &[String]) -> Cli {
     Ok(())
 }
 
-/// Returns each level as `(heading, target in command-line syntax, index, devices, id)`.
+/// Returns each fencing level as `(heading, target in command-line syntax, index, devices, id)`.
 fn rows(levels: &Levels) -> Vec<(String, String, u64, &[String], &str)> {
     let nodes = levels.target_node.iter().map(|l| {
         let head = format!("Target (node): {}", l.target);

@@ -3,7 +3,8 @@
 
 use crate::usage::Row;
 
-/// One row per command, in the format described in [`crate::usage`].
+/// The help entries of the commands that work on the CIB, as
+/// `(top-level command, subcommand, arguments, description)`.
 #[rustfmt::skip]
 pub(crate) const COMMANDS: &[Row] = &[
     ("resource", "status", "[<id>] [node=<node>] [--hide-inactive] [--output-format=json|text]", "Show the state of resources"),

@@ -1,6 +1,6 @@
 //! Notes and examples for the help of individual commands.
 
-/// `(area, command, notes, examples)`.
+/// The extra help for one command: `(top-level command, subcommand, notes, example command lines)`.
 type Row = (&'static str, &'static str, &'static str, &'static [&'static str]);
 
 /// The notes and examples for the most common commands.

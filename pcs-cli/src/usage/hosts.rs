@@ -3,7 +3,8 @@
 
 use crate::usage::Row;
 
-/// One row per command, in the format described in [`crate::usage`].
+/// The help entries of the commands that work on hosts, as
+/// `(top-level command, subcommand, arguments, description)`.
 #[rustfmt::skip]
 pub(crate) const COMMANDS: &[Row] = &[
     ("cluster", "setup", "<name> (<node> [addr=<address>]...)... [transport <type> ...] [totem ...] [quorum ...] [--enable] [--start [--wait[=<n>]]] [--no-keys-sync] [--no-cluster-uuid] [--force]", "Make a cluster of hosts that are authenticated"),

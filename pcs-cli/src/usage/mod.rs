@@ -9,7 +9,7 @@ mod synopses;
 
 use pcs::options::nearest;
 
-/// `(area, command, arguments, description)`.
+/// The help entry of one command: `(top-level command, subcommand, arguments, description)`.
 pub(crate) type Row = (&'static str, &'static str, &'static str, &'static str);
 
 /// The top-level commands and their descriptions, in the order of the help.
@@ -60,8 +60,8 @@ pub(crate) const GLOBAL: [(&str, &str); 10] = [
     ("--version", "Print the version"),
 ];
 
-/// The top-level commands that use one `Usage:` heading for all their subcommands, with the
-/// arguments in that heading.
+/// The top-level commands whose subcommands all share one `Usage:` heading. Each is paired with the
+/// arguments that the heading shows.
 const SHARED_HEADINGS: [(&str, &str); 11] = [
     ("alert", "<command>"),
     ("booth", "<command>"),
@@ -90,7 +90,8 @@ fn rows(area: &str, command: &str) -> String {
     let is_it = |row: &&Row| {
         row.0 == area && (command.is_empty() || row.1 == command || is_below(row, command))
     };
-    // Omit a group's summary row, because its subcommands are listed individually.
+    // Omit an entry that only summarizes its subcommands, such as `resource group`, because they
+    // are listed individually.
     let is_group_summary = |row: &Row| {
         row.2.starts_with(|c: char| c.is_ascii_lowercase())
             && commands().any(|other| other.0 == area && is_below(other, row.1))
@@ -171,14 +172,16 @@ pub(crate) fn of(area: &str, command: &str) -> String {
     format!("\n{head}\n{text}")
 }
 
-/// Command groups whose usage is formatted like that of a single command.
+/// Commands that have subcommands, but whose usage message has the same heading as that of a
+/// command without any.
 const SINGLE_COMMAND_GROUPS: [(&str, &str); 3] =
     [("cluster", "config"), ("cluster", "uidgid"), ("stonith", "level")];
 
-/// Returns the usage for an invalid command line. `words` are the arguments after the top-level
-/// command.
+/// Returns the usage message for an invalid command line. `words` are the arguments after the
+/// top-level command `area`.
 ///
-/// If `words` is empty, lists all subcommands. If a subcommand is unknown, lists its group.
+/// If `words` is empty, lists all subcommands of `area`. If a subcommand is unknown, lists the
+/// valid ones in its place.
 pub(crate) fn of_words(area: &str, command: &str, words: &[String]) -> String {
     let is_whole = SHARED_HEADINGS.iter().any(|(name, _)| *name == area);
     if is_whole {
@@ -188,7 +191,8 @@ pub(crate) fn of_words(area: &str, command: &str, words: &[String]) -> String {
             .take_while(|command| !rows(area, command).is_empty())
             .last()
             .unwrap_or_default();
-        // `config` is the default subcommand, so show its whole group.
+        // Drop a trailing `config`, which is the default subcommand, so that its sibling
+        // subcommands are shown too.
         let known = known.strip_suffix("config").map_or(&*known, str::trim_end);
         return of(area, if known.len() >= command.len() { known } else { command });
     }
@@ -228,7 +232,8 @@ pub(crate) fn suggest(words: &[String]) -> Option<String> {
     for word in rest {
         let is_command = |row: &Row| row.0 == area && row.1 == known.join(" ");
         if !known.is_empty() && commands().any(is_command) {
-            // The command is complete, so the remaining words are its arguments.
+            // The words so far form a valid command, so the rest are its arguments and there is
+            // nothing to correct.
             return None;
         }
         let begun = commands().filter(|row| row.0 == area).filter_map(|row| {

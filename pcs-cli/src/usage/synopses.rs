@@ -3,7 +3,8 @@
 //! Scripts match the start of a usage message, so it must be identical. Options that only Systole
 //! has are appended.
 
-/// `(area, command, synopsis)`, in the order of the help.
+/// The synopsis of each command in the original pcs, as
+/// `(top-level command, subcommand, synopsis)`, in the order of the help.
 #[rustfmt::skip]
 pub(super) const SYNOPSES: &[(&str, &str, &str)] = &[
     ("constraint", "config", "[config] [--all] [--full] [--output-format text|cmd|json]"),

@@ -58,7 +58,7 @@ pub struct DeviceView {
     pub model: String,
     /// The model-specific options.
     pub model_options: Map<String, Json>,
-    /// The options common to all models.
+    /// The quorum device options that do not depend on its model, such as `timeout`.
     pub generic_options: Map<String, Json>,
     pub heuristics_options: Map<String, Json>,
 }

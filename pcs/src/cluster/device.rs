@@ -14,13 +14,13 @@ use crate::report::{Failed, Outcome, Report};
 pub struct DeviceRequest {
     /// The device model. Only `net` is known. Ignored by `update`.
     pub model: String,
-    /// The options common to all models.
+    /// The quorum device options that do not depend on its model, such as `timeout`.
     pub generic: Pairs,
     /// The model-specific options.
     pub options: Pairs,
     /// The heuristics options, or `None` if the `heuristics` keyword was not given.
     pub heuristics: Option<Pairs>,
-    /// `true` to turn forceable errors into warnings.
+    /// `true` if `--force` was given, which turns some validation errors into warnings.
     pub force: bool,
 }
 
@@ -65,7 +65,7 @@ const HEURISTICS: &[(&str, AllowedValues)] = &[
     ("timeout", AllowedValues::Positive),
 ];
 
-/// The term for model-specific options in messages.
+/// The phrase that error messages use for the model-specific options of a quorum device.
 const MODEL: &str = "quorum device model";
 
 /// The name prefix of heuristics options whose value is a command to run.
@@ -219,8 +219,8 @@ fn node_ids(document: &Document) -> Vec<String> {
         .collect()
 }
 
-/// Sets `votes` to 1 for the `ffsplit` algorithm. For `lms`, removes `votes` so that corosync's
-/// default applies.
+/// Sets the `votes` of a `net` quorum device to 1 for the `ffsplit` algorithm. For `lms`, removes
+/// `votes` so that corosync's default applies.
 fn set_votes(device: &mut Section, model: &str) {
     let algorithm =
         device.sections(model).next().and_then(|section| section.get("algorithm")).unwrap_or("");

@@ -57,7 +57,7 @@ pub fn add_node(document: &mut Document, node: &NewNode, reports: &mut Vec<Repor
     let taken: BTreeSet<u32> = known.iter().filter_map(|node| node.nodeid.parse().ok()).collect();
     let id = (1..).find(|id| !taken.contains(id)).unwrap_or(u32::MAX);
     let mut section = node_section(&NewNode { name: node.name.clone(), addresses: Vec::new() }, id);
-    // Link numbers may have gaps.
+    // Assign the addresses to the cluster's existing link numbers, which may have gaps.
     let mut placed = corosync_conf::Section::new("node");
     for (link, address) in links(document).into_iter().zip(&node.addresses) {
         placed.set(&format!("ring{link}_addr"), &**address);
@@ -107,7 +107,9 @@ pub fn rename_node(
     if !known.iter().any(|node| node.name == old) {
         reports.push(error(ClusterMessage::NodeNotFound { node: old.to_owned() }));
     }
-    if new.is_empty() || known.iter().any(|node| node.name == new) {
+    if new.is_empty() {
+        reports.push(error(ClusterMessage::Empty { what: "new node name".to_owned() }));
+    } else if known.iter().any(|node| node.name == new) {
         reports.push(error(ClusterMessage::NodeExists { node: new.to_owned() }));
     }
     fail_on_errors(reports)?;

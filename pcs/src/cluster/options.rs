@@ -17,13 +17,15 @@ pub(super) enum AllowedValues {
     OneOf(&'static [&'static str]),
     /// A non-negative integer.
     Natural,
-    /// A token timeout in milliseconds, which must not be too short.
+    /// The totem `token` timeout in milliseconds. A value that is too short causes a warning or an
+    /// error.
     Token,
     /// A positive integer.
     Positive,
     /// An integer in an inclusive range, with the range's description for error messages.
     Range(u64, u64, &'static str),
-    /// `0` or `1`. In the file, `0` is omitted and `1` is written as `yes`.
+    /// The value of the `broadcast` option, `0` or `1`. In corosync.conf, `0` is omitted and `1` is
+    /// written as `yes`.
     Broadcast,
     /// An IPv4 or IPv6 address.
     Address,
@@ -36,8 +38,8 @@ pub(super) enum AllowedValues {
 pub(super) struct OptionGroup {
     /// The name of the group in messages.
     pub(super) kind: &'static str,
-    /// The prefix that turns an option name into its key in the file, unless the name is in
-    /// `unprefixed`.
+    /// The prefix that is added to an option name to form its key in corosync.conf. The names in
+    /// `unprefixed` get no prefix.
     prefix: &'static str,
     unprefixed: &'static [&'static str],
     /// The option names in alphabetical order, with their allowed values.
@@ -179,7 +181,8 @@ impl OptionGroup {
         }
     }
 
-    /// Returns `true` if the value is deprecated.
+    /// Returns `true` if `value` is deprecated for the option `name`. Only the link option
+    /// `transport=sctp` is.
     fn is_deprecated(&self, name: &str, value: &str) -> bool {
         self.kind == "link" && name == "transport" && value == "sctp"
     }
@@ -329,11 +332,11 @@ mod tests {
 
     #[test]
     fn a_token_that_cannot_work_is_refused_and_a_risky_one_gets_a_warning() {
-        let said = |ms| texts(TOTEM, &[("token", ms)], true).concat();
-        assert!(said("149").starts_with("Error: a token of 149 ms cannot work"));
-        assert!(said("150").starts_with("Warning: a token of 150 ms is risky"));
-        assert!(said("999").starts_with("Warning: "));
-        assert_eq!([said("1000"), said("0")], ["", ""]);
+        let output = |ms| texts(TOTEM, &[("token", ms)], true).concat();
+        assert!(output("149").starts_with("Error: a token of 149 ms cannot work"));
+        assert!(output("150").starts_with("Warning: a token of 150 ms is risky"));
+        assert!(output("999").starts_with("Warning: "));
+        assert_eq!([output("1000"), output("0")], ["", ""]);
     }
 
     #[test]

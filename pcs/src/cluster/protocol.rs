@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::known_hosts::KnownHost;
 
-/// The name of the cookie that carries the token.
+/// The name of the HTTP cookie that carries the pcsd authentication token.
 pub const TOKEN_COOKIE: &str = "token";
 
 /// The cluster's administrative user, who has all permissions.
@@ -45,7 +45,7 @@ macro_rules! requests {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Right {
-    /// Authentication only.
+    /// No permission is needed beyond being authenticated.
     None,
     /// Permission to read the configuration and the status.
     Read,
@@ -60,7 +60,7 @@ pub enum Right {
 requests! {
     /// Exchanges a user name and password for a token.
     Auth = "auth" needs None;
-    /// Checks that the token is valid.
+    /// Checks that the client's authentication token is valid.
     CheckAuth = "check_auth" needs None;
     /// Checks whether the host can join a cluster.
     CheckHost = "check_host" needs Read;
@@ -120,11 +120,11 @@ requests! {
     ClusterStatus = "cluster_status_plaintext" needs Read;
     /// Returns the host's data for `pcs cluster report`, as base64. Systole extension.
     Report = "report" needs Full;
-    /// Returns the last scheduler input saved up to the Unix time in the field `until`. Systole
-    /// extension.
+    /// Returns the newest scheduler input file that was saved no later than the Unix time in the
+    /// field `until`. Systole extension.
     SchedulerInput = "scheduler_input" needs Full;
-    /// Returns a [`status::durations::Repetition`] for each recurring operation of the resource in
-    /// the field `resource`. Systole extension.
+    /// Returns run-time statistics, as a [`status::durations::Repetition`], for each recurring
+    /// operation of the resource named in the field `resource`. Systole extension.
     Repetitions = "repetitions" needs Read;
     /// Returns the host's time, its free disk space, and the agents from the field `agents` that
     /// are missing. Systole extension.
@@ -188,7 +188,7 @@ impl From<HostState> for HostStatus {
 pub struct HostFacts {
     /// The host's time, in milliseconds since the Unix epoch.
     pub time_ms: i64,
-    /// The free space of each file system that the cluster writes to.
+    /// The free space, in percent, of each file system that the cluster writes to.
     pub free_percent: BTreeMap<String, u8>,
     /// The requested agents that are not installed.
     pub missing_agents: Vec<String>,
@@ -196,7 +196,8 @@ pub struct HostFacts {
     #[serde(default)]
     pub sbd: Option<super::sbd_settings::SbdFacts>,
     /// A short digest of the cluster key, or an empty string if the key file cannot be read. `None`
-    /// if corosync.conf needs no key file, and from older versions.
+    /// if corosync.conf needs no key file, or if the host runs an older version that does not send
+    /// this field.
     #[serde(default)]
     pub key_digest: Option<String>,
     /// The recurring operations that have come close to their timeouts.
@@ -228,7 +229,8 @@ pub struct ServiceState {
     /// extension.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
-    /// The last failed start of the node daemon, for the service `corosync`. Systole extension.
+    /// The last failed start of Systole's node daemon, which replaces corosync. Set only for the
+    /// service `corosync`. Systole extension.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub start_failure: Option<status::start_failure::StartFailure>,
 }
@@ -240,7 +242,7 @@ pub struct JoinState {
     pub online: bool,
     /// `true` if the node is still joining.
     pub pending: bool,
-    /// The condition that the node is waiting for. Systole extension.
+    /// A description of what the node is waiting for before it can join. Systole extension.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub waiting_for: Option<String>,
 }
@@ -281,8 +283,9 @@ pub struct QuorumState {
     pub local: Option<String>,
     /// The votes of each member, by node name.
     pub members: BTreeMap<String, u32>,
-    /// `true` if, in a two-node cluster with `auto_tie_breaker`, the responding node keeps quorum
-    /// when the other node shuts down cleanly. Older versions lack this feature and omit the field.
+    /// `true` if the responding node would keep quorum after the other node of a two-node cluster
+    /// with `auto_tie_breaker` shuts down cleanly. Older versions lack this feature and omit the
+    /// field.
     #[serde(default)]
     pub takes_tie_breaker: bool,
 }
@@ -324,13 +327,14 @@ impl FileKind {
     }
 }
 
-/// One file in a [`Request::PutFile`] or [`Request::RemoveFile`]. The field `data_json` is a JSON
-/// object with these as values, under arbitrary keys.
+/// One file in a [`Request::PutFile`] or [`Request::RemoveFile`]. The request's field `data_json`
+/// is a JSON object that maps arbitrary keys to values of this type.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FileRequest {
     #[serde(rename = "type")]
     pub kind: FileKind,
-    /// The file's name, for kinds that have several files. Systole extension.
+    /// The file's name, if several files of this `kind` can exist, as for secrets. Systole
+    /// extension.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub name: String,
     /// The contents as base64. Empty for a removal.
@@ -339,11 +343,12 @@ pub struct FileRequest {
     /// `true` to overwrite an existing file with different contents.
     #[serde(default)]
     pub rewrite_existing: bool,
-    /// `true` if this corosync.conf creates a new cluster, whose members may start a new replicated
-    /// log. Systole extension.
+    /// `true` if the file is the corosync.conf of a newly created cluster. This allows the nodes to
+    /// start a new Raft log for the CIB instead of joining an existing one. Systole extension.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub birth: bool,
-    /// The initial CIB of a restored cluster. Used only with `birth`. Systole extension.
+    /// The initial CIB of a cluster that is restored from a backup. Used only if `birth` is set.
+    /// Systole extension.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub document: String,
 }

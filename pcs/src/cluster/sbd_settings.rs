@@ -49,7 +49,8 @@ pub const PAIR_LIMIT: &str = "with two nodes and sbd without a disk, a failure o
     (by default the one with the lower nodeid) also resets the other node, and nothing runs until both are back. \
     An orderly stop or reboot of either node is safe";
 
-/// The remedy for [`PAIR_LIMIT`].
+/// The advice that accompanies [`PAIR_LIMIT`], the warning about diskless SBD in a two-node
+/// cluster.
 pub const PAIR_REMEDY: &str = "add a third node, or use a shared disk: pcs stonith sbd enable device=DISK, and \
     pcs quorum update auto_tie_breaker=0";
 
@@ -69,7 +70,7 @@ pub struct SbdFacts {
     pub has_disks: bool,
     /// The path of the watchdog, if it has `nowayout` set and so cannot be switched off.
     pub nowayout_watchdog: Option<String>,
-    /// The configured settings that have no effect.
+    /// The settings in the sbd configuration that this daemon ignores.
     pub ignored: Vec<String>,
 }
 
@@ -187,7 +188,8 @@ fn check_options(options: &Pairs, force: bool, reports: &mut Vec<Report>) {
     let modes = ["always", "clean"];
     check("SBD_DELAY_START", &is_delay, delay, true);
     check("SBD_STARTMODE", &|value| modes.contains(&value), ValidValues::Choice(&modes), true);
-    // This error cannot be forced, because the daemon does not start without a watchdog timeout.
+    // Reject an invalid `SBD_WATCHDOG_TIMEOUT` even with `--force`, because the sbd daemon does not
+    // start without a valid one.
     let is_time = |value: &str| value.parse::<u32>().is_ok_and(|seconds| seconds > 0);
     check("SBD_WATCHDOG_TIMEOUT", &is_time, ValidValues::Words("a positive integer"), false);
     let is_action = |value: &str| TIMEOUT_ACTIONS.contains(&value);

@@ -43,8 +43,8 @@ pub struct Setup {
     pub crypto: Pairs,
     pub totem: Pairs,
     pub quorum: Pairs,
-    /// The node addresses that this host cannot resolve. The cluster nodes are assumed to fail on
-    /// them too.
+    /// The node addresses that this host cannot resolve. It is assumed that the cluster nodes
+    /// cannot resolve them either.
     pub unresolvable: BTreeSet<String>,
     /// The UUID that distinguishes clusters with the same name.
     pub uuid: Option<String>,
@@ -98,7 +98,8 @@ fn write(setup: &Setup, transport: &str) -> Document {
     totem.set("version", "2");
     totem.set("cluster_name", &*setup.name);
     totem.set("transport", transport);
-    // Use the same order as the original pcs, because scripts compare the file.
+    // Write the options in the same order as the original pcs, because scripts compare the
+    // generated corosync.conf.
     set_all(totem, TOTEM, &setup.totem);
     set_all(totem, transport_group(transport), &setup.transport_options);
     set_all(totem, COMPRESSION, &setup.compression);

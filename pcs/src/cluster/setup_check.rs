@@ -114,7 +114,8 @@ fn only_family(setup: &Setup, transport: &str) -> Option<&'static str> {
         Some("ipv4") => Some(IPV4),
         Some("ipv6") => Some(IPV6),
         Some("ipv4-6" | "ipv6-4") => None,
-        // This is corosync's default.
+        // Without `ip_version`, corosync allows only IPv4 for the `udp` transport, and both
+        // families otherwise.
         _ => (transport == "udp").then_some(IPV4),
     }
 }

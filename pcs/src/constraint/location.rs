@@ -49,7 +49,8 @@ impl Subject {
     }
 }
 
-/// Checks that the nodes exist. On a CIB file, only warns that the check is skipped.
+/// Checks that the named nodes exist in the cluster. When working on a CIB file (`-f`), only warns
+/// that the check is skipped.
 fn check_nodes(env: &mut Environment<'_>, nodes: &[&str], force: bool) -> Outcome {
     if !env.live {
         env.warn(Message::NodeValidationSkipped);

@@ -64,8 +64,8 @@ pub fn check_resource(env: &Environment<'_>, id: &str, force: bool) -> Outcome {
     }
 }
 
-/// Checks a resource for a rule, set or ticket constraint. Returns `false` if `id` is not a
-/// resource, for example if it is a tag.
+/// Checks that `id` can be used in a rule, set or ticket constraint, and reports a resource that is
+/// inside a clone or bundle. Returns `false` if `id` is not a resource, for example if it is a tag.
 pub(crate) fn check_in_set(env: &mut Environment<'_>, id: &str, force: bool) -> bool {
     if resource::find(&env.cib, id).is_none() {
         env.error(if ids::exists(&env.cib, id) {

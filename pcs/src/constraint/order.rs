@@ -94,7 +94,8 @@ pub fn add(
         .with("then", then.resource.as_str())
         .with("first-action", first_action)
         .with("then-action", then_action);
-    // The id and the actions have already been set above.
+    // Copy the remaining options to the constraint, except for the id and the actions, which are
+    // already set.
     let own = ["id", "first-action", "then-action"];
     for (name, value) in typed.iter().filter(|(name, _)| !own.contains(&name.as_str())) {
         constraint.set(name, schema_value(name, value));

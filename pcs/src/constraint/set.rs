@@ -33,7 +33,7 @@ pub(crate) fn check(env: &mut Environment<'_>, sets: &[SetArguments], force: boo
     }
 }
 
-/// Checks the options of sets.
+/// Validates the options of a constraint's resource sets, such as `sequential` and `role`.
 pub(crate) fn check_options(env: &mut Environment<'_>, sets: &[SetArguments]) {
     for set in sets {
         env.check_names(set.options.iter().map(|(name, _)| name.as_str()), &OPTIONS, "set", None);
@@ -57,7 +57,8 @@ pub(crate) fn check_options(env: &mut Environment<'_>, sets: &[SetArguments]) {
     }
 }
 
-/// The number of resources whose names contribute to a generated id.
+/// The number of resources whose names are used in the generated id of a constraint with resource
+/// sets.
 const NAMED_MAX: usize = 3;
 
 /// Generates a constraint id from the first and last letter of each of the first few resources.
@@ -120,7 +121,8 @@ pub(crate) fn check_duplicates(
     env.forceable(Message::DuplicateConstraint { several: duplicates.len() > 1 }, force);
 }
 
-/// Returns `true` if a constraint has exactly these sets.
+/// Returns `true` if a constraint's resource sets contain exactly the same resources as `sets`, in
+/// the same order.
 pub(crate) fn same_sets(constraint: &Element, sets: &[SetArguments]) -> bool {
     let theirs: Vec<Vec<&str>> = constraint
         .children_named("resource_set")

@@ -111,7 +111,7 @@ pub struct OrderAttributes {
     pub symmetrical: Option<bool>,
     /// `true` if all instances of a cloned first resource must be active.
     pub require_all: Option<bool>,
-    /// The legacy alternative to `kind`.
+    /// The constraint's `score`, a legacy alternative to `kind`.
     pub score: Option<String>,
     /// `Mandatory`, `Optional` or `Serialize`.
     pub kind: Option<String>,
@@ -382,7 +382,7 @@ fn joined(words: impl IntoIterator<Item = Option<String>>) -> String {
     words.into_iter().flatten().collect::<Vec<_>>().join(" ")
 }
 
-/// Returns `head`, followed by `words` on an indented line unless it is empty.
+/// Returns the line `head`, followed by an indented line with `words` if `words` is not empty.
 fn head_and_words(head: String, words: &str) -> Vec<String> {
     let mut lines = vec![head];
     if !words.is_empty() {

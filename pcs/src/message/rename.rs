@@ -1,8 +1,8 @@
-//! The messages of a node rename.
+//! The messages about renaming a node.
 
 use serde::Serialize;
 
-/// The messages of a node rename.
+/// An error, warning or note from renaming a node in the configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, thiserror::Error)]
 #[serde(tag = "code", content = "payload", rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum RenameMessage {

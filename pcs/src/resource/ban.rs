@@ -157,7 +157,7 @@ pub fn prefer(env: &mut Environment<'_>, request: &Request<'_>, active: &[String
     let Some(node) = request.node else {
         return add_ban(env, request, active);
     };
-    // An existing ban on the node would override the preference.
+    // Remove any existing ban on the node, because it would override the preference.
     remove(env, request.resource, Some(node), true);
     put(env, request.preference_constraint(node));
     report_expiry(env, request);
@@ -251,7 +251,7 @@ fn put(env: &mut Environment<'_>, constraint: Element) {
     constraints.push(constraint);
 }
 
-/// Returns the node that the constraint of a ban or a move applies to.
+/// Returns the node named in a constraint that was created by a ban or a move.
 pub fn node_of(constraint: &Element) -> Option<&str> {
     constraint.get("node").or_else(|| {
         constraint.descendants().find(|e| e.get("attribute") == Some("#uname"))?.get("value")

@@ -53,8 +53,8 @@ fn is_port(text: &str) -> bool {
     text.parse::<u16>().is_ok_and(|port| port > 0)
 }
 
-/// The meaning of an empty option value: it is invalid for a new element, and removes the option
-/// from an existing one.
+/// Whether an element is being created or changed. An empty option value is invalid for a new
+/// element, and removes the option from an existing one.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum EditMode {
     New,
@@ -352,7 +352,8 @@ pub fn update(env: &mut Environment<'_>, id: &str, request: &Request, force: boo
             part.retain_children(|m| !m.id().is_some_and(|id| gone.iter().any(|g| g == id)));
         }
     }
-    // Store the removals first, so that the freed ids can be reused.
+    // Write the bundle without the removed mappings to the CIB first, so that their ids can be
+    // reused.
     if let Some(element) = find_mut(&mut env.cib, id) {
         *element = changed.clone();
     }
@@ -374,7 +375,7 @@ pub fn reset(env: &mut Environment<'_>, id: &str, request: &Request, force: bool
         }
         *part = empty;
     }
-    // Store the removals first, so that the freed ids can be reused.
+    // Write the emptied bundle to the CIB first, so that the ids of its old mappings can be reused.
     if let Some(element) = find_mut(&mut env.cib, id) {
         *element = bundle.clone();
     }

@@ -106,7 +106,7 @@ pub fn clone(
 /// The clone options that require support from the agent.
 const OCF_ONLY_OPTIONS: [&str; 2] = ["globally-unique", "promotable"];
 
-/// The resource to name in an error about an incompatible agent.
+/// The primitive and group to name in an error about an agent that does not support a clone option.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Member<'a> {
     /// The id of the primitive, or `None` if it is still being created.

@@ -32,7 +32,7 @@ pub struct Request {
     pub no_advised_operations: bool,
     /// `true` if a failed validation by the agent is an error rather than a warning.
     pub agent_validation: bool,
-    /// `true` to turn forceable errors into warnings.
+    /// `true` to turn errors that `--force` can override into warnings.
     pub force: bool,
 }
 
@@ -101,7 +101,7 @@ pub(crate) fn create_remote(
     }
     env.check_operations(&request.operations, metadata.as_ref(), request.force);
     if let Some(metadata) = &mut metadata {
-        // The address is a separate argument, so `server` is not a valid option here.
+        // Reject the `server` option, because the address is given as a separate argument.
         metadata.parameters.retain(|parameter| parameter.name != "server");
         if nvset::get(&request.parameters, "server").is_some() {
             let known: Vec<&str> = metadata.parameters.iter().map(|p| p.name.as_str()).collect();
@@ -315,8 +315,8 @@ pub(crate) fn check_deprecated(
     }
 }
 
-/// Reports unique parameters whose values another resource of the same agent already has. In a
-/// unique group, at least one value must differ.
+/// Reports parameters that the agent declares unique if another resource of the same agent already
+/// has their values. If several parameters form a `unique-group`, at least one value must differ.
 ///
 /// `given` holds the parameters being set, and `all` holds the resulting parameters of the
 /// resource.

@@ -44,12 +44,12 @@ pub fn check_place(env: &mut Environment<'_>, group: &str, place: &InsertPositio
 
 /// Finds the configuration element with this id.
 fn existing<'a>(cib: &'a Element, id: &str) -> Option<&'a Element> {
-    // The `id` of an ACL user is a user name, not an element id.
+    // Exclude ACL users, whose `id` is a user name and not an element id.
     let found = cib.child("configuration").and_then(|configuration| configuration.find_id(id));
     found.filter(|element| element.name() != "acl_target")
 }
 
-/// Checks that the neighbour named by `place` exists in the CIB.
+/// Checks that the resource next to which `place` inserts exists in the CIB.
 pub(super) fn check_adjacent(env: &mut Environment<'_>, place: &InsertPosition) -> bool {
     let missing = place.adjacent().filter(|adjacent| existing(&env.cib, adjacent).is_none());
     if let Some(adjacent) = missing {
@@ -82,7 +82,8 @@ fn check_inside(
             env.error(Message::IdOfOtherKind { id: group.into(), expected: vec!["group".into()] });
             return false;
         }
-        // The id is the name of a guest node, which has no element of its own.
+        // Reject an id that is in use without having an element, which is the case for a guest
+        // node's name.
         None if ids::exists(&env.cib, group) => {
             env.error(Message::IdOfOtherKind { id: group.into(), expected: vec!["group".into()] });
             return false;
@@ -178,8 +179,8 @@ pub fn add(
     Ok(())
 }
 
-/// Reports an error if the move would empty a group while a constraint or permission refers to that
-/// group or its clone.
+/// Reports an error if moving the resources in `added` to `target` would empty another group while
+/// a constraint or ACL permission refers to that group or its clone.
 fn check_emptied_groups(env: &mut Environment<'_>, target: &str, added: &[&str]) {
     let mut source_groups: Vec<(&Element, Vec<String>)> = Vec::new();
     for id in added {

@@ -112,13 +112,13 @@ pub fn near(cib: &Element, id: &str) -> Option<String> {
     })
 }
 
-/// Returns `true` for Systole's own agents, whose validation fails only if the resource could not
-/// start.
+/// Returns `true` for Systole's own agents. These agents reject parameters only if the resource
+/// would be unable to start with them.
 fn is_systole_agent(agent: &AgentName) -> bool {
     agent.provider.as_deref() == Some("systole")
 }
 
-/// The state of the resource whose parameters an agent validates.
+/// Whether an agent validates the parameters of a new resource or of an existing one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ValidationSubject {
     /// A resource that is being created.
@@ -139,8 +139,9 @@ impl Environment<'_> {
         found
     }
 
-    /// Reports the result of an agent's validation. With `strict`, a failure is a forceable error,
-    /// and otherwise a warning. Systole's own agents are usually treated as strict.
+    /// Reports the result of an agent's validation. With `strict`, a failure is an error that
+    /// `force` can override, and otherwise a warning. Systole's own agents are usually treated as
+    /// strict.
     pub(crate) fn report_validation(
         &mut self,
         subject: ValidationSubject,
@@ -157,8 +158,9 @@ impl Environment<'_> {
         let message = Message::AgentValidation { agent: agent.to_string(), output };
         let strict = match is_systole_agent(agent) {
             true if is_installed => true,
-            // Missing software on this host is not always an error: a CIB file may be for other
-            // hosts, and an existing resource may run on other nodes.
+            // If this host lacks the agent's software, be strict only for a new resource, and only
+            // on request or on a live cluster. A CIB file may be for other hosts, and an existing
+            // resource may run on other nodes.
             true => subject == ValidationSubject::New && (strict || self.live),
             false => strict,
         };
@@ -178,7 +180,8 @@ impl Environment<'_> {
         agent: &AgentName,
         parameters: &[(String, String)],
     ) -> Option<Validation> {
-        // The cluster implements remote connections itself, so their agent provides only metadata.
+        // Discard the result for `ocf:pacemaker:remote`. The cluster implements remote connections
+        // itself, so that agent provides only metadata.
         self.agents.validate(agent, parameters).filter(|_| !agent.is_remote())
     }
 }

@@ -67,7 +67,7 @@ fn unit<'a>(cib: &Element, explanation: &'a Explanation) -> Option<&'a str> {
         match find(cib, holder) {
             Some(element) if element.name() == "group" || is_clone(element) => unit = holder,
             Some(_) => return None,
-            // An instance of a cloned group has no element in the configuration.
+            // Skip an instance of a cloned group, which has no element in the configuration.
             None => {}
         }
     }

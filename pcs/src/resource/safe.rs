@@ -20,8 +20,8 @@ fn family(cib: &Element, ids: &[String]) -> BTreeSet<String> {
         .collect()
 }
 
-/// Returns the other resources that disabling would affect. If `strict` is `false`, only stops,
-/// demotions and fencing count.
+/// Returns the other resources that the predicted actions in `stage` affect when the resources in
+/// `disabled` are disabled. If `strict` is `false`, only stops, demotions and fencing count.
 pub fn affected(cib: &Element, disabled: &[String], stage: &Stage, strict: bool) -> Vec<String> {
     let family = family(cib, disabled);
     let known: BTreeSet<&str> = super::all_ids(cib).into_iter().collect();

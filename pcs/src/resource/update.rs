@@ -27,7 +27,7 @@ pub struct Request {
     pub operations: Vec<Pairs>,
     /// `true` if a failed validation by the agent is an error rather than a warning.
     pub agent_validation: bool,
-    /// `true` to turn forceable errors into warnings.
+    /// `true` to turn errors that `--force` can override into warnings.
     pub force: bool,
 }
 
@@ -78,7 +78,7 @@ pub fn update(env: &mut Environment<'_>, request: &Request) -> Outcome {
             Some(word) if word.contains('=') => {
                 return Err(Failed::because(Message::NotAnAction { word: word.into() }));
             }
-            // An operation without options changes nothing.
+            // Skip an operation that has only a name, because it changes nothing.
             _ if operation.len() < 2 => continue,
             _ => {}
         }
@@ -122,7 +122,8 @@ fn check_parameters(
         Some(former) if super::rejects_parameters(agent, &former) => {
             return env.warn(Message::MisconfiguredBefore { output: former.output });
         }
-        // Reuse the result, because running the agent is the slowest part of the command.
+        // If the parameters are unchanged, reuse the first validation result, because running the
+        // agent is the slowest part of the command.
         former if after == before => former,
         Some(_) | None => env.validation(agent, &after),
     };
@@ -184,8 +185,8 @@ fn replace_operation(env: &mut Environment<'_>, id: &str, typed: &Pairs, force: 
     Ok(())
 }
 
-/// Builds an operation for an existing resource. The `OCF_CHECK_LEVEL` elements get different ids
-/// than in a new resource.
+/// Builds an operation for an existing resource. The elements that hold `OCF_CHECK_LEVEL` get
+/// different ids than they would when a new resource is created.
 fn build_operation(cib: &Element, id: &str, operation: &Pairs) -> Element {
     let mut new = operations::build(cib, id, operation, &mut Vec::new());
     let own_id = new.id().unwrap_or_default().to_owned();
@@ -200,7 +201,8 @@ fn build_operation(cib: &Element, id: &str, operation: &Pairs) -> Element {
     new
 }
 
-/// Rejects an operation id that is malformed, or in use by anything but the `replaced` operation.
+/// Returns an error if the operation's id is malformed or already in use. The id of the `replaced`
+/// operation may be reused.
 fn check_operation_id(env: &Environment<'_>, operation: &Pairs, replaced: Option<&str>) -> Outcome {
     let Some(id) = nvset::get(operation, "id").filter(|id| replaced != Some(id)) else {
         return Ok(());
@@ -535,9 +537,9 @@ mod tests {
             let host = Host { is_installed, asked: 0.into() };
             let mut env = Environment::new(cib::parse(DOCUMENT).unwrap(), &host, true);
             update(&mut env, &request).unwrap();
-            let said = format!("{:?}", env.reports);
-            assert_eq!(said.contains("MisconfiguredBefore"), is_installed, "{said}");
-            assert!(said.contains("\"no\""), "{said}");
+            let output = format!("{:?}", env.reports);
+            assert_eq!(output.contains("MisconfiguredBefore"), is_installed, "{output}");
+            assert!(output.contains("\"no\""), "{output}");
         }
     }
 }

@@ -8,7 +8,7 @@ pub const AGENTS: [&str; 2] = ["fence_scsi", "fence_mpath"];
 /// The parameter that holds the comma-separated list of disks.
 pub const PARAMETER: &str = "devices";
 
-/// A requested change to a device's disks.
+/// A requested change to the list of shared disks that a fence device controls.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DiskChange {
     set: Vec<String>,
@@ -16,7 +16,7 @@ pub struct DiskChange {
     remove: Vec<String>,
 }
 
-/// The disks of a device after a change.
+/// The shared disks of a fence device after a change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UpdatedDisks {
     /// The complete list of disks.

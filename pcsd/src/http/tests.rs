@@ -183,7 +183,7 @@ async fn known_hosts_are_kept_and_forgotten() {
     assert_eq!(host.ask(Some(0), "", "known_hosts_change", &change(add)).await.0, 200);
     let text = store::read_text(&host.paths.pcsd_known_hosts()).unwrap().unwrap();
     assert!(text.contains("\"n1\""), "{text}");
-    // Both forms are accepted: a list, and the object that third-party clients send.
+    // The hosts to remove can be given as a list, or as the object that third-party clients send.
     for remove in [r#"{"known_hosts_remove":["n1"]}"#, r#"{"known_hosts_remove":{"n1":{}}}"#] {
         assert_eq!(host.ask(Some(0), "", "known_hosts_change", &change(add)).await.0, 200);
         assert_eq!(host.ask(Some(0), "", "known_hosts_change", &change(remove)).await.0, 200);

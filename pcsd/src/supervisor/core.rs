@@ -91,9 +91,10 @@ pub(crate) enum Event {
     Stopping(Daemon),
     /// The daemon exited. Includes the last line of its log, if there is one.
     Ended(Daemon, ProcessExit, Option<String>),
-    /// The result of the leave request to the node daemon.
+    /// The node daemon has answered the request to stop its resources and leave the cluster, or
+    /// that request has failed.
     LeaveAnswered(Result<(), String>),
-    /// A deadline may have passed.
+    /// A timer event, on which the supervisor checks its restart, kill and startup deadlines.
     Tick,
 }
 
@@ -142,7 +143,7 @@ enum Phase {
     Up,
     /// Crashed too often, and will be restarted at `until`.
     BackingOff { until: Monotonic },
-    /// Signalled to exit, and will be killed at `kill_at`.
+    /// The daemon was signalled to exit. It is killed at `kill_at` if it is still running.
     Ending { kill_at: Monotonic },
     /// Exited with an error that a restart cannot fix.
     GaveUp,
@@ -411,14 +412,16 @@ impl Core {
             Goal::Leaving => {
                 if daemon == Daemon::Executor && !self.forced && self.child(Daemon::Daemon).alive()
                 {
-                    // The node daemon needs the executor to stop the local resources.
+                    // Restart the executor, which has exited during a clean stop, because the node
+                    // daemon needs it to stop the local resources.
                     self.spawn(daemon, out);
                 } else {
                     self.finish_leaving(now, out);
                 }
             }
             Goal::Up if self.starting_until.is_some() && first_start => {
-                // The initial start failed, so stop the other daemon as well.
+                // This daemon exited before it became ready, so fail the start request and stop the
+                // other daemon as well.
                 self.starting_until = None;
                 self.goal = Goal::Down;
                 let other = daemon.other();

@@ -41,7 +41,7 @@ enum Input {
     LeaveAnswered(CommandResult),
 }
 
-/// The state of both daemons, for display.
+/// The state of the executor and the node daemon, for display.
 #[derive(Clone, Debug)]
 pub(crate) struct Status {
     /// The states of the executor and the node daemon, in that order.
@@ -181,8 +181,9 @@ impl Shell {
                 _ = daemon.readable() => self.read_notifications(Daemon::Daemon, daemon),
                 input = inputs.recv() => match input {
                     Some(input) => {
-                        // A daemon's last notifications must be handled before its exit, even if
-                        // tokio has not reported the socket as readable yet.
+                        // Read pending `sd_notify` messages first. A daemon's last messages must be
+                        // handled before its exit, even if tokio has not reported the socket as
+                        // readable yet.
                         self.drain_notifications();
                         self.input(input);
                     }
@@ -423,7 +424,8 @@ mod tests {
             let starter = supervisor.clone();
             let starting = tokio::spawn(async move { starter.start().await });
             host.wait_for(|host| host.pid(Daemon::Daemon).is_some()).await;
-            // Complete the initial start, because only later crashes cause a restart.
+            // Let the initial start complete first, because the supervisor restarts a daemon only
+            // if it crashes after that.
             let notify = std::os::unix::net::UnixDatagram::unbound().unwrap();
             for daemon in Daemon::ALL {
                 let path = host.paths.run_dir().join(format!("{}.notify", daemon.program()));

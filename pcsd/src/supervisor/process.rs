@@ -106,7 +106,8 @@ impl Process {
         let (pid, started): (u32, u64) = (pid.parse().ok()?, started.parse().ok()?);
         let id = Pid::from_raw(i32::try_from(pid).ok()?)?;
         let pidfd = pidfd_open(id, PidfdFlags::NONBLOCK).ok()?;
-        // Check only after opening the pidfd, in case the pid is reused in between.
+        // Verify the process's start time only after opening the pidfd. Otherwise the pid could be
+        // reused between the check and the open.
         if !is_alive(pid, started) {
             return None;
         }
@@ -132,7 +133,8 @@ pub(crate) fn watch_exit(
     name: &str,
     on_exit: impl FnOnce() + Send + 'static,
 ) -> io::Result<()> {
-    // A thread blocked in `poll` is cheap, and there are at most three of them.
+    // Wait on a dedicated thread. A thread blocked in `poll` is cheap, and at most three processes
+    // are watched.
     let watch = move || {
         let mut wanted = [PollFd::new(&process, PollFlags::IN)];
         while matches!(poll(&mut wanted, None), Err(Errno::INTR)) {}

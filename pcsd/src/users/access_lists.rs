@@ -22,7 +22,7 @@ pub(crate) fn stored_configuration(paths: &Paths) -> Result<Option<Element>, Req
 /// The CIB access required for a request that the node daemon does not check itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum RequiredAccess {
-    /// Any access is enough, because the response is filtered.
+    /// Any CIB access is enough, because the response lists only what the user may read.
     ReadSome,
     /// Full read access, because the response reveals the whole configuration.
     ReadAll,
@@ -50,8 +50,8 @@ pub(crate) struct Restriction {
 }
 
 impl Restriction {
-    /// Returns the restrictions on a user for a request, or `None` if there are none. ACLs also
-    /// apply while the cluster is stopped.
+    /// Returns the ACL restrictions that apply when `user` sends `request`, or `None` if there are
+    /// none. ACLs also apply while the cluster is stopped.
     pub(crate) async fn of(
         paths: &Paths,
         user: &str,
@@ -61,7 +61,8 @@ impl Restriction {
             return Ok(None);
         }
         let document = match node_daemon::section(&paths.node_socket(), "").await {
-            // A daemon that is starting has not read its configuration yet.
+            // Use the node daemon's CIB only if its epoch is above 0, because a daemon that is
+            // starting has not loaded it yet. Otherwise read the CIB from disk.
             Ok(document) if cib::Version::of(&document).epoch > 0 => Some(document),
             _ => stored_configuration(paths)?,
         };

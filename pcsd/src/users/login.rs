@@ -27,7 +27,8 @@ pub(crate) enum Login {
     Accepted,
     /// The user or the password is wrong.
     Refused,
-    /// The password was not checked, because the source must wait this long.
+    /// The password was not checked, because the client's address or local user has failed too
+    /// often and must wait this long.
     Throttled(Duration),
 }
 
@@ -35,8 +36,8 @@ pub(crate) enum Login {
 #[derive(Debug)]
 pub(crate) struct Logins {
     checks: Arc<Semaphore>,
-    /// One permit per source, so that parallel guesses can neither bypass the throttle nor occupy
-    /// all check slots.
+    /// A lock for each client address or local user, which allows it one login attempt at a time.
+    /// Parallel guesses can then neither bypass the rate limit nor occupy all of `checks`.
     turns: Mutex<BTreeMap<Source, Weak<Semaphore>>>,
     throttle: Mutex<Throttle>,
 }
@@ -65,7 +66,8 @@ impl Logins {
         turn
     }
 
-    /// Checks a user's password, unless the source has failed too often.
+    /// Checks a user's password, unless `source`, the client's address or local user, has failed
+    /// too often.
     pub(crate) async fn check(
         self: &Arc<Self>,
         paths: &Paths,
@@ -78,7 +80,8 @@ impl Logins {
         if let Some(wait) = wait {
             return Login::Throttled(wait);
         }
-        // Wait here, in the connection's task, so that the connection limit also bounds the queue.
+        // Wait for a free password check slot here, in the connection's task, so that the
+        // connection limit also bounds the number of waiting logins.
         let Ok(permit) = Arc::clone(&self.checks).acquire_owned().await else {
             return Login::Refused;
         };
@@ -100,7 +103,8 @@ impl Logins {
     }
 }
 
-/// Checks a password, first against the cluster password (for hacluster only) and then with PAM.
+/// Checks a password, first against the one set with `pcs pcsd passwd` (for hacluster only) and
+/// then with PAM.
 async fn verify_credentials(paths: &Paths, user: &str, password: &str) -> bool {
     if user.is_empty() || password.is_empty() {
         return false;
@@ -119,7 +123,7 @@ async fn verify_credentials(paths: &Paths, user: &str, password: &str) -> bool {
     }
     let member =
         user == SUPERUSER || accounts::groups_of(user).await.iter().any(|name| name == USERS_GROUP);
-    // Call PAM even for users outside the group, so that an attacker cannot discover which users
-    // are members.
+    // Call PAM even for users outside `USERS_GROUP`, so that an attacker cannot discover which
+    // users are members.
     pam::check(paths, user, password).await == Verdict::Yes && member
 }

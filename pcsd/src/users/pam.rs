@@ -13,7 +13,7 @@ use tokio::process::Command;
 
 use super::pam_library::{self, Refusal};
 
-/// The first argument of `systole pcsd` in the helper process.
+/// The subcommand of `systole pcsd` that runs the helper process for a PAM check.
 pub(crate) const HELPER_ARGUMENT: &str = "pam-check";
 
 /// The timeout for the helper process. PAM delays 2 to 4 s after a wrong password, and modules that
@@ -23,11 +23,11 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 /// The maximum combined size of the user name and password, in bytes.
 const INPUT_MAX: u64 = 4096;
 
-/// The helper's exit code if PAM rejects the login.
+/// The exit code of the PAM helper process if PAM rejects the login.
 const REFUSED: u8 = 1;
 const NO_PAM: u8 = 2;
 
-/// The helper's output if PAM accepts the login.
+/// The output of the PAM helper process if PAM accepts the login.
 const SUCCESS_OUTPUT: &[u8] = b"the password is right\n";
 
 /// The result of a PAM check.

@@ -1,4 +1,4 @@
-//! Rate-limits failed logins per source. Accounts are never locked.
+//! Rate-limits failed logins per client address or local user. Accounts are never locked.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -6,25 +6,28 @@ use std::hash::{BuildHasher as _, RandomState};
 use std::net::IpAddr;
 use std::time::{Duration, Instant};
 
-/// The number of failures after which a source is throttled.
+/// The number of failed logins after which a client address or local user must wait between
+/// attempts.
 const FREE_FAILURES: u32 = 5;
 
-/// The initial throttling delay, which doubles with each further failure.
+/// The initial wait between login attempts of a rate-limited client. It doubles with each further
+/// failure.
 const WAIT_MIN: Duration = Duration::from_secs(4);
 const WAIT_MAX: Duration = Duration::from_secs(60);
 
-/// The time without a new failure after which a source's count is reset. A successful login does
-/// not reset it, because a user could then guess other users' passwords without limit.
+/// The time without a new failed login after which a client's failure count is reset. A successful
+/// login does not reset it, because a user could then guess other users' passwords without limit.
 const FAILURE_EXPIRY: Duration = Duration::from_secs(15 * 60);
 
-/// The maximum number of sources that have their own counter.
+/// The maximum number of client addresses and local users that have their own counter of failed
+/// logins.
 const SOURCES_MAX: usize = 4096;
 
-/// The number of counters that sources beyond `SOURCES_MAX` share, grouped by network. Sharing
-/// ensures that a flood of addresses never evicts a counter.
+/// The number of failed-login counters that clients beyond `SOURCES_MAX` share, grouped by network.
+/// Sharing ensures that a flood of addresses never evicts a counter.
 const SHARED_MAX: u64 = 1024;
 
-/// The other end of a connection.
+/// The origin of a connection to pcsd: a remote address or a local user.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) enum Source {
     /// A host on the network.
@@ -76,7 +79,7 @@ impl Throttle {
         self.own.get(&source).or_else(|| self.shared.get(&self.shared_key(source))).copied()
     }
 
-    /// Returns the time until a source may try again, or `None` if it may try now.
+    /// Returns the time until `source` may try to log in again, or `None` if it may try now.
     pub(crate) fn wait(&self, source: Source, now: Instant) -> Option<Duration> {
         let failures = self.failures(source)?;
         let doublings = failures.count.checked_sub(FREE_FAILURES)?;

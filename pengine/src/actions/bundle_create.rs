@@ -6,10 +6,12 @@ use crate::basics::task;
 use crate::place::placing::Placed;
 use crate::state::action::{OrderingSide, relation::*};
 
-/// The priority of the pseudo-actions that mark a task as complete for all replicas.
+/// The priority of the pseudo-actions that mark a promote or demote as complete for all replicas of
+/// a bundle.
 const COMPLETION_PRIORITY: i32 = 1_000_000;
 
-/// Creates a bundle's actions and those of its parts.
+/// Creates the actions of a bundle and of its containers, IP addresses, remote connections and
+/// contained resource.
 pub(crate) fn create(planned: &mut Planned, rsc: ResourceIx) {
     let Some(bundle) = planned.cluster().bundle(rsc).cloned() else { return };
     for replica in &bundle.replicas {
@@ -31,7 +33,8 @@ pub(crate) fn create(planned: &mut Planned, rsc: ResourceIx) {
     }
 }
 
-/// Schedules probes of a bundle's parts on a node.
+/// Schedules probes on a node for each bundle replica's IP address, container, remote connection
+/// and contained resource.
 pub(crate) fn probe(planned: &mut Planned, rsc: ResourceIx, node: NodeIx) {
     let Some(bundle) = planned.cluster().bundle(rsc).cloned() else { return };
     for replica in &bundle.replicas {
@@ -43,8 +46,9 @@ pub(crate) fn probe(planned: &mut Planned, rsc: ResourceIx, node: NodeIx) {
         }
         let container = replica.container;
         if crate::actions::probe::probe(planned, container, node) && bundle.per_host == 1 {
-            // Probe before other replicas start on this node. A container already running here
-            // would exceed the per-host limit and occupy their ports.
+            // Order this container's probe before the start of any other replica on this node. If
+            // the container is already running here, such a start would exceed the per-host limit
+            // and conflict on ports.
             for other in bundle.containers().into_iter().filter(|other| *other != container) {
                 planned.placed.book.order_tasks(
                     (container, task::MONITOR),
@@ -56,7 +60,8 @@ pub(crate) fn probe(planned: &mut Planned, rsc: ResourceIx, node: NodeIx) {
         if let Some(remote) = replica.remote
             && crate::actions::probe::probe(planned, remote, node)
         {
-            // The node on which to probe the connection depends on where its container runs.
+            // Order the probe of the replica's remote connection after the start of its container,
+            // because the node on which to probe depends on where the container runs.
             let book = &mut planned.placed.book;
             if let Some(probe) = book.first_action(remote, task::MONITOR, Some(node)) {
                 let here = OrderingSide::Action(probe);

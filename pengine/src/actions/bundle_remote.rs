@@ -4,7 +4,8 @@ use crate::actions::planned::Planned;
 use crate::place::placing::Placed;
 use crate::state::host_address::{CheckKind, DeferredCheck};
 
-/// Runs the deferred checks for changed resource parameters.
+/// Checks for changed resource parameters in the history entries whose check had to wait until
+/// bundle containers were assigned to nodes.
 pub(crate) fn check_deferred(planned: &mut Planned) {
     let Placed { cluster, book, .. } = &mut planned.placed;
     for check in std::mem::take(&mut cluster.deferred_checks) {

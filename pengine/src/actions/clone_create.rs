@@ -5,10 +5,11 @@ use crate::basics::index::{ActionIx, ResourceIx};
 use crate::basics::task;
 use crate::place::placing::Placed;
 
-/// The priority of the pseudo-actions that mark a task as complete for all instances.
+/// The priority of the pseudo-actions that mark a start or stop as complete for all instances of a
+/// clone or bundle.
 const COMPLETION_PRIORITY: i32 = 1_000_000;
 
-/// A summary of the state and scheduled actions of one or more instances.
+/// A summary of the state and scheduled actions of one or more clone instances.
 #[derive(Clone, Copy, Debug, Default)]
 struct Activity {
     active: bool,
@@ -59,7 +60,8 @@ pub(crate) fn create_instance_actions(
     for done in [started, stopped] {
         book[done].priority = COMPLETION_PRIORITY;
     }
-    // Unless an instance restarts, the instances may all be moved by live migration.
+    // Mark the collective's stop as migratable unless an instance restarts, because all instances
+    // may then be moved by live migration.
     book[stop].migratable = !all.restarting;
     if cluster[collective].notify && cluster[collective].is_clone() {
         crate::actions::notify::announce_activity(planned, collective);
@@ -81,7 +83,8 @@ fn collect_activity(placed: &Placed, rsc: ResourceIx, found: &mut Activity) {
         let action = &placed.book[action];
         match action.task {
             task::START => found.starting |= action.runnable,
-            // A pseudo-action here is a stop that is implied by fencing.
+            // Count a stop that is runnable or is a pseudo-action. The latter is a stop implied by
+            // fencing.
             task::STOP => found.stopping |= action.pseudo || action.runnable,
             _ => {}
         }

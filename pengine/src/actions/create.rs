@@ -1,4 +1,5 @@
-//! Phase 4: creates the actions that take each resource from its current state to its target state.
+//! The scheduler phase after placement, which creates the actions that take each resource from its
+//! current state to its target state.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +15,8 @@ use crate::state::cluster::{Cluster, MultipleActive, Requires, Variant};
 use crate::state::flags_memo::FlagsMemo;
 use crate::state::propagation::Propagation;
 
-/// Creates all actions.
+/// Creates the probes, resource actions, fencing and shutdowns needed to reach the placement in
+/// `placed`.
 pub(crate) fn actions(placed: Placed) -> Planned {
     let mut planned = Planned {
         placed,
@@ -166,8 +168,9 @@ impl Planned {
         }
     }
 
-    /// Schedules a stop and a return to the current role. The actions are optional unless
-    /// `need_stop` or `need_promote` requires them.
+    /// Schedules the actions that take a resource down to stopped and back up to its current role.
+    /// They are optional unless `need_stop` requires all of them or `need_promote` requires the
+    /// promotion.
     fn restart(
         &mut self,
         rsc: ResourceIx,

@@ -181,8 +181,8 @@ fn order_stops(planned: &mut Planned, rsc: ResourceIx, fence: ActionIx) {
         if implied_after {
             let parent_stop = book.first_action(top, task::STOP, None);
             if !bundled {
-                // In a bundle this ordering would create a cycle, so only the stop of the top-level
-                // resource is ordered.
+                // Order the resource's stop after the fencing. In a bundle this would create a
+                // cycle, so there only the stop of the top-level resource is ordered.
                 book.order_actions(fence, stop, GUEST_ALLOWED);
             }
             if let Some(parent_stop) = parent_stop {

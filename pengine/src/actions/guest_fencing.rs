@@ -20,7 +20,8 @@ pub(crate) fn fence(planned: &mut Planned, node: NodeIx) {
     book[fence].runnable = true;
     match stop {
         Some(stop) if book[stop].pseudo => {
-            // The container's host is being fenced, which also stops the container and the guest.
+            // The container's stop is implied by the fencing of its host. Order the guest's fencing
+            // after the host's, which also stops the guest.
             if let Some(host) = book[stop].node {
                 let of_host = book.fencing(cluster, host, None, false, None, false);
                 let flags = UNRUNNABLE_FIRST_BLOCKS | FIRST_IMPLIES_THEN;

@@ -16,7 +16,8 @@ use crate::place::placing::Placed;
 use crate::state::action::relation::*;
 use crate::state::cluster::Cluster;
 
-/// The priority of post-notification actions, the same as for a clone's completion pseudo-actions.
+/// The priority of post-notification actions. It equals that of a clone's `running` and `stopped`
+/// pseudo-actions.
 const COMPLETION_PRIORITY: i32 = 1_000_000;
 
 /// A pair of pseudo-actions. Instances are notified after `begin` and before `done`.
@@ -26,7 +27,7 @@ struct NotifyBoundaries {
     done: ActionIx,
 }
 
-/// The notifications about one task of a clone.
+/// The pre- and post-notification pseudo-actions for one task of a clone, such as its start.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Notification {
     about: Task,
@@ -138,8 +139,8 @@ fn order_notifications(planned: &mut Planned, pairs: &[(Notification, Notificati
     }
 }
 
-/// Creates the notify actions of a clone's instances. Runs once it is known which actions are
-/// required.
+/// Creates the notify actions of a clone's instances. Must be called after orderings have
+/// determined which actions are required.
 pub(crate) fn complete(planned: &mut Planned, rsc: ResourceIx) {
     for notification in planned.notifications.remove(&rsc).unwrap_or_default() {
         let mut data = NotifyData::default();
@@ -229,7 +230,8 @@ impl NotifyData {
         for &action in placed.book.of_resource(rsc) {
             let action = &placed.book[action];
             let Some(node) = action.node.filter(|_| !action.optional) else { continue };
-            // A stop on an unclean node is reported even though it is not runnable.
+            // Include a stop on an unclean node in the notification, even though that stop is not
+            // runnable.
             let notified =
                 action.runnable || (action.task == task::STOP && placed.cluster[node].unclean);
             if !notified {
@@ -272,7 +274,7 @@ impl NotifyData {
         add("start", &mut self.start, true);
         add("demote", &mut self.demote, true);
         add("promote", &mut self.promote, true);
-        // Agents may also use the legacy role names.
+        // Also provide each list under its legacy role name, which agents may still use.
         for name in ["unpromoted", "slave"] {
             add(name, &mut self.unpromoted, true);
         }
@@ -327,7 +329,8 @@ fn notify_instances(
         }
         return;
     }
-    // The instance's own actions also receive the notification data.
+    // Add the notification data to the instance's required start, stop, promote and demote actions
+    // too.
     for action in placed.book.of_resource(rsc).to_vec() {
         let action = &mut placed.book[action];
         let notified =
@@ -361,7 +364,8 @@ fn notify_instances(
             }
         }
     }
-    // An instance whose own start is blocked is still notified about its siblings.
+    // Notify the instance about starts and promotions on its assigned node, even if its own start
+    // is blocked.
     if matches!(about, task::START | task::PROMOTE)
         && placed.cluster[rsc].next_role != Role::Stopped
         && let Some(node) = placed.homes[rsc.position()].node
@@ -431,7 +435,8 @@ fn notify_instance(
     let key = Key::once(task::notification(word("notify_type"), word("notify_operation")));
     let notified = book.action(cluster, rsc, key, task, Some(node), optional);
     for (name, value) in meta.iter() {
-        // The instance's own operation settings take precedence.
+        // Copy the meta-attributes of the clone's notification pseudo-action, without overwriting
+        // those of the instance's own operation.
         book[notified].meta.insert_missing(name.to_owned(), value.to_owned());
     }
     book[notified].meta.extend(keys);

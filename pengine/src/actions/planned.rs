@@ -13,8 +13,8 @@ use crate::state::propagation::Propagation;
 #[derive(Debug)]
 pub(crate) struct Planned {
     pub(crate) placed: Placed,
-    /// The notifications of each clone for which the instances' notify actions have not been
-    /// created yet.
+    /// The pending notifications of each clone. A notification is pending until the notify actions
+    /// of the clone's instances have been created.
     pub(crate) notifications: BTreeMap<ResourceIx, Vec<Notification>>,
     pub(crate) propagation: Propagation,
     pub(crate) flags_memo: FlagsMemo,

@@ -71,8 +71,8 @@ fn probe_clone(planned: &mut Planned, rsc: ResourceIx, node: NodeIx) {
         planned.placed.scores.set(rsc, node, crate::state::ledger::Cell::ABSENT);
         return;
     }
-    // Sort only here. A clone that is not probed on any node keeps its instances, and their actions
-    // in the graph, in promotion order.
+    // Sort the instances by number. This is not done earlier, because a clone that is not probed on
+    // any node must keep its instances, and their actions in the graph, in promotion order.
     let cluster = &mut planned.placed.cluster;
     let mut instances = std::mem::take(&mut cluster[rsc].children);
     crate::place::instances::sort_by_number(cluster, &mut instances);
@@ -133,7 +133,8 @@ fn needed(planned: &mut Planned, rsc: ResourceIx, node: NodeIx) -> bool {
             return false;
         }
         if will_stop(planned, guest, node) {
-            // Skip the probe. The guest is stopping, so nothing is active in it if it restarts.
+            // Skip the probe, and start the resource only after the guest node has stopped. Nothing
+            // is active in a guest that has just restarted.
             let book = &mut planned.placed.book;
             book.order_tasks((guest, task::STOP), (top, task::START), ORDERED);
             return false;
@@ -176,7 +177,8 @@ fn create(planned: &mut Planned, rsc: ResourceIx, node: NodeIx) {
     let top = cluster.uppermost(rsc, false);
     let top = if cluster[top].is_clone() { top } else { rsc };
     let here = OrderingSide::Action(probe);
-    // An unrunnable probe must not force a resource that is already active to stop.
+    // Let an unrunnable probe block the start only if the resource is inactive. Otherwise it would
+    // force an active resource to stop.
     let blocks = !book[probe].runnable && cluster[top].running_on.is_empty();
     let flags = if blocks { ORDERED | UNRUNNABLE_FIRST_BLOCKS } else { ORDERED };
     book.order(here, OrderingSide::of(top, task::START), flags);

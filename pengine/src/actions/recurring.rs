@@ -19,7 +19,8 @@ struct Recurring {
     role: Option<Role>,
 }
 
-/// Operation names that are never scheduled as recurring, although they have no built-in task.
+/// Operation names that are never scheduled as recurring operations, even if they are configured
+/// with an interval.
 const NEVER_REPEATED: [&str; 2] = ["", "meta-data"];
 
 /// Creates a resource's recurring operations.
@@ -41,8 +42,8 @@ pub(crate) fn create(planned: &mut Planned, rsc: ResourceIx) {
     let operations = operation::entries(cluster, rsc).into_iter();
     let operations: Vec<_> = operations.filter_map(|op| Some((read(&op)?, op))).collect();
     for (recurring, op) in &operations {
-        // Results identify an operation only by its key. If two operations share a key, their
-        // results are indistinguishable, so neither runs.
+        // Skip operations that have the same name and interval as another one, because their
+        // results would be indistinguishable.
         let ambiguous =
             operations.iter().filter(|(other, _)| other.key == recurring.key).count() > 1;
         if ambiguous || operation::disabled(op) {

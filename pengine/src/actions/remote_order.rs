@@ -25,7 +25,8 @@ enum ConnectionState {
     Failed,
 }
 
-/// Orders all actions on remote nodes, starting with the most recently created.
+/// Orders every action on a remote or guest node relative to that node's connection resource. The
+/// most recently created action is handled first.
 pub(crate) fn all(planned: &mut Planned) {
     if planned.cluster().nodes.iter().all(|node| !node.remote) {
         return;
@@ -111,7 +112,8 @@ fn on_guest(
             after_start(book, connection, action, 0);
         }
         task::STOP | task::DEMOTE | task::MIGRATE_TO | task::MIGRATE_FROM => {
-            // A failed container needs no ordering, because stopping it stops everything inside.
+            // Run the action before the connection stops. This is unnecessary if the container has
+            // failed, because stopping it stops everything inside.
             if !container_failed {
                 before_stop(book, action, connection, 0);
             }
@@ -150,8 +152,9 @@ fn on_remote(planned: &mut Planned, action: ActionIx, node: NodeIx, connection: 
             }
         },
         task::DEMOTE => {
-            // A stopping connection needs no ordering here. It waits for the resource's stop, which
-            // follows the demote.
+            // Order the demote after the connection's start if the connection may still be started.
+            // A stopping connection needs no ordering, because it waits for the resource's stop,
+            // which follows the demote.
             if matches!(state, ConnectionState::Resting | ConnectionState::Unknown) {
                 after_start(book, connection, action, 0);
             }

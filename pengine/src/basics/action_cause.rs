@@ -4,7 +4,8 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// The cause of an action or of its being blocked. Its text is that of the transition summary.
+/// The reason why an action is scheduled or blocked. It displays as the text used in the transition
+/// summary.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum ActionCause {
@@ -17,7 +18,7 @@ pub enum ActionCause {
     NoQuorum,
     /// There is no quorum, and `no-quorum-policy` is `freeze`.
     QuorumFreeze,
-    /// An ordering with another action requires this one.
+    /// This action is required because it is ordered with another required action.
     Required(OtherAction),
     /// An action that must come first cannot run.
     Unrunnable(OtherAction),
@@ -27,7 +28,7 @@ pub enum ActionCause {
     Colocation {
         with: String,
     },
-    /// The reason for a fencing or for clearing a fail count.
+    /// A free-text reason, used for fencing and for clearing a fail count.
     Other {
         text: String,
     },

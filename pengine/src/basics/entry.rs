@@ -105,7 +105,8 @@ impl Entry {
 
     /// Returns the entry's `on_node` attribute.
     fn node(&self) -> Option<&str> {
-        // Few entries have the attribute, and looking up a missing attribute scans all the others.
+        // Check the cached flag first. Few entries have the attribute, and looking up a missing
+        // attribute scans all the others.
         self.names_node.then(|| self.xml.get("on_node")).flatten()
     }
 
@@ -114,8 +115,8 @@ impl Entry {
         parse_key(self.xml.get("transition-magic")?.split_once(';')?.1)
     }
 
-    /// Returns the execution status as recorded in the CIB, even if the `status` field has been
-    /// remapped.
+    /// Returns the `op-status` recorded in the CIB. It can differ from the `status` field, which
+    /// the scheduler may have changed while interpreting the result.
     pub(crate) fn recorded_status(&self) -> i32 {
         let recorded = self.xml.get("op-status").and_then(values::number);
         recorded.and_then(|n| i32::try_from(n).ok()).unwrap_or(self.status)
@@ -167,8 +168,8 @@ pub(crate) fn compare(a: &Entry, b: &Entry, same_node: bool) -> Ordering {
         return Ordering::Equal;
     };
     if a_controller != b_controller || a_key.transition == b_key.transition {
-        // A pending operation does not outlive its controller, so the completed entry is the older
-        // one.
+        // Treat a pending entry (call id -1) as newer than a completed one, because a pending
+        // operation does not outlive the controller that started it.
         if b_call == -1 {
             Ordering::Less
         } else if a_call == -1 {

@@ -55,7 +55,8 @@ impl Pairs {
     }
 
     fn put(&mut self, at: usize, name: String, value: String) {
-        // Many maps hold only one pair, and `Vec` would allocate room for four by default.
+        // Grow a full vector to 1, 2, 4, ... pairs. Many maps hold only one pair, and by default
+        // `Vec` would allocate room for four.
         if self.0.len() == self.0.capacity() {
             self.0.reserve_exact(self.0.len().max(1));
         }

@@ -8,7 +8,7 @@ use crate::basics::action_cause::ActionCause;
 /// The severity of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Level {
-    /// The plan cannot match the intent of the configuration.
+    /// An error that prevents the scheduler from doing what the configuration asks for.
     Error,
     /// A problem that needs attention.
     Warning,
@@ -35,7 +35,7 @@ pub struct PlannedAction {
     pub subject: String,
     /// The nodes and roles, as printed in parentheses.
     pub details: String,
-    /// The node on which the resource is currently active and which it leaves.
+    /// The node that the resource is currently active on and will leave.
     #[serde(default)]
     pub source: Option<String>,
     /// The node on which the resource will run.
@@ -49,7 +49,7 @@ pub struct PlannedAction {
     pub next_role: Option<String>,
     /// The reason for the action, as printed in the summary.
     pub reason: Option<String>,
-    /// The reason as data.
+    /// The reason for the action, in structured form.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cause: Option<ActionCause>,
     /// `true` if the action cannot be executed.
@@ -65,7 +65,8 @@ pub struct Report {
     pub actions: Vec<PlannedAction>,
     /// The scheduler's messages, in the order in which they were produced.
     pub messages: Vec<Message>,
-    /// The time at which the plan may change without a CIB change, in seconds since the epoch.
+    /// The time at which the scheduler must run again even if the CIB has not changed, in seconds
+    /// since the epoch.
     pub recheck_by: Option<i64>,
     /// The number of disabled resource instances.
     pub disabled: usize,
@@ -85,7 +86,7 @@ impl Report {
     }
 }
 
-/// The amount of the graph to include in the Graphviz output.
+/// Selects the actions to include in the Graphviz output.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Dot {
     /// No Graphviz output.
@@ -108,17 +109,17 @@ pub struct Options {
     pub now_offset: Option<i64>,
     /// The transition number. Defaults to 1.
     pub transition: Option<u64>,
-    /// `true` to produce the scores listing.
+    /// `true` to list the resources' scores on each node, like `crm_simulate --show-scores`.
     pub scores: bool,
-    /// `true` to produce the utilization listing.
+    /// `true` to list node capacities and resource usage, like `crm_simulate --show-utilization`.
     pub utilization: bool,
-    /// The amount of Graphviz output to produce.
+    /// The actions to include in the Graphviz output.
     pub dot: Dot,
-    /// `true` if the caller chose the time explicitly (`-t`), in which case the CIB's
-    /// `execution-date` is ignored.
+    /// `true` if the caller chose the time for which to schedule (`crm_simulate -t`). The CIB's
+    /// `execution-date` is then ignored.
     pub time_is_set: bool,
-    /// `true` if the CIB may come from a report with masked secrets. A resource whose parameters
-    /// differ only in secrets then does not count as changed.
+    /// `true` if secret parameters may be masked in the CIB, as in a `crm_report` archive. A
+    /// resource whose parameters differ only in secrets then does not count as changed.
     pub secrets_are_masked: bool,
     /// `true` if the process exits after this run. The scheduler then leaks its working data,
     /// because freeing it takes about a tenth of the run time.
@@ -135,10 +136,11 @@ impl Options {
     }
 }
 
-/// A line of the utilization listing.
+/// A line of the output of `crm_simulate --show-utilization`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UtilizationLine {
-    /// The number of lines of the scores listing that precede this line.
+    /// The number of score lines that are printed before this line when both scores and utilization
+    /// are shown.
     pub after: usize,
     /// A description of a node's free capacity or of a resource's usage.
     pub text: String,
@@ -147,7 +149,8 @@ pub struct UtilizationLine {
 /// The result of one scheduler run.
 #[derive(Clone, Debug)]
 pub struct Plan<Graph = Element> {
-    /// The `transition_graph` element, or the output of the sink that it was written to.
+    /// The transition graph: a `transition_graph` element by default, or the result of the XML
+    /// writer that the caller supplied.
     pub graph: Graph,
     /// The lines of the scores listing. Empty unless requested in the options.
     pub scores: Vec<String>,

@@ -20,7 +20,8 @@ pub(crate) struct Context<'a> {
     pub(crate) zone: Zone,
     /// The node's attributes, including built-in ones such as `#uname`.
     pub(crate) node: Option<&'a Pairs>,
-    /// A flag that evaluation sets if the result depends on the node.
+    /// If present, this flag is set when the rule reads a node attribute, so that the caller knows
+    /// the result may differ between nodes.
     pub(crate) depends_on_node: Option<&'a Cell<bool>>,
     /// The resource's parameters, for `value-source="param"`.
     pub(crate) parameters: Option<&'a Pairs>,
@@ -56,7 +57,7 @@ impl<'a> Context<'a> {
 pub(crate) struct Zone {
     /// The offset for times in the CIB that do not specify one.
     cib_offset: i64,
-    /// The offset at the time for which the plan is made.
+    /// The local UTC offset at the time for which rules are evaluated.
     now_offset: i64,
 }
 
@@ -120,10 +121,11 @@ pub(crate) fn any_holds(element: &Element, context: &Context<'_>, next: &mut Nex
     rules.any(|rule| context.resolve(rule).is_some_and(|rule| holds(rule, context, next)))
 }
 
-/// Returns the next time at which the passing of time changes a rule's result, in seconds since the
-/// epoch. Returns `None` if that does not happen within the steps that are searched.
+/// Returns the next time at which a rule's date expressions change its result, in seconds since the
+/// epoch. Returns `None` if a bounded search, covering up to about two years, finds no change.
 pub(crate) fn next_flip(rule: &Element, context: &Context<'_>) -> Option<i64> {
-    /// A step covers up to a day, so the search reaches about two years ahead.
+    /// The maximum number of times to test. Date specifications are tested at least once a day, so
+    /// the search reaches up to about two years ahead.
     const STEPS_MAX: usize = 800;
     let dates = || rule.descendants().filter(|part| part.name() == "date_expression");
     dates().next()?;
@@ -146,7 +148,8 @@ pub(crate) fn next_flip(rule: &Element, context: &Context<'_>) -> Option<i64> {
     None
 }
 
-/// Returns the number of seconds for which the result of a date specification cannot change.
+/// Returns the number of seconds from `now` until the result of the `date_spec` element `spec` can
+/// next change.
 fn seconds_to_boundary(spec: &Element, now: &Civil) -> i64 {
     let unit = |name: &str| match name {
         "seconds" => 1,
@@ -158,7 +161,8 @@ fn seconds_to_boundary(spec: &Element, now: &Civil) -> i64 {
         let given = spec_fields(now).into_iter();
         given.filter_map(|(name, value)| Some((unit(name), in_range(spec.get(name)?, value))))
     };
-    // A false result lasts until its coarsest false field changes. A true one may end with any field.
+    // If some fields do not match, wait until the largest of their units (second, minute, hour or
+    // day) rolls over. If all match, use the smallest unit, because any field can end the match.
     let coarsest_false = fields().filter(|(_, holds)| !holds).map(|(unit, _)| unit).max();
     let unit = coarsest_false.or_else(|| fields().map(|(unit, _)| unit).min()).unwrap_or(86_400);
     unit - (now.hour * 3_600 + now.minute * 60 + now.second) % unit

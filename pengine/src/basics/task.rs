@@ -171,7 +171,7 @@ pub(crate) fn completed(task: Task) -> Task {
     }
 }
 
-/// Returns the task whose completion `task` marks, such as `start` for `running`.
+/// Maps a completion task to the task that it completes, such as `running` to `start`.
 pub(crate) fn begun(task: Task) -> Task {
     match task {
         RUNNING => START,
@@ -183,7 +183,8 @@ pub(crate) fn begun(task: Task) -> Task {
     }
 }
 
-/// Returns the task that a notification reports on. Other tasks are returned unchanged.
+/// Returns the task that a notification task is about, such as `start` for `pre_notify_start`.
+/// Other tasks are returned unchanged.
 pub(crate) fn subject(task: Task) -> Task {
     if !task.is_notification() {
         return task;

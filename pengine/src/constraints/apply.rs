@@ -8,7 +8,8 @@ use crate::constraints::constrained::{Constrained, Constraints, Location};
 use crate::read::unpacked::Unpacked;
 use crate::state::cluster::Cluster;
 
-/// Reads all constraints and applies what does not depend on where anything is placed.
+/// Reads all constraints and applies those effects that do not depend on resource placement, such
+/// as location scores.
 pub(crate) fn apply(unpacked: Unpacked) -> Constrained {
     let Unpacked { cluster, book, scores } = unpacked;
     let mut all = Constrained { cluster, book, scores, rules: Constraints::default() };

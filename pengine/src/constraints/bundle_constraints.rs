@@ -10,8 +10,8 @@ use crate::constraints::internal::internal_constraints;
 use crate::state::action::relation::*;
 use crate::state::bundle::Replica;
 
-/// Sets the discovery mode on bundle nodes, so that only resources intended for such a node are
-/// probed there.
+/// Sets each resource's `resource-discovery` mode on the guest nodes of bundles, so that only
+/// resources intended for such a node are probed there.
 pub(crate) fn discovery(all: &mut Constrained) {
     for position in 0..all.cluster.nodes.len() {
         let node = NodeIx::at(position);
@@ -25,12 +25,12 @@ pub(crate) fn discovery(all: &mut Constrained) {
                 // Never probe a resource that is not allowed on this node, even if a location
                 // constraint requests it.
                 false => Discovery::Never,
-                // The container and IP address may have been unpacked before this node was known to
-                // be a bundle node.
+                // Use the default mode for the bundle's own container and IP address. They may have
+                // been unpacked before this node was known to be a bundle node.
                 true if all.cluster[rsc].parent == Some(bundle) => Discovery::Always,
                 true if all.cluster.bundle_of(rsc).is_some() => Discovery::Exclusive,
-                // Other resources may have an entry for this node merely because they are banned
-                // from all nodes.
+                // Never probe resources outside bundles here. They may have a score for this node
+                // merely because they are banned from all nodes.
                 true => Discovery::Never,
             };
             all.rules.set_discovery(rsc, node, mode);
@@ -97,8 +97,9 @@ fn of_replica(all: &mut Constrained, rsc: ResourceIx, replica: &Replica) {
         });
     }
     if let Some(remote) = replica.remote {
-        // This orders and colocates the connection with its container. The inner instance then
-        // follows the bundle node.
+        // Order and colocate the replica's remote connection with its container. The instance
+        // inside the container needs no colocation, because it runs on the guest node that this
+        // connection provides.
         internal_constraints(all, remote);
     }
 }

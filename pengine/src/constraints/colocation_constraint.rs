@@ -24,7 +24,8 @@ struct Common<'a> {
 
 /// Unpacks an `rsc_colocation` constraint.
 pub(crate) fn unpack(all: &mut Constrained, element: &Element) {
-    // Two templates or tags cannot be colocated; `crm_verify` reports such a constraint.
+    // Ignore a colocation in which both sides are templates or tags. This is invalid, and
+    // `crm_verify` reports it.
     let names_collection =
         |side| element.get(side).is_some_and(|id| is_collection(&all.cluster, id));
     if names_collection("rsc") && names_collection("with-rsc") {

@@ -19,7 +19,8 @@ use crate::state::digest::Comparison;
 use crate::state::host_address::{CheckKind, DeferredCheck};
 use crate::state::operation;
 
-/// Compares every history entry with the configuration.
+/// Compares every operation history entry with the current configuration, and schedules the actions
+/// that any differences require.
 pub(crate) fn check_all(all: &mut Constrained) {
     let document = Arc::clone(&all.cluster.document);
     let Some(status) = document.child("status") else { return };
@@ -38,8 +39,8 @@ pub(crate) fn check_all(all: &mut Constrained) {
                 continue;
             }
             let Some(id) = element.id() else { continue };
-            // Several clone instances may share this history id. They have the same agent, so cache
-            // the comparison.
+            // Cache whether the agent has changed, because several clone instances with the same
+            // definition may match this history.
             let mut agent: Option<(Arc<Element>, bool)> = None;
             for rsc in by_name.get(id).into_iter().flatten() {
                 let xml = Arc::clone(&all.cluster[*rsc].xml);
@@ -140,13 +141,14 @@ fn cancel(
     entry: &Entry,
 ) {
     let cancel = cancel_recurring(cluster, book, rsc, key, Some(node));
-    // If an operation has several history entries, the first one provides the call id.
+    // Record the call id of the operation to cancel. If the operation has several history entries,
+    // the id from the first one is kept.
     book[cancel].meta.insert_missing("call-id", entry.call_id.to_string());
     book.order(OrderingSide::of(rsc, task::STOP), OrderingSide::Action(cancel), ORDERED);
 }
 
-/// Schedules the actions that are needed if a history entry's operation has been reconfigured. Also
-/// clears the fail count in that case.
+/// If the operation of a history entry has been reconfigured, schedules the necessary actions and
+/// clears the fail count.
 pub(crate) fn check_entry(
     cluster: &mut Cluster,
     book: &mut ActionBook,
@@ -222,8 +224,8 @@ fn force_restart(
     key: Key,
 ) {
     let key = match key {
-        // For a probe, migration or promotion, force a start, because they use the same parameters
-        // as a start.
+        // If the operation is a probe, migration or promotion, force a start instead, because these
+        // operations use the same parameters as a start.
         Key { task: task::MONITOR | task::MIGRATE_FROM | task::PROMOTE, interval_ms: 0 } => {
             Key::once(task::START)
         }

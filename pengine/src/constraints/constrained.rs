@@ -21,13 +21,14 @@ pub(crate) struct Colocation {
     pub(crate) dependent_role: Role,
     pub(crate) primary_role: Role,
     pub(crate) score: Score,
-    /// `true` if the dependent's location preferences affect the primary even while the primary is
-    /// active.
+    /// The colocation's `influence`: `true` if the dependent resource's location preferences can
+    /// move the primary resource while that is active.
     pub(crate) influence: bool,
 }
 
 impl Colocation {
-    /// Returns the node attribute whose values must match.
+    /// Returns the name of the node attribute that must have the same value on the nodes of both
+    /// resources. The default is `#uname`.
     pub(crate) fn attribute(&self) -> &str {
         self.node_attribute.as_deref().unwrap_or("#uname")
     }
@@ -89,7 +90,8 @@ pub(crate) enum LossPolicy {
 /// All constraints, indexed by resource.
 #[derive(Debug, Default)]
 pub(crate) struct Constraints {
-    /// All colocations. They are in an `Arc` so that they can be read while scores are updated.
+    /// All colocations. Each is in an `Arc` so that a caller can hold it while mutating the
+    /// scheduler state.
     pub(crate) colocations: Vec<Arc<Colocation>>,
     this_with: Vec<Vec<ColocationIx>>,
     with_this: Vec<Vec<ColocationIx>>,
@@ -108,8 +110,8 @@ impl std::ops::Index<ColocationIx> for Constraints {
 }
 
 impl Constraints {
-    /// Adds the colocation that `make` builds from the next index. Ignores it if its score is 0 or
-    /// both sides are the same resource.
+    /// Calls `make` with the next free index and adds the resulting colocation. The colocation is
+    /// ignored if its score is 0 or both sides are the same resource.
     pub(crate) fn colocate(&mut self, make: impl FnOnce(ColocationIx) -> Colocation) {
         let index = ColocationIx::at(self.colocations.len());
         let colocation = make(index);
@@ -138,7 +140,8 @@ impl Constraints {
         self.this_with.get(resource.position()).map_or(&[], Vec::as_slice)
     }
 
-    /// Returns the colocations in which this resource itself, not an ancestor, is the primary.
+    /// Returns the colocations in which this resource itself is the primary. The colocations of its
+    /// ancestors are not included.
     pub(crate) fn own_with_this(&self, resource: ResourceIx) -> &[ColocationIx] {
         self.with_this.get(resource.position()).map_or(&[], Vec::as_slice)
     }
@@ -152,8 +155,8 @@ impl Constraints {
             .unwrap_or_default()
     }
 
-    /// Sets the discovery mode unless a higher one is already set. The order is `Always`, `Never`,
-    /// `Exclusive`.
+    /// Sets a resource's discovery mode on a node, unless a mode of higher precedence is already
+    /// set. `Exclusive` overrides `Never`, which overrides `Always`.
     pub(crate) fn set_discovery(&mut self, resource: ResourceIx, node: NodeIx, mode: Discovery) {
         if self.discovery.len() <= resource.position() {
             self.discovery.resize(resource.position() + 1, Vec::new());
@@ -168,7 +171,7 @@ impl Constraints {
     }
 }
 
-/// The cluster with its constraints.
+/// The scheduler state after constraints have been read and before resources are assigned to nodes.
 #[derive(Debug)]
 pub(crate) struct Constrained {
     pub(crate) cluster: Cluster,

@@ -47,8 +47,8 @@ fn primitive(all: &mut Constrained, rsc: ResourceIx) {
         book.order_tasks((rsc, task::DEMOTE), (rsc, task::STOP), PROMOTED_IMPLIES_FIRST);
         book.order_tasks((rsc, task::START), (rsc, task::PROMOTE), UNRUNNABLE_FIRST_BLOCKS);
     }
-    // Clear the history before probing on the same node. A probe that is required anyway makes the
-    // clearing unnecessary.
+    // Order the deletion of the resource's history before a probe on the same node. If the probe is
+    // required anyway, it cancels the deletion.
     for forgetting in [task::LRM_DELETE, task::DELETE] {
         book.order_tasks(
             (rsc, forgetting),
@@ -109,7 +109,8 @@ fn add_container_constraints(all: &mut Constrained, rsc: ResourceIx) {
         FIRST_IMPLIES_THEN | UNRUNNABLE_FIRST_BLOCKS,
     );
     all.book.order_tasks((rsc, task::STOP), (container, task::STOP), THEN_IMPLIES_FIRST);
-    // A bundle's connection may run on a different node than its container.
+    // Make the colocation with the container mandatory, except for a bundle's remote connection,
+    // which may run on a different node than its container.
     let score = if bundled { Score::new(10_000) } else { Score::INFINITY };
     all.rules.colocate(|index| Colocation {
         index,

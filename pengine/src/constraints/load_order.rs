@@ -5,8 +5,8 @@ use crate::basics::task;
 use crate::constraints::constrained::Constrained;
 use crate::state::action::{OrderingSide, relation::*};
 
-/// Orders a resource's stop before a node's `load_stopped` pseudo-action, and its start after that
-/// action.
+/// Orders a resource's stop before the `load_stopped` pseudo-action of its current nodes, and its
+/// start after that of its allowed nodes. This frees a node's capacity before it is used again.
 pub(crate) fn order_load(all: &mut Constrained, rsc: ResourceIx) {
     for node in all.cluster[rsc].running_on.clone() {
         let point = load_stopped(all, node);

@@ -31,7 +31,7 @@ pub(crate) fn unpack(all: &mut Constrained, element: &Element) {
             for resource in set_members(&all.cluster, set) {
                 one(all, element, resource, role, score, &Matches::new());
             }
-            // A reference to a missing resource ends the constraint, so later sets are ignored.
+            // If this set refers to a missing resource, ignore all later sets.
             if !all_members_exist(&all.cluster, set) {
                 return;
             }
@@ -176,7 +176,7 @@ fn add(
     discovery: Discovery,
 ) {
     if discovery == Discovery::Exclusive {
-        // Exclusive discovery applies even if the rule matches no node.
+        // Mark the resource as using exclusive discovery even if the constraint matches no node.
         all.cluster[resource].exclusive_discovery = true;
     }
     if nodes.is_empty() {
@@ -185,8 +185,8 @@ fn add(
     if role == Role::Promoted {
         all.cluster[resource].has_promoted_role_location = true;
     }
-    // An instance must run unpromoted before it is promoted, so a constraint on the unpromoted role
-    // applies to all roles.
+    // Apply a constraint on the unpromoted role to all roles, because an instance must run
+    // unpromoted before it can be promoted.
     let role = if role == Role::Unpromoted { Role::Unknown } else { role };
     let id = id.to_owned();
     all.rules.locate(|index| Location { index, id, resource, role, nodes, discovery });
@@ -224,7 +224,8 @@ pub(crate) fn apply_node_criteria(all: &mut Constrained) {
         let any_failed = crate::read::fail_count::any(&all.cluster, node);
         for rsc in all.cluster.top.clone() {
             for part in all.cluster.family(rsc) {
-                // A fail count that is about to be cleared does not cause a ban.
+                // Ban a primitive that has reached its `migration-threshold` on this node, unless
+                // its fail count is about to be cleared.
                 let clear = crate::basics::task::Key::once(crate::basics::task::CLEAR_FAILCOUNT);
                 if any_failed
                     && all.cluster[part].is_primitive()
@@ -253,7 +254,8 @@ fn shutdown_lock(all: &mut Constrained, rsc: ResourceIx) {
         return;
     }
     if let Some(lock) = one.lock_node {
-        // The resource is active despite the lock, so drop the lock to avoid disturbing it.
+        // If the resource is active despite its shutdown lock, remove the lock, so that the
+        // resource is not disturbed.
         if !one.running_on.is_empty() {
             crate::read::history::schedule_lock_removal(&mut all.cluster, &mut all.book, rsc, lock);
             all.cluster[rsc].lock_node = None;
@@ -283,7 +285,8 @@ fn shutdown_lock(all: &mut Constrained, rsc: ResourceIx) {
     }
 }
 
-/// Applies a location's scores to a resource and its descendants.
+/// Applies the scores of a location constraint to a resource and its descendants. If `scores_given`
+/// is `true`, the constraint's nodes are allowed but their scores count as 0.
 pub(crate) fn apply_location(
     all: &mut Constrained,
     rsc: ResourceIx,
@@ -332,8 +335,8 @@ fn apply_own_location(all: &mut Constrained, rsc: ResourceIx, location: &Locatio
     for &(node, score) in &location.nodes {
         let score = if zero { Score::ZERO } else { score };
         if !all.scores.allowed(rsc, node) {
-            // If the node was not allowed before, start from an empty entry instead of the node's
-            // own score.
+            // Add the node to the resource's allowed nodes with an empty score, not with the score
+            // configured for the node itself.
             all.scores.set(rsc, node, Cell::EMPTY);
         }
         add_own_score(&all.cluster, &mut all.scores, rsc, node, score, cause);
@@ -357,8 +360,9 @@ fn stickiness(all: &mut Constrained, rsc: ResourceIx) {
     add_score(&all.cluster, &mut all.scores, rsc, node, score, Cause::Stickiness);
 }
 
-/// Returns `true` if exclusive discovery is enabled for a resource on a node. On a bundle node this
-/// is the default mode, so only an explicit constraint counts.
+/// Returns `true` if exclusive discovery is enabled for a resource on a node. Exclusive discovery
+/// is the default on a bundle node, so there the function returns `true` only if a constraint sets
+/// it explicitly.
 fn has_exclusive_discovery(all: &Constrained, rsc: ResourceIx, node: NodeIx) -> bool {
     if !all.cluster.is_bundle_node(node) {
         return all.rules.discovery(rsc, node) == Discovery::Exclusive;

@@ -1,4 +1,5 @@
-//! Phase 2: reads the constraints, and applies what does not depend on where resources are placed.
+//! Phase 2: reads the constraints, and applies those effects that do not depend on where resources
+//! are placed.
 
 pub(crate) mod apply;
 pub(crate) mod bundle_constraints;

@@ -12,8 +12,8 @@ pub(crate) fn order(all: &mut Constrained, clone: ResourceIx, ordered: bool) {
     let book = &mut all.book;
     let mut previous: Option<ResourceIx> = None;
     for instance in instances {
-        // Add this ordering first. The orderings below can create a placeholder promote action,
-        // which must not be ordered after the demote.
+        // Order the instance's demote before its promote first. The orderings below can create a
+        // placeholder promote action, which must not be ordered after the demote.
         book.order_tasks((instance, task::DEMOTE), (instance, task::PROMOTE), ORDERED);
         for (begin, done) in [(task::PROMOTE, task::PROMOTED), (task::DEMOTE, task::DEMOTED)] {
             book.order_tasks((clone, begin), (instance, begin), THEN_IMPLIES_FIRST_GRAPHED);

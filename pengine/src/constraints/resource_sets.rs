@@ -17,8 +17,9 @@ pub(crate) fn is_collection(cluster: &Cluster, id: &str) -> bool {
     collection(cluster, id).is_some()
 }
 
-/// Appends the resource ids that a reference expands to, following nested tags. Returns `true` if
-/// all of them exist.
+/// Appends to `out` the resource ids that `id` stands for, expanding templates and nested tags.
+/// Returns `true` if all these resources exist. `within` lists the tags that are already being
+/// expanded.
 fn expand(cluster: &Cluster, id: &str, within: &[&str], out: &mut Vec<String>) -> bool {
     let Some(members) = collection(cluster, id) else {
         out.push(id.to_owned());

@@ -35,7 +35,7 @@ pub(crate) fn unpack(all: &mut Constrained, element: &Element) {
         for resource in set_members(&all.cluster, set) {
             add(all, &ticket, resource, role(set.get("role")), policy);
         }
-        // A reference to a missing resource ends the constraint, so later sets are ignored.
+        // If this set refers to a missing resource, ignore all later sets.
         if !all_members_exist(&all.cluster, set) {
             return;
         }

@@ -8,8 +8,8 @@ use crate::state::action::{ActionBook, OrderingSide, relation::*};
 use crate::state::cluster::{Cluster, Requires};
 use crate::state::digest;
 
-/// Orders a node's unfencing between a resource's stop and start on that node, so that unfencing
-/// the node again restarts the resource.
+/// Orders a node's unfencing after a resource's stop and before its start on that node. As a
+/// result, the resource restarts whenever the node is unfenced again.
 pub(crate) fn order(all: &mut Constrained, rsc: ResourceIx, node: NodeIx) {
     let unfence = all.book.fencing(&mut all.cluster, node, Some("on"), true, None, false);
     let here = OrderingSide::Action(unfence);
@@ -24,9 +24,9 @@ pub(crate) fn order(all: &mut Constrained, rsc: ResourceIx, node: NodeIx) {
 /// Orders an action after the unfencing of its node, if the resource requires unfencing or is a
 /// fence device.
 ///
-/// Many devices that unfence cannot even be probed before unfencing. The unfencing is required only
-/// if the node has never been unfenced. Otherwise each new resource would trigger it and restart
-/// all other resources.
+/// Fence devices are included because many devices that unfence cannot even be probed before
+/// unfencing. The unfencing is required only if the node has never been unfenced. If it were always
+/// required, each new resource would trigger an unfencing and restart all other resources.
 pub(crate) fn order_after(
     cluster: &mut Cluster,
     book: &mut ActionBook,

@@ -17,23 +17,26 @@ use crate::report::explain::Explained;
 #[derive(Debug)]
 struct Links<'a> {
     outermost: Vec<&'a Element>,
-    /// The position of each resource's top-level element, by resource id.
+    /// Maps each resource id to the index in `outermost` of the top-level resource that is or
+    /// contains that resource.
     place: BTreeMap<&'a str, usize>,
     /// The member ids of each template and tag.
     collections: BTreeMap<&'a str, Vec<&'a str>>,
-    /// For each constraint that names exactly one resource, the position of that resource.
+    /// For each constraint, the index in `outermost` of its top-level resource if the constraint
+    /// names exactly one resource, or else `None`.
     sole_resource: Vec<Option<usize>>,
-    /// For each constraint that connects several top-level resources, their positions.
+    /// For each constraint that connects several top-level resources, the indices of these
+    /// resources in `outermost`.
     linked_sets: Vec<BTreeSet<usize>>,
-    /// For each resource position, the indices of the `linked_sets` that contain it.
+    /// Maps the index of a top-level resource to the indices of the `linked_sets` that contain it.
     of: BTreeMap<usize, Vec<usize>>,
 }
 
 /// Returns a copy of the CIB without the resources that are unrelated to `id`.
 ///
-/// Returns `None` if the resource is not configured or may depend on all other resources. The
-/// excerpt explains the resource in the same way as the full CIB, provided that [`is_enough`]
-/// returns `true`.
+/// Returns `None` if the resource is not configured or may depend on all other resources. If
+/// [`is_enough`] returns `true`, the copy yields the same explanation of the resource as the full
+/// CIB.
 pub fn about_resource(document: &Element, id: &str, memory: &mut ExcerptCache) -> Option<Element> {
     if !memory.read(document) || has_placement_strategy(document) || unfencing_provided(document) {
         return None;
@@ -65,7 +68,8 @@ pub fn about_resource(document: &Element, id: &str, memory: &mut ExcerptCache) -
     let ids = links.place.iter().filter(|(_, place)| kept.contains(place));
     let ids: BTreeSet<&str> = ids.map(|(id, _)| *id).collect();
     histories.replace_in(&mut excerpt, |_, history| {
-        // An idle history matters only if its resource is kept.
+        // Keep only the histories of resources that remain in the reduced CIB. A history of an
+        // unconfigured resource is kept too, unless it shows the resource as inactive.
         let matters = |id: &str| match history.kind {
             HistoryKind::Idle => ids.contains(id),
             HistoryKind::Running(_) | HistoryKind::Other => is_kept(id),
@@ -75,10 +79,11 @@ pub fn about_resource(document: &Element, id: &str, memory: &mut ExcerptCache) -
     Some(excerpt)
 }
 
-/// Returns `true` if an excerpt explains a resource in the same way as the full CIB.
+/// Returns `true` if `excerpt`, a CIB reduced to the resources related to `id`, explains that
+/// resource in the same way as the full CIB.
 ///
 /// This is not the case if a related resource had a tie between nodes. Ties are broken by the
-/// number of resources per node, which an excerpt does not preserve.
+/// number of resources per node, which the reduced CIB does not preserve.
 pub fn is_enough<Graph>(excerpt: &Element, id: &str, explained: &Explained<Graph>) -> bool {
     let Some(links) = Links::of(excerpt) else { return false };
     let Some(related) = links.related(id) else { return false };
@@ -95,9 +100,9 @@ fn has_placement_strategy(document: &Element) -> bool {
     options.any(|option| option.get("name") == Some("placement-strategy"))
 }
 
-/// Returns the positions of resources that can affect whole nodes: fence devices, and resources
-/// that have a ticket constraint, have failed, have pending operations, or run on a node that is
-/// not a full member.
+/// Returns the indices of the top-level resources that can affect whole nodes: fence devices, and
+/// resources that have a ticket constraint, have failed, have pending operations, or run on a node
+/// that is not a full member.
 fn node_affecting_resources(
     document: &Element,
     links: &Links<'_>,
@@ -176,7 +181,8 @@ impl<'a> Links<'a> {
             first.filter(|_| second.is_none()).and_then(|id| self.place.get(id).copied());
         self.sole_resource.push(sole_resource);
         if sole_resource.is_some() {
-            // Most constraints are locations of a single resource and connect nothing.
+            // A constraint on a single resource, which is the common case, links no resources, so
+            // there is nothing more to record.
             return;
         }
         let places: BTreeSet<usize> =
@@ -189,7 +195,8 @@ impl<'a> Links<'a> {
         }
     }
 
-    /// Returns the position of a resource, or the positions of all members of a template or tag.
+    /// Returns the indices of the top-level resources that contain the resource `id`, or the
+    /// members of `id` if it is a template or tag.
     fn places(&self, id: &str) -> BTreeSet<usize> {
         let mut found = BTreeSet::new();
         let (mut open, mut known) = (vec![id], BTreeSet::new());
@@ -207,7 +214,8 @@ impl<'a> Links<'a> {
         found
     }
 
-    /// Returns `true` if every resource that `id` refers to has its position in `places`.
+    /// Returns `true` if every resource that `id` refers to belongs to one of the top-level
+    /// resources whose indices are in `places`.
     fn are_in(&self, id: &str, places: &BTreeSet<usize>) -> bool {
         match self.place.get(id) {
             Some(place) => places.contains(place),
@@ -215,8 +223,9 @@ impl<'a> Links<'a> {
         }
     }
 
-    /// Returns the positions of a resource and of all resources that it may depend on. Returns
-    /// `None` if these include a clone or bundle, whose placement depends on all resources.
+    /// Returns the indices of the top-level resource of `id` and of all top-level resources that
+    /// constraints connect to it. Returns `None` if these include a clone or bundle, whose
+    /// placement depends on all resources.
     fn related(&self, id: &str) -> Option<BTreeSet<usize>> {
         let related = self.with_linked(BTreeSet::from([*self.place.get(id)?]));
         let is_simple = |at: &usize| {
@@ -226,8 +235,8 @@ impl<'a> Links<'a> {
         related.iter().all(is_simple).then_some(related)
     }
 
-    /// Extends a set of positions with all resources that are transitively connected to it by
-    /// constraints.
+    /// Extends a set of top-level resource indices with all resources that constraints connect to
+    /// them, directly or indirectly.
     fn with_linked(&self, some: BTreeSet<usize>) -> BTreeSet<usize> {
         let mut open: Vec<usize> = some.iter().copied().collect();
         let mut found = some;

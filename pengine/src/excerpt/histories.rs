@@ -10,14 +10,15 @@ use cib::Element;
 use super::quiet_history::{HistoryKind, read};
 use super::replace_child;
 
-/// A cache of the classified operation histories of a CIB.
+/// A cache that records for each operation history in a CIB whether it shows an inactive resource,
+/// a healthy running one, or anything else.
 ///
-/// Successive CIBs share unchanged subtrees, so a history at the same address is not parsed again.
-/// With 1,000 resources, parsing all histories would take longer than the rest of building an
-/// excerpt.
+/// Successive CIBs share unchanged subtrees, so a history at the same memory address is not parsed
+/// again. With 1,000 resources, parsing all histories would take longer than all other work of
+/// reducing the CIB.
 #[derive(Debug, Default)]
 pub(super) struct Histories {
-    /// The histories of each child of the status section.
+    /// The operation histories of each `node_state` element, in the order of the status section.
     of_states: Vec<Vec<History>>,
 }
 
@@ -77,13 +78,15 @@ impl Histories {
             .collect();
     }
 
-    /// Returns the histories of each child of the status section.
+    /// Returns the operation histories of each `node_state` element, in the order of the status
+    /// section.
     pub(super) fn of_states(&self) -> impl Iterator<Item = &[History]> {
         self.of_states.iter().map(Vec::as_slice)
     }
 
-    /// Replaces each history in `copy` with the result of `other`, or removes it if that is `None`.
-    /// `other` receives the position of the enclosing node state and the history.
+    /// Replaces each operation history in `copy`, a copy of the cached CIB, with the result of
+    /// `other`, or removes it if that is `None`. `other` receives the index of the enclosing
+    /// `node_state` and the history.
     pub(super) fn replace_in(
         &self,
         copy: &mut Element,
@@ -93,7 +96,8 @@ impl Histories {
         for (at, (state, histories)) in states.zip(&self.of_states).enumerate() {
             let Some(lrm) = state.child_mut("lrm") else { continue };
             replace_child(lrm, "lrm_resources", |list| {
-                // Build a new list, because cloning the old one would touch every history.
+                // Build a new `lrm_resources` element from scratch, because cloning the old one
+                // would touch every history.
                 let mut others = list.without_content();
                 histories.iter().filter_map(|one| other(at, one)).for_each(|one| others.push(one));
                 Arc::new(others)
@@ -104,10 +108,11 @@ impl Histories {
 
 /// The cached histories of the previous CIB.
 struct PreviousHistories {
-    /// The remaining histories in document order, which rarely changes between CIBs.
+    /// The cached histories that have not been visited yet, in document order. This order rarely
+    /// changes between CIBs.
     next: Flatten<vec::IntoIter<Vec<History>>>,
-    /// The skipped histories, by address. An address cannot be reused while its history is held
-    /// here.
+    /// The cached histories that an earlier search passed over, keyed by the memory address of
+    /// their element. An address cannot be reused while its history is held here.
     skipped: BTreeMap<usize, History>,
 }
 
@@ -167,7 +172,8 @@ mod tests {
         let mut read_anew = |document: &Element| -> Vec<String> {
             histories.read(document);
             let all = histories.of_states.iter_mut().flatten();
-            // Overwrite each cached result, so that a history that is classified again stands out.
+            // Reset each cached `Running` result to `Other`. A history that is `Running` after the
+            // next read must then have been classified again.
             let news = all.filter_map(|history| match &history.kind {
                 HistoryKind::Running(_) => {
                     history.kind = HistoryKind::Other;

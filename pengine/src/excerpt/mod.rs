@@ -3,9 +3,9 @@
 //! Most of a large CIB describes healthy, unrelated resources. Sending and parsing that data would
 //! take longer than the query itself.
 //!
-//! The excerpt for one resource has the resources that constraints tie to it, and those that can
-//! affect nodes. It lacks the number of resources on each node. If that number decides between
-//! equal nodes, the whole CIB is used.
+//! The excerpt for one resource contains the resources that constraints tie to it, and those that
+//! can affect whole nodes. It does not preserve the number of resources on each node. If that
+//! number breaks a tie between nodes, the whole CIB is used instead.
 
 mod about_resource;
 mod histories;
@@ -22,20 +22,22 @@ use cib::{Content, Element};
 use histories::Histories;
 use state_excerpt::ReducedConfiguration;
 
-/// A cache that is kept between excerpts, because successive CIBs are usually almost identical.
+/// A cache that speeds up building reduced copies (excerpts) of successive CIBs, which are usually
+/// almost identical.
 #[derive(Debug, Default)]
 pub struct ExcerptCache {
     histories: Histories,
     configuration: Option<ReducedConfiguration>,
-    /// The resources section, and `true` if it defines remote, guest or bundle nodes.
+    /// The resources section, paired with a flag that is `true` if the section defines remote,
+    /// guest or bundle nodes.
     resources: Option<(Arc<Element>, bool)>,
 }
 
 impl ExcerptCache {
-    /// Updates the cache from a CIB and returns `true` if an excerpt can be built.
+    /// Updates the cache from a CIB and returns `true` if that CIB can be reduced to an excerpt.
     ///
-    /// An excerpt is not possible with remote, guest or bundle nodes, which affect all resources.
-    /// It is also not possible with an old schema, whose semantics differ.
+    /// This is not possible with remote, guest or bundle nodes, which affect all resources. It is
+    /// also not possible with a schema older than `pacemaker-3`, whose semantics differ.
     fn read(&mut self, document: &Element) -> bool {
         self.histories.read(document);
         let schema = document.get("validate-with").unwrap_or("none");

@@ -32,7 +32,8 @@ pub(super) enum HistoryKind {
     Other,
 }
 
-/// Classifies a history.
+/// Classifies a resource's operation history on one node as inactive, running normally, or anything
+/// else.
 pub(super) fn read(history: &Element) -> HistoryKind {
     if history.get("shutdown-lock").is_some() {
         return HistoryKind::Other;
@@ -62,7 +63,8 @@ pub(super) fn read(history: &Element) -> HistoryKind {
         Some(task::START) if went_as_expected(&last, rc::OK) => {
             HistoryKind::Running(Arc::new(brief(history, &last.xml)))
         }
-        // Monitor entries from before the stop remain in the history.
+        // A successful stop means that the resource is inactive, unless a monitor ran after it.
+        // Older monitor entries remain in the history and are harmless.
         Some(task::STOP) if went_as_expected(&last, rc::OK) && monitored < last.call_id => {
             HistoryKind::Idle
         }
@@ -101,7 +103,7 @@ pub(super) fn states(document: &Element) -> impl Iterator<Item = (&Element, bool
 }
 
 fn is_full_member(state: &Element) -> bool {
-    // The value is either a boolean or the time at which the node joined.
+    // `in_ccm` is either a boolean or the time at which the node joined.
     let is_so = |text: &str| values::truth(Some(text)) || values::number(text) > Some(0);
     state.get("in_ccm").is_some_and(is_so)
         && state.get("crmd").is_some_and(|text| text == "online" || values::number(text) > Some(0))

@@ -31,7 +31,8 @@ impl ReducedConfiguration {
         if let Some(constraints) = brief.child_mut("constraints") {
             constraints.retain_children(|constraint| !is_preference(constraint));
         }
-        // Keep the operations if another resource has an `id-ref`, which could point to them.
+        // Remove the operation definitions of healthy, running primitives, unless another resource
+        // has an `id-ref`, which could point to them.
         if let Some(resources) = brief.child_mut("resources")
             && !resources.children().any(|one| !is_quiet(one, running) && has_id_ref(one))
         {

@@ -93,8 +93,8 @@ fn name(graph: &Graph, index: ActionIx) -> String {
     }
 }
 
-/// Returns the node to display for a start, promote or demote action that has no node: the
-/// resource's assigned node.
+/// Returns the node to display for a start, promote or demote action that has no node of its own.
+/// This is the node that the resource is assigned to.
 fn assumed_node(graph: &Graph, index: ActionIx) -> Option<NodeIx> {
     let placed = graph.placed();
     let (cluster, action) = (&placed.cluster, &placed.book[index]);

@@ -97,7 +97,7 @@ pub(crate) fn write(graph: &Graph, action: ActionIx, out: &mut dyn Markup) -> Ne
         Some(rsc) => parameters(graph, known, rsc, &mut next),
         None => Default::default(),
     };
-    // These capacities are enough for most actions.
+    // Reserve enough room for the attributes of a typical action.
     let mut all = Attributes { all: Vec::with_capacity(16), texts: String::with_capacity(256) };
     // Later values win, so the operation's parameters override the resource's.
     for (name, value) in parameters.iter().chain(&own) {
@@ -121,8 +121,8 @@ pub(crate) fn write(graph: &Graph, action: ActionIx, out: &mut dyn Markup) -> Ne
     guest_meta(&graph.ordered.planned, action, &mut all);
     all.sort();
     out.open("attributes");
-    // An XML attribute name cannot start with a digit, but some very old agents have such
-    // parameters.
+    // Write parameters whose names start with a digit as `param` elements, because such names are
+    // invalid for XML attributes. Some very old agents have them.
     let numbered = |name: &str| name.starts_with(|first: char| first.is_ascii_digit());
     for (name, value) in all.iter().filter(|(name, _)| !numbered(name)) {
         out.attribute(name, value);

@@ -26,8 +26,8 @@ impl Graph {
     }
 }
 
-/// Returns the operation key of a notification. `when` and `about` name the meta-attributes that
-/// hold its phase and its operation.
+/// Returns the operation key of a notify action for the resource id `history`. `when` and `about`
+/// name the meta-attributes that hold the phase (such as `pre`) and the operation being announced.
 pub(crate) fn notification_key(history: &str, action: &Action, when: &str, about: &str) -> String {
     let word = |name: &str| action.meta.get(name).unwrap_or_default();
     format!("{history}_{}_notify_{}_0", word(when), word(about))

@@ -113,7 +113,8 @@ fn primitive(planned: &Planned, rsc: ResourceIx, out: &mut Vec<PlannedAction>) {
         return;
     }
     let item = Item { planned, rsc, role };
-    // An unrunnable action may have no node, but it must still be reported.
+    // Finds the resource's action for a task. `None` matches any node, because an unrunnable action
+    // may have no node but must still be reported.
     let find = |task: task::Task, node: Option<NodeIx>| {
         book.matching(rsc, Key::once(task), node).first().copied()
     };

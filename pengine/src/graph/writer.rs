@@ -82,7 +82,8 @@ impl Graph {
 
     fn add_resource(&mut self, rsc: ResourceIx, out: &mut dyn Markup) {
         if self.placed().cluster[rsc].is_bundle() {
-            // The bundle's own pseudo-actions are written later, after all resources.
+            // Write only the bundle's parts here. Its own pseudo-actions are written later, after
+            // all resources.
             for part in crate::place::bundle_place::parts(&self.placed().cluster, rsc) {
                 self.add_resource(part, out);
             }
@@ -282,7 +283,7 @@ impl Graph {
                 if !cluster[rsc].is_remote || known.pseudo {
                     return None;
                 }
-                // The remote node stays up if its connection is only migrating.
+                // Do not list the remote node as going down if its connection is only migrating.
                 let moving = self.placed().book.of_resource(rsc).iter().any(|other| {
                     let other = &self.placed().book[*other];
                     other.task == task::MIGRATE_FROM && other.will_be_in_graph()

@@ -50,7 +50,7 @@ fn resolve(planned: &mut Planned) {
     }
 }
 
-/// Returns the actions on the first side of an ordering. If there are none, this may create an
+/// Returns the actions on the `first` side of an ordering. If there are none, this may create an
 /// optional placeholder action without a node.
 fn first_actions(
     cluster: &mut Cluster,
@@ -94,8 +94,8 @@ impl Planned {
         book.first_action(rsc, wanted, None).unwrap_or(action)
     }
 
-    /// Returns an action's effective flags. For a collective resource, they are derived from its
-    /// members' actions, which may also update the action.
+    /// Returns an action's effective flags. For a collective resource, derives the flags from the
+    /// actions of its members, and may update the action as a side effect.
     pub(crate) fn flags_of(
         &mut self,
         action: ActionIx,
@@ -144,8 +144,8 @@ impl Planned {
                     flags.optional = false;
                     self.placed.book[action].optional = false;
                 }
-                // An unrunnable member blocks the group's completion action, but not its initial
-                // action.
+                // An unrunnable member blocks the group's completion pseudo-action (such as
+                // `running`), but not its initial one (such as `start`).
                 if task != own_task && flags.runnable && !of_member.runnable {
                     flags.runnable = false;
                     self.placed.book[action].runnable = false;
@@ -169,8 +169,9 @@ impl Planned {
         let own_task = task::subject(self.placed.book[action].key.task);
         let begun = task::begun(own_task);
         for &instance in instances {
-            // The pseudo-actions of a group instance have no node, and primitive instances have no
-            // completion actions.
+            // Look up the instance's matching action. Primitives have no completion actions, so use
+            // `start` for `running` and so on. A group's pseudo-actions have no node, so ignore the
+            // node.
             let primitive = self.placed.cluster[instance].is_primitive();
             let (task, instance_node) = if primitive { (begun, node) } else { (own_task, None) };
             let Some(found) = self.placed.book.first_action(instance, task, instance_node) else {

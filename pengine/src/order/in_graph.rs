@@ -28,8 +28,9 @@ pub(crate) fn action(placed: &Placed, action: ActionIx) -> bool {
     cluster[node].online && !cluster[node].unclean
 }
 
-/// Returns `true` if the action's input at index `at` belongs in the graph. Also disables a
-/// same-node ordering that turns out not to apply.
+/// Returns `true` if the action's predecessor at index `at` must be listed as one of its inputs in
+/// the transition graph. Also disables that ordering if it is limited to one node and turns out not
+/// to apply.
 pub(crate) fn input(placed: &mut Placed, action: ActionIx, at: usize) -> bool {
     let (cluster, book) = (&placed.cluster, &placed.book);
     let edge = book[action].before[at];

@@ -15,8 +15,8 @@ pub(crate) fn applies(planned: &Planned, first: ActionIx, then: ActionIx) -> boo
     if a == b || !cluster[a].is_collective() || !cluster[b].is_collective() {
         return false;
     }
-    // The dependent resource's `interleave` setting decides. If `then` is a stop or demote, the
-    // dependent is on the first side.
+    // Use the `interleave` setting of the dependent resource. That is the resource of `then`, or of
+    // `first` if `then` is a stop or demote, because the order is reversed for stopping.
     let down = matches!(book[then].key.task, task::STOP | task::DEMOTE);
     let dependent = if down { a } else { b };
     crate::basics::values::truth(cluster[dependent].meta.get("interleave").map(String::as_str))
@@ -27,7 +27,7 @@ fn is_stop_or_demote(planned: &Planned, action: ActionIx) -> bool {
     matches!(task::subject(task), task::STOPPED | task::DEMOTED)
 }
 
-/// Updates an ordering between two interleaved clones.
+/// Applies an ordering between two interleaved clones to each pair of instances on the same node.
 pub(crate) fn update(
     planned: &mut Planned,
     first: ActionIx,
@@ -48,8 +48,8 @@ pub(crate) fn update(
         let Some(first_instance) =
             scene.find_compatible_instance(then_instance, first_rsc, None, current)
         else {
-            // An instance without a matching instance on its node cannot run. This does not matter
-            // when stopping or demoting.
+            // Stop an instance that has no instance of the `first` clone on its node, if the
+            // ordering is mandatory. Orderings of stops and demotes need no such partner.
             if !current && kind & (FIRST_IMPLIES_THEN | UNRUNNABLE_FIRST_BLOCKS) != 0 {
                 changed.then |= planned.placed.unassign_and_stop(then_instance);
             }
@@ -77,8 +77,8 @@ pub(crate) fn update(
     changed
 }
 
-/// Returns the part of an instance that completes a task. A bundle replica counts as started when
-/// its inner resource has started, and as stopped when its container has stopped.
+/// Returns the resource whose action completes `task` for an instance. A bundle replica counts as
+/// started when its inner resource has started, and as stopped when its container has stopped.
 fn completing_part(cluster: &Cluster, instance: ResourceIx, task: Task) -> ResourceIx {
     match task::begun(task) {
         task::START | task::PROMOTE | task::DEMOTE => inner_resource(cluster, instance),
@@ -86,8 +86,8 @@ fn completing_part(cluster: &Cluster, instance: ResourceIx, task: Task) -> Resou
     }
 }
 
-/// Returns the part of an instance that begins a task. For a bundle replica, this is the inner
-/// resource for promote and demote, and the container otherwise.
+/// Returns the resource whose action begins `task` for an instance. For a bundle replica, this is
+/// the inner resource for promote and demote, and the container otherwise.
 fn beginning_part(cluster: &Cluster, instance: ResourceIx, task: Task) -> ResourceIx {
     match task {
         task::PROMOTE | task::DEMOTE => inner_resource(cluster, instance),

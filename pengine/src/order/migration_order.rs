@@ -31,8 +31,8 @@ fn equivalents(planned: &Planned, ordering: &Ordering, out: &mut Vec<Ordering>) 
     if !cluster[then].allow_migrate {
         return;
     }
-    // These orderings only sequence actions. The original start and stop orderings determine what
-    // is required or blocked.
+    // The added orderings only sequence actions. The original start and stop orderings still
+    // determine which actions are required or blocked.
     let only_if_unmigratable =
         if cluster[first].allow_migrate { ORDERED | IF_FIRST_UNMIGRATABLE } else { ORDERED };
     let mut add = |first_task: Task, then_task: Task, flags: u32| {
@@ -42,7 +42,8 @@ fn equivalents(planned: &Planned, ordering: &Ordering, out: &mut Vec<Ordering>) 
             flags,
         });
     };
-    // In a partial migration only `migrate_from` remains, so it must be ordered as well.
+    // If `then` is in the middle of a live migration, only its `migrate_from` remains to run, so
+    // that action must be ordered as well.
     let partial = cluster[then].migration_target.is_some();
     match (book.task_at(ordering.first), book.task_at(ordering.then)) {
         (task::START, task::START) => {

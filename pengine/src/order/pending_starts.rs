@@ -1,8 +1,9 @@
 //! Keeps the orderings after a group or clone in force while one of its members is still starting.
 //!
-//! A pending start is in the graph, but it is optional. So is the `running` pseudo-action of each
-//! enclosing resource, and the graph would lose every ordering that begins there. Pacemaker does not
-//! notice, because it plans only when no start is pending. Systole's controller plans at any time.
+//! A pending start is in the transition graph, but it is optional. The `running` pseudo-action of
+//! the enclosing group or clone is then optional too, so it would be omitted together with every
+//! ordering that begins at it. Pacemaker is not affected, because it schedules only when no start
+//! is pending. Systole's controller schedules at any time.
 
 use crate::basics::index::{ActionIx, ResourceIx};
 use crate::basics::task;
@@ -10,9 +11,11 @@ use crate::order::in_graph;
 use crate::place::placing::Placed;
 use crate::state::action::newest_first;
 
-/// Adds the `running` pseudo-actions of all resources that contain a pending start to the graph.
+/// Keeps the `running` pseudo-action of every group, clone or bundle that contains a pending start
+/// in the transition graph.
 ///
-/// They stay optional, so that they restart no dependent that is already active.
+/// These pseudo-actions stay optional, so that they do not restart dependent resources that are
+/// already active.
 pub(crate) fn keep_orderings(placed: &mut Placed) {
     for start in newest_first(&placed.book) {
         let Some(resource) = placed.book[start].resource else { continue };

@@ -22,8 +22,8 @@ pub(crate) fn all(planned: &mut Planned) {
     before_stops(planned);
 }
 
-/// Blocks the starts of inactive clone instances on unrunnable probes, because an instance may
-/// already be active on the unprobed node.
+/// Orders the starts of a clone's inactive instances after its unrunnable probes, which blocks
+/// those starts. An instance may already be active on a node that cannot be probed.
 fn before_instances(planned: &mut Planned) {
     let Planned { placed, .. } = planned;
     let (cluster, book) = (&placed.cluster, &mut placed.book);
@@ -69,7 +69,8 @@ fn all_before_restarts(planned: &mut Planned) {
             // same successors.
             let mut known: BTreeMap<ActionIx, Vec<ActionIx>> = BTreeMap::new();
             for probe in planned.placed.book.matching(part, Key::once(task::MONITOR), None) {
-                // Edges added during this loop are deliberately not visited.
+                // Visit only the probe's existing successors, and deliberately not those that this
+                // loop adds.
                 for at in 0..planned.placed.book[probe].after.len() {
                     let then = planned.placed.book[probe].after[at].other;
                     let ends = known.entry(then).or_insert_with(|| {
@@ -85,8 +86,11 @@ fn all_before_restarts(planned: &mut Planned) {
     }
 }
 
-/// Returns the stop and demote actions of all resources whose start or promote transitively follows
-/// `then`. Ordering probes before these actions does not change the result.
+/// Returns the stop and demote actions of all other resources whose start or promote is
+/// transitively ordered after `then`, a successor of a probe of `probed`.
+///
+/// The caller orders the probe before these actions. That does not change what this function
+/// returns, so the result can be cached.
 fn restart_stops(
     planned: &Planned,
     probed: ResourceIx,
@@ -149,8 +153,7 @@ fn restart_stops(
     ends
 }
 
-/// For each ordering that follows a resource's stop, adds the same ordering after the resource's
-/// probes.
+/// Orders a resource's probes before every action that is ordered after the resource's stop.
 fn before_stops(planned: &mut Planned) {
     let book = &mut planned.placed.book;
     let cluster = &planned.placed.cluster;
@@ -159,8 +162,8 @@ fn before_stops(planned: &mut Planned) {
         let Some(first) = book.resource_at(ordering.first) else { continue };
         let then = book.resource_at(ordering.then);
         let is_shutdown = book.task_at(ordering.then) == task::SHUTDOWN;
-        // The pseudo-action that waits for a minimum number of clone instances has no resource, but
-        // must not be skipped.
+        // Skip orderings whose `then` action has no resource, except for a node shutdown and for
+        // the pseudo-action that waits for a minimum number of clone instances.
         if then.is_none() && !is_shutdown && ordering.flags & MIN_RUNNABLE == 0 {
             continue;
         }

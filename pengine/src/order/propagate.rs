@@ -9,7 +9,7 @@ use crate::state::action::{Edge, relation::*};
 use crate::state::cluster::Variant;
 use crate::state::flags_memo::Flags;
 
-/// The sides of an ordering whose flags have changed.
+/// Records which of an ordering's two actions had their flags changed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Changed {
     pub(crate) first: bool,
@@ -34,12 +34,15 @@ pub(crate) struct Filter {
 /// be only 2 MB. Deeper updates are queued until the recursion has unwound.
 const DEPTH_MAX: usize = 100;
 
-/// The budget for one propagation, in updates per action of the plan. Each time the budget is
-/// exhausted, later propagations get a quarter as much, so that ordering cycles cannot make a plan
-/// take minutes.
+/// The maximum number of flag updates that a change to one action may trigger, as a multiple of the
+/// number of actions.
+///
+/// Each time this limit is reached, it is divided by four for later changes, so that ordering
+/// cycles cannot make scheduling take minutes.
 const UPDATES_MAX: usize = 200;
 
-/// The minimum total budget for one propagation, in updates.
+/// The number of flag updates that a change to one action may always trigger, however often the
+/// limit has been reduced.
 const UPDATES_MIN: usize = 100;
 
 /// Propagates flags for all actions, starting with the most recently created.
@@ -49,8 +52,9 @@ pub(crate) fn all(planned: &mut Planned) {
     }
 }
 
-/// Updates an action's flags and propagates any change depth-first. The order matters, because it
-/// determines the reason that is recorded for an action.
+/// Updates an action's flags from its orderings and propagates any change to related actions,
+/// depth-first. The traversal order matters, because it determines the reason that is recorded for
+/// an action.
 pub(crate) fn update(planned: &mut Planned, action: ActionIx) {
     let is_first = planned.propagation.depth == 0;
     if is_first {
@@ -109,7 +113,8 @@ fn update_one(planned: &mut Planned, then: ActionIx) {
         action.required_before = action.required_before.max(1);
         action.runnable = false;
     }
-    // Edges added during this loop are handled by the next update.
+    // Visit only the existing predecessors of `then`. Any that this loop adds are handled when the
+    // action is next updated.
     for at in (0..planned.placed.book[then].before.len()).rev() {
         let edge = planned.placed.book[then].before[at];
         let one = update_edge(planned, then, at, edge);
@@ -243,7 +248,8 @@ fn apply(
     }
     if has(THEN_IMPLIES_FIRST) {
         if let Some(rsc) = first_rsc {
-            // For a clone, only the instances on the first action's node are considered.
+            // Make `first` required if `then` is required. For a clone, only the instances on the
+            // first action's node are considered.
             run(planned, rsc, first_flags, optional, THEN_IMPLIES_FIRST);
         } else if !first_flags.optional && planned.placed.book[first].runnable {
             planned.placed.book[first].runnable = false;
@@ -334,7 +340,8 @@ fn apply(
     changed
 }
 
-/// Applies an ordering to two actions according to the kind of `rsc`.
+/// Applies an ordering to two actions. If `rsc` is a group, clone or bundle, also applies it to the
+/// actions of the members or instances.
 #[allow(clippy::too_many_arguments, reason = "one relation has that many sides")]
 pub(crate) fn dispatch(
     planned: &mut Planned,
@@ -400,8 +407,8 @@ fn instances(
     changed
 }
 
-/// Records that `action` changed because of the action `of`, unless both belong to the same
-/// resource.
+/// Records the action `of` as the reason why `action` changed. Does nothing if both belong to the
+/// same resource.
 fn record_reason(
     planned: &mut Planned,
     action: ActionIx,
@@ -455,8 +462,8 @@ fn update_pair(
     let book = &planned.placed.book;
     if has(THEN_IMPLIES_FIRST) && !book[then].optional {
         let unmigratable = flags.migratable && !book[then].migratable;
-        // This applies only to collective resources, whose effective `flags` can be required while
-        // the action itself is still optional.
+        // Make `first` required if its effective `flags` say so. This matters only for collective
+        // resources, whose action can still be optional although a member's action is required.
         if filter.optional && !flags.optional {
             require(planned, first, then);
         }
@@ -514,8 +521,8 @@ fn update_pair(
     };
     let rsc = planned.placed.book[then].resource;
     if changed.then && rsc.is_some_and(|rsc| planned.placed.cluster[rsc].parent.is_some()) {
-        // In a cloned group, a member's stop and start must be consistent before the next member is
-        // processed.
+        // Propagate the change at once, because in a cloned group a member's stop and start must be
+        // consistent before the next member is processed.
         update(planned, then);
     }
     changed
@@ -529,7 +536,8 @@ fn asymmetric(planned: &mut Planned, first: ActionIx, then: ActionIx) {
     }
     if book[then].optional {
         let role = cluster.role_of(rsc, true);
-        // As in Pacemaker, this shortcut does not apply to a stopped bundle.
+        // Leave the optional stop of an already stopped resource unchanged. As in Pacemaker,
+        // bundles are excluded.
         if role == Role::Stopped && book[then].task == task::STOP && !cluster[rsc].is_bundle() {
             return;
         }
@@ -544,8 +552,9 @@ fn asymmetric(planned: &mut Planned, first: ActionIx, then: ActionIx) {
     make_unrunnable(planned, then, first);
 }
 
-/// Applies a restart ordering. The stop `first` becomes required if `then` is required, or if
-/// `then` is the same resource's start and is unrunnable.
+/// Applies the ordering of a restart, in which `first` is a stop action. The stop becomes required
+/// if `then` is required. It also becomes required if `then` is an unrunnable start of the same
+/// resource.
 fn intermediate_stop(planned: &mut Planned, first: ActionIx, then: ActionIx, filter: Filter) {
     let book = &planned.placed.book;
     let managed = book[then].resource.is_some_and(|rsc| planned.placed.cluster[rsc].managed);

@@ -64,8 +64,8 @@ pub(crate) fn place(constrained: Constrained, record: Record) -> Placed {
 }
 
 impl Placing {
-    /// Records the node scores of a resource and its descendants in the scores listing, labelled
-    /// with `step`.
+    /// Records the node scores of a resource and its descendants for `--show-scores` output,
+    /// labelled with `step`.
     pub(crate) fn record_scores(&mut self, rsc: ResourceIx, step: &'static str) {
         if self.cluster[rsc].removed || !self.record.wanted() {
             return;
@@ -205,7 +205,8 @@ impl Placing {
         if self.home(rsc).node.is_some() && next != Role::Stopped {
             self.cluster[node].online = true;
             if self.cluster[node].unseen {
-                // The connection can be re-established, so the node need not be fenced.
+                // Do not fence a remote node whose state is merely unknown, because its connection
+                // is about to be started.
                 self.cluster[node].unclean = false;
             }
         } else {
@@ -332,9 +333,9 @@ impl Placing {
         self.unassign(rsc);
         self.homes[rsc.position()].provisional = false;
         let Some(node) = node else {
-            // Without `stop_if_fail`, this is only an attempt to keep a clone instance in place, so
-            // existing actions stay unchanged. Members of a cloned group are not tried a second
-            // time.
+            // Stop the unassigned resource only with `stop_if_fail`. Without it, the caller is
+            // merely trying to keep a clone instance on its node, so existing actions must stay
+            // unchanged. Members of a cloned group are not tried a second time.
             if stop_if_fail {
                 self.cluster[rsc].next_role = Role::Stopped;
                 self.book.force_stop(rsc);
@@ -361,7 +362,7 @@ impl Placing {
         }
     }
 
-    /// Returns the assigned node if there is exactly one.
+    /// Returns the node that a resource is assigned to, or `None` unless there is exactly one.
     pub(crate) fn assigned_node(&self, rsc: ResourceIx) -> Option<NodeIx> {
         self.placement_view().assigned_node(rsc)
     }
@@ -428,7 +429,7 @@ impl Placing {
         self.cluster.top = top;
     }
 
-    /// Returns a shared handle to a colocation.
+    /// Returns the colocation as an `Arc`, so that the caller can hold it while mutating `self`.
     pub(crate) fn colocation(&self, index: ColocationIx) -> Arc<Colocation> {
         Arc::clone(&self.rules.colocations[index.position()])
     }

@@ -22,8 +22,8 @@ impl Placing {
         stop_if_fail: bool,
     ) -> Option<NodeIx> {
         if self.home(rsc).assigning {
-            // This is a recursive call through a colocation cycle. Return, so that no other
-            // instance is assigned before the one in progress.
+            // The bundle is already being assigned, so this call came through a colocation cycle.
+            // Return, so that the instance being assigned is finished before any other.
             return None;
         }
         let bundle = self.cluster.bundle(rsc).cloned()?;
@@ -62,8 +62,9 @@ impl Placing {
         None
     }
 
-    /// If a container runs on a remote node, colocates the replica's connection with that node's
-    /// connection. A remote executor talks to only one cluster node at a time.
+    /// If a bundle's container runs on a remote node, colocates the container's remote connection
+    /// `remote` with that node's connection. Pacemaker Remote talks to only one cluster node at a
+    /// time.
     fn follow_nested_host(&mut self, remote: ResourceIx, container: ResourceIx) {
         let host = self.home(container).node;
         let Some(connection) = host.and_then(|host| self.cluster[host].connection) else { return };
@@ -80,8 +81,8 @@ impl Placing {
         });
     }
 
-    /// Assigns an instance to its replica's bundle node, unless it has reached its failure
-    /// threshold there.
+    /// Assigns a bundled instance to `own`, the guest node of its container, unless it has reached
+    /// its `migration-threshold` there.
     fn assign_inside(&mut self, child: ResourceIx, own: NodeIx, stop_if_fail: bool) {
         let failed =
             crate::read::fail_count::threshold_reached(&mut self.cluster, child, own).is_some();
@@ -119,14 +120,14 @@ impl Placing {
         if origin == child {
             self.promotion.begun(child)
         } else {
-            // For an instance that is already assigned, colocations are only consulted to choose
-            // its role.
+            // The bundle's colocations apply to an inner instance only after it has been assigned,
+            // when they are used to choose its role.
             !self.home(origin).provisional
         }
     }
 
     /// Returns the bundle's container that is on the same host as `instance`. If `instance` is
-    /// unassigned, uses its best node that has such a container.
+    /// unassigned, searches its allowed nodes, best first.
     fn container_on_same_host(
         &self,
         instance: ResourceIx,
@@ -153,8 +154,9 @@ impl Placing {
         }
     }
 
-    /// Returns `true` if colocations should use the host of `node` for `rsc`. This is the case for
-    /// a bundled resource, because nothing else can run on its bundle node.
+    /// Returns `true` if `rsc` runs inside a bundle and `node` is a bundle's guest node.
+    /// Colocations then use the container's host instead of `node`, because nothing else can run on
+    /// that guest node.
     pub(crate) fn is_colocated_by_host(&self, rsc: ResourceIx, node: NodeIx) -> bool {
         self.cluster.is_bundle_node(node)
             && self

@@ -82,8 +82,9 @@ impl Placing {
         }
     }
 
-    /// Adds to `table` the node scores of all resources that are colocated with an instance or with
-    /// its clone or bundle. For a container, this includes its IP address.
+    /// Adds to the per-node scores in `table` the scores of all resources that are colocated with
+    /// the instance `rsc` or with its clone or bundle. For a container, this includes its IP
+    /// address.
     pub(crate) fn add_colocations_of_instance(
         &mut self,
         rsc: ResourceIx,

@@ -49,8 +49,9 @@ impl Placing {
             .then_with(|| x.id.cmp(&y.id))
     }
 
-    /// Returns `true` if the dependent's preferences may affect the placement of `rsc`, which
-    /// defaults to the primary. A bundle's connection never moves a healthy container.
+    /// Returns `true` if the location preferences of a colocation's dependent may affect the
+    /// placement of `rsc`, which defaults to the colocation's primary. A bundle's remote connection
+    /// never moves a healthy container.
     pub(crate) fn has_influence(&self, colocation: &Colocation, rsc: Option<ResourceIx>) -> bool {
         let rsc = rsc.unwrap_or(colocation.primary);
         let dependent = &self.cluster[colocation.dependent];
@@ -95,8 +96,9 @@ impl Placing {
                         self.gather_this_with(parent, origin, list);
                     }
                 } else {
-                    // For another member of the group, only explicit colocations count. Reverse
-                    // them so that, after sorting, the first one configured wins a tie.
+                    // `rsc` is a fellow group member of `origin`, so add only its explicitly
+                    // configured colocations. Reverse them so that, after sorting, the first one
+                    // configured wins a tie.
                     list.extend(
                         own.iter().rev().filter(|colocation| self.rules[**colocation].explicit()),
                     );
@@ -106,9 +108,9 @@ impl Placing {
                 let members = &self.cluster[rsc].children;
                 let Some(&first) = members.first() else { return };
                 if origin != rsc && origin != first {
-                    // Later members get the group's colocations through the first member. An
-                    // unmanaged member breaks that chain, so mandatory colocations are then added
-                    // directly.
+                    // Later group members normally follow the group's colocations by being
+                    // colocated with the previous member. An unmanaged member breaks that chain, so
+                    // after one, add the group's mandatory colocations directly.
                     let before = members.iter().take_while(|member| **member != origin);
                     if before.into_iter().any(|member| !self.cluster[*member].managed) {
                         list.extend(
@@ -158,8 +160,9 @@ impl Placing {
                         self.gather_with_this(parent, origin, list);
                     }
                 } else {
-                    // For another member of the group, only explicit colocations count. Reverse
-                    // them so that, after sorting, the first one configured wins a tie.
+                    // `rsc` is a fellow group member of `origin`, so add only its explicitly
+                    // configured colocations. Reverse them so that, after sorting, the first one
+                    // configured wins a tie.
                     list.extend(
                         own.iter().rev().filter(|colocation| self.rules[**colocation].explicit()),
                     );
@@ -326,8 +329,9 @@ impl Placing {
         self.cluster.clone_of(rsc).is_some_and(|clone| self.cluster[clone].promotable())
     }
 
-    /// Returns a node attribute as `rsc` sees it. On a guest node with
-    /// `container-attribute-target=host`, the attribute is read from the assigned host.
+    /// Returns the value of a node attribute for `rsc`. If `node` is a guest node and the resource
+    /// has `container-attribute-target=host`, the value is read from the host that the guest is
+    /// assigned to.
     pub(crate) fn node_value(
         &self,
         node: NodeIx,
@@ -341,8 +345,9 @@ impl Placing {
         self.value_at(node, attribute, of_host)
     }
 
-    /// Like `node_value`, but always uses the host for a bundled resource, because nothing else can
-    /// run on its bundle node.
+    /// Returns the value of a node attribute for evaluating a colocation of `rsc`. For a bundled
+    /// resource it is always read from the container's host, because nothing else can run on the
+    /// bundle's guest node.
     pub(crate) fn colocation_value(
         &self,
         node: NodeIx,

@@ -112,8 +112,8 @@ impl Placing {
         spread.limits.total.checked_div(usable).unwrap_or(0).max(1)
     }
 
-    /// Returns an instance's current node if the instance is healthy and unassigned, and the node
-    /// is available and below its fair share.
+    /// Returns the node on which an instance should stay: its current node, if the instance is
+    /// healthy and unassigned, and the node is available and has fewer than `fair_share` instances.
     fn node_to_keep(
         &self,
         spread: &Spread,
@@ -131,8 +131,8 @@ impl Placing {
 
     /// Tries to assign an instance to its current node and returns `true` on success.
     ///
-    /// If the instance prefers another node, a slot there is reserved for a different instance and
-    /// the attempt is repeated, at most `left` times.
+    /// If the instance prefers another node, this function reserves a slot on that node for a
+    /// different instance and tries again. It makes at most `left` attempts.
     fn keep_instance(
         &mut self,
         spread: &mut Spread,
@@ -155,8 +155,8 @@ impl Placing {
             if chosen.is_some() {
                 self.unassign(instance);
             } else {
-                // Reset only the instance itself. The members of a group that fits nowhere are not
-                // tried again.
+                // No node was found. Mark only the instance itself as unassigned, so that the
+                // members of a cloned group that fits nowhere are not tried again.
                 self.homes[instance.position()].provisional = true;
             }
             for (part, table) in &scores {
@@ -188,8 +188,8 @@ impl Placing {
                 self.ban_instance(instance, node, self.obstacle(spread, instance, node));
             }
         }
-        // An attempt to keep an instance on its node may be undone, so a failure must not stop the
-        // instance.
+        // Stop the instance on failure only if there is no preferred node. With one, this is merely
+        // an attempt to keep the instance in place, which may be undone.
         self.assign(instance, prefer, prefer.is_none())
     }
 
@@ -247,8 +247,8 @@ impl Placing {
         list_sort(instances, &mut |a, b| self.compare_instances(*a, *b, &mut colocation_scores));
     }
 
-    /// Compares two instances for assignment order. The instance with the stronger claim to stay on
-    /// its node comes first.
+    /// Compares two instances for assignment order. The instance that should rather stay on its
+    /// current node, for example because it is healthy and allowed there, comes first.
     pub(crate) fn compare_instances(
         &mut self,
         a: ResourceIx,
@@ -261,7 +261,7 @@ impl Placing {
         if count_a > 0 && count_b > 0 && count_a != count_b {
             return count_a.cmp(&count_b);
         }
-        // Prefer an instance that is inactive or active on an allowed node.
+        // Prefer an instance that is not active on a banned node.
         let fits_a = self.clear_node_if_banned(a, &mut node_a);
         let fits_b = self.clear_node_if_banned(b, &mut node_b);
         let order = fits_b.cmp(&fits_a).then_with(|| self.merit(b).cmp(&self.merit(a)));
@@ -275,7 +275,8 @@ impl Placing {
             (Some(a), Some(b)) => (a, b),
         };
         let usable = |node: NodeIx| self.available(node, None, false);
-        // An unmanaged instance may be active on a node that its clone does not allow.
+        // Prefer an instance on an available node, and then one on a node that its clone allows. An
+        // unmanaged instance may be active on a node that is not allowed.
         let known = |instance: ResourceIx, node: NodeIx| {
             self.cluster[instance].parent.is_none_or(|whole| self.scores.allowed(whole, node))
         };
@@ -334,8 +335,8 @@ impl Placing {
     }
 }
 
-/// A cache of the colocation score of each instance's current node. The scores cannot change during
-/// one sort.
+/// A cache of the score that colocations give to each clone instance's current node. It is valid
+/// while the instances are being sorted, because no scores change then.
 pub(crate) type ColocationScores = BTreeMap<ResourceIx, Score>;
 
 /// Returns the instance number at the end of an instance's id, or 0 if there is none.

@@ -51,12 +51,12 @@ pub(crate) struct Promotion {
     pub(super) merits: BTreeMap<ResourceIx, Cell>,
     /// The final score by which each instance is ranked for promotion.
     pub(super) ranks: BTreeMap<ResourceIx, Cell>,
-    /// The clones for which role selection has started or finished.
+    /// The promotable clones for which choosing the instances to promote has started or finished.
     pub(super) begun: BTreeSet<ResourceIx>,
 }
 
 impl Promotion {
-    /// Returns `true` if role selection for a clone has started or finished.
+    /// Returns `true` if choosing the instances to promote has started or finished for a clone.
     pub(crate) fn begun(&self, clone: ResourceIx) -> bool {
         self.begun.contains(&clone)
     }
@@ -125,7 +125,8 @@ impl Placing {
         self.placement_view().available(node, score, guest)
     }
 
-    /// Returns `true` if a score table has an available node with a non-negative score.
+    /// Returns `true` if the per-node scores in `table` include an available node with a
+    /// non-negative score.
     pub(crate) fn any_available(&self, table: &Table) -> bool {
         table.iter().enumerate().any(|(position, cell)| {
             cell.present()

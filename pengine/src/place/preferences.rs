@@ -10,7 +10,8 @@ use crate::place::placing::Placing;
 use crate::place::survey::Survey;
 use crate::state::ledger::{Cause, Table};
 
-/// A sentinel score that marks a node whose score would have become negative.
+/// A sentinel that temporarily replaces a node's score when the preferences of colocated resources
+/// would make it negative but are not allowed to.
 const WOULD_BE_NEGATIVE: i32 = -999_999;
 
 /// Flags that control how the preferences of colocated resources are added.
@@ -22,9 +23,9 @@ impl MergeFlags {
     pub(crate) const THIS_WITH: Self = Self(1);
     /// Never make a node's score negative.
     pub(crate) const NONNEGATIVE: Self = Self(2);
-    /// Discard the preferences of a branch if they would leave no node available.
+    /// Ignore the preferences of a colocated resource, and of those reached through it, if they
+    /// would leave no node available.
     pub(crate) const ACTIVE: Self = Self(4);
-    /// No flags.
     pub(crate) const NONE: Self = Self(0);
 
     fn has(self, other: Self) -> bool {
@@ -38,8 +39,8 @@ impl MergeFlags {
 }
 
 impl Placing {
-    /// Adds the preferences of a colocation's dependent, and of its own dependents, to the scores
-    /// of `rsc`.
+    /// Adds the node preferences of a colocation's dependent resource to the scores of `rsc`. This
+    /// includes the preferences of resources that are in turn colocated with the dependent.
     pub(crate) fn add_dependents_scores(&mut self, index: ColocationIx, rsc: ResourceIx) {
         let colocation = self.colocation(index);
         if !self.has_influence(&colocation, None) {
@@ -64,7 +65,8 @@ impl Placing {
         }
     }
 
-    /// Adds the scores of `source` and of the resources colocated with it to the table `nodes`.
+    /// Adds the node scores of `source`, and recursively of the resources colocated with it, to the
+    /// per-node scores in `nodes`, weighted by `factor`.
     pub(crate) fn add_colocated(
         &mut self,
         source: ResourceIx,
@@ -112,7 +114,8 @@ impl Placing {
         let has_table = nodes.is_some();
         let mut work = match nodes {
             None => self.scores.table(source),
-            // The survey guarantees that no rollback is needed, so the table need not be cloned.
+            // Take the scores instead of cloning them. `survey` is only set if some node is certain
+            // to stay available, so the changes never have to be undone.
             Some(table) if survey.is_some() => std::mem::take(table),
             Some(table) => table.clone(),
         };
@@ -128,7 +131,8 @@ impl Placing {
         }
         let go_on = survey.is_some() || self.any_available(&work);
         if !go_on && flags.has(MergeFlags::ACTIVE) {
-            // No node would remain available, so discard this branch.
+            // Adding the scores of `source` left no node available, so discard them and do not
+            // follow its colocations.
             return;
         }
         if go_on {
@@ -163,8 +167,8 @@ impl Placing {
         *nodes = Some(work);
     }
 
-    /// With the `NONNEGATIVE` flag, gives marked nodes the score 1, so that they remain usable as a
-    /// last resort.
+    /// With the `NONNEGATIVE` flag, replaces each `WOULD_BE_NEGATIVE` sentinel score with 1, so
+    /// that those nodes remain usable as a last resort.
     fn keep_marked_allowed(&mut self, table: &mut Table, flags: MergeFlags) {
         if !flags.has(MergeFlags::NONNEGATIVE) {
             return;
@@ -190,17 +194,19 @@ impl Placing {
         survey: Option<&Survey>,
     ) {
         let cause = self.cause_of(colocation, source);
-        // An anti-colocated dependent pushes the primary off a node only if the dependent has just
-        // one allowed node and the score outweighs the primary's stickiness.
+        // With a negative colocation, the dependent pushes the primary off a node only under two
+        // conditions: the dependent has just one allowed node, and the score outweighs the
+        // primary's stickiness.
         let stickiness = self.cluster[colocation.primary].stickiness;
         let may_give_way = self.has_influence(colocation, None)
             && self.has_single_allowed_node(colocation.dependent);
         let gives_way = |score: Score| may_give_way && stickiness < -score;
-        // Only a group's first member includes the group's own scores, so add them for the other
-        // members.
+        // If `source` is a later member of a group, add the group's own scores too, because only
+        // the first member's scores include them.
         let follows = colocation.explicit() && colocation.dependent == source;
         let group = if follows { self.cluster.followed_group(source) } else { None };
-        // If nodes are matched by name, only the node itself can match, so no search is needed.
+        // If the colocation matches nodes by name, look up the score of each node directly instead
+        // of searching for nodes with the same attribute value.
         let by_name = colocation.by_name() && self.cluster.bundle_of(source).is_none();
         for (position, place) in nodes.iter_mut().enumerate() {
             let cell = *place;

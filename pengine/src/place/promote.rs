@@ -69,8 +69,8 @@ impl Placing {
         let ranked = self.rank_instances(clone);
         self.cluster[clone].children.clone_from(&ranked);
         let limit = self.cluster[clone].clone_info().map_or(0, |info| info.promoted_max);
-        // An instance left promoted on a stopped node cannot be demoted, so it counts against the
-        // limit first.
+        // First count the instances that were left running as promoted on a node whose cluster
+        // services are stopped. They cannot be demoted, so they use up `promoted-max`.
         let (left, ranked): (Vec<_>, Vec<_>) =
             ranked.into_iter().partition(|instance| self.is_left_promoted(*instance));
         let limit = limit.saturating_sub(left.len());
@@ -107,8 +107,8 @@ impl Placing {
 
     /// Computes an instance's promotion priority on its assigned node.
     fn compute_merit(&mut self, instance: ResourceIx, locations: &[Location]) {
-        // A cloned group in which a member already has a higher role than `Started` keeps its
-        // roles.
+        // Treat a started instance as unpromoted. A cloned group in which a member already has a
+        // higher role than `Started` keeps its roles.
         if self.cluster.role_of(instance, true) == Role::Started {
             for part in self.cluster.family(instance) {
                 if self.cluster[part].role == Role::Started {
@@ -116,8 +116,8 @@ impl Placing {
                 }
             }
         }
-        // An unassigned instance keeps its priority, so it sorts before assigned instances that
-        // must not be promoted.
+        // Leave the promotion priority of an unassigned instance unchanged, so that it sorts before
+        // assigned instances that must not be promoted.
         let Some(node) = self.assigned_node(instance) else { return };
         let score =
             |this: &Self| this.promotion_score(&this.promotion_attribute_names(instance), node);
@@ -135,7 +135,8 @@ impl Placing {
                 let cause = Cause::BuiltIn(BuiltIn::MustNotPromote);
                 self.set_merit(instance, Score::MINUS_INFINITY, cause);
             }
-            // The instance is unmanaged and stays promoted.
+            // Keep the priority. The next role is already `Promoted` only for an unmanaged
+            // instance, which stays promoted.
             Role::Promoted => {}
         }
         for location in locations {
@@ -185,7 +186,8 @@ impl Placing {
             let rank = match self.promotion_candidate(instance) {
                 _ if self.stays_promoted(instance) => self.infinite_rank(),
                 Some((node, _)) => self.scores.cell(clone, node),
-                // A colocation may have unassigned the instance in the meantime.
+                // Rank an instance without a node last. A colocation may have unassigned it after
+                // the clone was placed.
                 None if self.assigned_node(instance).is_none() => self.inactive_rank(),
                 None => self.merit_cell(instance),
             };
@@ -264,8 +266,8 @@ impl Placing {
         self.scores.ledger.begin(Score::MINUS_INFINITY, cause)
     }
 
-    /// Orders instances by higher promotion rank, then by higher current role, then by assignment
-    /// order.
+    /// Orders instances by higher final promotion score, then by higher current role, then by the
+    /// order in which they are assigned to nodes.
     fn compare_for_promotion(
         &mut self,
         a: ResourceIx,
@@ -474,8 +476,8 @@ impl Placing {
         family.into()
     }
 
-    /// Applies a colocation with a clone's promoted or unpromoted role to the dependent's node
-    /// scores.
+    /// Updates the dependent's node scores for a colocation whose primary is a clone in the
+    /// promoted or unpromoted role.
     pub(crate) fn follow_role(
         &mut self,
         dependent: ResourceIx,
@@ -493,7 +495,8 @@ impl Placing {
             }
             places.push((node, self.score_on_assigned_node(instance)));
         }
-        // A colocation between two promoted roles does not restrict where instances are started.
+        // A mandatory colocation restricts the dependent to the nodes found above, unless it is
+        // between two promoted roles. That affects only promotion, not where instances start.
         let both_promoted = colocation.dependent_role == Role::Promoted
             && colocation.primary_role == Role::Promoted;
         if colocation.score.is_infinite() && !both_promoted {
@@ -501,8 +504,8 @@ impl Placing {
         }
     }
 
-    /// Returns an instance's score on its assigned node. A group uses its first assigned member,
-    /// and an unmanaged resource uses the node's own score.
+    /// Returns an instance's score on its assigned node. For a group, returns the score of its
+    /// first assigned member. For an unmanaged resource, returns the node's own score.
     fn score_on_assigned_node(&self, instance: ResourceIx) -> Score {
         let family = self.cluster.family(instance);
         let score = |part: ResourceIx| {
@@ -513,8 +516,8 @@ impl Placing {
         family.into_iter().find_map(score).unwrap_or_default()
     }
 
-    /// Adds a colocation's score to all of the dependent's nodes that match `node` in the
-    /// colocation's node attribute.
+    /// Adds a colocation's score to each of the dependent's allowed nodes that has the same value
+    /// as `node` for the colocation's node attribute.
     fn add_score_to_matching_nodes(
         &mut self,
         dependent: ResourceIx,
@@ -533,7 +536,8 @@ impl Placing {
         }
     }
 
-    /// Applies a colocation with a clone's role to the promotion priority of an assigned dependent.
+    /// Adjusts the promotion priority of `dependent`, which is already assigned to a node,
+    /// according to its colocation with a role of the clone `primary`.
     pub(crate) fn follow_role_by_merit(
         &mut self,
         dependent: ResourceIx,
@@ -548,8 +552,9 @@ impl Placing {
         }
     }
 
-    /// Returns `true` if an instance of the primary has the colocation's role on the dependent's node, or on a node
-    /// with the same value of the colocation's `node-attribute`.
+    /// Returns `true` if the dependent's node has an instance of the primary in the role that the
+    /// colocation requires. If the colocation sets `node-attribute`, any node with the same value
+    /// of that attribute counts.
     fn has_partner_in_role(
         &self,
         dependent: ResourceIx,

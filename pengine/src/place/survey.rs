@@ -1,9 +1,10 @@
 //! Caches the nodes whose scores a chain of colocations can change.
 //!
-//! In a chain of clones, each instance would traverse all dependent resources, nearly always
-//! without effect. A survey records the possible effects once and stays valid until a score in the
-//! chain changes. The traversal is then limited to the affected nodes, or skipped if there are
-//! none.
+//! Assigning a resource adds the node scores of all resources that depend on it through
+//! colocations, directly or indirectly. In a chain of clones, this traversal is repeated for each
+//! instance, nearly always without effect. A `Survey` records the possible effects once and stays
+//! valid until a score in the chain changes. The traversal is then limited to the affected nodes,
+//! or skipped if there are none.
 
 use std::rc::Rc;
 
@@ -14,31 +15,35 @@ use crate::place::placing::Placing;
 use crate::state::cluster::Variant;
 use crate::state::ledger::{Cell, Table};
 
-/// The effect that a colocation traversal can have on a node's score.
+/// The effect that adding the scores of colocated resources can have on a node's score.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum ScoreEffect {
     Nothing,
-    /// The score can only rise, unless the chain contains an anti-colocation.
+    /// The score can only rise, unless one of the colocations involved has a negative score.
     Increase,
     Decrease,
 }
 
-/// The possible effects on node scores of traversing a resource and all its colocation dependents.
+/// A cached prediction of how node scores can change when the scores of a resource, and of all
+/// resources that depend on it through colocations, are added to them.
 #[derive(Debug, Default)]
 pub(crate) struct Survey {
-    /// The effect on each node. Missing entries mean no effect.
+    /// The possible effect on each node's score, indexed by node. Missing entries mean no effect.
     effects: Vec<ScoreEffect>,
-    /// `true` if the chain contains an anti-colocation, which turns an increase into a decrease.
+    /// `true` if one of the colocations involved has a negative score, which turns a score increase
+    /// into a decrease.
     has_anti_colocation: bool,
 }
 
 impl Survey {
-    /// Returns `true` if the traversal cannot change a node's score.
+    /// Returns `true` if adding the scores of the colocated resources cannot change the score of
+    /// `node`.
     pub(crate) fn has_no_effect_on(&self, node: NodeIx) -> bool {
         self.effects.get(node.position()).is_none_or(|effect| *effect == ScoreEffect::Nothing)
     }
 
-    /// Returns `true` if the traversal cannot change any table entry that `of_interest` selects.
+    /// Returns `true` if adding the scores of the colocated resources cannot change any node score
+    /// in `table` for which `of_interest` returns `true`.
     fn has_no_effect_on_table(&self, table: &Table, of_interest: impl Fn(Cell) -> bool) -> bool {
         self.effects
             .iter()
@@ -46,7 +51,8 @@ impl Survey {
             .all(|(effect, cell)| *effect == ScoreEffect::Nothing || !of_interest(*cell))
     }
 
-    /// Returns `true` if the traversal can lower a node's score.
+    /// Returns `true` if adding the scores of the colocated resources, weighted by `factor`, can
+    /// lower the score of `node`.
     fn lowers(&self, node: NodeIx, factor: f32) -> bool {
         match self.effects.get(node.position()) {
             None | Some(ScoreEffect::Nothing) => false,
@@ -74,24 +80,28 @@ impl Survey {
     }
 }
 
-/// The cache state of a resource's survey.
+/// The state of a resource's cached `Survey`, which predicts the node scores that its colocations
+/// can change.
 #[derive(Clone, Debug, Default)]
 enum SurveyState {
     #[default]
     Nothing,
-    /// The survey is being computed.
+    /// The prediction is being computed. Finding this state again means that the colocations form a
+    /// cycle.
     InProgress,
-    /// No survey is possible, because the chain has a cycle, includes a bundle, or uses a
-    /// `node-attribute`.
+    /// The effect on node scores cannot be predicted, because the colocations form a cycle, involve
+    /// a bundle, or use a `node-attribute`.
     Unpredictable,
     Computed(Rc<Survey>),
 }
 
-/// The cache of surveys, by resource.
+/// A cache of each resource's `Survey`, which predicts the node scores that its colocations can
+/// change.
 #[derive(Debug, Default)]
 pub(crate) struct Surveys {
     known: Vec<SurveyState>,
-    /// For each resource, the resources whose surveys include its survey.
+    /// For each resource, the resources whose cache entries were computed from its entry and must
+    /// be invalidated with it.
     used_by: Vec<Vec<ResourceIx>>,
 }
 
@@ -108,7 +118,7 @@ impl Surveys {
         self.known[rsc.position()] = known;
     }
 
-    /// Invalidates the surveys that depend on a resource's scores.
+    /// Drops the cache entries that were computed from the scores of `rsc`, directly or indirectly.
     fn invalidate(&mut self, rsc: ResourceIx) {
         let mut stack = vec![rsc];
         while let Some(next) = stack.pop() {
@@ -119,7 +129,7 @@ impl Surveys {
         }
     }
 
-    /// Invalidates all computed surveys.
+    /// Drops all cached predictions of how colocations affect node scores.
     pub(crate) fn invalidate_all(&mut self) {
         for (known, used_by) in self.known.iter_mut().zip(&mut self.used_by) {
             if matches!(known, SurveyState::Computed(_)) {
@@ -131,10 +141,11 @@ impl Surveys {
 }
 
 impl Placing {
-    /// Returns the survey for a traversal from `source`.
+    /// Returns a prediction of which node scores can change when the scores of `source` and of its
+    /// colocation dependents are added to `table`.
     ///
-    /// Returns `None` if no survey is possible, or if the traversal could leave `table` without an
-    /// available node and so end early.
+    /// Returns `None` if that cannot be predicted, or if the additions could leave `table` without
+    /// an available node, which would end them early.
     pub(crate) fn survey_for(
         &mut self,
         source: ResourceIx,
@@ -159,10 +170,11 @@ impl Placing {
         table.iter().enumerate().any(stays).then_some(survey)
     }
 
-    /// Returns `true` if the surveyed traversal cannot change `table`.
+    /// Returns `true` if `survey` predicts that adding the scores of colocated resources cannot
+    /// change the node scores in `table`, so that the caller need not visit those resources.
     pub(crate) fn can_skip_traversal(&self, survey: &Survey, table: &Table) -> bool {
-        // A ban cannot be overridden, so further scores on a banned node matter only for
-        // explanations.
+        // Ignore banned nodes unless scores are being recorded for display. A ban cannot be
+        // overridden, so further scores there do not affect placement.
         let explained = self.record.wanted();
         survey.has_no_effect_on_table(table, |cell| {
             cell.present() && (explained || !self.scores.ledger.score(cell).forbids())

@@ -6,7 +6,7 @@ use crate::state::cluster::Placement;
 use crate::state::ledger::Cause;
 use crate::state::placement_view::{Amounts, compare_capacity};
 
-/// Formats amounts as ` name=value` pairs for the utilization listing.
+/// Formats capacities or utilizations as ` name=value` pairs for `--show-utilization` output.
 fn listed(amounts: &Amounts) -> String {
     amounts.iter().map(|(name, amount)| format!(" {name}={amount}")).collect()
 }
@@ -27,7 +27,8 @@ impl Placing {
         consume(&mut self.free[node.position()], &self.cluster[rsc].utilization, sign);
     }
 
-    /// Adds the free capacity of every node to the utilization listing.
+    /// Records the free capacity of every node for `--show-utilization` output, labelled with
+    /// `when`.
     pub(crate) fn note_capacity(&mut self, when: &str) {
         for &node in &self.cluster.node_order {
             let name = &self.cluster[node].name;
@@ -37,7 +38,7 @@ impl Placing {
         }
     }
 
-    /// Adds a resource's usage of a node to the utilization listing.
+    /// Records a resource's usage of a node for `--show-utilization` output.
     pub(crate) fn note_use(&mut self, rsc: ResourceIx, node: NodeIx) {
         let (rsc, node) = (&self.cluster[rsc], &self.cluster[node]);
         self.record.add_utilization_line(|| {
@@ -91,7 +92,8 @@ impl Placing {
         }
         let own = self.needs(rsc);
         let required = if any { &need } else { &own };
-        // Room for a primitive alone would leave the resources that must run with it stopped.
+        // For a primitive, report the combined utilization as the capacity that it needs. Room for
+        // the primitive alone would leave the resources that must run with it stopped.
         let demand = if self.cluster[rsc].is_primitive() { &need } else { required };
         for node in candidates {
             if !self.has_capacity(node, required) {

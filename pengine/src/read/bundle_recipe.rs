@@ -12,7 +12,7 @@ use crate::basics::values;
 use crate::state::bundle::Launcher;
 use crate::state::host_address::HOST_PLACEHOLDER;
 
-/// The default port of the executor inside a container.
+/// The default port of Pacemaker Remote inside a container.
 const DEFAULT_PORT: &str = "3121";
 const KEY_FILE: &str = "/etc/pacemaker/authkey";
 const LOG_DIRECTORY: &str = "/var/log/pacemaker/bundles";
@@ -49,8 +49,8 @@ pub(crate) struct Recipe {
     pub(crate) launcher: Launcher,
     pub(crate) image: String,
     pub(crate) replicas: usize,
-    /// The configured `replicas-per-host`. The effective value is 1 if replicas would conflict over
-    /// the control port.
+    /// The configured `replicas-per-host`. The effective value is 1 if several replicas on one host
+    /// would need the same control port.
     pub(crate) per_host_wanted: usize,
     pub(crate) promoted_max: usize,
     command: Option<String>,
@@ -115,8 +115,8 @@ impl Recipe {
         self.inner.as_ref()
     }
 
-    /// Returns `true` if the executor in the container is reachable, which requires an IP range or
-    /// a control port.
+    /// Returns `true` if the cluster can connect to Pacemaker Remote in the containers, which
+    /// requires an IP range or a control port.
     pub(crate) fn reachable(&self) -> bool {
         self.first_address.is_some() || self.control_port.is_some()
     }
@@ -188,7 +188,8 @@ impl Recipe {
         if let Some(command) = self.command.clone().or(default) {
             parameters.push(("run_cmd", command));
         }
-        // The resource inside the container has its own monitors.
+        // Make the container's own health check a no-op, because the resource inside has its own
+        // monitors.
         parameters.push(("monitor_cmd", "/bin/true".to_owned()));
         implicit_primitive(&id, self.launcher.name(), &self.attributes_id(place), &parameters)
     }
@@ -211,7 +212,7 @@ impl Recipe {
         format!("{}-{}", self.name, place.number)
     }
 
-    /// Builds the connection resource for a replica's executor. If the replica has no IP address, a
+    /// Builds the remote connection resource for a replica. If the replica has no IP address, a
     /// placeholder is used and later replaced by the container's host.
     pub(crate) fn connection_element(
         &self,
@@ -243,7 +244,8 @@ impl Recipe {
             text.push_str(" --restart=no");
         }
         if self.first_address.is_some() {
-            // Programs that bind to the replica's address need a host name that resolves to it.
+            // Set the container's host name, because programs that bind to the replica's address
+            // need a name that resolves to it.
             let option = if rkt { "--hostname=" } else { "-h " };
             text.push_str(&format!(" {option}{}-{}", self.name, place.number));
         }
@@ -276,7 +278,8 @@ impl Recipe {
     fn volumes(&self, place: &ReplicaAddress) -> (String, String) {
         let mut mounts = self.mounts.clone();
         if self.inner.is_some() {
-            // The executor needs the authentication key, and its log must outlive the container.
+            // Mount the authentication key that Pacemaker Remote needs, and a host directory so
+            // that its log outlives the container.
             mounts.push(Mount::plain(KEY_FILE, KEY_FILE));
             mounts.push(Mount { own_directory: true, ..Mount::plain(LOG_DIRECTORY, "/var/log") });
         }

@@ -187,8 +187,9 @@ fn node(unpacked: &mut Unpacked, bundle: ResourceIx, name: &str) -> NodeIx {
     unpacked.cluster[node].score = Score::MINUS_INFINITY;
     unpacked.cluster[node].exclusive = true;
     unpacked.cluster[node].attributes.insert("#kind".into(), "container".into());
-    // Resources unpacked earlier treated this as an ordinary node, so ban them from it. The
-    // bundle's own container and IP address are not banned and are therefore probed there.
+    // Ban the resources that were unpacked earlier from this node, because they treated it as an
+    // ordinary node. The bundle's own container and IP address are not banned and are therefore
+    // probed there.
     let cause = unpacked.scores.ledger.cause(Cause::NodeScore);
     for position in 0..unpacked.cluster.resources.len() {
         let rsc = ResourceIx::at(position);

@@ -133,8 +133,8 @@ impl Unpacked {
             node.attributes.extend(attributes);
             node.utilization = amounts(&capacity);
             if let Some(known) = cluster.find_node(None, Some(name)) {
-                // Merge entries with the same name. A remote node may have an entry in addition to
-                // the one for its connection.
+                // Merge the attributes and capacities into the existing node of the same name,
+                // instead of adding a second node.
                 let known = &mut cluster[known];
                 known.attributes.extend(node.attributes);
                 known.utilization.extend(node.utilization);
@@ -324,8 +324,8 @@ impl Unpacked {
             info.node_max = 1;
             info.max = info.max.min(nodes);
         }
-        // As in Pacemaker, earlier members of the group instance that is being built are not
-        // updated.
+        // Mark the clone, its finished instances and `rsc` as anonymous. As in Pacemaker, earlier
+        // members of the group instance that is being built are not updated.
         for part in cluster.family(clone).into_iter().chain([rsc]) {
             cluster[part].unique = false;
         }
@@ -372,8 +372,9 @@ impl Unpacked {
         }
         for position in 0..self.cluster.nodes.len() {
             let node = crate::basics::index::NodeIx::at(position);
-            // The symmetric default excludes bundle nodes. In an asymmetric cluster, a guest
-            // connection is allowed on them too.
+            // In a symmetric cluster, allow every node except the guest nodes of bundles. In an
+            // asymmetric one, only guest connections get here, and they are allowed on those nodes
+            // too.
             if !(self.cluster.properties.symmetric && self.cluster[node].exclusive) {
                 let Self { cluster, scores, .. } = self;
                 add_own_score(cluster, scores, rsc, node, Score::ZERO, Cause::Start);
@@ -506,11 +507,12 @@ fn is_cloneable(child: &Element) -> bool {
     matches!(child.name(), "primitive" | "group")
 }
 
-/// Returns synthetic entries for nodes that were removed from the configuration but may still run
-/// resources.
+/// Returns synthetic `node` elements for nodes that were removed from the configuration but may
+/// still run resources.
 ///
-/// Only Systole's controller writes `boot-id`. It keeps such a node's history until the node is
-/// known to run nothing.
+/// They are recognized by a `node_state` with a `boot-id` attribute, which only Systole's
+/// controller writes. The controller keeps that `node_state` until the node is known to run
+/// nothing.
 fn removed_nodes(document: &Element, nodes: &Element) -> Vec<Element> {
     let entry = |state: &Element| {
         let (id, name) = (state.id()?, state.get("uname")?);

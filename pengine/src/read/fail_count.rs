@@ -85,8 +85,8 @@ pub(crate) fn get(
     get_for_entry(cluster, rsc, node, effective, with_fillers, None)
 }
 
-/// Like `get`, but if `entry` is given, only that entry is checked for an `on-fail=block` failure.
-/// Such a failure prevents the count from expiring.
+/// Returns a resource's fail count on a node, which does not expire after a failure with
+/// `on-fail=block`. If `entry` is given, only that history entry is checked for such a failure.
 fn get_for_entry(
     cluster: &mut Cluster,
     rsc: ResourceIx,
@@ -183,7 +183,7 @@ pub(crate) fn expired(
 ) -> bool {
     let Unpacked { cluster, book, .. } = unpacked;
     if entry.status == exec::NOT_INSTALLED {
-        // A missing agent never expires and must be cleaned up manually.
+        // A failure caused by a missing agent never expires and must be cleaned up manually.
         return false;
     }
     let is_last_failure = entry.is_last_failure();
@@ -242,8 +242,9 @@ pub(crate) fn expired(
     expired
 }
 
-/// Returns `true` for a failed monitor of a connection with a reconnect interval whose node has not
-/// been fenced yet. Such a failure must not expire.
+/// Returns `true` if `entry` is a recurring monitor of a remote connection with
+/// `reconnect_interval` whose node has not been fenced yet. The failure of such a monitor must not
+/// expire.
 fn counts_in_spite_of_timeout(cluster: &Cluster, rsc: ResourceIx, entry: &Entry) -> bool {
     if cluster[rsc].reconnect_ms == 0
         || !cluster.properties.fencing

@@ -70,7 +70,8 @@ fn unpack_resource(unpacked: &mut Unpacked, node: NodeIx, element: &Element) -> 
     let mut playback = crate::read::playback::Playback::new(rsc, node);
     for entry in &entries {
         let is_expired = playback.play(unpacked, entry);
-        // If a monitor has several entries, the oldest one records how it was configured.
+        // Remember an expired monitor failure only if it is the oldest entry of that monitor,
+        // because the oldest entry records how the monitor was configured.
         let is_same = |other: &&Entry| other.key() == entry.key();
         let is_oldest = entries.iter().find(is_same).is_some_and(|one| one.id() == entry.id());
         if is_expired && entry.interval_ms > 0 && is_oldest {
@@ -118,8 +119,9 @@ pub(crate) fn schedule_lock_removal(
     book[action].meta.insert("on-fail", "ignore");
 }
 
-/// Returns the positions of the last start and the last successful stop in a sorted history, or -1
-/// for none. Without a start, an entry that implies one is used.
+/// Returns the positions of the last start and the last successful stop in a sorted history. A
+/// position is -1 if there is no such entry. If the history has no start, an entry that implies a
+/// start, such as a promote, is used instead.
 pub(crate) fn active_span(entries: &[Entry]) -> (i64, i64) {
     let (mut start, mut stop) = (-1, -1);
     let (mut implied_monitor, mut implied_role) = (-1, -1);
@@ -163,7 +165,8 @@ fn recurring(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx, entries: &[
 /// Updates a resource's state after all its history entries on a node have been replayed.
 fn finish_replay(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx, on_fail: OnFail) {
     let Unpacked { cluster, book, .. } = unpacked;
-    // If all entries have expired, the resource's state on this node stays unknown.
+    // Record that the state of the resource, and of its anonymous clone, is known on this node. If
+    // all history entries have expired, the role is `Unknown` and nothing is recorded.
     let mut at = (cluster[rsc].role != Role::Unknown).then_some(rsc);
     while let Some(one) = at {
         if !cluster[one].known_on.contains(&node) {
@@ -175,7 +178,8 @@ fn finish_replay(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx, on_fail
         at = cluster[one].parent;
     }
     if cluster[node].left_running {
-        // The node is healthy and will not be fenced, so leave the resource in place.
+        // The node stopped its cluster services but deliberately left this resource running. The
+        // node will not be fenced, so treat the resource as unmanaged.
         cluster[rsc].managed = false;
     }
     if cluster[rsc].role > Role::Stopped
@@ -194,7 +198,8 @@ fn finish_replay(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx, on_fail
             if let Some(connection) = cluster[node].connection.filter(|_| cluster[node].remote)
                 && !cluster[connection].failed
             {
-                // The node is fenced only if its connection cannot be re-established elsewhere.
+                // Mark the remote node as unseen, so that it is fenced only if its connection
+                // cannot be re-established elsewhere.
                 cluster[node].unseen = true;
                 reason = format!(
                     "{} is active there (fencing will be revoked if remote connection can be re-established elsewhere)",
@@ -237,8 +242,8 @@ fn finish_replay(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx, on_fail
             }
         }
     } else if cluster[rsc].history_name.as_deref().is_some_and(|name| name.contains(':')) {
-        // Drop a history id with an instance number, or the stopped instance would look like an
-        // orphan.
+        // Forget the numbered id (such as `rsc:1`) under which this stopped instance was recorded.
+        // Otherwise the instance would look like an orphan.
         cluster[rsc].history_name = None;
     } else {
         for stop in book.matching(rsc, Key::once(task::STOP), Some(node)) {
@@ -360,8 +365,9 @@ pub(crate) fn add_running(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx
                 if !cluster[node].online {
                     break;
                 }
-                // The node is deliberately added once per unmanaged member, because instances with
-                // fewer entries are assigned first.
+                // Mark each ancestor as active on the node. The duplicates, one per unmanaged
+                // member, are deliberate: clone instances with fewer `running_on` entries are
+                // assigned first.
                 cluster[above].running_on.push(node);
                 parent = cluster[above].parent;
             }
@@ -481,8 +487,8 @@ fn find_anonymous_instance(
                 rsc = Some(member);
                 break;
             }
-            // This is a second history for the same clone on this node, so it needs an orphan
-            // instance.
+            // This instance is already active on the node, so the node has a second history for the
+            // same clone. That history needs an orphan instance, not an inactive one.
             skip_inactive = true;
         } else if locations.is_empty()
             && !skip_inactive

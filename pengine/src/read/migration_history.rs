@@ -78,7 +78,9 @@ impl Migration {
             })
     }
 
-    /// Returns `true` if a node's history has state that is newer than the migration.
+    /// Returns `true` if a node's history shows a start, stop, migration or "not running" result
+    /// that is newer than this migration. `departure` and `arrival` are its `migrate_to` and
+    /// `migrate_from` entries.
     fn newer_state(
         &self,
         cluster: &Cluster,
@@ -86,7 +88,8 @@ impl Migration {
         departure: Option<&Entry>,
         arrival: Option<&Entry>,
     ) -> bool {
-        // Prefer the entry from the same node, because call ids are comparable only within a node.
+        // Compare with the migration entry from `node` itself if there is one, because call ids are
+        // comparable only within a node.
         let (entry, same_node) = if node == self.source {
             departure.map_or((arrival, false), |entry| (Some(entry), true))
         } else {
@@ -142,7 +145,8 @@ pub(crate) fn after_migrate_to(
         one.dangling_migrations.insert(0, node);
         return;
     }
-    // Clones do not migrate, so the role is never promoted.
+    // The migration is incomplete, so the resource is still active on the source. Clones do not
+    // migrate, so its role is never promoted.
     cluster[rsc].role = Role::Started;
     let online_target = online(cluster, &migration.target);
     let active_on = online_target.filter(|_| !target_newer);
@@ -189,7 +193,8 @@ pub(crate) fn after_failed_migrate_to(
             add_running(unpacked, rsc, target, false);
         }
     } else if !migration.acted_after(cluster, &migration.source, entry, true) {
-        // The target's state is newer or unknown, but the source still needs a stop.
+        // Record that the resource still needs a stop on the source node. The target is left alone,
+        // because its state is unknown or newer than the migration.
         cluster[rsc].dangling_migrations.insert(0, node);
     }
 }

@@ -53,9 +53,11 @@ pub(crate) fn unpack(unpacked: &mut Unpacked) {
     }
 }
 
-/// Returns `true` if the history of a `node_state` lists the resources that the node left running when it stopped.
+/// Returns `true` if the history in a `node_state` lists the resources that the node left running
+/// when its cluster services were stopped.
 ///
-/// The controller writes such a history itself, and gives it the executor id 0. Pacemaker writes no executor id.
+/// The controller writes such a history itself and marks it by setting `hands-id`, which normally
+/// identifies the node's executor, to 0. Pacemaker never writes that attribute.
 pub fn lists_left_running(state: &Element) -> bool {
     state.get("hands-id").is_some_and(|id| id.bytes().all(|digit| digit == b'0'))
 }

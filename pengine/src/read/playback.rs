@@ -46,7 +46,8 @@ impl Playback {
         if entry.status < exec::UNKNOWN || entry.status > exec::MAX {
             return false;
         }
-        // A cancelled operation is ignored, regardless of its earlier result.
+        // Ignore cancelled operations, whatever their earlier result, and operations that say
+        // nothing about the resource's role.
         if entry.status == exec::CANCELLED || !determines_role(entry) {
             return false;
         }
@@ -56,7 +57,8 @@ impl Playback {
         let expired = fail_count::expired(unpacked, rsc, self.node, &entry);
         let masked = unpacked.cluster.bundle_of(rsc).is_none() && masked_probe(&entry);
         if expired && masked {
-            // Ignore the expired result, so that the resource is probed again.
+            // Ignore an expired probe failure that was caused by missing software or an invalid
+            // parameter, so that the resource is probed again.
             return true;
         }
         self.remap(unpacked, &mut entry, expired);
@@ -68,7 +70,8 @@ impl Playback {
             return true;
         }
         if masked {
-            // The resource is not running on this node and cannot run there.
+            // The probe failed because of missing software or an invalid parameter. Treat the
+            // resource as stopped on this node, and ban it from the node.
             self.apply(unpacked, &entry, rc::NOT_RUNNING);
             self.record(unpacked, reported);
             self.ban_here(unpacked, Cause::HardError);
@@ -185,8 +188,8 @@ impl Playback {
         }
         let expected = entry.expected_rc();
         let probe = entry.is_probe();
-        // If the transition key is unreadable, no result is expected and every exit code is a
-        // mismatch.
+        // The operation succeeded if it returned the expected exit code. If the transition key is
+        // unreadable, no exit code matches.
         entry.status = if entry.rc == expected { exec::DONE } else { exec::ERROR };
         match entry.rc {
             rc::OK => {
@@ -255,8 +258,8 @@ impl Playback {
             }
             Some(task::PROMOTE) => cluster[rsc].role = Role::Promoted,
             Some(task::MIGRATE_TO) if cluster[node].unclean => {
-                // The source node is about to be fenced, so the resource must be stopped on the
-                // target.
+                // The migration's source node is about to be fenced, so stop the resource on the
+                // target node, where it may already be active.
                 let target = entry.xml.get("migrate_target").map(str::to_owned);
                 if let Some(target) = target.and_then(|name| cluster.find_node(None, Some(&name))) {
                     unpacked.book.simple(cluster, rsc, task::STOP, Some(target), false);
@@ -401,7 +404,8 @@ impl Playback {
                 } else if entry.rc == rc::NOT_RUNNING {
                     one.role = Role::Stopped;
                 } else {
-                    // Assume that the resource is unpromoted, because recovery stops it anyway.
+                    // After a failed demote, assume that the resource is unpromoted, because
+                    // recovery stops it anyway.
                     one.role = Role::Unpromoted;
                 }
             }
@@ -424,8 +428,8 @@ impl Playback {
                 top = clone;
             }
             let cause = Cause::BuiltIn(BuiltIn::OnFailStop);
-            // Also ban the nodes that no constraint has allowed yet. Instances respect the scores
-            // of their clone.
+            // Ban the resource from all nodes, including those that no constraint has allowed yet.
+            // Banning a clone is enough, because its instances respect its scores.
             unpacked.locate_itself_everywhere(top, Score::MINUS_INFINITY, cause);
         }
     }

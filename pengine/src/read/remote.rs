@@ -178,8 +178,9 @@ pub(crate) fn link(cluster: &mut Cluster) {
             let kind = if guest { "container" } else { "remote" };
             cluster[node].attributes.insert("#kind".into(), kind.into());
             if !guest {
-                // Like a cluster node, a remote node is subject to startup fencing until it has
-                // been seen. A stale entry without a connection is not.
+                // Treat a remote node like a cluster node: with `startup-fencing`, it is unclean
+                // until its state has been read. This does not apply to a leftover node entry
+                // without a connection resource.
                 let properties = &cluster.properties;
                 cluster[node].unclean = properties.fencing && properties.startup_fencing;
                 cluster[node].unseen = true;

@@ -13,7 +13,8 @@ use crate::state::action::ActionBook;
 use crate::state::cluster::{Cluster, Node, Ticket};
 use crate::state::ledger::{Cause, Cell, Scores};
 
-/// The output of phase 1: the configured nodes and resources and their current state.
+/// The scheduler state after the CIB has been unpacked: the configured nodes and resources and
+/// their current state.
 #[derive(Debug)]
 pub(crate) struct Unpacked {
     pub(crate) cluster: Cluster,
@@ -21,8 +22,8 @@ pub(crate) struct Unpacked {
     pub(crate) scores: Scores,
 }
 
-/// Adds a score on a node to a resource and its descendants. If the node was not allowed before,
-/// the node's own score is added first.
+/// Adds `score` to the score that a resource and each of its descendants have on `node`. If `node`
+/// was not yet one of a resource's allowed nodes, the node's own score is added first.
 pub(crate) fn add_score(
     cluster: &Cluster,
     scores: &mut Scores,

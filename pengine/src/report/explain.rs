@@ -205,7 +205,7 @@ impl Explanation {
         self.target.is_some() && !stays_stopped && !self.actions.iter().any(prevents)
     }
 
-    /// Returns `true` if the resource is to be promoted once the plan has been executed.
+    /// Returns `true` if the resource will be in the promoted role once the plan has been executed.
     pub fn will_be_promoted(&self) -> bool {
         let prevents = |action: &PlannedAction| action.verb == "Promote" && action.blocked;
         self.will_run()
@@ -217,7 +217,7 @@ impl Explanation {
 /// A line of `crm_simulate --show-scores` output, with the breakdown of its score.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Listed {
-    /// The text of the line before the score.
+    /// The part of the line that precedes the score.
     pub line: String,
     pub score: Score,
     /// The contributions to the score.
@@ -264,9 +264,9 @@ pub enum ExplainScope<'a> {
     Actions,
     /// One resource, including its descendants and instances.
     Resource(&'a str),
-    /// One resource, plus all primitives that will not run or have scheduled actions, because the
-    /// resource may depend on them. For the same reason, it includes the instances of clones that
-    /// are promotable or have `clone-min`.
+    /// One resource, plus the primitives that it may depend on. These are the primitives that will
+    /// not run, those that have scheduled actions, and the instances of clones that are promotable
+    /// or have `clone-min`.
     ResourceAndStopped(&'a str),
 }
 

@@ -11,20 +11,20 @@ use crate::place::placing::Placed;
 /// The maximum number of resources that are listed as users of a capacity.
 const USERS_MAX: usize = 5;
 
-/// One kind of capacity of which a node has too little for a resource.
+/// A utilization attribute for which a resource needs more than a node has free.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Shortage {
     /// The name of the utilization attribute, such as `cpu`.
     pub attribute: String,
     /// The amount that the resource needs, including resources that must run with it.
     pub needed: i64,
-    /// The amount that is left after all assignments.
+    /// The node's capacity that is left after all resources have been assigned.
     pub free: i64,
     /// The node's capacity.
     pub total: i64,
-    /// The resources that use the most, largest first.
+    /// The resources that use the most of this capacity on the node, largest first.
     pub users: Vec<CapacityUser>,
-    /// The number of users that are not listed.
+    /// The number of further resources that use this capacity but are not listed in `users`.
     pub more_users: usize,
 }
 
@@ -35,7 +35,8 @@ pub struct CapacityUser {
     pub amount: i64,
 }
 
-/// The users of each node's capacity by attribute, computed on first use.
+/// The resources that use each node's capacity, by node and utilization attribute. Computed on
+/// first use.
 #[derive(Debug, Default)]
 pub(super) struct Usage(OnceCell<BTreeMap<(NodeIx, String), Vec<CapacityUser>>>);
 

@@ -27,11 +27,11 @@ pub enum Cause {
         rule: Option<String>,
         /// The rule's expiry time, as written in the CIB.
         until: Option<String>,
-        /// The content of the rule, and its state on this node.
+        /// The text of the constraint's rule, and the values that it tests on this node.
         #[serde(skip_serializing_if = "Option::is_none")]
         condition: Option<Condition>,
     },
-    /// `resource-stickiness`.
+    /// The resource's `resource-stickiness`, which favours its current node.
     Stickiness,
     /// A colocation constraint.
     Colocation {
@@ -45,7 +45,8 @@ pub enum Cause {
         /// The id of the other member.
         with: String,
     },
-    /// An implicit colocation with a container, as for a guest's connection or a bundle's parts.
+    /// An implicit colocation with a container. For example, a guest node's connection and a
+    /// bundle's parts are colocated with their container.
     Container {
         /// The id of the colocated resource, usually the container.
         with: String,
@@ -57,7 +58,7 @@ pub enum Cause {
         /// The value of `migration-threshold`.
         threshold: i64,
     },
-    /// The health of the node.
+    /// The node's health attributes, weighted according to `node-health-strategy`.
     Health,
     /// The node has too little free capacity.
     #[serde(rename = "built-in")]
@@ -77,9 +78,11 @@ const CAPACITY_NAME: &str = "not enough capacity";
 /// An index of a CIB's location constraints and their rules.
 #[derive(Debug)]
 pub(crate) struct Origins<'a> {
-    /// The id of the constraint and the rule, if any, for each rule or constraint id.
+    /// Maps the id of a location constraint or of one of its rules to the constraint's id and that
+    /// rule, if any.
     locations: BTreeMap<&'a str, (&'a str, Option<&'a Element>)>,
-    /// The ids of constraints with their rules, by the id of the constraint's resource.
+    /// Maps a resource id to the location rules for that resource, each with the id of its
+    /// constraint.
     rules: BTreeMap<&'a str, Vec<(&'a str, &'a Element)>>,
     usage: Usage,
 }
@@ -106,14 +109,16 @@ impl<'a> Origins<'a> {
         origins
     }
 
-    /// Returns the location rules of a resource and its ancestors that hold on no node.
+    /// Returns the location rules that do not match any node. Considers the rules of the resource
+    /// and of its ancestors.
     pub(crate) fn inactive_rules(&self, cluster: &Cluster, rsc: ResourceIx) -> Vec<InactiveRule> {
         let family = std::iter::successors(Some(rsc), |one| cluster[*one].parent);
         let rules = family.filter_map(|one| self.rules.get(base_name(&cluster[one].id))).flatten();
         rules.filter_map(|(constraint, rule)| InactiveRule::of(cluster, constraint, rule)).collect()
     }
 
-    /// Converts a cause from the score ledger into its public form.
+    /// Converts the scheduler's internal cause of a score, which uses indices, into the public
+    /// form, which uses CIB ids.
     pub(crate) fn name(
         &self,
         placed: &Placed,

@@ -50,12 +50,14 @@ pub struct InactiveRule {
     pub text: String,
     /// The rule's score, or the name of the node attribute that provides it.
     pub score: String,
-    /// The time at which the rule's dates make it true on a node, in seconds since the epoch.
+    /// The time at which the rule's date expressions make the rule true on some node, in seconds
+    /// since the epoch.
     pub begins: Option<i64>,
 }
 
 impl InactiveRule {
-    /// Returns `None` if the rule holds on a node, or if it depends on the resource's parameters.
+    /// Describes a location rule that holds on no node. Returns `None` if the rule does hold on
+    /// some node, or if it depends on the resource's parameters or meta-attributes.
     pub(super) fn of(cluster: &Cluster, constraint: &str, rule: &Element) -> Option<Self> {
         let contexts = || cluster.node_order.iter().map(|&node| context(cluster, Some(node)));
         let is_indirect =
@@ -83,7 +85,7 @@ fn masked(name: &str, value: &str) -> String {
     model::secret::mask(name, value, false).into_owned()
 }
 
-/// Formats a rule, with the values that it compares with secret attributes masked.
+/// Formats a rule as text, masking any value that the rule compares with a secret attribute.
 fn text(rule: &Element) -> String {
     let mut scrubber = model::secret::Scrubber::default();
     for part in rule.descendants() {

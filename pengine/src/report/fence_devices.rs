@@ -25,7 +25,8 @@ pub struct FenceDevice {
     pub agent: String,
     /// The device's parameters, including the `pcmk_*` parameters for the fencer.
     pub parameters: BTreeMap<String, String>,
-    /// The parameters on each node where rules make them differ from `parameters`.
+    /// The device's parameters by node. A node has an entry only if rules make its parameters
+    /// differ from `parameters`.
     pub parameters_by_node: BTreeMap<String, BTreeMap<String, String>>,
     /// The next time at which a date rule changes the parameters.
     pub valid_until: Option<WallTime>,
@@ -39,7 +40,7 @@ pub struct FenceDevice {
 }
 
 impl FenceDevice {
-    /// Returns the device with the parameters that its agent gets on a node.
+    /// Returns this device with `parameters` set to the values that apply on `node`.
     pub fn on(&self, node: &str) -> Cow<'_, Self> {
         match self.parameters_by_node.get(node) {
             Some(own) => Cow::Owned(Self { parameters: own.clone(), ..self.clone() }),
@@ -79,8 +80,8 @@ pub fn read(document: &Element, now: WallTime) -> Vec<FenceDevice> {
     devices
 }
 
-/// Returns, by node name, the digests that the attributes `#digests-all` and `#digests-secure`
-/// record once the node has been unfenced with `device`.
+/// Returns the digests of `device` for each node, by node name. They are stored in the attributes
+/// `#digests-all` and `#digests-secure` once the node has been unfenced with that device.
 pub fn unfencing_digests(
     document: &Element,
     now: WallTime,

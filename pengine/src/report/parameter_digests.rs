@@ -80,7 +80,7 @@ pub fn read(
     });
     let interval_ms = requested_interval.unwrap_or(recorded_ms);
     let key = match (task, interval_ms) {
-        // A probe is compared with the start's parameters.
+        // For a probe, compute the digests from the parameters of the start operation.
         (task::MONITOR, 0) => Key::once(task::START),
         (task, interval_ms) => Key { task, interval_ms },
     };
@@ -105,10 +105,12 @@ pub fn read(
     })
 }
 
-/// Returns a copy of a CIB whose histories have the digests of the configured parameters.
+/// Returns a copy of a CIB in which the digests in the operation histories are recomputed from the
+/// configured parameters.
 ///
-/// If access lists hide parameters, the recorded digests differ from the visible ones. The
-/// scheduler would take that for a change, and would plan restarts that the cluster does not plan.
+/// If ACLs hide parameters, the recorded digests do not match the visible parameters. The scheduler
+/// would take that for a configuration change, and would show restarts that the real cluster does
+/// not schedule.
 pub fn assume_unchanged(input: &Element, now: WallTime, options: &Options) -> Element {
     let mut unpacked = crate::read::configuration::unpack(input, now, options);
     let (cluster, book) = (&mut unpacked.cluster, &mut unpacked.book);
@@ -159,8 +161,8 @@ pub(super) fn primitive(cluster: &Cluster, id: &str, node: NodeIx) -> Option<Res
     here.or(named.first()).copied()
 }
 
-/// Returns the history entry to compare with: the latest one that activated the resource, or else
-/// the latest of all.
+/// Returns the history entry whose digests are compared with the configuration: the latest start,
+/// promote or `migrate_from`, or else the latest entry of all.
 fn entry_to_compare(history: &[Entry]) -> Option<&Entry> {
     let starts = [task::START, task::PROMOTE, task::MIGRATE_FROM];
     let begins = |entry: &&Entry| {

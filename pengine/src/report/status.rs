@@ -549,8 +549,8 @@ fn replica_status(cluster: &Cluster, scores: &Scores, replica: &Replica) -> Reso
     }
 }
 
-/// Returns the nodes on which a clone may run instances. If no node is allowed yet, returns the
-/// nodes on which its state is known.
+/// Returns the nodes on which a clone may run instances. If the clone has no allowed nodes yet,
+/// returns the nodes on which the clone's state is known.
 fn candidates(cluster: &Cluster, scores: &Scores, rsc: ResourceIx) -> Vec<String> {
     if !cluster[rsc].is_clone() {
         return Vec::new();

@@ -27,8 +27,8 @@ pub(crate) mod relation {
     pub(crate) const UNRUNNABLE_FIRST_BLOCKS: u32 = 1 << 5;
     /// If `then` is unrunnable or cannot migrate, `first` is unrunnable.
     pub(crate) const UNMIGRATABLE_THEN_BLOCKS: u32 = 1 << 6;
-    /// `first` is the stop of a restart. It becomes required if the start `then` is required or
-    /// unrunnable.
+    /// `first` and `then` are the stop and the start of a restart. If the start is required or
+    /// unrunnable, the stop becomes required.
     pub(crate) const INTERMEDIATE_STOP: u32 = 1 << 7;
     /// If the migration `first` is unrunnable, `then` becomes a real action instead of a
     /// pseudo-action.
@@ -88,7 +88,7 @@ pub(crate) struct Action {
     pub(crate) priority: i32,
     pub(crate) required_before: u32,
     pub(crate) runnable_before: u32,
-    // The following fields are the action's flags.
+    // Flags that determine whether and how the action appears in the transition graph.
     pub(crate) optional: bool,
     pub(crate) runnable: bool,
     pub(crate) pseudo: bool,
@@ -101,7 +101,7 @@ pub(crate) struct Action {
     pub(crate) reschedule: bool,
     pub(crate) in_graph: bool,
     pub(crate) processed: bool,
-    // The following fields are the action's ordering edges.
+    // The actions that are ordered before and after this one.
     pub(crate) before: Vec<Edge>,
     pub(crate) after: Vec<Edge>,
 }
@@ -132,7 +132,8 @@ pub(crate) struct Ordering {
 #[derive(Debug, Default)]
 pub(crate) struct ActionBook {
     pub(crate) actions: Vec<Action>,
-    /// A counter that increases whenever an action in a clone or bundle may have changed.
+    /// A counter that is incremented whenever an action of a clone instance or bundle part is
+    /// created or mutably borrowed. It is used to invalidate cached action flags.
     changes: u64,
     pub(crate) orderings: Vec<Ordering>,
     by_resource: Vec<ResourceActions>,
@@ -145,15 +146,15 @@ pub(crate) struct ActionBook {
 struct ResourceActions {
     actions: Vec<ActionIx>,
     on: ActionNodes,
-    /// The enclosing clone or, if there is none, the enclosing bundle.
+    /// The clone that contains this resource or, if there is none, the bundle that contains it.
     whole: Option<ResourceIx>,
-    /// For a clone or bundle, the value of the `changes` counter when an action inside it was last
-    /// created or changed.
+    /// If this resource is a clone or bundle, the value of `ActionBook::changes` when an action of
+    /// one of its parts was last created or changed.
     changed_inside: u64,
 }
 
-/// A summary of the nodes of a resource's actions. Clone instances usually have all their actions
-/// on one node, so lookups for other nodes can skip the scan.
+/// Records whether all actions of a resource are on one node. This is usual for clone instances,
+/// and lets a search for actions on another node skip the resource.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum ActionNodes {
     #[default]
@@ -481,7 +482,8 @@ impl ActionBook {
         }
         if self[index].needs == Requires::Nothing {
             self[index].reason = None;
-            // A guest is unreachable if its host is lost and cannot be fenced.
+            // An action on a guest node is unrunnable if the guest's host is lost and cannot be
+            // fenced.
             self[index].runnable = !cluster.is_guest(node) || cluster.can_fence(Some(node));
             return;
         }
@@ -636,8 +638,8 @@ impl ActionBook {
                         Level::Warning,
                         format!("Guest node {name} will be fenced (by recovering its guest resource {container_id}): {reason}"),
                     );
-                    // Do not mark the guest as unclean, because the stop of its connection shows
-                    // when it is down.
+                    // Mark the container for recovery. Do not mark the guest node as unclean,
+                    // because the stop of its connection shows when it is down.
                     cluster[node].requires_reset = true;
                     cluster[container].failed = true;
                     cluster[container].stop_if_failed = true;
@@ -750,7 +752,8 @@ impl ActionBook {
         index
     }
 
-    /// Identifies an action as the cause of another one.
+    /// Returns an action's resource id and task, for naming it in the reason why another action is
+    /// required or blocked.
     pub(crate) fn describe(&self, cluster: &Cluster, index: ActionIx) -> OtherAction {
         let action = &self[index];
         let has_own_key = action.resource.is_none() && action.task != task::STONITH;

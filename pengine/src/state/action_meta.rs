@@ -40,7 +40,8 @@ impl ActionMeta {
         match self.own.iter_mut().find(|(known, _)| *known == name) {
             Some((_, known)) => *known = value,
             None => {
-                // Most actions have only one own value, so reserve exactly one slot at first.
+                // Reserve exactly one slot for the first value, because most actions never get a
+                // second.
                 self.own.reserve_exact(usize::from(self.own.is_empty()));
                 self.own.push((name, value));
             }
@@ -148,8 +149,8 @@ mod tests {
         meta.insert("timeout", "5s");
         meta.insert("timeout", "6s");
         meta.insert_missing("op_target_rc", "7");
-        let told: Vec<_> = meta.iter().collect();
-        assert_eq!(told, [("timeout", "6s"), ("op_target_rc", "7")]);
+        let output: Vec<_> = meta.iter().collect();
+        assert_eq!(output, [("timeout", "6s"), ("op_target_rc", "7")]);
         assert_eq!(shared.get("timeout").map(String::as_str), Some("20s"));
         assert!(!meta.contains("interval"));
     }

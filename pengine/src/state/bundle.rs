@@ -8,7 +8,7 @@ use crate::state::cluster::{Cluster, Variant};
 pub(crate) enum Launcher {
     Docker,
     Podman,
-    /// Discontinued, but still found in old CIBs.
+    /// The `rkt` runtime, which is discontinued but still found in old CIBs.
     Rkt,
 }
 
@@ -33,11 +33,11 @@ pub(crate) struct Replica {
     pub(crate) address: Option<String>,
     pub(crate) container: ResourceIx,
     pub(crate) ip: Option<ResourceIx>,
-    /// The connection to the executor inside the container.
+    /// The connection resource for Pacemaker Remote inside the container.
     pub(crate) remote: Option<ResourceIx>,
     /// The instance of the primitive that runs inside the container.
     pub(crate) child: Option<ResourceIx>,
-    /// The bundle node that the connection provides.
+    /// The guest node that represents this container in the cluster.
     pub(crate) node: Option<NodeIx>,
 }
 

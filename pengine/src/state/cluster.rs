@@ -76,7 +76,8 @@ pub(crate) struct Properties {
 pub(crate) struct Node {
     pub(crate) id: String,
     pub(crate) name: String,
-    /// `true` for a remote, guest or bundle node, which runs only the remote executor.
+    /// `true` for a remote, guest or bundle node, which runs only Pacemaker Remote and is not a
+    /// cluster member.
     pub(crate) remote: bool,
     /// `true` for a node of type `ping`, which can never run resources.
     pub(crate) ping: bool,
@@ -160,7 +161,7 @@ pub(crate) struct Resource {
     pub(crate) multiple_active: MultipleActive,
     pub(crate) requires: Requires,
     pub(crate) restart_on_dependency: bool,
-    // The following fields are the resource's flags.
+    // Flags derived from the resource's meta-attributes, its history and its scheduled actions.
     pub(crate) managed: bool,
     pub(crate) blocked: bool,
     pub(crate) maintenance: bool,
@@ -183,7 +184,8 @@ pub(crate) struct Resource {
     pub(crate) reload: bool,
     pub(crate) start_pending: bool,
     pub(crate) stop_unexpected: bool,
-    // The following fields are the resource's state.
+    // The resource's current and next role, the nodes it is on, and any migration, pending
+    // operation or shutdown lock.
     pub(crate) role: Role,
     pub(crate) next_role: Role,
     pub(crate) running_on: Vec<NodeIx>,
@@ -335,7 +337,7 @@ impl Resource {
 #[derive(Debug)]
 pub(crate) struct Cluster {
     pub(crate) document: Arc<Element>,
-    /// The time for which the plan is made, in seconds since the epoch.
+    /// The time that the scheduler uses as the current time, in seconds since the epoch.
     pub(crate) now: i64,
     /// The UTC offsets of `now` and of times in the CIB.
     pub(crate) zone: Zone,
@@ -361,12 +363,14 @@ pub(crate) struct Cluster {
     pub(crate) blocked_count: usize,
     pub(crate) disabled_count: usize,
     /// The resource, node and history entry id of each monitor whose failure has expired. These
-    /// monitors are restarted, because executors report only changes and a recovery would otherwise
-    /// go unnoticed.
+    /// monitors are restarted, because the executor reports only changed results, so their current
+    /// result would otherwise stay unknown.
     pub(crate) expired_monitors: Vec<(ResourceIx, NodeIx, String)>,
-    /// The parameter checks that must wait until containers have been assigned.
+    /// The checks for changed parameters of bundle connections that use the address of their
+    /// container's host. They must wait until the containers have been assigned to nodes.
     pub(crate) deferred_checks: Vec<crate::state::host_address::DeferredCheck>,
-    /// The containers to stop once their current node is known.
+    /// The bundle containers that must be stopped because a resource inside them failed. The stops
+    /// are scheduled after all histories have been read, when each container's node is known.
     pub(crate) stop_needed: Vec<ResourceIx>,
     pub(crate) dc: Option<NodeIx>,
     pub(crate) messages: Vec<crate::basics::plan::Message>,
@@ -442,8 +446,8 @@ impl Cluster {
             .copied()
     }
 
-    /// Returns a resource's top-level ancestor, or the resource itself. Stops below a bundle unless
-    /// `with_bundles` is set.
+    /// Returns a resource's top-level ancestor, or the resource itself if it has no parent. A
+    /// bundle counts as an ancestor only if `with_bundles` is set.
     pub(crate) fn uppermost(&self, resource: ResourceIx, with_bundles: bool) -> ResourceIx {
         let mut at = resource;
         while let Some(parent) = self[at].parent {
@@ -541,14 +545,14 @@ impl Cluster {
 
     /// Returns the node on which a resource is active.
     ///
-    /// If there are several, returns the source of a partial migration or else the first. A
-    /// resource that does not require fencing prefers a clean, online node.
+    /// If there are several, returns the source of a partial migration, or else the first one. For
+    /// a resource that does not require fencing, a clean, online node is preferred.
     pub(crate) fn current_node(&self, resource: ResourceIx) -> Option<NodeIx> {
         self.active_node(resource).0
     }
 
-    /// Returns the same node as `current_node`, the number of nodes on which the resource is
-    /// active, and the number of those that are clean and online.
+    /// Returns three values: the node that `current_node` returns, the number of nodes on which the
+    /// resource is active, and how many of those nodes are clean and online.
     pub(crate) fn active_node(&self, resource: ResourceIx) -> (Option<NodeIx>, usize, usize) {
         let rsc = &self[resource];
         let (mut active, mut all, mut clean) = (None, 0, 0);
@@ -710,14 +714,15 @@ impl Cluster {
         self[node].attributes.get(name).map(String::as_str)
     }
 
-    /// Returns `true` if a node has the `#uname` attribute. A remote node that is not configured
-    /// and was never seen lacks it, so colocations cannot tell such nodes apart.
+    /// Returns `true` if a node has the `#uname` attribute. A remote node lacks the attribute if it
+    /// is not configured and was never seen. Colocations cannot tell such nodes apart.
     pub(crate) fn is_named(&self, node: NodeIx) -> bool {
         self.attribute(node, "#uname").is_some()
     }
 
-    /// Returns a node attribute for a resource. On a guest node with
-    /// `container-attribute-target=host`, the attribute is read from the current host.
+    /// Returns the value of a node attribute for `resource`. If `node` is a guest node and the
+    /// resource has `container-attribute-target=host`, the value is read from the guest's current
+    /// host.
     pub(crate) fn attribute_for(
         &self,
         node: NodeIx,
@@ -774,7 +779,7 @@ impl Cluster {
         out
     }
 
-    /// Adds a message to the run's report.
+    /// Adds a message for the user to the scheduler's report.
     pub(crate) fn add_message(&mut self, level: crate::basics::plan::Level, text: String) {
         self.messages.push(crate::basics::plan::Message { level, text });
     }

@@ -11,16 +11,16 @@ use crate::state::ledger::{Cell, Scores};
 /// The kind of a recorded score.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ScoreKind {
-    /// A resource's score on a node, recorded at the named assignment step.
+    /// A resource's score on a node. The string names the assignment step that recorded the score.
     Node(&'static str),
-    /// A resource's final score on a node, after utilization bans. It is used for explanations and
-    /// is not part of the scores listing.
+    /// A resource's final score on a node, after nodes without enough capacity have been banned. It
+    /// is used for explanations and is not shown by `--show-scores`.
     Decision,
     /// An instance's promotion score.
     Promotion,
 }
 
-/// A recorded score, as a reference into the score ledger.
+/// A snapshot of a resource's score on a node, kept for `--show-scores` output and explanations.
 #[derive(Clone, Debug)]
 pub(crate) struct RecordedScore {
     pub(crate) what: ScoreKind,
@@ -31,12 +31,12 @@ pub(crate) struct RecordedScore {
 }
 
 impl RecordedScore {
-    /// Returns `true` if this score appears in the scores listing.
+    /// Returns `true` if this score appears in `--show-scores` output.
     fn is_listed(&self) -> bool {
         self.what != ScoreKind::Decision
     }
 
-    /// Returns the text that precedes the score in the listing.
+    /// Returns the text that precedes the score in `--show-scores` output.
     pub(crate) fn line(&self, cluster: &Cluster) -> String {
         let id = &cluster[self.rsc].id;
         match (self.what, self.node) {
@@ -53,7 +53,7 @@ impl RecordedScore {
     }
 }
 
-/// Returns the lines of the scores listing.
+/// Formats the recorded scores as the lines of `--show-scores` output.
 pub(crate) fn listing(record: &Record, scores: &Scores, cluster: &Cluster) -> Vec<String> {
     let listed = record.recorded().iter().filter(|recorded| recorded.is_listed());
     listed
@@ -89,14 +89,16 @@ pub(crate) struct Record {
     wanted: bool,
     /// The recorded scores, in order.
     recorded: Vec<RecordedScore>,
-    /// The number of recorded scores that appear in the scores listing.
+    /// The number of recorded scores that appear in `--show-scores` output.
     listed: usize,
     decided: Vec<Option<(DecisionReason, Option<NodeIx>)>>,
-    /// Each instance's own promotion priority.
+    /// The promotion priority of each clone instance, before the preferences of its colocation
+    /// dependents are added.
     merits: BTreeMap<ResourceIx, Cell>,
-    /// The utilization for which a resource was banned from nodes, including colocated resources.
+    /// For each resource that was banned from nodes for lack of capacity, the capacity that it
+    /// needed, including that of colocated resources.
     demands: BTreeMap<ResourceIx, BTreeMap<String, i64>>,
-    /// The utilization listing, or `None` if it was not requested.
+    /// The lines of `--show-utilization` output, or `None` if they were not requested.
     utilization: Option<Vec<UtilizationLine>>,
 }
 
@@ -115,7 +117,7 @@ impl Record {
         }
     }
 
-    /// Enables the utilization listing if `wanted` is set.
+    /// Enables recording of `--show-utilization` output if `wanted` is set.
     pub(crate) fn with_utilization(self, wanted: bool) -> Self {
         Self { utilization: wanted.then(Vec::new), ..self }
     }
@@ -145,26 +147,28 @@ impl Record {
         self.merits.get(&instance).copied()
     }
 
-    /// Records the utilization for which a resource is banned from a node.
+    /// Records the capacity that a resource needed when it was banned from a node that had too
+    /// little.
     pub(crate) fn note_demand(&mut self, rsc: ResourceIx, demand: &BTreeMap<String, i64>) {
         if self.wanted {
             self.demands.insert(rsc, demand.clone());
         }
     }
 
-    /// Returns the utilization for which a resource was banned from nodes.
+    /// Returns the capacity that a resource needed, if it was banned from a node that had too
+    /// little.
     pub(crate) fn demand(&self, rsc: ResourceIx) -> Option<&BTreeMap<String, i64>> {
         self.demands.get(&rsc)
     }
 
-    /// Adds a line to the utilization listing if that listing is enabled.
+    /// Records a line of `--show-utilization` output, if that output was requested.
     pub(crate) fn add_utilization_line(&mut self, line: impl FnOnce() -> String) {
         if let Some(lines) = &mut self.utilization {
             lines.push(UtilizationLine { after: self.listed, text: line() });
         }
     }
 
-    /// Removes and returns the utilization listing.
+    /// Removes and returns the recorded lines of `--show-utilization` output.
     pub(crate) fn take_utilization(&mut self) -> Vec<UtilizationLine> {
         self.utilization.take().unwrap_or_default()
     }
@@ -183,8 +187,8 @@ impl Record {
         self.decided[rsc.position()] = Some(decided);
     }
 
-    /// Returns the criterion that selected a resource's node and the tied runner-up, or `None` if
-    /// no node was chosen by score.
+    /// Returns the criterion that selected a resource's node, together with the runner-up if there
+    /// was a tie. Returns `None` if no node was chosen by score.
     pub(crate) fn decided(&self, rsc: ResourceIx) -> Option<(DecisionReason, Option<NodeIx>)> {
         self.decided.get(rsc.position()).copied().flatten()
     }

@@ -143,8 +143,8 @@ fn compare_all(
     }
     let key = digested_as(entry);
     if key.interval_ms == 0 && has_own_parameters(cluster, book, rsc, node, key) {
-        // The history does not record which parameters belong to the operation. One of them may
-        // have changed, and only a restart runs the operation again.
+        // Require a restart if the operation has parameters of its own. The digest cannot show
+        // whether one of those changed, and only a restart runs the operation again.
         return Comparison::Restart;
     }
     Comparison::All
@@ -289,7 +289,8 @@ pub(crate) fn add_device_digests(
     changed
 }
 
-/// Returns the devices that provide unfencing, in reverse order.
+/// Returns the fence devices with `provides=unfencing`, in the reverse of the cluster's resource
+/// order.
 fn unfencing_devices(cluster: &Cluster) -> Vec<ResourceIx> {
     let mut found: Vec<ResourceIx> = Vec::new();
     for top in &cluster.top {

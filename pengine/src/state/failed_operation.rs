@@ -9,7 +9,6 @@ pub struct FailedOperation {
     pub key: String,
     /// The resource's id in the operation history.
     pub resource: String,
-    /// The node's name.
     pub node: String,
     /// The operation's name, such as `monitor`.
     pub task: String,
@@ -20,7 +19,7 @@ pub struct FailedOperation {
     pub status: i32,
     /// The failure reason that the agent reported.
     pub exit_reason: String,
-    /// The executor's call id.
+    /// The call id that the executor assigned to the operation.
     pub call_id: i64,
     /// The time at which the result last changed, in seconds since the epoch.
     pub last_change: Option<i64>,

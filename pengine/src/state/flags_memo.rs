@@ -5,7 +5,7 @@
 
 use crate::basics::index::{ActionIx, NodeIx};
 
-/// The action flags that propagation uses.
+/// The flags of an action that orderings can pass on to other actions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Flags {
     pub(crate) optional: bool,
@@ -13,8 +13,9 @@ pub(crate) struct Flags {
     pub(crate) migratable: bool,
 }
 
-/// The cached flags by action and node, tagged with the version (`edition`) of the instances'
-/// actions.
+/// A cache of the flags that clone and bundle actions derive from their instances' actions, by
+/// action and node. Each entry has a version number (`edition`), so that it expires when an
+/// instance's action changes.
 #[derive(Debug, Default)]
 pub(crate) struct FlagsMemo(Vec<CachedFlags>);
 
@@ -25,7 +26,8 @@ struct CachedFlags {
 }
 
 impl FlagsMemo {
-    /// Returns the cached flags of an action on a node, if they were computed for `edition`.
+    /// Returns the cached flags of an action on a node, if they were stored with the version number
+    /// `edition`.
     pub(crate) fn get(
         &self,
         action: ActionIx,

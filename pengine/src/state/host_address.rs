@@ -1,7 +1,7 @@
 //! Resolves the address of bundle connections that have no IP address of their own.
 //!
-//! Such a connection uses its container's host, which is known only after the container has been
-//! assigned.
+//! Such a connection uses the address of the node that hosts its container. That node is known only
+//! after the container has been assigned.
 
 use crate::basics::entry::Entry;
 use crate::basics::index::{NodeIx, ResourceIx};
@@ -11,7 +11,9 @@ use crate::state::cluster::Cluster;
 /// The placeholder for the host's name in a connection's `addr` parameter.
 pub(crate) const HOST_PLACEHOLDER: &str = "#uname";
 
-/// A parameter check that is deferred until the container has been assigned.
+/// A comparison of a bundle connection's recorded and configured parameters. It is deferred until
+/// the container has been assigned, because the connection's address is that of the container's
+/// host.
 #[derive(Clone, Debug)]
 pub(crate) struct DeferredCheck {
     pub(crate) rsc: ResourceIx,
@@ -37,8 +39,8 @@ pub(crate) fn uses_host_address(cluster: &mut Cluster, rsc: ResourceIx) -> bool 
         && cluster.parameters(rsc, None).get("addr").is_some_and(|addr| addr == HOST_PLACEHOLDER)
 }
 
-/// Replaces the address placeholder with the name of the container's assigned host or, if there is
-/// none, its current host.
+/// Replaces the placeholder in the `addr` parameter with the name of the host that the container is
+/// assigned to. If the container is not assigned, uses the host on which it currently runs.
 pub(crate) fn fill_address(cluster: &Cluster, rsc: ResourceIx, parameters: &mut Pairs) {
     if parameters.get("addr").is_none_or(|addr| addr != HOST_PLACEHOLDER) {
         return;

@@ -11,11 +11,11 @@ use crate::basics::index::{ColocationIx, LocationIx, NodeIx, ResourceIx};
 /// The source of a score contribution.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Cause {
-    /// The initial score, such as the default from `symmetric-cluster`.
+    /// The initial score, such as the 0 that a symmetric cluster gives every node.
     Start,
     /// A location constraint or one of its rules.
     Location(LocationIx),
-    /// `resource-stickiness`.
+    /// The resource's `resource-stickiness`, which favours its current node.
     Stickiness,
     /// A colocation, and the other resource that the score came from.
     Colocation(ColocationIx, ResourceIx),
@@ -25,7 +25,7 @@ pub(crate) enum Cause {
     HardError,
     /// A fatal error, which bans the resource from all nodes.
     FatalError,
-    /// The node's own score.
+    /// The `score` of the node itself, which applies to all resources.
     NodeScore,
     /// A lack of capacity for the resource's utilization.
     Capacity,
@@ -40,7 +40,8 @@ struct Entry {
     before: u32,
 }
 
-/// A resource's score on one node, stored as an index into the ledger.
+/// A handle to a resource's score on one node. It is an index into the `Ledger`, which stores the
+/// score and the contributions that it was summed from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Cell(u32);
 
@@ -65,10 +66,12 @@ pub(crate) struct Ledger {
     entries: Vec<Entry>,
     causes: Vec<Cause>,
     by_cause: std::collections::BTreeMap<Cause, u32>,
-    /// The cause numbers of each colocation, by other resource. Colocations are the most frequent
-    /// cause, so they have this faster index.
+    /// For each colocation, the indices into `causes`, by the resource that the score came from.
+    /// Colocations are the most frequent cause, so they get this faster lookup instead of
+    /// `by_cause`.
     by_colocation: Vec<Vec<(ResourceIx, u32)>>,
-    /// A direct-mapped cache of recent entries, used to share identical entries.
+    /// A direct-mapped cache of indices into `entries`, so that adding the same contribution to the
+    /// same score again reuses the existing entry.
     recent: Box<[u32; RECENT_SLOTS]>,
 }
 
@@ -86,7 +89,7 @@ impl Ledger {
         }
     }
 
-    /// Interns a cause and returns its number.
+    /// Interns the cause of a score contribution and returns its index.
     pub(crate) fn cause(&mut self, cause: Cause) -> u32 {
         if cause == Cause::Start {
             return 0;
@@ -113,12 +116,14 @@ impl Ledger {
         number
     }
 
-    /// Returns a cell's total score, or `-INFINITY` if the node is not allowed.
+    /// Returns the total score that `cell` refers to, or `-INFINITY` if `cell` marks a node that is
+    /// not allowed.
     pub(crate) fn score(&self, cell: Cell) -> Score {
         if cell.present() { self.entries[cell.0 as usize].total } else { Score::MINUS_INFINITY }
     }
 
-    /// Adds a contribution to a cell and returns the resulting cell.
+    /// Returns a handle to the score `cell` plus `delta`, recording `cause` as the reason for the
+    /// addition.
     pub(crate) fn add(&mut self, cell: Cell, delta: Score, cause: u32) -> Cell {
         let total = if cell.present() { self.score(cell) } else { Score::ZERO } + delta;
         if delta == Score::ZERO && cell.present() {
@@ -137,12 +142,13 @@ impl Ledger {
         Cell(place)
     }
 
-    /// Returns a new cell whose only contribution is `score`.
+    /// Returns a handle to a new score whose only contribution is `score`.
     pub(crate) fn begin(&mut self, score: Score, cause: u32) -> Cell {
         self.add(Cell::EMPTY, score, cause)
     }
 
-    /// Returns the contributions, oldest first.
+    /// Returns the amounts that were summed to form the score `cell`, with their causes, oldest
+    /// first.
     pub(crate) fn contributions(&self, cell: Cell) -> Vec<(Cause, Score)> {
         let mut found = Vec::new();
         let mut at = if cell.present() { cell.0 } else { 0 };
@@ -170,7 +176,7 @@ pub(crate) struct Scores {
     pub(crate) ledger: Ledger,
     tables: Vec<Table>,
     nodes: usize,
-    /// A flag per resource that is `true` if its next score change should be reported.
+    /// For each resource, `true` if the next change to its scores must add it to `changed`.
     watched: Vec<bool>,
     changed: Vec<ResourceIx>,
 }
@@ -197,7 +203,8 @@ impl Scores {
         }
     }
 
-    /// Returns a resource's score cell for a node.
+    /// Returns the handle to a resource's score on a node, or `Cell::ABSENT` if the node is not
+    /// allowed.
     pub(crate) fn cell(&self, resource: ResourceIx, node: NodeIx) -> Cell {
         self.tables
             .get(resource.position())
@@ -206,7 +213,7 @@ impl Scores {
             .unwrap_or(Cell::ABSENT)
     }
 
-    /// Sets a resource's score cell for a node.
+    /// Replaces a resource's score on a node with the score that `cell` refers to.
     pub(crate) fn set(&mut self, resource: ResourceIx, node: NodeIx, cell: Cell) {
         self.ensure(resource, node.position());
         if self.tables[resource.position()][node.position()] != cell {
@@ -232,17 +239,17 @@ impl Scores {
         self.set(resource, node, cell);
     }
 
-    /// Returns a resource's score table as a slice.
+    /// Returns the handles to a resource's scores, indexed by node.
     pub(crate) fn cells(&self, resource: ResourceIx) -> &[Cell] {
         self.tables.get(resource.position()).map_or(&[], Vec::as_slice)
     }
 
-    /// Returns a copy of a resource's score table.
+    /// Returns a copy of the handles to a resource's scores, indexed by node.
     pub(crate) fn table(&self, resource: ResourceIx) -> Table {
         self.cells(resource).to_vec()
     }
 
-    /// Replaces a resource's score table.
+    /// Replaces a resource's scores on all nodes.
     pub(crate) fn replace(&mut self, resource: ResourceIx, table: Table) {
         if self.tables.len() <= resource.position() {
             self.tables.resize(resource.position() + 1, Vec::new());
@@ -253,7 +260,8 @@ impl Scores {
         self.tables[resource.position()] = table;
     }
 
-    /// Requests that `next_changed` report the next change to a resource's scores, once.
+    /// Watches a resource, so that `next_changed` returns it after its scores change. Only the
+    /// first change is reported.
     pub(crate) fn watch(&mut self, resource: ResourceIx) {
         if self.watched.len() <= resource.position() {
             self.watched.resize(resource.position() + 1, false);
@@ -268,7 +276,7 @@ impl Scores {
         }
     }
 
-    /// Removes and returns a watched resource whose scores have changed.
+    /// Removes and returns a resource whose scores have changed since it was passed to `watch`.
     pub(crate) fn next_changed(&mut self) -> Option<ResourceIx> {
         self.changed.pop()
     }
@@ -279,7 +287,7 @@ impl Scores {
     }
 }
 
-/// Returns the allowed nodes of a score table.
+/// Returns the nodes that are allowed in `table`, a resource's scores indexed by node.
 pub(crate) fn present(table: &[Cell]) -> Vec<NodeIx> {
     table
         .iter()
@@ -289,7 +297,8 @@ pub(crate) fn present(table: &[Cell]) -> Vec<NodeIx> {
         .collect()
 }
 
-/// Returns a score table's cell for a node.
+/// Returns the entry for `node` in `table`, a resource's scores indexed by node, or `Cell::ABSENT`
+/// if there is none.
 pub(crate) fn cell_of(table: &[Cell], node: NodeIx) -> Cell {
     table.get(node.position()).copied().unwrap_or(Cell::ABSENT)
 }

@@ -213,8 +213,8 @@ pub(crate) fn on_fail(
     let of_connection = rsc.is_remote
         && !matches!((task, interval_ms), (Some(task::MONITOR), 0) | (Some(task::START), _));
     if of_connection && !rsc.managed && rsc.container.is_none() {
-        // An unmanaged connection must not cause fencing of the remote node or its host, regardless
-        // of `on-fail`.
+        // Only stop a failed, unmanaged remote connection, regardless of `on-fail`. It must not
+        // cause fencing of the remote node or of the connection's host.
         return OnFail::Stop;
     }
     let of_monitor = match (task, value) {

@@ -49,8 +49,8 @@ impl PlacementView<'_> {
         order.filter(|node| self.scores.allowed(rsc, *node)).collect()
     }
 
-    /// Returns `true` if a node can run resources and `score`, if given, is not negative. With
-    /// `guest`, a guest node also needs an assigned container.
+    /// Returns `true` if a node can run resources and `score`, if given, is not negative. If
+    /// `guest` is `true`, a guest node also requires that its container is assigned to a node.
     pub(crate) fn available(&self, node: NodeIx, score: Option<Score>, guest: bool) -> bool {
         let host = &self.cluster[node];
         if !host.online || host.shutdown || host.unclean || host.standby || host.maintenance {
@@ -93,8 +93,9 @@ impl PlacementView<'_> {
     /// Returns a resource's allowed nodes, best first.
     pub(crate) fn sorted_nodes(&self, rsc: ResourceIx, active: Option<NodeIx>) -> Vec<NodeIx> {
         let rated = |node: &NodeIx| self.rated(rsc, *node);
-        // Comparing free capacity is not a total order, so the initial order affects the result.
-        // With other strategies, ties keep the plain string order of the node names.
+        // Start from natural node order for `placement-strategy=balanced`. Comparing free capacity
+        // is not a total order, so the initial order affects the result. With other strategies,
+        // ties keep the plain string order of the node names.
         let balanced = self.cluster.properties.placement == Placement::Balanced;
         let mut nodes: Vec<(NodeIx, Score)> = if balanced {
             self.cluster.node_order.iter().filter_map(rated).collect()
@@ -143,7 +144,7 @@ impl PlacementView<'_> {
         found
     }
 
-    /// Returns the assigned node if there is exactly one.
+    /// Returns the node that a resource is assigned to, or `None` unless there is exactly one.
     pub(crate) fn assigned_node(&self, rsc: ResourceIx) -> Option<NodeIx> {
         if self.cluster[rsc].is_primitive() {
             return self.home(rsc);
@@ -165,7 +166,7 @@ impl PlacementView<'_> {
     }
 
     /// Returns the clone instance or bundle container that is on the same node as `rsc`. If `rsc`
-    /// has no node, uses its best node that has such an instance.
+    /// has no node, searches its allowed nodes, best first.
     pub(crate) fn find_compatible_instance(
         &self,
         rsc: ResourceIx,

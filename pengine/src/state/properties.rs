@@ -86,7 +86,8 @@ pub(crate) fn read(document: &Element, context: &Context<'_>, next: &mut NextCha
         Some("ignore") => QuorumPolicy::Ignore,
         Some("freeze") => QuorumPolicy::Freeze,
         Some("demote") => QuorumPolicy::Demote,
-        // A partition that never had quorum runs no resources, so it need not fence itself.
+        // Fence only if the partition has or once had quorum. Otherwise it runs no resources and
+        // need not fence itself.
         Some("suicide" | "fence") if fencing && (quorate || panic) => QuorumPolicy::Fence,
         _ => QuorumPolicy::Stop,
     };

@@ -42,11 +42,12 @@ pub enum Event {
     Tick,
 }
 
-/// An action that the caller must perform. Effects must be performed in order.
+/// An action that the sbd daemon must perform for the state machine. Effects must be performed in
+/// order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// Arm the watchdog with a timeout of `seconds`. `is_relied_on` is `true` if the other nodes
-    /// already relied on the watchdog before this daemon restarted.
+    /// Arm the watchdog with a timeout of `seconds`. `is_relied_on` is `true` if this daemon has
+    /// restarted while the other nodes count on this host to fence itself.
     Arm { seconds: u32, is_relied_on: bool },
     /// Feed the watchdog.
     Feed,
@@ -87,12 +88,15 @@ pub struct Guard {
     timeout_action: TimeoutAction,
     /// `true` if the node keeps running without its disks as long as it has quorum.
     survives_with_quorum: bool,
-    /// The time of the proof for which the watchdog was last fed.
+    /// The time of the evidence for which the watchdog was last fed: a disk read without a fencing
+    /// message, or a report of quorum.
     fed: Option<Monotonic>,
     /// The start of the current watchdog period, if this daemon restarted while the node was a
-    /// cluster member. A new proof must arrive within the watchdog timeout from this time.
+    /// cluster member. A clean disk read or a report of quorum must arrive within the watchdog
+    /// timeout from this time.
     resumed: Option<Monotonic>,
-    /// The value of the last `Effect::Rely`.
+    /// `true` if the other nodes rely on this host to fence itself, as last reported with
+    /// `Effect::Rely`.
     is_relied_on: bool,
     is_terminating: bool,
     has_ended: bool,
@@ -101,9 +105,9 @@ pub struct Guard {
 impl Guard {
     /// Creates a state machine for the given number of disks.
     ///
-    /// If there are disks, their watchdog timeout overrides `watchdog_seconds`. If the other nodes
-    /// relied on the previous instance of this daemon, pass its [`Self::last_proof`] as `resumed`,
-    /// or the current time if it had none.
+    /// If there are disks, their watchdog timeout overrides `watchdog_seconds`. If this daemon has
+    /// restarted while the other nodes rely on the host to fence itself, pass the previous
+    /// instance's [`Self::last_proof`] as `resumed`, or the current time if it had none.
     pub fn new(
         disks: usize,
         watchdog_seconds: u32,
@@ -130,11 +134,11 @@ impl Guard {
         self.survives_with_quorum = false;
     }
 
-    /// Returns the time from which the watchdog timeout counts, or `None` if sbd uses disks.
+    /// Returns the time at which the current watchdog timeout began, or `None` if sbd uses disks.
     ///
-    /// A restarted daemon must resume from this time. The kernel feeds the watchdog once more when
-    /// this process dies, so a fresh start would let the host run for longer than the other nodes
-    /// wait.
+    /// A restarted daemon must continue counting from this time. The kernel feeds the watchdog once
+    /// more when this process dies, so restarting the timeout would let the host keep running after
+    /// the other nodes have stopped waiting for it.
     pub fn last_proof(&self) -> Option<Monotonic> {
         self.fed.filter(|_| self.disks.is_empty())
     }
@@ -249,13 +253,14 @@ impl Guard {
         u64::from(seconds) * 1_000
     }
 
-    /// Returns the last time at which this node was known to be allowed to run.
+    /// Returns the last time at which the disks or the cluster confirmed that this node may keep
+    /// running.
     fn proof(&self, now: Monotonic) -> Option<Monotonic> {
         if self.disks.is_empty() {
             return if self.cluster.is_seen { self.cluster.last_healthy } else { Some(now) };
         }
-        // Fencing must write to a majority of the disks, so reading this many disks cannot miss a
-        // message.
+        // Require one readable disk, or two if there are three. A fencing must write to a majority
+        // of the disks, so reading this many cannot miss its message.
         let needed = if self.disks.len() < 3 { 1 } else { 2 };
         let mut read: Vec<Option<Monotonic>> = self.disks.iter().map(|disk| disk.read).collect();
         read.sort();
@@ -268,7 +273,8 @@ impl Guard {
         if proof.is_none() && self.is_terminating && !self.cluster.is_seen {
             return self.stop(out);
         }
-        // After a restart the watchdog is still armed, and must not be fed without a proof.
+        // After a daemon restart, count the timeout from the resumed time. The watchdog is still
+        // armed, and must not be fed without new evidence that the node may run.
         let resumed = self.resumed.filter(|_| self.cluster.is_seen && self.fed.is_none());
         let Some(last) = proof.or(resumed) else { return };
         let is_armed = self.fed.is_some() || proof.is_none();
@@ -281,8 +287,8 @@ impl Guard {
             return self.end(ending, flush, why, out);
         }
         let Some(proof) = proof else { return };
-        // Do not exit before the node has left the cluster cleanly, because the other nodes rely on
-        // it to fence itself.
+        // Exit only after the node has left the cluster cleanly. Until then, the other nodes rely
+        // on this node to fence itself.
         if self.is_terminating && !self.cluster.is_seen {
             return self.stop(out);
         }

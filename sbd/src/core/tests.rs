@@ -113,11 +113,11 @@ fn without_disks_only_a_node_that_has_joined_resets_on_cluster_loss() {
 
 #[test]
 fn messages_are_obeyed_at_once() {
-    let told = |message| Event::MessageReceived { message, sender: "ser1".to_owned() };
+    let received = |message| Event::MessageReceived { message, sender: "ser1".to_owned() };
     for (message, expected) in [(Message::Reset, Ending::Reboot), (Message::Off, Ending::Off)] {
         let mut fixture = Fixture::new(1);
         fixture.read(0);
-        let out = fixture.handle(told(message));
+        let out = fixture.handle(received(message));
         let [Effect::End { ending, flush: false, why }] = &out[..] else { panic!("{out:?}") };
         assert_eq!((*ending, why.contains("ser1")), (expected, true));
         assert_eq!(fixture.read(0), [], "a node that ends does not feed the watchdog");

@@ -1,5 +1,5 @@
 //! Derives the problems of a cluster from its state, and merges them with those that its daemons
-//! report. The functions have no side effects, so a problem ends with the state that causes it.
+//! report. The functions have no side effects, so a problem disappears as soon as its cause does.
 
 mod fencing;
 mod health;
@@ -43,11 +43,11 @@ pub struct Observation<'a> {
 pub enum Listing {
     /// The message and the remedy.
     Plain,
-    /// The message, its time and the remedy.
+    /// The message, the time of the problem and the remedy.
     WithTime,
-    /// The message and the remedy, after `Waiting: `.
+    /// The prefix `Waiting: `, followed by the message and the remedy.
     Wait,
-    /// No warning, because another part of the output shows the problem.
+    /// The problem is not listed as a warning, because another part of the output shows it.
     Elsewhere,
 }
 

@@ -1,5 +1,5 @@
-//! Problems of absent nodes: the way in which each one left, its present state, and the resources
-//! that wait for its fencing.
+//! Diagnoses absent nodes: how each one left, what state it is in now, and which resources are
+//! waiting for it to be fenced.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use crate::start_failure::StartFailure;
 use crate::summary_text::time;
 use crate::time::Time;
 
-/// The time by which a fencing may end before the cluster notices that the node is gone.
+/// The maximum time between the end of a fencing and the cluster noticing that the node is gone.
 const NOTICE_DELAY_SECS: i64 = 15;
 
 /// The state of the cluster's daemons on an absent node, as its pcsd reports it.
@@ -25,7 +25,7 @@ pub struct HostReport {
     pub start_failure: Option<StartFailure>,
 }
 
-/// The way in which a node left.
+/// The way in which an absent node left the cluster.
 #[derive(Clone, Copy)]
 enum Exit<'a> {
     NeverSeen,
@@ -57,7 +57,8 @@ enum Presence<'a> {
     Unknown,
 }
 
-/// Returns a problem for each absent node, unless a problem in `reported` says all that is known.
+/// Returns a problem for each absent node. Skips a node if a problem in `reported` already contains
+/// everything that is known about it.
 pub(super) fn problems(
     status: &Status,
     info: &LiveInfo,
@@ -65,7 +66,8 @@ pub(super) fn problems(
     reported: &[Problem],
 ) -> Vec<Problem> {
     if info.membership.quorum.removed {
-        // A node that was removed from the cluster sees all other nodes as lost.
+        // Report nothing on a node that was removed from the cluster, because it sees all other
+        // nodes as lost.
         return Vec::new();
     }
     let problem = |node: &LiveNode| {
@@ -74,7 +76,8 @@ pub(super) fn problems(
             status.nodes.iter().find(|one| one.name == name && one.unclean && status.fencing);
         let waiting: Vec<&str> =
             lost.iter().flat_map(|one| &one.running).map(String::as_str).collect();
-        // A fencing in the history of a node that must be fenced is about an earlier absence.
+        // Ignore the fencing history of a node that still has to be fenced, because its entries
+        // concern an earlier absence.
         let fencings = if lost.is_some() { &[] } else { info.fencings.as_slice() };
         let presence = presence(node, info, hosts.get(name), reported);
         let problem = describe(name, exit(node, fencings), presence, &waiting)?;
@@ -99,7 +102,8 @@ fn is_fencing_blocked(node: &LiveNode, info: &LiveInfo) -> bool {
 }
 
 fn exit<'a>(node: &LiveNode, fencings: &'a [Fencing]) -> Exit<'a> {
-    // An orderly stop on a host that is up cannot be the effect of an earlier fencing.
+    // Do not attribute the departure to a fencing that ended shortly before it if the node stopped
+    // cleanly and its host is up.
     let was_stopped = node.pcsd == Some(true) && node.away.is_some_and(|away| away.orderly);
     let delay = if was_stopped { 0 } else { NOTICE_DELAY_SECS };
     let is_since_departure =
@@ -135,7 +139,8 @@ fn presence<'a>(
             )
     };
     let heard = info.membership.node(node.id);
-    // The daemon of an earlier version reports unreadable packets in a warning without a kind.
+    // Treat the absence as explained if a reported problem gives the cause. Older daemons report
+    // unreadable packets in a warning without a kind, so any warning counts in that case.
     let is_explained = reported.iter().any(explains)
         || (heard.is_some_and(|heard| heard.unreadable) && !reported.is_empty());
     match (heard.map_or(ContactState::Silent, |heard| heard.contact), host) {
@@ -156,7 +161,8 @@ fn presence<'a>(
     }
 }
 
-/// Builds the problem of an absent node. `waiting` has the resources that wait for its fencing.
+/// Builds the `Problem` that describes an absent node. `waiting` lists the resources that are
+/// waiting for the node to be fenced.
 fn describe(
     name: &str,
     exit: Exit<'_>,
@@ -169,7 +175,8 @@ fn describe(
         let advice = format!("Open the cluster's port, as a rule 5405, for UDP and TCP on {name}");
         Some(Remedy::manual(advice))
     };
-    // A stop or a fencing is outdated once the node daemon runs again.
+    // Use this neutral text for a node whose daemon has started again, because its earlier stop or
+    // fencing no longer explains the absence.
     let absent = since
         .map_or_else(|| "not a member".to_owned(), |at| format!("not a member since {}", time(at)));
     let (kind, text, remedy) = match (presence, exit) {
@@ -279,7 +286,7 @@ mod tests {
     use super::*;
     use crate::events::Departure;
 
-    /// Returns the state with the absent node `n2`, which left at second 1,000.
+    /// Returns a cluster state in which the node `n2` has been absent since second 1,000.
     fn absent(orderly: bool, pcsd: bool, fencings: Vec<Fencing>) -> LiveInfo {
         let away = Some(Departure { since: 1_000, orderly });
         let node = LiveNode {

@@ -1,4 +1,4 @@
-//! The lack of quorum, and other reasons why the configuration cannot change.
+//! Diagnoses a lack of quorum, and other conditions that prevent changes to the configuration.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +22,7 @@ pub(super) fn problems(
     let Some(mut cause) = no_quorum(info, hosts) else { return Vec::new() };
     let policy = property(cib, "no-quorum-policy").unwrap_or("stop");
     let effect = match policy {
-        // The controller reports that this policy is unsafe.
+        // Add no consequence for `ignore`. The controller already warns that this policy is unsafe.
         "ignore" => return vec![cause],
         "freeze" => "running resources stay and no others are started",
         "demote" => "promoted resources are demoted and others are stopped",
@@ -42,7 +42,8 @@ pub(super) fn problems(
     vec![cause, effect]
 }
 
-/// Returns `true` for a service that is enabled and active nowhere.
+/// Returns `true` if a resource should be running but is not active on any node. Fence devices do
+/// not count.
 fn is_held_back(resource: &ResourceStatus) -> bool {
     let is_wanted = resource.managed && resource.target_role.as_deref() != Some("Stopped");
     is_wanted && !resource.active && !resource.orphaned && !resource.agent.starts_with("stonith:")
@@ -75,7 +76,8 @@ fn no_quorum(info: &LiveInfo, hosts: &BTreeMap<String, HostReport>) -> Option<Pr
     }
     if !silent.is_empty() {
         let verb = if silent.len() == 1 { "is" } else { "are" };
-        // A node that hears no other node is more likely the faulty one.
+        // Suggest that this node is cut off if it hears no other node, because it is then more
+        // likely the faulty one.
         let guess = if is_alone && parts.is_empty() { ", or this node is cut off" } else { "" };
         parts.push(format!("{} {verb} missing{guess}", joined(&silent)));
     }
@@ -116,7 +118,8 @@ fn no_quorum(info: &LiveInfo, hosts: &BTreeMap<String, HostReport>) -> Option<Pr
     Some(Problem { time: since.map(Time::from_unix_secs), ..problem.with_remedy(remedy) })
 }
 
-/// Returns the reason why the replicated log cannot commit, unless another problem gives it.
+/// Returns the reason why the replicated log cannot commit configuration changes, unless another
+/// problem already states it.
 pub(super) fn log_obstacle(info: &LiveInfo, reported: &[Problem]) -> Option<Problem> {
     let message = info.log.obstacle.as_ref()?;
     let has_stopped = || reported.iter().any(|problem| problem.kind == ProblemKind::LogStopped);

@@ -12,10 +12,11 @@ use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 use crate::summary_text::time;
 use crate::time::Time;
 
-/// The number of failures from which a resource is in a restart loop.
+/// The fail count at which a resource is considered to be in a restart loop.
 const LOOP_FAILURES: i64 = 3;
 
-/// A restart loop is over after this time without a failure, plus two monitor intervals.
+/// A restart loop counts as over once the resource has not failed for this many seconds plus two
+/// monitor intervals.
 const LOOP_END_SECS: i64 = 120;
 
 /// The execution status of an operation that timed out.
@@ -72,7 +73,8 @@ impl Failures<'_> {
         });
         let excluded = self.counts.iter().filter(|count| is_at_threshold(count));
         let excluded: Vec<&str> = excluded.map(|count| &*count.node).collect();
-        // A failure on a node that the resource has left explains more than a later one elsewhere.
+        // Pick the latest failure, but prefer one on a node where the resource has reached its
+        // `migration-threshold`, because it explains more.
         let last = *self
             .operations
             .iter()
@@ -110,7 +112,7 @@ impl Failures<'_> {
         })
     }
 
-    /// Describes the fail counts on the nodes where the resource keeps failing and being restarted.
+    /// Describes how often the resource has failed on each node where it is in a restart loop.
     fn repetition(&self, status: &Status, now: Time) -> Option<String> {
         let counts = self.counts.iter().filter(|count| is_looping(count, status, now));
         let counts: Vec<String> =
@@ -154,8 +156,8 @@ fn describe(operation: &FailedOperation, status: &Status) -> String {
     format!("its {task} failed on {node}{} ({reason})", at.unwrap_or_default())
 }
 
-/// Returns the problem of resources that can run only on absent nodes. `nodes` lists those as
-/// alternatives, such as `ser2 or ser3`.
+/// Returns a problem that reports resources that can run only on absent nodes. `nodes` names those
+/// nodes in the form `ser2 or ser3`.
 pub fn stopped_until_return(nodes: &str, resources: &[String]) -> Problem {
     let subject = match resources {
         [only] => Subject::Resource(only.clone()),

@@ -17,7 +17,7 @@ pub enum ProblemKind {
     FencingRefuted,
     /// A node was fenced several times within a short time.
     RepeatedFencing,
-    /// A fencing was refused, or a device did not do what it reported.
+    /// A fencing was refused, or a fence device reported an action that it did not carry out.
     FencingIncident,
     /// The survivor of a two-node cluster cannot yet commit configuration changes without the other
     /// node.
@@ -28,7 +28,7 @@ pub enum ProblemKind {
     ConfigurationDiverged,
     /// A node has stopped taking part in the replicated log.
     LogStopped,
-    /// The replicated log met a slow disk, a damaged message or a similar fault.
+    /// A fault affected the replicated log, such as a slow disk or a damaged message.
     LogIncident,
     /// A node cannot write `cib.xml` or its log messages.
     WriteFailed,
@@ -108,7 +108,7 @@ pub enum ProblemKind {
     NodeFenced,
     /// Heartbeats from an absent node arrive again, and it is about to join.
     NodeJoining,
-    /// The cluster runs on an absent node, but its packets do not pass in both directions.
+    /// An absent node is running the cluster software, but packets to or from that node are lost.
     NodeUnreachable,
     /// The node daemon of an absent node failed to start.
     NodeStartFailed,
@@ -120,7 +120,7 @@ pub enum ProblemKind {
     LeftRunning,
     /// Resources can run only on absent nodes.
     StoppedUntilNodeReturns,
-    /// An operation has failed, and the failure does not restrict the resource.
+    /// An operation has failed, but the failure does not restrict where the resource can run.
     ResourceFailed,
     /// A resource keeps failing and being restarted on the same node.
     RestartLoop,
@@ -145,7 +145,7 @@ pub enum ProblemKind {
     /// The fencing of a node depends on a device that could not be checked, or that has failed.
     FencingUnverified,
     FenceDeviceDisabled,
-    /// The fencing history contains no success of a device.
+    /// The fencing history does not show that a fence device has ever fenced successfully.
     FenceDeviceUntested,
     /// Two nodes would fence each other at the same moment.
     FenceRace,
@@ -178,7 +178,7 @@ pub enum ProblemKind {
     AllResourcesStopped,
     ResourceUnmanaged,
     ResourceUnmonitored,
-    /// At most one node can run a resource.
+    /// A resource is allowed to run on at most one node.
     ResourceConfined,
     /// An operation has used most of its timeout.
     TimeoutTooShort,
@@ -188,7 +188,7 @@ pub enum ProblemKind {
     NoFailover,
     /// A firewall drops the connections of a load balancer.
     DirectorBlocked,
-    /// A problem that another version has reported, and that has no kind in this version.
+    /// A problem that was reported by another version and whose kind this version does not know.
     #[serde(other)]
     Other,
 }

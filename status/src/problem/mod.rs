@@ -1,4 +1,5 @@
-//! Problems of a cluster as data. The text and the JSON of a problem are views of the same value.
+//! Data types that describe the problems of a cluster. The text and JSON output are both generated
+//! from them.
 
 mod kind;
 
@@ -31,7 +32,7 @@ pub struct Problem {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Severity {
-    /// The state is intended or ends by itself.
+    /// The state is intended or will resolve itself.
     Notice,
     /// Services run, but the cluster may not survive the next failure.
     Warning,
@@ -52,7 +53,8 @@ pub enum Subject {
     Server(String),
 }
 
-/// An action that ends a problem, or that shows its cause if no command can end it.
+/// An action that resolves a problem. If no command can resolve the problem, the action shows its
+/// cause instead.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Remedy {
     /// An instruction without a full stop, such as "Start the cluster there".
@@ -64,7 +66,7 @@ pub struct Remedy {
 }
 
 impl Problem {
-    /// Creates a lasting problem without a time or a remedy.
+    /// Creates a problem that describes an ongoing condition, without a time or a remedy.
     pub fn new(
         kind: ProblemKind,
         severity: Severity,
@@ -129,7 +131,8 @@ impl Remedy {
     /// Returns the command as a line for a shell.
     pub fn command_line(&self) -> String {
         let quote = |word: &String| {
-            // shlex would also quote `name=value`, which is harmless after the program's name.
+            // Leave harmless words unquoted. shlex would also quote `name=value`, which needs no
+            // quotes after the program's name.
             let is_plain = |c: char| c.is_ascii_alphanumeric() || "=,-_./:@+".contains(c);
             if !word.is_empty() && word.chars().all(is_plain) {
                 return word.clone();

@@ -1,4 +1,4 @@
-//! Tests of verdicts on a small CIB.
+//! Tests of the explanations of resource states on a small CIB.
 
 use model::WallTime;
 use pengine::explain::explain;
@@ -53,9 +53,9 @@ fn judged(id: &str, changes: &[(&str, &str)]) -> String {
 fn the_root_cause_is_named_with_its_remedy() {
     let node = "it may only run on n3, and n3 is in standby: pcs node unstandby n3";
     assert_eq!(judged("partner", &[]), format!("partner is stopped: {node}"));
-    let told = judged("c", &[]);
-    assert!(told.starts_with("c is stopped because it needs partner"), "{told}");
-    assert!(told.ends_with(node), "{told}");
+    let verdict = judged("c", &[]);
+    assert!(verdict.starts_with("c is stopped because it needs partner"), "{verdict}");
+    assert!(verdict.ends_with(node), "{verdict}");
 }
 
 #[test]
@@ -164,8 +164,8 @@ fn a_transient_standby_has_a_different_remedy_than_a_permanent_one() {
         </instance_attributes></transient_attributes></node_state>"#;
     let forever =
         (r#"name="standby" value="on"/></instance"#, r#"name="x" value="on"/></instance"#);
-    let told = judged("partner", &[forever, (here, standby)]);
-    assert!(told.ends_with(": crm_standby --node=n3 --lifetime=reboot --delete"), "{told}");
+    let verdict = judged("partner", &[forever, (here, standby)]);
+    assert!(verdict.ends_with(": crm_standby --node=n3 --lifetime=reboot --delete"), "{verdict}");
 }
 
 #[test]
@@ -186,11 +186,11 @@ fn an_asymmetric_cluster_without_a_location_is_named_as_the_cause() {
 fn the_maintenance_remedy_targets_the_level_that_set_it() {
     let option = r#"<nvpair id="s" name="stonith-enabled" value="false"/>"#;
     let whole = format!(r#"{option}<nvpair id="mm" name="maintenance-mode" value="true"/>"#);
-    let told = judged("a", &[(option, &whole)]);
-    assert!(told.ends_with(": pcs property set maintenance-mode=false"), "{told}");
+    let verdict = judged("a", &[(option, &whole)]);
+    assert!(verdict.ends_with(": pcs property set maintenance-mode=false"), "{verdict}");
     let meta = r#"<meta_attributes id="gm"><nvpair id="t" name="maintenance" value="true"/></meta_attributes>"#;
-    let told = judged("a", &[(r#"<meta_attributes id="gm"/>"#, meta)]);
-    assert!(told.ends_with(": pcs resource meta g maintenance=false"), "{told}");
+    let verdict = judged("a", &[(r#"<meta_attributes id="gm"/>"#, meta)]);
+    assert!(verdict.ends_with(": pcs resource meta g maintenance=false"), "{verdict}");
 }
 
 #[test]
@@ -201,7 +201,7 @@ fn a_resource_that_waits_for_fencing_is_reported_as_waiting() {
         interval="0" transition-key="1:1:0:u" transition-magic="0:0;1:1:0:u"/></lrm_resource></lrm_resources></lrm></node_state>"#;
     let here = r#"<node_state id="1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member"/>"#;
     let device = r#"<primitive id="f" class="stonith" type="fence_x"/><primitive id="partner""#;
-    let told = judged(
+    let verdict = judged(
         "partner",
         &[
             (here, started),
@@ -210,22 +210,22 @@ fn a_resource_that_waits_for_fencing_is_reported_as_waiting() {
             (r#"<primitive id="partner""#, device),
         ],
     );
-    assert!(told.starts_with("partner waits until n1 is fenced"), "{told}");
+    assert!(verdict.starts_with("partner waits until n1 is fenced"), "{verdict}");
 }
 
 #[test]
 fn a_planned_action_is_reported_first() {
-    let told =
+    let verdict =
         judged("partner", &[(r#"name="standby" value="on""#, r#"name="standby" value="off""#)]);
-    assert!(told.starts_with("partner will start (n3)"), "{told}");
+    assert!(verdict.starts_with("partner will start (n3)"), "{verdict}");
 }
 
 #[test]
 fn a_remedy_suits_a_fence_device_and_a_default() {
     let meta = r#"<meta_attributes id="d"><nvpair id="t" name="target-role" value="Stopped"/></meta_attributes>"#;
     let defaults = format!("<rsc_defaults>{meta}</rsc_defaults></configuration>");
-    let told = judged("b", &[("</configuration>", &defaults)]);
-    assert!(told.ends_with(": pcs resource meta g target-role=Started"), "{told}");
+    let output = judged("b", &[("</configuration>", &defaults)]);
+    assert!(output.ends_with(": pcs resource meta g target-role=Started"), "{output}");
     let device =
         format!(r#"<resources><primitive id="f" class="stonith" type="x">{meta}</primitive>"#);
     let changes = [("<resources>", device.as_str())];

@@ -15,8 +15,9 @@ use super::history::{RECORDS_MAX, Record, State};
 pub struct Archive {
     /// The records, oldest first.
     records: Vec<Record>,
-    /// The end time of the newest deleted fencing, per target. This prevents a node that missed the
-    /// deletion from restoring older records. The empty name stands for all targets.
+    /// For each target, the end time of the newest fencing that was deleted from the history. This
+    /// prevents a node that missed the deletion from restoring older records. An empty name stands
+    /// for all targets.
     deleted_until: BTreeMap<String, WallTime>,
 }
 
@@ -37,12 +38,14 @@ impl Archive {
         self.extend(other.records);
     }
 
-    /// Adds the records that have ended and were not deleted.
+    /// Adds `records` to the archive. Skips those whose fencing has not ended and those that were
+    /// deleted.
     pub(super) fn extend(&mut self, records: impl IntoIterator<Item = Record>) {
         let mut all = std::mem::take(&mut self.records);
         all.extend(records);
         all.retain(|record| record.has_ended() && !self.is_deleted(record));
-        // Of two copies of a record, prefer the refuted one, and then the successful one.
+        // If there are two copies of a record, keep the one that is marked as proven wrong, or else
+        // the successful one.
         all.sort_by_key(|record| {
             (record.began, record.id, !record.refuted, record.state != State::Done)
         });

@@ -71,7 +71,8 @@ impl Catalog {
         self.properties = pengine::cluster_options(&config, now).values;
         (self.config, self.read_at) = (config, now);
         let mut agents: BTreeSet<String> = self.devices.iter().map(|d| d.agent.clone()).collect();
-        // Retry agents that failed, because they may have been installed in the meantime.
+        // Forget metadata errors so that those agents are queried again. They may have been
+        // installed in the meantime.
         self.traits.retain(|agent, traits| traits.is_ok() && agents.contains(agent));
         agents.retain(|agent| !self.traits.contains_key(agent));
         agents
@@ -125,14 +126,16 @@ impl Catalog {
         self.traits.iter().filter(|(_, traits)| traits.is_err()).map(|(agent, _)| agent)
     }
 
-    /// Returns `true` if a device cuts off storage or network, and leaves its target running.
+    /// Returns `true` if a device fences by cutting off storage or network access, so that its
+    /// target keeps running.
     pub(super) fn unfences(&self, id: &str) -> bool {
         self.device(id).is_some_and(|device| {
             device.unfences || matches!(self.traits(&device.agent), Some(Ok(t)) if t.unfences)
         })
     }
 
-    /// Returns the devices of each level for a node, or `None` if the node has no levels.
+    /// Returns the devices of each fencing topology level for a node, or `None` if the node has no
+    /// levels.
     pub(super) fn levels_for(&self, node: &str) -> Option<Vec<Vec<String>>> {
         topology::levels_of(&self.levels, node, &topology::attributes(&self.config, node))
     }

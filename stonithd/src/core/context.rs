@@ -63,7 +63,7 @@ impl Context {
         allowed.into_iter().map(move |one| one.on(&me))
     }
 
-    /// Returns the unfinished fencings whose coordinator is still a member.
+    /// Returns the unfinished fencings that are run by this node or another current member.
     pub(super) fn in_progress(&self) -> impl Iterator<Item = &Record> {
         self.history.open().filter(|record| self.cluster.is_present(record.id.by))
     }
@@ -86,7 +86,8 @@ impl Context {
     }
 }
 
-/// Returns `true` if a device of this fencing cuts off storage or network, and leaves its target running.
+/// Returns `true` if this fencing used a device that only cuts off storage or network access and
+/// leaves the target running.
 pub(super) fn cuts_storage(catalog: &Catalog, record: &Record) -> bool {
     record.devices.iter().any(|device| catalog.unfences(device))
 }

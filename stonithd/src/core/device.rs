@@ -158,8 +158,8 @@ pub(crate) fn coverage(
     }
 }
 
-/// Returns whether a device can fence a target if its parameters decide that, and `None` if only
-/// its agent knows.
+/// Checks whether a device can fence a target, using only the device's parameters. Returns `None`
+/// if the agent would have to be asked.
 pub fn configured_coverage(device: &FenceDevice, target: &str) -> Option<bool> {
     let traits = AgentTraits { actions: ["list".to_owned()].into(), ..AgentTraits::default() };
     match coverage(device, &traits, target, None, None) {
@@ -198,7 +198,8 @@ pub(crate) fn passed_plug(
     parameters.into_iter().rfind(|(name, _)| is_plug(name)).map(|(_, value)| value)
 }
 
-/// Returns `true` if the agent offers `action`, and no parameter turns it into one that switches.
+/// Returns `true` if the agent offers `action`, and no `pcmk_*_action` parameter maps it to an
+/// action that switches power.
 pub(crate) fn can_read_with(device: &FenceDevice, traits: &AgentTraits, action: &str) -> bool {
     let actual = agent_action(device, traits, action).to_ascii_lowercase();
     traits.actions.contains(action)
@@ -355,7 +356,8 @@ pub(super) fn is_off(action: &str) -> bool {
     Action::parse(&action.to_ascii_lowercase()) == Some(Action::Off)
 }
 
-/// Returns `true` if a reboot with this device must leave the target off, or cannot switch it on.
+/// Returns `true` if the target stays off after a reboot with this device. Either the device's
+/// reboot action is configured as `off`, or the device has no `on` action.
 pub(super) fn stays_off(device: &FenceDevice, traits: &AgentTraits) -> bool {
     let reboot = get(device, "pcmk_reboot_action").or_else(|| get(device, "action"));
     let has_on = get(device, "pcmk_on_action").is_some() || !traits.lacks(Action::On.as_str());

@@ -1,7 +1,7 @@
-//! Responds to a coordinator's query for the devices with which this node can fence a target.
+//! Responds to queries for the devices with which this node can fence a target.
 //!
 //! Some devices must first be checked with `list` or `status`. Devices that are already known to
-//! work are offered immediately, and updated responses follow.
+//! work are reported immediately, and updated responses follow.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,17 +16,19 @@ use super::offers::{Offer, Offers};
 use super::outbox::Outbox;
 use super::request::{Action, FencingId};
 
-/// The age after which `list` is run again if its cached output lacks the target.
+/// The age after which a fence agent's `list` action is run again if its cached output lacks the
+/// target.
 const LIST_MAX_AGE_MS: u64 = 60_000;
 
-/// The pending queries and the cached output of `list`.
+/// The pending queries for usable fence devices, and the cached output of each device's `list`
+/// action.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Discovery {
     queries: Vec<DeviceQuery>,
     lists: BTreeMap<String, TargetList>,
 }
 
-/// A query whose final response has not been sent yet.
+/// A query for the devices that can fence a target, whose final response has not been sent yet.
 #[derive(Clone, Debug)]
 struct DeviceQuery {
     fencing: FencingId,
@@ -49,7 +51,8 @@ struct TargetList {
 }
 
 impl Discovery {
-    /// Registers a query. A repeated query replaces the earlier one, because the response was lost.
+    /// Registers a query for the devices that can fence a target. A repeated query replaces the
+    /// earlier one, because the response was lost.
     pub(super) fn add_query(
         &mut self,
         context: &Context,
@@ -67,14 +70,14 @@ impl Discovery {
             statuses,
             last_response: None,
         });
-        // Retry agents whose metadata failed, in case they have been installed since. The result
-        // benefits the next query.
+        // Request the metadata again for agents where that failed before, in case they have been
+        // installed since. The next query can use the result.
         for agent in context.catalog.failed_agents() {
             out.push(Effect::Describe { agent: agent.clone() });
         }
     }
 
-    /// Drops the queries of coordinators that have left the cluster.
+    /// Drops the device queries of nodes that have left the cluster.
     pub(super) fn retain_coordinators(&mut self, is_present: impl Fn(NodeId) -> bool) {
         self.queries.retain(|query| is_present(query.fencing.by));
     }
@@ -116,7 +119,8 @@ impl Discovery {
         }
     }
 
-    /// Sends each coordinator the offers that have changed, and starts the checks that are missing.
+    /// Answers each pending query whose set of usable devices has changed, and starts the `list`
+    /// and `status` actions that are still needed.
     pub(super) fn respond(&mut self, context: &Context, jobs: &mut Jobs, out: &mut Outbox<'_>) {
         let lists = &self.lists;
         self.queries.retain_mut(|query| {
@@ -177,10 +181,11 @@ impl DeviceQuery {
         offers
     }
 
-    /// Returns the cached result of `list` if it is recent enough for this query.
+    /// Returns the cached result of the agent's `list` action if it is recent enough for this
+    /// query.
     ///
-    /// An old failure is reused while `status` may still succeed, because a hanging `list` would
-    /// otherwise delay every fencing.
+    /// If the `status` action can be tried instead, even an old failure of `list` is returned.
+    /// Otherwise a hanging `list` would run again and delay every fencing.
     fn usable_list<'a>(
         &self,
         context: &Context,

@@ -24,7 +24,8 @@ use super::self_fencing::{self, WatchdogGuarantee};
 mod records;
 mod requests;
 
-/// Coordinates fencings, and runs fence agents for the coordinators on all members.
+/// The fencer of one node. It coordinates the fencings requested on this node, and runs fence
+/// agents on behalf of any member.
 #[derive(Clone, Debug)]
 pub struct Fencer {
     context: Context,
@@ -35,8 +36,8 @@ pub struct Fencer {
     handovers: Handovers,
     clients: Clients,
     recent_returns: RecentReturns,
-    /// The number of the last record that this node created. It starts at a higher value after each
-    /// restart of the node daemon.
+    /// The number of the last fencing record that this node created. It starts at a higher value
+    /// after each restart of the node daemon.
     last_number: u64,
     /// The nodes that were being fenced at the last [`Effect::TargetsChanged`].
     reported_targets: BTreeSet<NodeId>,
@@ -124,7 +125,7 @@ impl Fencer {
     }
 
     /// Advances all components until nothing changes. Fencings are advanced first, so that they can
-    /// withdraw a call before its agent starts.
+    /// withdraw a request to run a fence agent before that agent starts.
     fn advance(&mut self, out: &mut Outbox<'_>) {
         loop {
             let mut has_changed = self.adopt_orphan(out);
@@ -180,8 +181,8 @@ impl Fencer {
         self.context.history.merge_archive(archive);
     }
 
-    /// Returns the nodes that any member is fencing. They must not be given resources, because an
-    /// agent may power them off at any moment, even after a reboot.
+    /// Returns the nodes that are being fenced by any member. They must not be given resources,
+    /// because an agent may power them off at any moment, even after they have rebooted.
     pub fn targets(&self) -> impl Iterator<Item = &Target> {
         let fencings = self.context.in_progress().filter(|record| record.is_fencing());
         fencings.map(|record| &record.request.target)
@@ -208,8 +209,8 @@ impl Fencer {
         members.filter_map(|node| self.context.self_fencing.guard(*node)).collect()
     }
 
-    /// Returns the nodes that would ignore a message on an sbd disk. This includes lost nodes that
-    /// were running without sbd.
+    /// Returns the nodes that would ignore a fencing message on a shared sbd disk. This includes
+    /// lost nodes that were running without sbd.
     pub fn unguarded(&self) -> Vec<String> {
         self.context
             .self_fencing
@@ -218,13 +219,15 @@ impl Fencer {
             .collect()
     }
 
-    /// Returns the nodes that count as off some time after their loss, because of their watchdogs.
+    /// Returns the nodes that fence themselves with a watchdog. Such a node counts as off some time
+    /// after it is lost.
     pub fn self_fencing_nodes(&self) -> Vec<String> {
         let Context { cluster, self_fencing, .. } = &self.context;
         self_fencing.guaranteed(cluster.view()).map(|node| cluster.name_of(node)).collect()
     }
 
-    /// Returns the reasons why devices are skipped for lost nodes, by device and node.
+    /// Returns the reasons why fence devices that falsely reported success are no longer used on
+    /// lost nodes. The key is the device and the node name.
     pub fn distrusted_devices(&self) -> BTreeMap<(String, String), String> {
         let mut reasons = BTreeMap::new();
         for record in self.context.history.all() {
@@ -239,17 +242,19 @@ impl Fencer {
         reasons
     }
 
-    /// Returns `true` if this boot of a node is confirmed off.
+    /// Returns `true` if `target` is confirmed off. A confirmation applies to one boot of a node.
     pub fn is_off(&self, target: &Target) -> bool {
         self.proof(target).is_some()
     }
 
-    /// Returns the confirmation that this boot of a node is off.
+    /// Returns the text of the evidence that `target` is off, if a fencing has confirmed that for
+    /// its boot.
     pub fn proof(&self, target: &Target) -> Option<&str> {
         self.context.history.proof_of(target).map(|record| record.proof.as_str())
     }
 
-    /// Returns the fencing that has cut this boot of a node off from its storage or network, unless that was undone.
+    /// Returns the fencing that has cut `target` off from its storage or network during its given
+    /// boot, unless that was undone.
     pub fn storage_fencing(&self, target: &Target) -> Option<&Record> {
         let Context { history, catalog, .. } = &self.context;
         let is_match = |record: &&Record| {
@@ -286,7 +291,8 @@ impl Fencer {
         self.jobs.withdraw(context, |call| !cluster.is_present(call.fencing.by), out);
         self.discovery.retain_coordinators(|node| cluster.is_present(node));
         if !cluster.view().quorate {
-            // A fencing that began without quorum continues, because `no-quorum-policy` allowed it.
+            // Cancel automatic operations for lack of quorum. A fencing that began without quorum
+            // continues, because `no-quorum-policy` allowed it.
             let needs_quorum = |request: &Request| {
                 request.by_cluster && (former.quorate || !request.action.ends_boot())
             };
@@ -295,8 +301,8 @@ impl Fencer {
         let has_lost_member =
             former.members.keys().any(|node| !self.context.cluster.is_present(*node));
         if has_lost_member && !self.context.cluster.has_majority() {
-            // In a two-node cluster each node keeps quorum alone, so the other node may be fencing
-            // this one.
+            // Cancel the automatic unfencings. In a two-node cluster each node keeps quorum alone,
+            // so the lost node may be fencing this one.
             let is_unfencing =
                 |request: &Request| request.by_cluster && !request.action.ends_boot();
             self.cancel_where(|fencing| is_unfencing(fencing.request()), Cancellation::NoQuorum);
@@ -348,7 +354,8 @@ impl Fencer {
                 }
             }
             Message::Guards(guards) => {
-                // Ignore announcements about this node, because they may predate its restart.
+                // Ignore announcements about this node's own watchdog, because they may predate its
+                // restart.
                 let me = self.me();
                 for guard in guards.into_iter().filter(|guard| guard.node != me) {
                     if guard.node == from {
@@ -397,7 +404,7 @@ impl Fencer {
     }
 }
 
-/// Sorts records by age, and leaves out the `on` steps of a reboot that did not fail.
+/// Sorts records by age. The `on` step of a reboot is left out unless that step failed.
 fn sort_for_display<'a>(records: impl Iterator<Item = &'a Record>) -> Vec<&'a Record> {
     let is_shown =
         |record: &&Record| record.completes.is_none() || matches!(record.state, State::Failed(_));

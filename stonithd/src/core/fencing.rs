@@ -8,14 +8,16 @@
 //!            +----------------- Restoring
 //! ```
 //!
-//! A fencing ends only when its agents have exited, or when the members that run them are lost or
-//! time out. Until then the target gets no resources, so a late agent cannot power off a node that
-//! is in use.
+//! The node that runs this state machine is the coordinator of the fencing. It asks members to run
+//! the fence agents. A fencing ends only when its agents have exited, or when the members that run
+//! them are lost or time out. Until then the target gets no resources, so a late agent cannot power
+//! off a node that is in use.
 //!
 //! # Rules
 //!
 //! - A target that joins during its fencing is hidden from the controller, and the survivor of a
-//!   two-node cluster ignores its log. If the agent hits the new boot, that boot has run nothing.
+//!   two-node cluster ignores the target's replicated log. If the agent hits the target after a
+//!   reboot, the target has run nothing since.
 //! - If the target is a member, a device's success counts only after the target has gone silent.
 //!   After a false success the device is not used for that target until its configuration changes,
 //!   because each attempt would power off a different host.
@@ -23,12 +25,12 @@
 //!   coordinator is lost, the member that runs the agent takes over.
 //! - A member whose monitor of the device succeeds is tried first, and the target itself last.
 //! - Before each attempt the coordinator checks that the fencing is still needed. It spares a lost
-//!   node that has returned, and a node that the next plan does not fence.
+//!   node that has returned, and a node that the scheduler's next plan does not fence.
 //! - If two members fence the same node, one of them goes first.
 //! - A member asks the coordinator again before a delayed attempt, because a lost coordinator
 //!   cannot cancel it.
-//! - The record lists the power supplies that were switched off. If the fencing ends early, one
-//!   member switches them on when the target is back.
+//! - The fencing's record lists the power supplies that were switched off. If the fencing ends
+//!   early, one member switches them on when the target is back.
 //! - A reboot with several devices succeeds when the last device is off. The `on` steps have their
 //!   own record, so that a later fencing cancels them first.
 
@@ -55,12 +57,12 @@ mod offer_table;
 mod selection;
 mod sequence;
 
-/// The time, in addition to two token timeouts, within which the members agree on a membership view
-/// without a silent node.
+/// The extra time that the members may need to agree on a membership view that excludes a silent
+/// node. It is added to two token timeouts.
 const AGREEMENT_MS: u64 = 5_000;
 
-/// The time, in addition to two token timeouts, for which a rebooted target must stay a member
-/// after an agent exits. This shows that the agent did not hit the new boot.
+/// The time, in addition to two token timeouts, for which a target that has rebooted must stay a
+/// member after a fence agent exits. This shows that the agent did not power it off again.
 const SETTLE_MS: u64 = 1_000;
 
 /// The state machine of one fencing.
@@ -74,11 +76,12 @@ pub(super) struct Fencing {
     selection: Selection,
     evidence: Evidence,
     cancellation: Option<Cancellation>,
-    /// The number of device calls made so far.
+    /// The number of requests to run a fence device that were sent to members so far.
     calls: u64,
     /// `true` once an agent may have run. The request's delay only applies before that.
     has_run_agent: bool,
-    /// The power supplies that this fencing has switched off and not on again, in any level.
+    /// The power supplies that this fencing has switched off and not on again, in any topology
+    /// level.
     interrupted: Vec<String>,
 }
 
@@ -86,20 +89,21 @@ pub(super) struct Fencing {
 enum Role {
     /// Performs a fencing request.
     Request,
-    /// Waits for an agent whose coordinator was lost. `is_whole_level` is `true` if the agent's
-    /// topology level needs no other device.
+    /// Waits for a running fence agent that was requested by a node that is now lost.
+    /// `is_whole_level` is `true` if the agent's topology level needs no other device.
     Adoption { is_whole_level: bool },
-    /// Switches the devices of a reboot on again. The target already counts as off.
+    /// Completes a reboot by switching its devices on again. The target already counts as off.
     PowerOn,
 }
 
 #[derive(Clone, Debug)]
 enum Phase {
-    /// Waits for an operator, because the limit on fencings is reached.
+    /// Waits for an operator, because the limit on automatic fencings is reached.
     Held,
-    /// Collects offers and selects the next level or device. If none is left, waits for the target's watchdog.
+    /// Asks the members which devices they can use, and selects the next topology level or device.
+    /// If none is left, waits for the target's watchdog.
     Selecting,
-    /// Runs the steps of a level.
+    /// Runs the devices of one topology level, one after another.
     Acting { level: Sequence, call: Option<OpenCall> },
     /// The target rebooted and rejoined while an agent was running. Waits to see whether the agent
     /// takes it down again.
@@ -123,11 +127,11 @@ enum Transition {
 pub(super) enum Cancellation {
     /// The cluster's current plan does not contain this fencing.
     Unwanted,
-    /// The coordinator has lost quorum, so the target may be a member of the quorate partition.
+    /// This node has lost quorum, so the target may be a member of the quorate partition.
     NoQuorum,
-    /// This is an unfencing, and its target is being fenced.
+    /// The request is an unfencing, but its target is now being fenced.
     TargetFenced,
-    /// Another record confirms that the target is off.
+    /// The fencing with this ID has confirmed that the target is off.
     Proven(FencingId),
 }
 
@@ -143,7 +147,6 @@ struct Evidence {
     digests: Vec<(String, String)>,
 }
 
-/// The outcome of a fencing.
 pub(super) struct FencingOutcome {
     state: State,
     /// The devices that must be switched on to complete a reboot.
@@ -157,7 +160,7 @@ impl FencingOutcome {
 }
 
 impl Fencing {
-    /// Creates the state machine for a new record.
+    /// Creates the state machine for the new fencing that `record` describes.
     pub(super) fn new(context: &Context, record: &Record) -> Self {
         Self {
             id: record.id,
@@ -178,7 +181,8 @@ impl Fencing {
         }
     }
 
-    /// Starts a fencing that waits for an agent that is running on this node and must end by `deadline`.
+    /// Creates a fencing that takes over a fence agent that is already running on this node. The
+    /// agent must finish by `deadline`.
     pub(super) fn adopt(
         context: &Context,
         record: &Record,
@@ -216,7 +220,7 @@ impl Fencing {
         matches!(self.phase, Phase::Held)
     }
 
-    /// Lets a held fencing proceed.
+    /// Resumes this fencing if the limit on automatic fencings has held it back.
     pub(super) fn release(&mut self, now: Monotonic) {
         if self.is_held() {
             self.phase = Phase::Selecting;
@@ -247,7 +251,8 @@ impl Fencing {
         call.running_device().filter(|_| self.request.action.ends_boot())
     }
 
-    /// Returns the power supplies that may be off because of this fencing, and can be switched on again.
+    /// Returns the fence devices that may have switched off a power supply during this fencing and
+    /// can switch it on again.
     pub(super) fn interrupted(&self) -> Vec<String> {
         let mut devices = self.interrupted.clone();
         if let Phase::Acting { level, call: Some(call) } = &self.phase
@@ -264,21 +269,22 @@ impl Fencing {
         self.offers.insert(from, offers);
     }
 
-    /// Records that a member has started the agent for a call.
+    /// Records that the member `from` has started the fence agent for the given step.
     pub(super) fn call_began(&mut self, now: Monotonic, from: NodeId, step: u64, timeout_ms: u64) {
         if let Some(call) = self.open_call().filter(|call| call.is(from, step)) {
             call.mark_started(now, timeout_ms);
         }
     }
 
-    /// Handles `Message::Ready` by resending the call, or its withdrawal if it is no longer needed.
+    /// Handles `Message::Ready`, with which a member asks before it starts a delayed fence agent.
+    /// Resends the request to run the agent, or withdraws it if it is no longer needed.
     pub(super) fn call_is_ready(&mut self, from: NodeId, step: u64, out: &mut Outbox<'_>) {
         if let Some(call) = self.open_call().filter(|call| call.is(from, step)) {
             call.send(out);
         }
     }
 
-    /// Records the result of a call.
+    /// Records the result of the fence agent that the member `from` ran for the given step.
     pub(super) fn call_finished(
         &mut self,
         from: NodeId,
@@ -389,7 +395,8 @@ impl Fencing {
             }
         }
         if self.has_rival(context) {
-            // If the competing fencing fails, this one restarts from the first level.
+            // Wait for the other fencing of the same target. Reset the device selection, so that
+            // this fencing restarts from the first topology level if the other one fails.
             self.selection = Selection::default();
             return Transition::Wait(Phase::Selecting);
         }
@@ -403,7 +410,8 @@ impl Fencing {
         }
     }
 
-    /// Ends a fencing for which no device is left, unless the target's watchdog may still reset it.
+    /// Handles a fencing that has no devices left to try. Waits if the target's watchdog may still
+    /// reset the target, and ends the fencing otherwise.
     fn await_watchdog(&mut self, context: &Context) -> Transition {
         let Context { now, cluster, self_fencing: watchdogs, .. } = context;
         let Request { target, action, timeout_ms, .. } = &self.request;
@@ -431,8 +439,8 @@ impl Fencing {
         ))
     }
 
-    /// Sends the current step to the next member, or leaves the level if it is complete, has failed
-    /// or is no longer needed.
+    /// Asks the next member to run the current device of a topology level. Leaves the level instead
+    /// if it is complete, has failed or is no longer needed.
     fn start_step(
         &mut self,
         context: &Context,
@@ -453,8 +461,8 @@ impl Fencing {
         }
     }
 
-    /// Abandons a level that has not failed. If the fencing continues later, it restarts from the
-    /// first level.
+    /// Abandons a topology level that has not failed. If the fencing continues later, it restarts
+    /// from the first level.
     fn abandon(&mut self, context: &Context) -> Phase {
         self.selection = Selection::default();
         self.restoring(context)
@@ -504,7 +512,7 @@ impl Fencing {
     }
 
     /// Ends the fencing once the target has left the membership. If the target keeps responding,
-    /// the devices acted on another host and the level fails.
+    /// the devices must have acted on the wrong host, so the fencing level fails.
     fn verify(
         &mut self,
         context: &Context,
@@ -520,13 +528,14 @@ impl Fencing {
         let mut must_wait = still_answers;
         if let Role::Adoption { is_whole_level } = self.role {
             let catalog = &context.catalog;
-            // An adopted result may be stale, and the target's storage may have been unfenced
-            // since.
+            // Do not count the result of an agent that was taken over from a lost node if its level
+            // needs more devices, or if it cut off storage. The result may be stale, and the target
+            // may have been unfenced since.
             if !is_whole_level || silencing().any(|step| catalog.unfences(&step.device)) {
                 return Transition::Continue(Phase::Selecting);
             }
-            // Wait if the node daemon has just restarted and has neither the membership nor the
-            // agent's metadata yet.
+            // Wait if the node daemon has just restarted and still lacks a quorate membership view
+            // or the agent's metadata.
             let mut devices = silencing().filter_map(|step| catalog.device(&step.device));
             must_wait |=
                 !cluster.view().quorate || devices.any(|one| catalog.traits(&one.agent).is_none());
@@ -598,7 +607,8 @@ impl Fencing {
         steps.finish_step(now);
     }
 
-    /// Sends the current step to the best remaining member. Returns `None` if no member is left.
+    /// Asks the best member that has not been tried yet to run the current step of `sequence`.
+    /// Returns `None` if no member is left.
     fn call_member(
         &mut self,
         context: &Context,
@@ -660,7 +670,7 @@ impl Fencing {
         }
     }
 
-    /// Returns `true` if no further agent may start in this level.
+    /// Returns `true` if no further fence agent may start in the topology level `level`.
     fn must_interrupt(&self, context: &Context, level: &Sequence) -> bool {
         self.early_result(context, Some(level)).is_some()
             || (level.done().next().is_none() && self.has_rival(context))
@@ -678,11 +688,11 @@ impl Fencing {
         }))
     }
 
-    /// Returns the result if the fencing needs no further agent. This is checked before every
-    /// attempt.
+    /// Returns the result of the fencing if no more agents need to run. This function is called
+    /// before every attempt.
     ///
-    /// `Ok` holds the evidence that the target is off and the devices that acted. `Err` holds the
-    /// reason why the fencing is abandoned.
+    /// `Ok` holds the evidence that the target is off, and a list of the devices that acted. `Err`
+    /// holds the reason why the fencing is abandoned.
     fn early_result(
         &self,
         context: &Context,
@@ -698,8 +708,8 @@ impl Fencing {
         {
             return Some(Ok((record.proof.clone(), record.devices.clone())));
         }
-        // Once a device has irreversibly cut part of the target's storage or power, the fencing
-        // must be completed.
+        // The fencing must be completed once a device has cut off part of the target's storage or
+        // power, because that cannot be undone.
         let is_irreversible = |step: &Step| step.effect == StepEffect::CutsPower;
         let is_committed = action.ends_boot()
             && (self.evidence.devices.iter().any(|device| context.catalog.unfences(device))
@@ -731,10 +741,10 @@ impl Fencing {
         Some(Err(why.to_owned()))
     }
 
-    /// Returns `true` if another fencing of the same target takes precedence. A fencing with an
-    /// active device wins, and otherwise the lower ID wins.
+    /// Returns `true` if another fencing of the same target takes precedence over this one. A
+    /// fencing that is already using a device wins. Otherwise the one with the lower ID wins.
     ///
-    /// Members that could not reach each other may each have started a fencing.
+    /// Two fencings can exist if members that could not reach each other each started one.
     fn has_rival(&self, context: &Context) -> bool {
         let rank = |record: &Record| (record.devices.is_empty(), record.id);
         let Some(own) = context.history.get(self.id).filter(|own| own.is_fencing()) else {

@@ -1,4 +1,5 @@
-//! Requests to fence this node. Another member must coordinate them, because this node would not see the result.
+//! Handles requests to fence the local node. Another member must coordinate such a fencing, because
+//! this node would not see the result.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +14,8 @@ use super::request::Request;
 /// The time to wait for an acknowledgement before the request is sent to the next member.
 const ACKNOWLEDGE_TIMEOUT_MS: u64 = 5_000;
 
-/// Requests to fence this node that another member has not acknowledged yet.
+/// The requests to fence this node. Each is handed over to another member, and stays here until
+/// that member acknowledges it.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Handovers(Vec<Handover>);
 
@@ -53,7 +55,7 @@ impl Handovers {
         self.0.extract_if(.., is_exhausted).map(|handover| handover.request).collect()
     }
 
-    /// Removes the requests that a record covers. Returns `true` if there were any.
+    /// Removes the requests whose target is fenced by `record`. Returns `true` if there were any.
     pub(super) fn acknowledge(&mut self, record: &Record) -> bool {
         let before = self.0.len();
         let Request { target, action, .. } = &record.request;

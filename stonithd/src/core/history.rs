@@ -14,18 +14,18 @@ use super::request::{FencingId, Request, Target};
 /// The maximum number of records to keep.
 pub(super) const RECORDS_MAX: usize = 500;
 
-/// The number of times that each boot of a node was given resources again after a fencing,
-/// according to the replicated log.
+/// The number of times that each node was given resources again after a fencing without having
+/// rebooted, by node and boot ID. The counts come from the replicated log.
 ///
-/// A node that was absent may pass an obsolete fencing confirmation to a restarted node daemon.
-/// This count reveals that the confirmation is stale.
+/// A node that was absent may send an obsolete confirmation that a target is off to a restarted
+/// node daemon. This count reveals that the confirmation is stale.
 pub type Readmissions = BTreeMap<(NodeId, BootId), u32>;
 
 /// The state of a fencing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "state", content = "why", rename_all = "kebab-case")]
 pub enum State {
-    /// The coordinator is selecting a device, or a device is running.
+    /// A fence device is being selected or is running.
     Pending,
     /// The fencing is waiting for an operator. Contains the reason.
     Held(String),
@@ -40,7 +40,7 @@ pub enum State {
 pub struct Record {
     pub id: FencingId,
     pub request: Request,
-    /// The name of the coordinating node.
+    /// The name of the node that coordinates the fencing.
     pub origin: String,
     /// The name of the node that ran the fence agent.
     pub delegate: Option<String>,
@@ -54,32 +54,33 @@ pub struct Record {
     pub began: WallTime,
     /// The time at which the fencing succeeded or failed.
     pub ended: Option<WallTime>,
-    /// `true` if the target reappeared without having rebooted, which proves that the confirmation
-    /// was wrong.
+    /// `true` if the target reappeared without having rebooted, which proves that it was never off.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub refuted: bool,
     /// `true` if the fencing no longer isolates its target, for example because a target that was
     /// only cut off from storage has rejoined or was unfenced.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub lifted: bool,
-    /// `true` if the target had stopped all its resources, so that its return without a reboot is
-    /// harmless.
+    /// `true` if the target had stopped all its resources. It is then harmless if the target
+    /// returns without having rebooted.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub was_stopped: bool,
-    /// The target's count in [`Readmissions`] when this fencing began.
+    /// The number of times that the target had been given resources again after a fencing when this
+    /// fencing began; see [`Readmissions`].
     #[serde(default, skip_serializing_if = "model::is_default")]
     pub readmissions: u32,
     /// The ID of the reboot that this record completes by switching its devices on again.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub completes: Option<FencingId>,
-    /// Power supplies that this fencing may have left off. They are switched on when the target is a member.
+    /// The power supplies that this fencing may have left off. They are switched on again once the
+    /// target is a cluster member.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub interrupted: Vec<String>,
     /// The devices that reported success while the target kept responding.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub disproved: Vec<String>,
-    /// The digest of each used device's parameters. After the parameters change, this record no
-    /// longer affects whether the device is trusted.
+    /// The parameter digest of each device that this fencing used. Once a device's parameters
+    /// change, this record no longer affects whether the device is trusted.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub parameters: BTreeMap<String, String>,
     #[serde(flatten)]
@@ -103,13 +104,13 @@ impl Record {
             && !self.lifted
     }
 
-    /// Returns `true` for an `off` or `reboot` that is in progress and not held.
+    /// Returns `true` for an `off` or `reboot` that is in progress and not waiting for an operator.
     pub fn is_fencing(&self) -> bool {
         self.state == State::Pending && self.request.action.ends_boot()
     }
 
-    /// Returns a warning if the confirmation proved wrong. The warning persists until an operator
-    /// deletes the record.
+    /// Returns a warning if the target was confirmed off but turned out to be running. The warning
+    /// persists until an operator deletes the record.
     pub fn alarm(&self) -> Option<String> {
         (self.refuted && !self.was_stopped).then(|| {
             format!(
@@ -137,8 +138,8 @@ pub(super) struct History {
     /// An index of the finished records that left a power supply off.
     interrupted: BTreeSet<FencingId>,
     readmissions: Readmissions,
-    /// The fencings that no longer count only because their targets have rejoined. Those targets
-    /// are still cut off from storage.
+    /// The fencings that no longer prove that their targets are down, only because those targets
+    /// have rejoined. The targets are still cut off from storage.
     returned: BTreeSet<FencingId>,
     archive: Archive,
     /// A counter of changes to the archive and to finished records.
@@ -148,8 +149,8 @@ pub(super) struct History {
 #[derive(Clone, Debug)]
 struct HistoryEntry {
     record: Record,
-    /// `true` if the record came from its coordinator. Other members can only presume that a
-    /// fencing has failed.
+    /// `true` if the record came from the node that runs the fencing. Other members can only
+    /// presume that a fencing has failed.
     first_hand: bool,
 }
 
@@ -181,8 +182,8 @@ impl History {
         self.open.iter().filter_map(|id| self.get(*id))
     }
 
-    /// Returns the records that left a power supply off, if no attempt to switch it on has been
-    /// made since.
+    /// Returns the records of fencings that left a power supply off, where no attempt has been made
+    /// since to switch it back on.
     pub(super) fn unrestored(&self) -> impl Iterator<Item = &Record> {
         self.interrupted.iter().filter_map(|id| self.get(*id))
     }
@@ -198,8 +199,8 @@ impl History {
             .unwrap_or(0)
     }
 
-    /// Updates the readmission counts from the replicated log, and invalidates the confirmations
-    /// that predate them.
+    /// Stores how often each node was given resources again after a fencing, and invalidates the
+    /// fencings that predate these counts.
     pub(super) fn set_readmissions(&mut self, readmissions: Readmissions) {
         if self.readmissions != readmissions {
             self.readmissions = readmissions;
@@ -209,13 +210,14 @@ impl History {
         }
     }
 
-    /// Returns `true` if `record` confirms a fencing but its target has been given resources again
-    /// since.
+    /// Returns `true` if `record` confirms a fencing, but the target has been allowed to run
+    /// resources again since that fencing.
     pub(super) fn is_outdated(&self, record: &Record) -> bool {
         record.proves_off() && record.readmissions < self.readmissions(&record.request.target)
     }
 
-    /// Returns a record that confirms that this boot of a node is off.
+    /// Returns a record that confirms that `target` is off. The record must be for the same boot of
+    /// that node.
     pub(super) fn proof_of(&self, target: &Target) -> Option<&Record> {
         let key = (target.node, Some(target.boot?));
         self.all().find(|record| {
@@ -225,8 +227,8 @@ impl History {
 
     /// Inserts or updates a record. Returns `true` if this update ends the fencing.
     ///
-    /// A finished fencing is not reopened, unless its failure was only presumed and its coordinator
-    /// reports otherwise.
+    /// A finished fencing is not reopened, unless its failure was only presumed and the node that
+    /// runs it reports otherwise.
     pub(super) fn update(&mut self, record: Record, first_hand: bool) -> bool {
         if let Some(known) = self.records.get_mut(&record.id) {
             self.revision += u64::from(record.refuted && !known.record.refuted);
@@ -293,13 +295,15 @@ impl History {
         self.returned.extend(lifted.iter().map(|record| record.id));
     }
 
-    /// Returns the fencings whose targets have returned, and were neither unfenced nor readmitted since.
+    /// Returns the fencings whose targets have rejoined without a reboot, and have neither been
+    /// unfenced nor been given resources since.
     pub(super) fn returned(&self) -> impl Iterator<Item = &Record> {
         let records = self.returned.iter().filter_map(|id| self.get(*id));
         records.filter(|record| record.readmissions >= self.readmissions(&record.request.target))
     }
 
-    /// Removes a node's fencings from `returned`, because the node is being unfenced.
+    /// Forgets that the named node rejoined while it was cut off from storage, because it is being
+    /// unfenced.
     pub(super) fn forget_return(&mut self, name: &str) {
         let others = self.returned().filter(|record| !record.request.target.is_named(name));
         self.returned = others.map(|record| record.id).collect();

@@ -25,13 +25,14 @@ pub enum Event {
     View(View),
     /// A request to fence a node. `client` receives a response when the fencing ends.
     Fence { client: Option<ClientId>, request: Request },
-    /// This host's watchdog will reset it if it loses the cluster.
+    /// A notice that this host's watchdog will reset the host if it loses contact with the cluster.
     Guarded(WatchdogGuarantee),
     /// The watchdog self-fencing guarantees of all hosts, as stored in the replicated log.
     WatchdogGuarantees(Vec<WatchdogGuarantee>),
-    /// The current readmission counts from the replicated log.
+    /// How often each node was given resources again after a fencing, according to the replicated
+    /// log.
     Readmissions(Readmissions),
-    /// The complete set of nodes that the cluster's current plan fences.
+    /// The complete set of nodes that the scheduler currently wants fenced.
     Wanted(BTreeSet<NodeId>),
     /// An operator confirms that a node is off.
     Confirm { target: Target, client: String, user: Option<String> },
@@ -46,7 +47,8 @@ pub enum Event {
     Active(Vec<String>),
     /// An agent's metadata, or the error from fetching it.
     Described { agent: String, traits: Result<AgentTraits, String> },
-    /// An agent from before the restart of this node daemon was found. `AgentEnded` follows.
+    /// A fence agent that was started before this node daemon restarted has been found.
+    /// `AgentEnded` follows.
     Inherited { run: u64, origin: CallOrigin, timeout_ms: u64 },
     /// An agent has exited. `result` holds its output or its error.
     AgentEnded { run: u64, result: Result<String, String> },
@@ -86,17 +88,17 @@ pub struct AgentCall {
     pub private: BTreeSet<String>,
     /// The time after which the agent is killed.
     pub timeout_ms: u64,
-    /// Set if the agent acts on a target. If the node daemon restarts meanwhile, the I/O layer reports the run
-    /// with [`Event::Inherited`].
+    /// The fencing that requested this run, if the agent acts on a target. If the node daemon
+    /// restarts during such a run, it reports the run with [`Event::Inherited`].
     pub origin: Option<CallOrigin>,
 }
 
-/// The fencing for which an agent runs.
+/// Identifies the fencing that an agent was started for.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CallOrigin {
-    /// The coordinator's call.
+    /// The request to run the fence device, as sent by the node that coordinates the fencing.
     pub call: Call,
-    /// The request behind the call, if the coordinator's record had arrived.
+    /// The original fencing request, if this node had already received the fencing's record.
     pub request: Option<Request>,
 }
 
@@ -112,7 +114,7 @@ pub enum Effect {
     Run { run: u64, call: AgentCall },
     /// Stop a running agent. `Event::AgentEnded` must still follow.
     Stop { run: u64 },
-    /// A fencing has ended. Every member emits this effect, not only the coordinator.
+    /// A fencing has ended. Every member emits this effect, not only the one that ran the fencing.
     Ended(Record),
     /// The set of nodes that are being fenced has changed; see [`super::Fencer::targets`].
     TargetsChanged,
@@ -120,7 +122,7 @@ pub enum Effect {
     Answer { client: ClientId, result: Result<String, String> },
     /// Log a warning.
     Warn(String),
-    /// Log the [alarm](Record::alarm) of a record, which lasts until the record is deleted.
+    /// Log an [alarm](Record::alarm): a node that was confirmed off turned out to be running.
     Alarm(String),
 }
 
@@ -130,20 +132,22 @@ pub enum Effect {
 pub enum Message {
     /// A query for the devices that can perform `action` on `target`.
     Ask { fencing: FencingId, target: String, action: Action },
-    /// The response to `Ask`, with the devices that are known so far.
+    /// The response to `Ask`, with the devices that the sender has found able to fence the target
+    /// so far.
     Offers { fencing: FencingId, offers: Offers },
-    /// A request to run a device.
+    /// A request to run one action on a fence device.
     Run(Call),
-    /// The agent has started, after any delay or queueing, and will finish within `timeout_ms`.
+    /// The fence agent requested with `Run` has started, after any delay or queueing, and will
+    /// finish within `timeout_ms`.
     Began { fencing: FencingId, step: u64, timeout_ms: u64 },
-    /// An attempt is about to start after a wait. The coordinator resends `Run` if the call is
-    /// still needed.
+    /// The sender is about to start a fence agent after a wait. The recipient resends `Run` if the
+    /// agent is still needed.
     Ready { fencing: FencingId, step: u64 },
-    /// A request to cancel a call.
+    /// Cancels an earlier `Run` request.
     Withdraw { fencing: FencingId, step: u64 },
-    /// The result of a call.
+    /// The output or error of the fence agent that was requested with `Run`.
     Ran { fencing: FencingId, step: u64, result: Result<String, String> },
-    /// A request to coordinate a fencing whose target is the sender.
+    /// A request that the recipient coordinate a fencing, because the sender itself is the target.
     TakeOver(Request),
     /// New or updated fencing records.
     Records(Vec<Record>),
@@ -151,18 +155,18 @@ pub enum Message {
     Guards(Vec<WatchdogGuarantee>),
     /// A request to delete the finished fencings of one target or of all targets.
     Forget { target: Option<String> },
-    /// A notice to the coordinator that the cluster no longer needs this fencing.
+    /// A notice to the node that runs a fencing that the cluster no longer needs it.
     Needless { fencing: FencingId },
-    /// The fencings from before a restart, for display.
+    /// Finished fencings that were persisted across restarts. They are only used for display.
     Archive(Archive),
 }
 
-/// A request to run one action on one device.
+/// A request for a member to run one action on one fence device.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Call {
-    /// The fencing to which this call belongs.
+    /// The fencing that needs this device action.
     pub fencing: FencingId,
-    /// The sequence number of this call within the fencing.
+    /// The sequence number of this device action within the fencing.
     pub step: u64,
     pub device: String,
     pub action: Action,
@@ -172,7 +176,8 @@ pub struct Call {
     pub delay_ms: Option<u64>,
     /// The timeout to use if the device does not configure one.
     pub timeout_ms: u64,
-    /// `true` if the coordinator responds to [`Message::Ready`]. Older versions do not.
+    /// `true` if the sender answers [`Message::Ready`] to confirm that a delayed attempt is still
+    /// needed. Older versions do not.
     #[serde(default)]
     pub confirms_attempts: bool,
 }

@@ -4,9 +4,10 @@
 //! `pcmk_action_limit`, timeout and retries. A job starts only when its agent's metadata is known,
 //! because the metadata names the parameter for the target.
 //!
-//! An attempt to switch a node off starts only in direct response to the coordinator's call. After
-//! any wait, the coordinator must confirm the call again. Otherwise, if the coordinator were lost,
-//! the call would not be withdrawn when the target returns.
+//! The node that runs a fencing (its *coordinator*) sends a request to run a device (a *call*). An
+//! attempt to switch a node off starts only in direct response to such a call. After any wait, the
+//! coordinator must confirm the call again. Otherwise, if the coordinator were lost, the call would
+//! not be withdrawn when the target returns.
 
 use std::collections::VecDeque;
 
@@ -18,10 +19,10 @@ use super::interface::{AgentCall, Call, CallOrigin, Effect, Message};
 use super::outbox::Outbox;
 use super::request::{FencingId, Request};
 
-/// The default timeout of `list` and `status`.
+/// The default timeout of a fence agent's `list` and `status` actions.
 const CHECK_TIMEOUT_MS: u64 = 60_000;
 
-/// The number of results that are kept for coordinators that repeat their call.
+/// The number of fence agent results that are kept in case the requesting node repeats its request.
 const RESULTS_MAX: usize = 64;
 
 /// A read-only agent action.
@@ -60,10 +61,11 @@ struct Job {
     consent: Consent,
 }
 
-/// The state of the coordinator's confirmation for the next attempt.
+/// Whether the node that requested a fence agent has confirmed that the next attempt is still
+/// needed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Consent {
-    /// The coordinator's call arrived at this time.
+    /// The request to run the agent last arrived at this time.
     Given(Monotonic),
     Requested,
 }
@@ -71,8 +73,8 @@ enum Consent {
 #[allow(clippy::large_enum_variant, reason = "the queue has a few entries")]
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Work {
-    /// An action on a target. `adopted` is the call of the fencing that took over from a lost
-    /// coordinator.
+    /// An action on a target. `adopted` is set if the requesting node was lost and a fencing on
+    /// this node now waits for the result.
     Call {
         origin: CallOrigin,
         adopted: Option<Call>,
@@ -89,9 +91,10 @@ enum JobState {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum OnFailure {
     Retry,
-    /// Report the failure without retrying, because the call was withdrawn.
+    /// Report the failure without retrying, because the request to run the agent was withdrawn.
     Report,
-    /// Queue the check again, because it was only stopped to free the device for a call.
+    /// Queue the `list` or `status` action again, because it was only stopped to free the device
+    /// for a fencing.
     Requeue,
 }
 
@@ -101,7 +104,7 @@ impl Job {
         Self { device: device.to_owned(), work, state, deadline: None, attempts: 0, consent }
     }
 
-    /// Returns the calls that wait for this job.
+    /// Returns the device requests that wait for this job's result.
     fn calls(&self) -> impl Iterator<Item = &Call> {
         let (first, adopted) = match &self.work {
             Work::Call { origin, adopted } => (Some(&origin.call), adopted.as_ref()),
@@ -121,8 +124,8 @@ impl Job {
         }
     }
 
-    /// Returns `true` if an attempt may start now. Otherwise requests confirmation from the
-    /// coordinator, unless a request is already pending.
+    /// Returns `true` if the fence agent may start now. Otherwise asks the requesting node to
+    /// confirm that it is still needed, unless that question is already pending.
     fn check_consent(&mut self, now: Monotonic, out: &mut Outbox<'_>) -> bool {
         let Work::Call { origin: CallOrigin { call, .. }, .. } = &self.work else { return true };
         if !call.confirms_attempts || !call.action.ends_boot() {
@@ -154,13 +157,14 @@ impl Jobs {
             queue: Vec::new(),
             call_results: VecDeque::new(),
             check_results: Vec::new(),
-            // Run numbers must not collide with those from before a restart.
+            // Derive the first run number from the daemon's incarnation, so that it differs from
+            // those used before a restart.
             last_run: incarnation.0 << 20,
             random: fastrand::Rng::with_seed(seed),
         }
     }
 
-    /// Queues a check, unless the same check is queued or running.
+    /// Queues a `list` or `status` action, unless the same one is queued or running.
     pub(super) fn check(&mut self, device: &str, check: Check) {
         let work = Work::Check(check);
         if !self.queue.iter().any(|job| job.device == device && job.work == work) {
@@ -172,12 +176,13 @@ impl Jobs {
         !self.check_results.is_empty()
     }
 
-    /// Takes the results of the checks that have ended.
+    /// Takes the results of the `list` and `status` actions that have ended.
     pub(super) fn take_check_results(&mut self) -> Vec<CheckResult> {
         std::mem::take(&mut self.check_results)
     }
 
-    /// Queues a coordinator's call. For a duplicate call, resends the current state or the result.
+    /// Queues a request to run a fence device. For a duplicate request, resends the current state
+    /// or the result.
     pub(super) fn accept(&mut self, context: &Context, call: Call, out: &mut Outbox<'_>) {
         let (fencing, step) = (call.fencing, call.step);
         let consent = Consent::Given(context.now.monotonic);
@@ -224,8 +229,8 @@ impl Jobs {
         if !origin.call.action.ends_boot() && origin.request.as_ref().is_none_or(is_unfencing) {
             out.push(Effect::Stop { run });
         }
-        // Drop a queued duplicate. The coordinator may have resent the call that the inherited
-        // agent is already running.
+        // Drop any queued job for the same request. It may have been resent while the agent from
+        // before the restart was still running.
         self.queue.retain(|job| job.is_running() || job.calls().all(|call| *call != origin.call));
         let state = JobState::Running { run, on_failure: OnFailure::Retry };
         let device = origin.call.device.clone();
@@ -234,8 +239,8 @@ impl Jobs {
         self.queue.push(Job { deadline: Some(deadline), attempts: u32::MAX, ..job });
     }
 
-    /// Withdraws one call. The coordinator always gets a result, even if the original call never
-    /// arrived.
+    /// Cancels one request to run a fence device. The requesting node always gets a result, even if
+    /// its request never arrived.
     pub(super) fn withdraw_call(
         &mut self,
         context: &Context,
@@ -255,8 +260,9 @@ impl Jobs {
         }
     }
 
-    /// Withdraws the selected calls. A running unfencing is stopped. Any other running agent finishes its current
-    /// attempt, because half of a reboot would leave the target without power.
+    /// Cancels the selected requests to run a fence device. A running unfencing is stopped. Any
+    /// other running agent finishes its current attempt, because half of a reboot would leave the
+    /// target without power.
     pub(super) fn withdraw(
         &mut self,
         context: &Context,
@@ -279,14 +285,15 @@ impl Jobs {
             }
             true
         });
-        // Store no result for a lost coordinator. It does not know that its call was dropped, and
-        // may resend it.
+        // Report the cancellation only to requesting nodes that are still present. A lost node does
+        // not know that its request was dropped and may resend it, so no result is stored for it.
         for call in dropped.iter().filter(|call| context.cluster.is_present(call.fencing.by)) {
             self.report(call.fencing, call.step, Err(WITHDRAWN.to_owned()), out);
         }
     }
 
-    /// Returns a running `off` or `reboot` call whose fencing has lost its coordinator.
+    /// Finds a running `off` or `reboot` agent whose requesting node was lost, as decided by
+    /// `is_orphaned`.
     pub(super) fn find_orphan(
         &self,
         is_orphaned: impl Fn(FencingId) -> bool,
@@ -301,8 +308,8 @@ impl Jobs {
         })
     }
 
-    /// Attaches `successor` to the job of `orphan`, so that both calls receive its result. Returns
-    /// the agent's deadline.
+    /// Attaches the request `successor` to the job that runs the request `orphan`, so that both
+    /// receive its result. Returns the agent's deadline.
     pub(super) fn adopt(&mut self, orphan: &Call, successor: Call) -> Option<Monotonic> {
         let job = self.queue.iter_mut().find(|job| job.calls().any(|call| call == orphan))?;
         if let Work::Call { adopted, .. } = &mut job.work {
@@ -311,7 +318,7 @@ impl Jobs {
         job.deadline
     }
 
-    /// Starts the jobs that are due. Calls have priority over checks.
+    /// Starts the jobs that are due. Actions on a target have priority over `list` and `status`.
     pub(super) fn start_due(&mut self, context: &Context, out: &mut Outbox<'_>) {
         // Jobs that have already started come first, because their timeout is running. The stable
         // sort keeps the others in order.
@@ -353,7 +360,8 @@ impl Jobs {
             Work::Call { origin, .. } => (Some(origin.clone()), origin.call.timeout_ms),
             Work::Check(_) => (None, CHECK_TIMEOUT_MS),
         };
-        // Between its attempts a job keeps its slot.
+        // Count the other jobs that use the device. A job that waits between two attempts still
+        // counts toward `pcmk_action_limit`.
         let uses_device = |(at, other): &(usize, &Job)| {
             *at != index && other.device == device.id && other.deadline.is_some()
         };
@@ -391,7 +399,8 @@ impl Jobs {
         Ok(())
     }
 
-    /// Stops the checks on a device, so that a hanging `list` does not delay a fencing.
+    /// Stops the `list` and `status` actions on a device, so that one that hangs does not delay a
+    /// fencing.
     fn preempt_checks(&mut self, device: &str, out: &mut Outbox<'_>) {
         let is_check = |job: &&mut Job| job.device == device && matches!(job.work, Work::Check(_));
         for job in self.queue.iter_mut().filter(is_check) {
@@ -455,7 +464,8 @@ impl Jobs {
         out.send(fencing.by, Message::Ran { fencing, step, result });
     }
 
-    /// Resends the stored result of a call. Returns `false` if there is none.
+    /// Resends the stored result of a fence agent to the node that requested it. Returns `false` if
+    /// there is none.
     fn resend_result(&self, fencing: FencingId, step: u64, out: &mut Outbox<'_>) -> bool {
         let known = self.call_results.iter().find(|known| (known.0, known.1) == (fencing, step));
         let Some((.., result)) = known else { return false };
@@ -468,7 +478,8 @@ impl Jobs {
         self.queue.iter_mut().find(|job| job.calls().any(is_match))
     }
 
-    /// Returns the delay of the request plus the delay of the device, with its random part.
+    /// Returns the delay of the request plus the delay of the device. The device's delay includes a
+    /// random part.
     fn delay_ms(&mut self, context: &Context, call: &Call) -> u64 {
         let extra = call.delay_ms.filter(|_| call.action.ends_boot());
         let Some((extra, device)) = extra.zip(context.local_device(&call.device)) else { return 0 };
@@ -482,8 +493,8 @@ const WITHDRAWN: &str = "the call was withdrawn";
 fn may_retry(context: &Context, job: &Job, at: Monotonic) -> bool {
     let Some(device) = context.local_device(&job.device) else { return false };
     let Some(Ok(traits)) = context.catalog.traits(&device.agent) else { return false };
-    // Do not retry if the target has rebooted, because the agent may have failed after doing its
-    // work.
+    // Do not retry if the target has rebooted. The agent may have rebooted it and reported a
+    // failure anyway.
     let is_done = matches!(&job.work, Work::Call { origin: CallOrigin { call, request: Some(request) }, .. }
         if call.action.ends_boot() && context.cluster.has_rebooted(&request.target));
     job.attempts < device::attempts(&device, traits, job.action().0)
@@ -491,7 +502,7 @@ fn may_retry(context: &Context, job: &Job, at: Monotonic) -> bool {
         && !is_done
 }
 
-/// Notifies the coordinator that the agent has started, and sends the remaining timeout.
+/// Notifies the requesting node that its fence agent has started, and sends the remaining timeout.
 fn send_began(context: &Context, call: &Call, deadline: Monotonic, out: &mut Outbox<'_>) {
     let (fencing, step) = (call.fencing, call.step);
     let timeout_ms = deadline.since(context.now.monotonic);

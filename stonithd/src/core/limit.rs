@@ -14,7 +14,8 @@ use super::request::Request;
 /// The period for which a fencing counts toward the limit.
 const WINDOW_MS: u64 = 10 * 60_000;
 
-/// Returns the reason why a request must wait for an operator, if the limit is reached.
+/// If too many members were fenced recently, returns the reason why `request` must wait for an
+/// operator.
 pub(super) fn hold_reason(context: &Context, request: &Request) -> Option<String> {
     let Context { now, cluster, catalog, history, .. } = context;
     if !request.by_cluster || !request.action.ends_boot() || !cluster.is_member(&request.target) {

@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-/// A device that can act on the target.
+/// A fence device that a member reports it can use on the target.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Offer {
     /// The device ID.
     pub device: String,
-    /// `true` if the device's monitor succeeds on the offering node.
+    /// `true` if the device's monitor succeeds on the reporting member.
     pub verified: bool,
     /// `true` if a node must be unfenced with this device before it can run resources.
     pub unfences: bool,
@@ -17,7 +17,8 @@ pub struct Offer {
     pub on_target: bool,
     /// The maximum duration of the action, including delays and retries.
     pub patience_ms: u64,
-    /// `true` if the offering node sends `Message::Began`. Older versions do not.
+    /// `true` if the reporting member sends `Message::Began` when the agent starts. Older versions
+    /// do not.
     #[serde(default)]
     pub tells_begin: bool,
     /// `true` if a reboot with this device leaves the target off.
@@ -25,7 +26,7 @@ pub struct Offer {
     pub stays_off: bool,
 }
 
-/// The devices that one member can use on a target.
+/// The fence devices that one member can use to fence a target.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Offers {
     /// The devices that can fence the target.

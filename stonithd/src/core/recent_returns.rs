@@ -1,15 +1,15 @@
 //! Tracks nodes that joined the membership just after they were confirmed off.
 //!
-//! A node's last heartbeats can still form a membership view after a device has switched the node
-//! off. Such a return invalidates the confirmation immediately, but proves the device wrong only if
-//! the node stays a member.
+//! A node's last heartbeats can still make it a member after a device has switched it off. Such a
+//! return invalidates the confirmation immediately, but proves the device wrong only if the node
+//! stays a member.
 
 use model::Monotonic;
 
 use super::request::FencingId;
 
-/// The fencings under observation, each with the time by which a dead target would have left the
-/// membership.
+/// The fencings whose targets rejoined just afterwards, each with the time by which a dead target
+/// would have left the membership again.
 #[derive(Clone, Debug, Default)]
 pub(super) struct RecentReturns(Vec<(FencingId, Monotonic)>);
 

@@ -55,7 +55,7 @@ impl fmt::Display for Action {
 /// The cluster-wide ID of a fencing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct FencingId {
-    /// The coordinating node.
+    /// The node that coordinates the fencing.
     pub by: NodeId,
     /// A number that is unique on the coordinating node, even across restarts.
     pub number: u64,
@@ -72,7 +72,8 @@ pub struct Target {
     pub name: String,
     /// The node ID, or `None` if the target is not a cluster node.
     pub node: Option<NodeId>,
-    /// The boot to fence. The result of the fencing does not apply to later boots.
+    /// The target's boot ID. The result of the fencing no longer applies once the target has
+    /// rebooted.
     pub boot: Option<BootId>,
 }
 

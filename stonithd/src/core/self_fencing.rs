@@ -24,7 +24,8 @@ pub struct WatchdogGuarantee {
     pub node: NodeId,
     /// The boot to which the guarantee applies.
     pub boot: BootId,
-    /// The incarnation of the host's node daemon. A later incarnation may run without a watchdog.
+    /// Identifies the run of the host's node daemon that gave the guarantee. After a restart the
+    /// daemon may run without a watchdog.
     #[serde(default)]
     pub life: Incarnation,
     /// The watchdog timeout.
@@ -34,8 +35,8 @@ pub struct WatchdogGuarantee {
 }
 
 impl WatchdogGuarantee {
-    /// The value of `ends_after_ms` for a host that only fences itself on a message from an sbd
-    /// disk.
+    /// The value of `ends_after_ms` for a host that fences itself only when it reads a fencing
+    /// message from an sbd disk.
     pub const NEVER: u64 = u64::MAX;
 }
 
@@ -56,15 +57,15 @@ pub(super) struct SelfFencing {
     /// The configured timeout. `None` derives it from the node's watchdog timeout, and zero
     /// disables watchdog fencing.
     timeout_ms: Option<u64>,
-    /// The guarantees that members have announced.
+    /// The watchdog self-fencing guarantee that each member has announced.
     guards: BTreeMap<NodeId, WatchdogGuarantee>,
-    /// The guarantees in the replicated log. No resource was started on these nodes without an
-    /// armed watchdog.
+    /// The watchdog guarantees that are recorded in the replicated log. These nodes have started
+    /// resources only while their watchdog was armed.
     logged: BTreeMap<(NodeId, BootId), WatchdogGuarantee>,
-    /// The boot and incarnation with which each node was last a member.
+    /// The boot ID and node daemon run with which each node was last a member.
     seen: BTreeMap<NodeId, (BootId, Incarnation)>,
-    /// The time since which this node has had quorum continuously. Nodes outside this partition
-    /// cannot have had quorum since then.
+    /// The time at which this node last gained quorum, or `None` if it has no quorum. Nodes outside
+    /// this partition cannot have had quorum since then.
     quorate_since: Option<Monotonic>,
     /// The time at which each absent node was lost.
     lost_at: BTreeMap<NodeId, Monotonic>,
@@ -77,8 +78,8 @@ impl SelfFencing {
         self.timeout_ms = value.and_then(|text| text.parse().ok()).map(|Interval(ms)| ms);
     }
 
-    /// Stores a host's announcement. Returns `false` if it is a duplicate or stale. Incarnations
-    /// are only compared within the same boot.
+    /// Stores a watchdog guarantee that a host has announced. Returns `false` if it is a duplicate,
+    /// or is from an earlier run of the node daemon within the same boot.
     pub(super) fn record_announcement(&mut self, mut guard: WatchdogGuarantee) -> bool {
         if let Some(seen) = self.seen.get(&guard.node) {
             fill_incarnation(&mut guard, *seen);
@@ -93,8 +94,8 @@ impl SelfFencing {
         is_new
     }
 
-    /// Stores an announcement relayed by another node, unless it is for a different boot or names
-    /// no incarnation.
+    /// Stores a watchdog guarantee relayed by another node. Ignores it if a guarantee for a
+    /// different boot is known, or if it does not say which run of the node daemon gave it.
     pub(super) fn record_relayed(&mut self, guard: WatchdogGuarantee) {
         let may_hold = self.guards.get(&guard.node).is_none_or(|known| known.boot == guard.boot);
         if may_hold && guard.life != Incarnation::default() {
@@ -107,25 +108,25 @@ impl SelfFencing {
         self.logged = promises.into_iter().map(|one| ((one.node, one.boot), one)).collect();
     }
 
-    /// Returns the guarantee that a node announced for the boot and incarnation with which it was
-    /// last a member.
+    /// Returns the watchdog guarantee that a node announced, if it is for the boot and node daemon
+    /// run with which the node was last a member.
     pub(super) fn guard(&self, node: NodeId) -> Option<WatchdogGuarantee> {
         let (guard, seen) = self.guards.get(&node).zip(self.seen.get(&node))?;
         ((guard.boot, guard.life) == *seen).then_some(*guard)
     }
 
-    /// Returns `true` if a node has announced a guarantee since it last joined.
+    /// Returns `true` if a node has announced a watchdog guarantee since it last joined.
     pub(super) fn is_guarded(&self, node: NodeId) -> bool {
         self.guard(node).is_some()
     }
 
-    /// Returns the nodes that have announced no guarantee since they last joined.
+    /// Returns the nodes that have announced no watchdog guarantee since they last joined.
     pub(super) fn unguarded(&self) -> impl Iterator<Item = NodeId> {
         self.seen.keys().copied().filter(|node| !self.is_guarded(*node))
     }
 
-    /// Returns the nodes with a guarantee in the replicated log. For a member, the guarantee must
-    /// be for its current boot.
+    /// Returns the nodes with a watchdog guarantee in the replicated log. For a member, the
+    /// guarantee must be for its current boot.
     pub(super) fn guaranteed<'a>(&'a self, view: &'a View) -> impl Iterator<Item = NodeId> {
         let holds = |(node, boot): &&(NodeId, BootId)| {
             view.members.get(node).is_none_or(|member| member.boot == *boot)
@@ -181,7 +182,8 @@ impl SelfFencing {
             ));
         };
         if view.members.contains_key(&node) {
-            // The target sees its own pending fencing and stops feeding its watchdog.
+            // Keep waiting while the target is a member. It sees its own pending fencing and stops
+            // feeding its watchdog.
             return Verdict::Wait;
         }
         let since = self.lost_at.get(&node).map_or(since, |lost| since.max(*lost));
@@ -198,8 +200,8 @@ impl SelfFencing {
     }
 }
 
-/// Fills in the incarnation that older versions omit from their announcements, using the one with
-/// which the node is a member.
+/// Sets the ID of the node daemon run in a guarantee from an older version, which omits it. Uses
+/// `life` if the guarantee is for `boot`.
 fn fill_incarnation(guard: &mut WatchdogGuarantee, (boot, life): (BootId, Incarnation)) {
     if guard.life == Incarnation::default() && guard.boot == boot {
         guard.life = life;
@@ -270,7 +272,8 @@ mod tests {
         let mut all = after_loss(None);
         all.set_logged_guarantees(Vec::new());
         assert_eq!(off_after(&all), None);
-        // The node's own announcement is not enough, because it may be from an earlier incarnation.
+        // The node's own announcement is not enough, because it may be from an earlier run of its
+        // daemon.
         assert!(all.record_announcement(guard(LOST, 1)));
         assert_eq!(off_after(&all), None);
         let earlier = WatchdogGuarantee { boot: BootId(0), ..guard(LOST, 1) };
@@ -340,7 +343,8 @@ mod tests {
     #[test]
     fn the_watchdog_timeout_restarts_when_quorum_returns() {
         let mut all = after_loss(None);
-        // The lost node may have been in a quorate partition in the meantime.
+        // Lose and regain quorum. The wait starts over, because the lost node may have been in a
+        // quorate partition in the meantime.
         all.view_changed(Monotonic(15_000), &view(&[1, 2], true), &view(&[1], false));
         assert_eq!(off_after(&all), None);
         all.view_changed(Monotonic(30_000), &view(&[1], false), &view(&[1, 2], true));

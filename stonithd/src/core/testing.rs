@@ -42,7 +42,7 @@ pub(super) struct TestCluster {
     pub(super) cut_off: BTreeSet<NodeId>,
     /// Nodes that run a version without `Began`, `Ready` and `Withdraw`.
     pub(super) old: BTreeSet<NodeId>,
-    /// Devices that report success and act on other hosts.
+    /// The devices that report success but act on the wrong host.
     pub(super) wrong: BTreeSet<String>,
     /// If `true`, devices cut off storage and leave their targets running.
     pub(super) cuts_storage: bool,
@@ -356,7 +356,8 @@ impl TestCluster {
         self.fencers[&NodeId(at)].targets().any(|target| target.node == Some(NodeId(node)))
     }
 
-    /// Runs until this many agents have begun to act on a target, and returns the time that took.
+    /// Runs the simulation until `count` agents have begun to act on a target. Returns the elapsed
+    /// time.
     pub(super) fn run_until_used(&mut self, count: usize) -> u64 {
         let began = self.now;
         while self.used.len() < count {

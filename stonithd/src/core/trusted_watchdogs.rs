@@ -15,8 +15,8 @@ pub(super) struct TrustedWatchdogs {
 }
 
 impl TrustedWatchdogs {
-    /// Builds the set from a configuration and its `enabled` devices. A disabled device covers no
-    /// node.
+    /// Collects the `fence_watchdog` devices from a configuration and its `enabled` devices. A
+    /// disabled device covers no node.
     pub(super) fn new(config: &Element, enabled: &[FenceDevice]) -> Self {
         let is_configured = cib::resources::primitives(config)
             .any(|one| one.get("class") == Some("stonith") && one.get("type") == Some(WATCHDOG));

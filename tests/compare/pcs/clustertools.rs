@@ -4,8 +4,8 @@
 //! Both must have the same exit status, standard output and resulting file. Either both or neither
 //! must write to standard error.
 //!
-//! Each input line holds a start file, a tool and its arguments. The start file comes from the
-//! snapshot tests or the scheduler corpus, and `FILE` stands for its path.
+//! Each line of a command list names an input CIB, a tool and its arguments. The CIB comes from the
+//! snapshot tests or the scheduler's test cases, and `FILE` stands for its path.
 
 use std::path::{Path, PathBuf};
 
@@ -31,7 +31,8 @@ pub(crate) const AREAS: &[(&str, &str)] = &[
 /// The intentional differences and their reasons.
 const INTENTIONAL_DIFFERENCES: &str = include_str!("clustertools.txt");
 
-/// Pairs of Pacemaker 2.1.5 wording and its 3.0 replacement, as seen in the recorded pcs status.
+/// Pairs of Pacemaker 2.1.5 wording and its 3.0 replacement, taken from recorded `pcs status`
+/// output.
 const REWORDED: &[(&str, &str)] = &[
     ("'error'", "'Error occurred'"),
     ("'not running'", "'Not running'"),
@@ -42,7 +43,7 @@ const REWORDED: &[(&str, &str)] = &[
     ("<crm_mon version=\"2.1.5\">", "<crm_mon version=\"3.0.1\">"),
 ];
 
-/// The directory of the reference tools.
+/// The directory of the installed Pacemaker tools that ours are compared with.
 const ORACLES: &str = "/usr/sbin";
 
 /// Returns the reason to skip the comparison if the reference tools are not installed.
@@ -115,8 +116,8 @@ fn difference(ours: &Outcome, other: &Outcome, tool: &str) -> Option<(String, St
         here.iter().find(|line| !there.contains(line)).cloned().unwrap_or_default()
     };
     let first = |outcome: &Outcome| {
-        let said = outcome.stderr.first().cloned().unwrap_or_default();
-        format!("{} {said}", outcome.code)
+        let output = outcome.stderr.first().cloned().unwrap_or_default();
+        format!("{} {output}", outcome.code)
     };
     if ours.code != other.code || ours.stderr.is_empty() != other.stderr.is_empty() {
         return Some((first(ours), first(other)));
@@ -129,7 +130,8 @@ fn difference(ours: &Outcome, other: &Outcome, tool: &str) -> Option<(String, St
     (!same).then(|| (only(&ours.file, &other.file), only(&other.file, &ours.file)))
 }
 
-/// Compares commands of an area.
+/// Runs the command list `text` with both our tools and Pacemaker's, and fails on any unexplained
+/// difference. `area` names the list in the report.
 pub(crate) fn compare(area: &str, text: &str) -> Result<Completion, String> {
     let name = area.replace(' ', "-");
     let folder = std::env::temp_dir().join(format!("systole-beside-{}-{name}", std::process::id()));
@@ -147,7 +149,7 @@ pub(crate) fn compare(area: &str, text: &str) -> Result<Completion, String> {
             let other = run(&[&format!("{ORACLES}/{tool}")], &command, &folder)?;
             match difference(&ours, &other, &tool) {
                 None => {}
-                // The reference tool was killed by a signal.
+                // Accept the difference if Pacemaker's tool was killed by a signal.
                 Some(_) if other.code < 0 => tally.add_known(&ours, &other),
                 // The help texts are expected to differ.
                 Some(_) if command.words.iter().any(|word| word == "--help") => {

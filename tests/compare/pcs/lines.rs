@@ -1,9 +1,9 @@
 //! Parses the command templates in `commands/*.txt`.
 //!
-//! Each line holds a start file and arguments. `{a|b|}` lists alternatives, and a line expands to
-//! every combination of them.
+//! Each line holds the name of an input file and the arguments of a command. `{a|b|}` lists
+//! alternatives, and a line expands to every combination of them.
 
-/// One command.
+/// A command line to run with both our program and the original, and its input file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Line {
     /// The name of the input file in `STARTS`, such as `rich` or `two`.
@@ -31,7 +31,8 @@ pub(crate) fn count(line: &str) -> usize {
     parts(line).iter().map(Vec::len).product()
 }
 
-/// Returns the expansion with the given index, which must be below `count`.
+/// Expands the template `line` to the command with index `number`, which must be below
+/// `count(line)`.
 pub(crate) fn nth(line: &str, mut number: usize) -> Option<Line> {
     let mut text = String::new();
     for choices in parts(line) {

@@ -41,8 +41,8 @@ use newer::{Difference, Known};
 use purpose::IntentionalDifference;
 use tally::Tally;
 
-/// The commands, grouped by area. The flag is `true` if pcs 0.12 changed the area's output format,
-/// so that standard output is not compared.
+/// The command lists, each with the name of its area, such as `acl`. The flag is `true` if pcs 0.12
+/// changed the output format in that area, so that standard output is not compared.
 const AREAS: &[(&str, &str, bool)] = &[
     ("acl", include_str!("commands/acl.txt"), false),
     ("agents", include_str!("commands/agents.txt"), true),
@@ -86,8 +86,8 @@ fn starts() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../shared/pcs/starts")
 }
 
-/// Returns the path of a start file. Files in this test's own directory take precedence over the
-/// shared ones.
+/// Returns the path of an input file. Files in this test's own directory take precedence over those
+/// in `../shared/pcs/starts`.
 fn start_file(name: &str) -> PathBuf {
     let own = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/compare/pcs/starts").join(name);
     if own.exists() { own } else { starts().join(name) }
@@ -155,7 +155,8 @@ fn main() -> ExitCode {
     libtest_mimic::run(&arguments, trials).exit_code()
 }
 
-/// Returns `wanted` random expansions of a template, or all of them if there are no more than that.
+/// Returns `wanted` random command lines that the template `line` expands to. Returns all of them
+/// if there are at most `wanted`.
 fn chosen(line: &str, wanted: usize, dice: &mut Dice) -> Vec<Line> {
     let count = lines::count(line);
     let numbers: Vec<usize> = if count <= wanted {

@@ -8,10 +8,10 @@ use crate::outcome::Outcome;
 pub(crate) struct Known {
     /// The prefixes of lines that only one program prints, each with the reason.
     pub(crate) ignored_lines: &'static [(&'static str, &'static str)],
-    /// Pairs of the reference wording and our wording.
+    /// Pairs of the original pcs's wording and our wording.
     pub(crate) reworded: &'static [(&'static str, &'static str)],
-    /// The allowed mismatches: a fragment of our first differing line, a fragment of the
-    /// reference's, and the reason.
+    /// The allowed mismatches. Each holds a fragment of the first differing line in our output, a
+    /// fragment of that line in the original pcs's output, and the reason.
     pub(crate) allowed_mismatches: &'static [(&'static str, &'static str, &'static str)],
     /// `true` if this version uses older formats for its output and for rules.
     pub(crate) is_older: bool,
@@ -88,8 +88,9 @@ const REWORDED: &[(&str, &str)] = &[
     ("until the constraint is removed.", "until the constraint is removed"),
 ];
 
-/// The allowed mismatches: a fragment of our first differing line, a fragment of the reference's,
-/// and the reason. An empty fragment matches anything.
+/// The allowed mismatches. Each holds a fragment of the first differing line in our output, a
+/// fragment of that line in the output of pcs 0.11, and the reason. An empty fragment matches
+/// anything.
 const ALLOWED_MISMATCHES: &[(&str, &str, &str)] = &[
     ("Error: This command does not accept", "", "0.12 keeps fence devices and resources apart"),
     ("Error: This command cannot remove", "", "0.12 keeps fence devices and resources apart"),
@@ -255,12 +256,12 @@ const ALLOWED_MISMATCHES: &[(&str, &str, &str)] = &[
 ];
 
 fn plain(known: &Known, lines: &[String]) -> Vec<String> {
-    let said = |line: &&String| {
+    let is_compared = |line: &&String| {
         !known.ignored_lines.iter().any(|(beginning, _)| line.starts_with(beginning))
     };
     lines
         .iter()
-        .filter(said)
+        .filter(is_compared)
         .map(|line| {
             known.reworded.iter().fold(line.clone(), |line, (one, other)| {
                 line.replace(one, if other.is_empty() { "" } else { other })
@@ -284,8 +285,8 @@ fn score(line: &str) -> Option<&str> {
     line.split_once(" score=\"")?.1.split('"').next()
 }
 
-/// Normalizes CIB lines by removing rule defaults that only one version writes, and scores in
-/// generated colocation IDs.
+/// Normalizes the lines of a CIB. Removes rule defaults that only one of pcs 0.11 and 0.12 writes,
+/// and the scores in generated colocation IDs.
 fn document(lines: &[String]) -> Vec<String> {
     let given = [" boolean-op=\"and\"", " score=\"INFINITY\"", " score=\"0\""];
     let shorter = |line: &String| {
@@ -295,7 +296,8 @@ fn document(lines: &[String]) -> Vec<String> {
         } else if let Some(score) =
             text.strip_prefix("<rsc_colocation id=\"colocation-").and_then(score)
         {
-            // Generated IDs contain the score, but in 0.11 only if it was given without `score=`.
+            // Remove the score from a generated ID. pcs 0.11 includes it only if it was given
+            // without `score=`.
             line.replacen("-INFINITY\" ", "\" ", 1).replacen(&format!("-{score}\" "), "\" ", 1)
         } else {
             line.clone()
@@ -304,14 +306,14 @@ fn document(lines: &[String]) -> Vec<String> {
     lines.iter().map(shorter).collect()
 }
 
-/// The result of comparing two outcomes.
+/// The result of comparing what our `pcs` and the original did for the same command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Difference {
     /// There is no relevant difference.
     None,
     /// A known difference, with its reason.
     Known(&'static str),
-    /// An unexplained difference, with our line and the reference's line.
+    /// An unexplained difference, with the differing line from our `pcs` and from the original.
     New(String, String),
 }
 

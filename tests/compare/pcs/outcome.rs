@@ -98,7 +98,8 @@ fn tidy(text: &[u8], path: &Path) -> Vec<String> {
             Some((_, complaint)) => complaint,
             None => line,
         };
-        // The `Dummy` agent uses a file name that contains its PID.
+        // Cut off the file name in this error of the `Dummy` agent, because the name contains a
+        // PID.
         let line = line.split_once("cannot touch ").map_or(line, |(before, _)| before);
         lines.push(line.to_owned());
         if line.starts_with("Usage: pcs ") || line == "Error: Unable to update cib" {

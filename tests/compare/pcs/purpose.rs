@@ -1,10 +1,11 @@
-//! Parses the lists of intentional differences in `purpose.txt` and `clustertools.txt`.
+//! Parses the lists of intentional differences from the original tools, `purpose.txt` and
+//! `clustertools.txt`.
 //!
 //! Each line holds a command prefix and, after `#`, the reason. `*` matches any command. A leading
-//! `START: ` restricts the line to one start file. A trailing ` > TEXT` requires our output to
-//! contain the text, and ` < TEXT` requires the reference's output to contain it.
+//! `START: ` restricts the line to the input file `START`. A trailing ` > TEXT` requires our output
+//! to contain the text, and ` < TEXT` requires the original's output to contain it.
 
-/// One intentional difference.
+/// A pattern for commands whose result intentionally differs from that of the original tool.
 pub(crate) struct IntentionalDifference {
     start: Option<&'static str>,
     words: &'static str,
@@ -13,7 +14,7 @@ pub(crate) struct IntentionalDifference {
 }
 
 impl IntentionalDifference {
-    /// Reads all lines.
+    /// Parses a list of intentional differences, skipping comments and empty lines.
     pub(crate) fn all(text: &'static str) -> Vec<Self> {
         let lines = text.lines().filter_map(|line| line.split('#').next().map(str::trim));
         lines.filter(|line| !line.is_empty()).map(Self::read).collect()
@@ -32,8 +33,8 @@ impl IntentionalDifference {
         }
     }
 
-    /// Returns `true` if this entry covers the command, given our output `mine` and the reference's
-    /// output `theirs`.
+    /// Returns `true` if this entry covers the command `shown` on the input file `start`, given our
+    /// output `mine` and the original tool's output `theirs`.
     pub(crate) fn fits(&self, start: &str, shown: &str, mine: &str, theirs: &str) -> bool {
         self.start.is_none_or(|only| only == start)
             && (self.words == "*" || shown.starts_with(self.words))

@@ -1,4 +1,5 @@
-//! Counts the differences in one area and reports them by kind.
+//! Counts how often our tools differ from the originals on one list of commands, and reports
+//! similar differences together.
 
 use std::collections::BTreeMap;
 

@@ -1,13 +1,14 @@
-//! Filters out differences that are due to changes in Pacemaker since 2.1.5. They are recognized by
-//! pattern, never by seed.
+//! Filters out differences that are due to changes in Pacemaker since 2.1.5. The filters recognize
+//! a difference by its pattern, never by the random seed of the test.
 //!
-//! Each filter names the case in Pacemaker's test suite that shows that 3.0.2 behaves as we do.
+//! Each filter names a case in Pacemaker's test suite. That case shows that 3.0.2 behaves as we do.
 
 use cib::Element;
 
 use crate::outcome::{Edge, Outcome};
 
-/// Removes the allowed differences from two outcomes.
+/// Removes the allowed differences from the scheduler results of Pacemaker 2.1.5 (`theirs`) and of
+/// Systole (`ours`).
 pub(crate) fn remove(document: &Element, theirs: &mut Outcome, ours: &mut Outcome) {
     ordered_instances(theirs, ours);
     later_members(document, theirs, ours);
@@ -18,8 +19,8 @@ pub(crate) fn remove(document: &Element, theirs: &mut Outcome, ours: &mut Outcom
     }
 }
 
-/// Removes orderings within groups that 2.1.5 lacks. A member's stop or probe precedes the start of
-/// the member before it (`group-fail`).
+/// Removes from `ours` the orderings that Pacemaker 2.1.5 lacks, in which the stop or probe of a
+/// group member precedes the start of the previous member (Pacemaker's test case `group-fail`).
 fn later_members(document: &Element, theirs: &Outcome, ours: &mut Outcome) {
     for edge in extra(ours, theirs) {
         let Some((first, then)) = Instance::both(&edge) else { continue };
@@ -71,8 +72,8 @@ fn extra(here: &Outcome, there: &Outcome) -> Vec<Edge> {
 /// Returns `true` if `line` is a score on an unavailable node and the CIB has constraints with
 /// rules.
 ///
-/// With `boolean-op=or` or `score-attribute`, 2.1.5 adds the rule's score to the node's own
-/// `-INFINITY`. This never changes the plan.
+/// With `boolean-op=or` or `score-attribute`, Pacemaker 2.1.5 adds the rule's score to the node's
+/// own `-INFINITY`. This never changes the plan.
 fn score_of_unusable(document: &Element, line: &str) -> bool {
     let Some((_, node)) = line.rsplit_once(" score on ") else { return false };
     let Some((node, _)) = node.split_once(':') else { return false };
@@ -93,8 +94,8 @@ fn score_of_unusable(document: &Element, line: &str) -> bool {
 /// A parsed action on a clone instance.
 struct Instance<'a> {
     resource: &'a str,
-    /// The instance number. It is `None` for an instance that has a history, which uses the plain
-    /// resource name.
+    /// The instance number. It is `None` if the instance has an operation history, because its
+    /// actions then use the resource name without a number.
     number: Option<usize>,
     task: &'a str,
 }
@@ -115,8 +116,8 @@ impl<'a> Instance<'a> {
         Some(Self { resource, number, task })
     }
 
-    /// Returns `true` if `first` and this action form an ordering between instances of the same
-    /// clone.
+    /// Returns `true` if ordering this action after `first` is an ordering between two instances of
+    /// the same clone.
     fn follows(&self, first: &Self) -> bool {
         let numbered = self.number.is_some() || first.number.is_some();
         let turn = match (first.task, self.task) {

@@ -68,14 +68,16 @@ const CHANGES: &[Change] = &[
     altered_status::migration,
 ];
 
-/// The available cases, with a cache of which ones can be compared.
+/// The CIBs of Pacemaker's scheduler tests, with a cache of which ones Pacemaker's scheduler and
+/// ours plan identically.
 pub(crate) struct Cases {
     paths: Vec<PathBuf>,
     comparable: BTreeMap<usize, bool>,
 }
 
 impl Cases {
-    /// Lists the cases. Returns an error if the corpus is missing.
+    /// Lists the test CIBs in `../shared/scheduler/cases`. Returns an error if that directory is
+    /// missing.
     pub(crate) fn find() -> Result<Self, String> {
         let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("../shared/scheduler/cases");
         let entries = std::fs::read_dir(&directory)
@@ -88,8 +90,8 @@ impl Cases {
         Ok(Self { paths, comparable: BTreeMap::new() })
     }
 
-    /// Returns the mutated case for `seed`. `same` must return `true` if both programs agree on an
-    /// unmodified case.
+    /// Returns a randomly mutated test CIB for `seed`. `same` must return `true` if Pacemaker's
+    /// scheduler and ours agree on an unmodified CIB.
     pub(crate) fn document(
         &mut self,
         seed: u64,
@@ -100,7 +102,7 @@ impl Cases {
         Some(change_some(document, &mut dice))
     }
 
-    /// Merges two cases into one cluster and mutates the result.
+    /// Merges two random test CIBs into one cluster and mutates the result.
     pub(crate) fn crossed(
         &mut self,
         seed: u64,
@@ -117,7 +119,7 @@ impl Cases {
         None
     }
 
-    /// Returns a random case on which both programs agree.
+    /// Returns a random test CIB on which Pacemaker's scheduler and ours agree according to `same`.
     fn comparable(&mut self, dice: &mut Dice, same: &dyn Fn(&Element) -> bool) -> Option<Element> {
         for _ in 0..CASES_TRIED {
             let number = dice.below(self.paths.len());
@@ -130,24 +132,25 @@ impl Cases {
     }
 }
 
-/// The maximum number of attempts to find a comparable case.
+/// The maximum number of attempts to find a test CIB on which Pacemaker's scheduler and ours agree.
 const CASES_TRIED: usize = 20;
 
-/// Pairs of a current option name and its name in 2.1.5.
+/// Pairs of a current cluster option name and its name in Pacemaker 2.1.5.
 const OLDER_NAMES: &[(&str, &str)] = &[
     ("fencing-enabled", "stonith-enabled"),
     ("fencing-action", "stonith-action"),
     ("fencing-timeout", "stonith-timeout"),
 ];
 
-/// Reads a case and normalizes it so that both programs can plan it at a fixed time.
+/// Reads a test CIB and normalizes it so that both Pacemaker's scheduler and ours can plan it at a
+/// fixed time.
 fn read(path: &Path) -> Option<Element> {
     let mut document = cib::parse(&std::fs::read_to_string(path).ok()?).ok()?;
     if document.get("execution-date").is_none() {
         document.set("execution-date", NOW.to_string());
     }
     document.set("validate-with", "none");
-    // Older feature sets use different names for fail count attributes.
+    // Set a recent feature set, because older ones use different names for fail count attributes.
     document.set("crm_feature_set", "3.16.1");
     let options = document.at_mut(&["configuration", "crm_config"])?;
     for pair in options.children_mut().flat_map(Element::children_mut) {
@@ -157,8 +160,8 @@ fn read(path: &Path) -> Option<Element> {
         }
     }
     // Set `concurrent-fencing` explicitly, because its default depends on how Pacemaker was built.
-    let said = options.descendants().any(|pair| pair.get("name") == Some("concurrent-fencing"));
-    if !said {
+    let is_set = options.descendants().any(|pair| pair.get("name") == Some("concurrent-fencing"));
+    if !is_set {
         let set = options.child_or_insert("cluster_property_set");
         set_pair(set, "altered", "concurrent-fencing", "true");
     }

@@ -1,4 +1,4 @@
-//! Mutations of a case's configuration section.
+//! Random changes to the configuration section of a CIB from Pacemaker's scheduler tests.
 
 use cib::Element;
 
@@ -79,10 +79,11 @@ pub(crate) fn about_a_role(document: &mut Element, dice: &mut Dice) -> bool {
         .into_iter()
         .flat_map(Element::children)
         .filter(|top| {
-            let said = |pair: &Element| {
+            let is_promotable = |pair: &Element| {
                 pair.get("name") == Some("promotable") && pair.get("value") == Some("true")
             };
-            top.name() == "master" || (top.name() == "clone" && top.descendants().any(said))
+            top.name() == "master"
+                || (top.name() == "clone" && top.descendants().any(is_promotable))
         })
         .filter_map(Element::id)
         .map(str::to_owned)

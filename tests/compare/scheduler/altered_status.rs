@@ -1,4 +1,4 @@
-//! Mutations of a case's status section.
+//! Random changes to the status section of a CIB from Pacemaker's scheduler tests.
 
 use std::collections::BTreeSet;
 
@@ -129,7 +129,7 @@ pub(crate) fn result_repeated(document: &mut Element, dice: &mut Dice) -> bool {
     })
 }
 
-/// Changes the agent that a history records.
+/// Changes the agent class, provider or type in a random resource's operation history.
 pub(crate) fn other_agent(document: &mut Element, dice: &mut Dice) -> bool {
     change_one(document, STATUS, is_history, dice, |history, dice| {
         let (name, value) =

@@ -11,7 +11,8 @@ use cib::Element;
 
 use crate::{Verdict, changed_since_3_0, shrink};
 
-/// A known kind of difference.
+/// A known kind of difference between Pacemaker's plans and ours, identified by the CIB pattern
+/// that triggers it.
 pub(crate) struct DifferenceKind {
     /// Removes the triggering pattern from a CIB. Returns `true` if it was present.
     pub(crate) without: fn(&mut Element) -> bool,
@@ -39,14 +40,15 @@ const KINDS: &[DifferenceKind] = &[
     DifferenceKind { without: without_promotion_by_attribute },
 ];
 
-/// Returns a minimized CIB with an unexplained difference, or `None` if all differences are
-/// explained.
+/// Returns a minimized CIB on which Pacemaker's scheduler and ours differ for no known reason, or
+/// `None` if all differences are explained.
 pub(crate) fn unexplained(
     mut document: Element,
     newer: bool,
     compare: &mut dyn FnMut(&Element) -> Verdict,
 ) -> Option<Element> {
-    // Each round permanently removes the pattern of one kind.
+    // Each round explains one known kind of difference and permanently removes the CIB pattern that
+    // triggers it.
     let kinds = if newer { changed_since_3_0::KINDS } else { KINDS };
     for _ in 0..=kinds.len() {
         let Verdict::Different(whole) = compare(&document) else { return None };
@@ -103,8 +105,8 @@ pub(crate) fn without_other_results(document: &mut Element) -> bool {
     })
 }
 
-/// Removes cancelled operations. 3.0.0 ignores them. In 2.1.5 their failure can expire, which
-/// restarts a monitor and clears a fail count.
+/// Removes the results of cancelled operations. Pacemaker 3.0.0 ignores them, but 2.1.5 treats them
+/// as failures that can expire. The expiry restarts a monitor and clears a fail count.
 fn without_cancelled_results(document: &mut Element) -> bool {
     remove_results(document, |result| result.get("op-status") == Some("1"))
 }
@@ -224,7 +226,8 @@ fn without_optional_beside_mandatory(document: &mut Element) -> bool {
 }
 
 /// Removes mandatory colocations that involve groups. If a group cannot start, its dependents must
-/// not run either (see Pacemaker Explained), but 2.1.5 ignores this for groups.
+/// not run either (see Pacemaker Explained), but Pacemaker 2.1.5 does not apply this rule to
+/// groups.
 fn without_dependents_of_groups(document: &mut Element) -> bool {
     let top_level_of = top_level_of(document);
     let groups: BTreeSet<String> = document
@@ -239,9 +242,9 @@ fn without_dependents_of_groups(document: &mut Element) -> bool {
     })
 }
 
-/// Removes colocations with negative scores. We let a dependent push its primary off the
-/// dependent's only possible node (`coloc-negative-group`, `group-anticolocation`), whereas 2.1.5
-/// never moves the primary.
+/// Removes colocations with negative scores. If a dependent can run on only one node, Systole moves
+/// the primary away from that node (`coloc-negative-group`, `group-anticolocation`). Pacemaker
+/// 2.1.5 never moves the primary.
 fn without_anti_colocations(document: &mut Element) -> bool {
     remove_colocations(document, |colocation| {
         colocation.get("score").is_some_and(|score| score.starts_with('-'))
@@ -250,10 +253,10 @@ fn without_anti_colocations(document: &mut Element) -> bool {
 
 /// Takes all nodes out of maintenance.
 ///
-/// We put a resource that is active on such a node into maintenance, which stops all its monitors
-/// (`shutdown-maintenance-node`). 2.1.5 only makes it unmanaged. A remote or guest node is also in
-/// maintenance while its connection or container is unmanaged, including through
-/// `multiple-active=block`.
+/// If a resource is active on a node in maintenance, our scheduler puts the resource into
+/// maintenance too, which stops all its monitors (`shutdown-maintenance-node`). Pacemaker 2.1.5
+/// only makes it unmanaged. A remote or guest node is also in maintenance while its connection or
+/// container is unmanaged, including through `multiple-active=block`.
 fn without_nodes_in_maintenance(document: &mut Element) -> bool {
     let makes_node = |resource: &Element| {
         resource.get("type") == Some("remote")
@@ -319,9 +322,9 @@ fn without_gaps_in_groups(document: &mut Element) -> bool {
     changed
 }
 
-/// Adds `operation_key` to results that lack it. We derive the key from the operation's name and
-/// interval. 2.1.5 uses the result's ID instead, and so misses the configured operations of clone
-/// instances.
+/// Adds `operation_key` to results that lack it. If the key is missing, Systole derives it from the
+/// operation's name and interval. Pacemaker 2.1.5 uses the result's ID instead, and so does not
+/// find the configured operations of clone instances.
 fn without_results_of_no_key(document: &mut Element) -> bool {
     let mut changed = false;
     let states = document.child_mut("status").into_iter().flat_map(Element::children_mut);
@@ -339,8 +342,9 @@ fn without_results_of_no_key(document: &mut Element) -> bool {
     changed
 }
 
-/// Wraps each top-level rule with `boolean-op=or` in an equivalent outer rule. For such a top-level
-/// rule, 2.1.5 adds the node's own score, which is `-INFINITY` for offline and bundle nodes.
+/// Wraps each top-level rule that has `boolean-op=or` in an equivalent outer rule. Otherwise,
+/// Pacemaker 2.1.5 would add the node's own score, which is `-INFINITY` for offline and bundle
+/// nodes.
 fn without_top_level_or(document: &mut Element) -> bool {
     let constraints = document.at_mut(&["configuration", "constraints"]);
     let locations = constraints.into_iter().flat_map(Element::children_mut);
@@ -405,19 +409,21 @@ fn is_active(history: &Element) -> bool {
 /// Renumbers the nodes so that Pacemaker's hash table order matches their name order. Among nodes
 /// with equal capacity, Pacemaker picks the first in hash order, whereas we pick the first by name.
 pub(crate) fn without_hash_order(document: &mut Element) -> bool {
-    // This is the order in which Pacemaker iterates these IDs, found by trying all permutations
-    // with random CIBs.
+    // Use the IDs in the order in which Pacemaker iterates over them. It was found by trying all
+    // permutations with random CIBs.
     with_ids(document, ["4", "2", "3", "1"])
 }
 
-/// Renumbers the nodes in reverse hash table order. If no node can hold all colocated resources,
-/// Pacemaker picks the last in hash order among the nodes with the most free capacity.
+/// Renumbers the nodes so that Pacemaker's hash table order is the reverse of their name order. If
+/// no node can hold all colocated resources, Pacemaker considers the nodes with the most free
+/// capacity and picks the last one in hash order.
 pub(crate) fn without_reverse_hash_order(document: &mut Element) -> bool {
     with_ids(document, ["1", "3", "2", "4"])
 }
 
-/// Returns `true` if some permutation of the node IDs makes both programs agree. The difference is
-/// then due to Pacemaker's hash table order, because our scheduler ignores node IDs.
+/// Returns `true` if some permutation of the node IDs makes Pacemaker's scheduler and ours agree.
+/// The difference is then due to Pacemaker's hash table order, because our scheduler ignores node
+/// IDs.
 fn depends_on_ids(document: &Element, compare: &mut dyn FnMut(&Element) -> Verdict) -> bool {
     const IDS: [&str; 4] = ["1", "2", "3", "4"];
     let nodes =

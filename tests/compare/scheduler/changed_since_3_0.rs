@@ -10,7 +10,7 @@ use crate::changed_since_2_1::{
     without_hash_order, without_promotion_by_attribute, without_reverse_hash_order,
 };
 
-/// The known kinds of differences from 3.0.0.
+/// The known kinds of differences between the plans of Pacemaker 3.0.0 and ours.
 pub(crate) const KINDS: &[DifferenceKind] = &[
     DifferenceKind { without: without_results_of_no_node },
     DifferenceKind { without: without_degraded_stops },
@@ -90,8 +90,8 @@ fn without_degraded_stops(document: &mut Element) -> bool {
     })
 }
 
-/// Removes results with a negative exit status. Like 2.1.5, we treat them as failures after which
-/// the resource may be active. 3.0.0 ignores them.
+/// Removes results with a negative exit status. Systole and Pacemaker 2.1.5 treat such a result as
+/// a failure that may have left the resource active. Pacemaker 3.0.0 ignores it.
 fn without_negative_results(document: &mut Element) -> bool {
     remove_results(document, |result| {
         // A pending operation has no exit status yet.

@@ -1,4 +1,4 @@
-//! Merges two cases from Pacemaker's test suite into one cluster, and adds constraints between
+//! Merges two CIBs from Pacemaker's scheduler tests into one cluster, and adds constraints between
 //! their resources.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -8,10 +8,11 @@ use cib::Element;
 use crate::altered::{CONSTRAINTS, RESOURCES, STATUS, TAGS, constrain, top_level_ids};
 use crate::dice::Dice;
 
-/// Moves the resources, constraints and history of `guest` onto the nodes of `host`.
+/// Moves the resources, constraints and history of the CIB `guest` onto the nodes of the CIB
+/// `host`.
 ///
-/// Returns `None` if their names clash. This includes a member with the same name as a remote node
-/// of the other case, which 3.0.0 would shut down.
+/// Returns `None` if their names clash. This includes a cluster member with the same name as a
+/// remote node of the other CIB, which Pacemaker 3.0.0 would shut down.
 pub(crate) fn cross(mut host: Element, mut guest: Element, dice: &mut Dice) -> Option<Element> {
     let (here, there) = (members(&host), members(&guest));
     let (named_here, named_there) = (names(&host), names(&guest));

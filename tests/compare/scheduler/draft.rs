@@ -12,7 +12,6 @@ pub(crate) const NOW: i64 = 1_767_225_600;
 /// A primitive for which operation histories are generated.
 #[derive(Clone, Debug)]
 pub(crate) struct Leaf {
-    /// The primitive's id.
     pub(crate) id: String,
     /// The agent type: `Dummy`, `Stateful`, `remote`, a fence agent, or that of a bundle's implicit
     /// resource.

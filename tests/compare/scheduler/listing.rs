@@ -1,4 +1,5 @@
-//! Filters out differences in resource lists that are due to changes in Pacemaker since 2.1.5.
+//! Filters out differences in the resource lists of `crm_simulate` that are due to changes in
+//! Pacemaker since 2.1.5.
 //!
 //! An unmanaged or blocked resource stays on its node when that node goes offline. 2.1.5 and 3.0.0
 //! then omit its group, clone or bundle if that is active nowhere else, and list a clone instance
@@ -6,7 +7,8 @@
 
 use std::collections::BTreeSet;
 
-/// Removes the allowed differences from the resource lists of two reports.
+/// Removes the allowed differences from the resource lists in Pacemaker's `crm_simulate` output
+/// (`theirs`) and in ours.
 pub(crate) fn remove_allowed(theirs: &mut Vec<String>, ours: &mut Vec<String>) {
     let (mut listed, mut lists) = (Vec::new(), sections(ours).into_iter());
     for theirs in sections(theirs) {
@@ -18,10 +20,10 @@ pub(crate) fn remove_allowed(theirs: &mut Vec<String>, ours: &mut Vec<String>) {
     replace(ours, our_lists);
 }
 
-/// The lines of a top-level resource and its children.
+/// The lines that a top-level resource and its children take up in the output of `crm_simulate`.
 type Block = Vec<String>;
 
-/// One resource list, with the nodes that are online at that point of the report.
+/// One resource list in the output of `crm_simulate`, with the nodes that are online at that point.
 struct Section {
     on: BTreeSet<String>,
     blocks: Vec<Block>,
@@ -57,7 +59,7 @@ fn sections(report: &[String]) -> Vec<Section> {
     sections
 }
 
-/// Replaces the resource lists in a report.
+/// Replaces the resource lists in `report`, the output of `crm_simulate`, with `lists`.
 fn replace(report: &mut Vec<String>, lists: Vec<Vec<Block>>) {
     let mut lists = lists.into_iter();
     let mut inside = false;
@@ -97,8 +99,8 @@ fn without_allowed(theirs: Section, ours: Section) -> (Vec<Block>, Vec<Block>) {
     (theirs, ours)
 }
 
-/// Removes from our list the cloned groups that remain on offline nodes and that the reference
-/// omits. Returns those nodes.
+/// Removes from `ours` the cloned groups that remain on offline nodes and that Pacemaker's list
+/// (`theirs`) omits. Returns those nodes.
 fn take_groups_left_behind(
     ours: &mut Block,
     theirs: &[String],

@@ -1,12 +1,12 @@
-//! Scans the reference program's trace log for behavior that Pacemaker has since changed. If any is
-//! found, the plans are not compared.
+//! Scans the trace log of the installed Pacemaker's `crm_simulate` for behavior that later
+//! Pacemaker versions have changed. If any is found, its plan is not compared with ours.
 
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::Command;
 
-/// Runs the reference program with tracing, and describes the obsolete behavior that affected this
-/// CIB, if any.
+/// Runs Pacemaker's `crm_simulate` (`oracle`) on a CIB with tracing. Describes any behavior in the
+/// trace that later Pacemaker versions have changed.
 pub(crate) fn changed_since(
     oracle: &str,
     directory: &Path,
@@ -108,7 +108,8 @@ fn with_this_late(text: &str) -> bool {
         if let Some(words) = trace_message(line, "apply_with_this") {
             target = words.split_once(": Incorporating ").map_or("", |(resource, _)| resource);
         }
-        // Only the first entry of a chain is the colocation itself.
+        // Check only the first merge of scores after a "with this" colocation. Later merges belong
+        // to indirect dependents.
         merge_factor(line).is_some_and(|factor| {
             let late = factor.abs() >= 1.0 && optional.contains(target);
             target = "";
@@ -117,8 +118,9 @@ fn with_this_late(text: &str) -> bool {
     })
 }
 
-/// Detects a colocation chain in which the scores of an indirect dependent were attenuated by only
-/// one colocation (`coloc-dependee-should-stay`).
+/// Detects, in Pacemaker's trace log, a colocation chain in which the scores of an indirect
+/// dependent were scaled down by only one colocation's factor (Pacemaker's test case
+/// `coloc-dependee-should-stay`).
 fn attenuates_once(text: &str) -> bool {
     let (mut linked, mut attenuated) = (false, false);
     text.lines().any(|line| {
@@ -141,8 +143,8 @@ fn merge_factor(line: &str) -> Option<f64> {
     words.rsplit_once(" (at ")?.1.strip_suffix(')')?.parse().ok()
 }
 
-/// Detects a primary that kept its node although an anti-colocated dependent had no other node
-/// (`group-anticolocation`).
+/// Detects a primary that stayed on its node, although that was the only possible node for a
+/// dependent that must avoid the primary (`group-anticolocation`).
 fn primary_blocks_dependent(text: &str) -> bool {
     let places = text.lines().filter_map(|line| line.split_once(" allocation score on "));
     let nodes: BTreeSet<&str> =
@@ -165,9 +167,9 @@ fn trace_message<'a>(line: &'a str, function: &str) -> Option<&'a str> {
     rest.split_once(": ").map(|(_level, words)| words)
 }
 
-/// Detects an instance that was reassigned with the scores left over from a failed attempt to keep
-/// its node. Since 2.1.7, Pacemaker restores the scores and reserves the preferred node for another
-/// instance (`clone-recover-no-shuffle-*`).
+/// Detects a clone instance that could not keep its node and was then assigned again with the stale
+/// scores of that first attempt. Since 2.1.7, Pacemaker restores the scores and reserves the
+/// preferred node for another instance (`clone-recover-no-shuffle-*`).
 fn keeps_stale_scores(text: &str) -> bool {
     text.lines().any(|line| line.contains(" Not pre-allocating "))
 }

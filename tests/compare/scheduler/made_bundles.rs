@@ -71,7 +71,7 @@ fn bundle(draft: &mut Draft, dice: &mut Dice, id: &str, first: usize) {
     }
     if promotable {
         let promoted = dice.between(1, 2);
-        // Sometimes use the legacy name.
+        // Sometimes use `masters`, the legacy name of `promoted-max`.
         let name = if dice.percent(20) { "masters" } else { "promoted-max" };
         container.set(name, promoted.to_string());
         if container.get("replicas").is_none() {
@@ -181,8 +181,8 @@ pub(crate) fn remove_cycles(draft: &mut Draft, _dice: &mut Dice) {
     });
 }
 
-/// Generates the history of a bundle's replicas. In `books`, the cluster members come first and the
-/// bundle's guest nodes follow later.
+/// Generates the operation history of a bundle's replicas. `books` holds one history per node:
+/// first those of the `members` cluster nodes, and later those of the bundle's guest nodes.
 pub(crate) fn replicas(
     bundle: &Bundle,
     members: usize,

@@ -73,7 +73,8 @@ pub(crate) fn failures(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// Adds parameters, and history digests that match either these or older parameters.
+/// Adds random resource parameters, and sets the digests in the operation history to match either
+/// these parameters or older ones.
 pub(crate) fn digests(draft: &mut Draft, dice: &mut Dice) {
     let mut parameters: BTreeMap<String, BTreeMap<String, String>> = BTreeMap::new();
     for leaf in draft.leaves.clone() {
@@ -89,7 +90,8 @@ pub(crate) fn digests(draft: &mut Draft, dice: &mut Dice) {
         let Some(now) = resource.id().and_then(|id| parameters.get(id.split(':').next()?)) else {
             continue;
         };
-        // These are the parameters with which the resource was started.
+        // Choose the parameters with which the resource was started. They sometimes differ from the
+        // current ones.
         let mut then = now.clone();
         if dice.percent(40) {
             let name = dice.word(&["fake", "delay"]).to_owned();

@@ -11,8 +11,9 @@ pub(crate) fn events(document: &Element, dice: &mut Dice) -> Vec<String> {
     (0..dice.between(1, 3)).flat_map(|_| one(&targets, dice)).collect()
 }
 
-/// Removes injected starts and stops. 2.1.5 adds one to the fail count for their failure, whereas
-/// the controller sets it to `INFINITY`.
+/// Removes the `crm_simulate` options that inject start or stop results. Pacemaker 2.1.5's
+/// `crm_simulate` adds one to the fail count if these fail, whereas a running cluster sets it to
+/// `INFINITY`.
 pub(crate) fn drop_fatal(events: &mut Vec<String>) {
     let is_fatal =
         |operation: &str| ["_start_0@", "_stop_0@"].iter().any(|it| operation.contains(it));
@@ -22,7 +23,8 @@ pub(crate) fn drop_fatal(events: &mut Vec<String>) {
     }
 }
 
-/// The objects in a CIB to which events can refer.
+/// The nodes, resources and tickets in a CIB to which the events injected by `crm_simulate` can
+/// refer.
 struct EventTargets {
     nodes: Vec<String>,
     /// Remote nodes and guests.
@@ -80,13 +82,13 @@ fn one(targets: &EventTargets, dice: &mut Dice) -> Vec<String> {
     match dice.below(100) {
         0..15 => option("--node-fail", dice.pick(&targets.nodes).as_str()),
         15..25 => option("--node-down", dice.pick(&targets.nodes).as_str()),
-        // Skip `--node-up`, because 2.1.5 then turns every remote node with an action into a
-        // member.
+        // Skip `--node-up` if there are remote nodes. With that option, Pacemaker 2.1.5 turns every
+        // remote node that has an action into a cluster member.
         25..35 if targets.remote => Vec::new(),
         25..35 => option("--node-up", dice.pick(&targets.nodes).as_str()),
         35..60 => option("--op-inject", &operation(targets, dice)),
         60..85 => option("--op-fail", &operation(targets, dice)),
-        // 2.1.5 ignores `--quorum` on its own, so add a second event.
+        // Pacemaker 2.1.5 ignores `--quorum` if it is the only event, so add a second event.
         85..89 => [
             option("--quorum", dice.word(&["true", "false", "1", "0"])),
             option("--ticket-grant", "spare"),
@@ -109,8 +111,8 @@ fn operation(targets: &EventTargets, dice: &mut Dice) -> String {
     let task = dice.word(&["start", "start", "stop", "monitor", "monitor", "promote", "demote"]);
     let interval = if task == "monitor" { *dice.pick(&[0, 10_000, 10_000, 20_000]) } else { 0 };
     let rc = match *dice.pick(&[0, 1, 1, 5, 7, 7, 8, 9]) {
-        // Avoid probes that return "not installed", because 2.1.5 reports them only if the entry
-        // names its node.
+        // Avoid probes that return "not installed", because Pacemaker 2.1.5 reports them only if
+        // the history entry names its node.
         5 if task == "monitor" && interval == 0 => 1,
         rc => rc,
     };

@@ -1,4 +1,5 @@
-//! Generates small CIBs that mix all other features.
+//! Generates small random CIBs that combine the resources and constraints of the other generator
+//! modules.
 
 use crate::dice::Dice;
 use crate::draft::Draft;

@@ -216,8 +216,8 @@ pub(crate) fn settings(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// Gives some history entries unusual results. Avoids promoted results if failures can expire,
-/// because newer versions ignore the role of an expired result.
+/// Gives some history entries unusual results. If failures can expire, no entry gets a "promoted"
+/// exit status, because newer Pacemaker versions ignore the role of an expired result.
 pub(crate) fn results(draft: &mut Draft, dice: &mut Dice) {
     let expire = draft
         .resources

@@ -35,7 +35,8 @@ pub(crate) fn fencing(draft: &mut Draft, dice: &mut Dice) {
     }
 }
 
-/// Restricts the most recently added primitive to cluster members.
+/// Marks the most recently added primitive as running only on cluster members, not on remote or
+/// guest nodes.
 fn bind_to_members(draft: &mut Draft) {
     if let Some(leaf) = draft.leaves.last_mut() {
         leaf.members_only = true;
@@ -62,7 +63,8 @@ pub(crate) fn guests(draft: &mut Draft, dice: &mut Dice) {
         bind_to_members(draft);
         draft.resources.push(container);
         draft.set_meta(id, "remote-node", name);
-        // The guest's connection resource is implicit, but it still needs a history.
+        // Register the guest's connection resource without adding it to the configuration. It is
+        // implicit, but it still needs an operation history.
         let _connection: Element = primitive(draft, dice, name, "remote");
         bind_to_members(draft);
         draft.remotes.push(name.to_owned());

@@ -1,5 +1,5 @@
-//! Generator features for resource discovery and for rules in location constraints, attribute sets
-//! and defaults.
+//! Generates `resource-discovery` settings, and rules in location constraints, attribute sets and
+//! defaults.
 
 use cib::Element;
 

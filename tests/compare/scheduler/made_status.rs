@@ -1,4 +1,4 @@
-//! Generator features for the status section: node states and operation histories.
+//! Generates the status section of a random CIB: node states and operation histories.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,7 +17,7 @@ pub(crate) fn histories(draft: &mut Draft, dice: &mut Dice) {
     let book =
         |(_, name): &(usize, String)| NodeHistory { name: name.clone(), ..NodeHistory::default() };
     let mut books: Vec<NodeHistory> = seen.iter().map(book).collect();
-    // Most clusters have a history. The others have just started.
+    // Generate an operation history for most clusters. The rest look as if they had just started.
     if dice.percent(85) {
         for leaf in draft.leaves.clone() {
             let reach = if leaf.members_only { members } else { reachable };
@@ -215,7 +215,7 @@ impl NodeHistory {
     pub(crate) fn active(&mut self, leaf: &Leaf, name: &str, promoted: bool, dice: &mut Dice) {
         self.active.insert(leaf.id.clone());
         if dice.percent(10) {
-            // The probe found the resource already running.
+            // Record a probe that found the resource already running.
             let rc = if promoted { 8 } else { 0 };
             let found =
                 OperationResult { task: "monitor", interval: 0, rc, expected: 7, status: 0 };
@@ -300,8 +300,8 @@ fn of_leaf(leaf: &Leaf, books: &mut [NodeHistory], dice: &mut Dice) {
     for step in 0..nodes {
         let book = &mut books[(first + step) % nodes];
         let name = if leaf.unique { format!("{}:{number}", leaf.id) } else { leaf.id.clone() };
-        // Avoid an active group member after an inactive one: Pacemaker's plan for that case
-        // changed after 2.1.5.
+        // Make a group member active only if the previous member is active, because Pacemaker's
+        // plan for the other case changed after 2.1.5.
         let may = leaf.follows.as_ref().is_none_or(|previous| book.active.contains(previous));
         if left > 0 && may {
             left -= 1;
@@ -323,7 +323,8 @@ fn of_leaf(leaf: &Leaf, books: &mut [NodeHistory], dice: &mut Dice) {
                     let pending =
                         OperationResult { task, interval: 0, rc: 193, expected: 0, status: -1 };
                     book.record_result(leaf, &name, pending);
-                    // The pending stop replaces the rest of the resource's history.
+                    // Count the resource as inactive, because the pending operation replaces the
+                    // rest of its history.
                     book.active.remove(&leaf.id);
                 }
                 3 => {

@@ -1,4 +1,4 @@
-//! Generator features for templates, tags and the constraints that refer to them.
+//! Generates resource templates, tags and the constraints that refer to them.
 
 use cib::Element;
 

@@ -78,7 +78,8 @@ use draft::Draft;
 use oracle::Oracle;
 use profiles::{Compared, Feature, PROFILES};
 
-/// The unexplained differences, one per line: `PROFILE SEED  description`.
+/// The seeds for which Pacemaker's result and ours are known to differ without an explanation, one
+/// per line: `PROFILE SEED  description`.
 const KNOWN: &str = include_str!("known.txt");
 
 /// The maximum number of differences to shrink and print. For the rest, only the seed is printed.
@@ -204,9 +205,9 @@ fn run(
             }
         }
     }
-    // Cases that cannot be compared prove nothing, so they must stay rare. They include CIBs that
-    // the oracle cannot plan, and simulations whose plan differs from that of 2.1.5, even in an
-    // allowed way.
+    // Fail if too many CIBs could not be compared, because those prove nothing. They include CIBs
+    // that Pacemaker cannot plan, and simulations in which our plan differs from that of 2.1.5,
+    // even in an allowed way.
     let refused: usize = refusals.values().sum();
     let reasons: String =
         refusals.iter().map(|(why, count)| format!("\n  {count} times: {why}")).collect();
@@ -235,11 +236,13 @@ fn run(
     .into())
 }
 
-/// A function that builds the CIB for a seed from corpus cases on which both programs agree.
+/// A function that builds the CIB for a seed from those of Pacemaker's test CIBs on which
+/// Pacemaker's scheduler and ours agree.
 type CaseGenerator =
     fn(&mut altered::Cases, u64, &dyn Fn(&cib::Element) -> bool) -> Option<cib::Element>;
 
-/// Creates the test for a profile that mutates cases from the corpus.
+/// Creates a test named `profile` that compares both schedulers on mutated CIBs from Pacemaker's
+/// test suite.
 fn altered(
     profile: &'static str,
     made: CaseGenerator,
@@ -282,7 +285,8 @@ fn document(features: &[Feature], seed: u64) -> cib::Element {
 enum Verdict {
     Same,
     Different(String),
-    /// The oracle failed, or its result reflects behavior that Pacemaker has since changed.
+    /// Nothing can be compared: Pacemaker's `crm_simulate` failed, or its result reflects behavior
+    /// that later versions have changed.
     Refused(String),
 }
 
@@ -291,9 +295,10 @@ fn ours() -> String {
     std::env::var("SYSTOLE_PROGRAM").unwrap_or_else(|_| env!("CARGO_BIN_EXE_systole").to_owned())
 }
 
-/// Compares the output and the saved CIB after injecting `events`.
+/// Runs Pacemaker's `crm_simulate` and ours with `events` injected, and compares their output and
+/// saved CIB.
 ///
-/// If the plan differs from that of Pacemaker 2.1.5, the case is skipped. Other profiles check such
+/// If our plan differs from that of Pacemaker 2.1.5, the CIB is skipped. Other tests check such
 /// differences.
 fn simulated_difference(
     oracle: &Oracle,
@@ -306,7 +311,8 @@ fn simulated_difference(
         Ok(theirs) => theirs,
         Err(why) => return Verdict::Refused(why),
     };
-    // First compare the plans for the CIB with the events injected, as for any other CIB.
+    // First take the CIB that already contains the injected events, and compare its plans like
+    // those of any other CIB.
     let planned = match simulated::parse_saved_cib(&theirs.input) {
         Ok(input) => difference(oracle, Compared::Plan, directory, &input),
         Err(error) => Verdict::Refused(error.to_string()),

@@ -4,7 +4,7 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// A reference program with the command line of `crm_simulate`.
+/// The Pacemaker `crm_simulate` with which our scheduler is compared.
 #[derive(Clone, Debug)]
 pub(crate) struct Oracle {
     /// The name of the program, or the path of its `chroot` directory.
@@ -40,7 +40,8 @@ impl Oracle {
         Ok(oracle)
     }
 
-    /// Returns a working directory for `profile` that the oracle can access.
+    /// Returns a working directory for the test named `profile`, inside the `chroot` if there is
+    /// one.
     pub(crate) fn directory(&self, profile: &str) -> PathBuf {
         match &self.root {
             Some(root) => root.join("tmp").join(format!("systole-differential-{profile}")),
@@ -50,7 +51,7 @@ impl Oracle {
         }
     }
 
-    /// Returns the command line that runs the oracle in `directory`.
+    /// Returns the command line that runs this `crm_simulate` in `directory`.
     pub(crate) fn words(&self, directory: &Path) -> Vec<String> {
         let Some(root) = &self.root else { return vec![self.name.clone()] };
         let inside = Path::new("/").join(directory.strip_prefix(root).unwrap_or(Path::new("")));

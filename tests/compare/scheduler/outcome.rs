@@ -11,7 +11,7 @@ pub(crate) struct Outcome {
     dot: BTreeSet<String>,
     /// The scores, without the names of the functions that printed them.
     scores: BTreeSet<String>,
-    /// The executed steps.
+    /// The lines that `crm_simulate` prints for the actions it executes, sorted.
     steps: Vec<String>,
     /// `true` if the transition cannot run to completion.
     pub(crate) stuck: bool,
@@ -28,7 +28,8 @@ pub(crate) struct Edge {
     line: String,
 }
 
-/// The CPU time limit of a run. Some version comparisons make Pacemaker 2.1.5 loop forever.
+/// The `prlimit` option that limits the CPU time of one `crm_simulate` run. Some version
+/// comparisons make Pacemaker 2.1.5 loop forever.
 const CPU_SECONDS: &str = "--cpu=5";
 
 /// The message printed for a transition that cannot run to completion.
@@ -94,13 +95,13 @@ fn details(graph: &cib::Element) -> BTreeSet<String> {
             let part = |name: &str| action.get(name).unwrap_or_default();
             let of = format!("{} {}", part("operation_key"), part("on_node"));
             for child in action.children() {
-                // Ignore the feature set, which is now passed to its readers in another way.
-                let told = child.attributes().filter(|(name, _)| *name != "crm_feature_set");
+                // Ignore `crm_feature_set`, which newer versions pass on in another way.
+                let attributes = child.attributes().filter(|(name, _)| *name != "crm_feature_set");
                 // Pacemaker 3.0.2 sets `on-fail` on a history deletion, but 2.1.5 does not (see the
                 // case `shutdown-lock-expiration`).
                 let is_deletion = part("operation") == "lrm_delete";
                 for (name, value) in
-                    told.filter(|(name, _)| !is_deletion || *name != "CRM_meta_on_fail")
+                    attributes.filter(|(name, _)| !is_deletion || *name != "CRM_meta_on_fail")
                 {
                     all.insert(format!("{of}: {name}={value}"));
                 }
@@ -128,15 +129,16 @@ fn score(line: &str) -> Option<String> {
     Some(normalize_whitespace(rest).replace(" allocation score", " score"))
 }
 
-/// Returns the executed steps, sorted. Headings and bullets are optional, because Pacemaker 2.1.5
-/// omits them when it prints scores.
+/// Returns the lines for executed actions in the output of `crm_simulate`, sorted. Headings and
+/// bullets are optional, because Pacemaker 2.1.5 omits them when it prints scores.
 fn steps(text: &str) -> Vec<String> {
     let kinds = ["Resource action: ", "Pseudo action: ", "Cluster action: ", "Fencing "];
     let mut steps: Vec<String> = text
         .lines()
         .map(|line| normalize_whitespace(line).trim_start_matches("* ").to_owned())
         .filter(|line| kinds.iter().any(|kind| line.starts_with(kind)))
-        // A resource may also be named `Fencing`.
+        // Keep a line that starts with `Fencing` only if it is a fencing action, because a resource
+        // may have that name too.
         .filter(|line| {
             !line.starts_with("Fencing ") || line.ends_with(')') && !line.contains("(stonith:")
         })
@@ -174,7 +176,8 @@ impl Outcome {
         Self { details: BTreeSet::new(), ..self }
     }
 
-    /// Returns a diff of two outcomes. `-` marks the oracle's lines and `+` marks Systole's.
+    /// Returns a diff of two scheduler results. `-` marks Pacemaker's lines (`self`) and `+` marks
+    /// Systole's.
     pub(crate) fn difference(&self, ours: &Self) -> String {
         let mut out = String::new();
         if self.stuck != ours.stuck {

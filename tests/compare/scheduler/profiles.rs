@@ -1,4 +1,5 @@
-//! The test profiles. Each lists the features of its generated CIBs and the results to compare.
+//! The profiles of the scheduler comparison. A profile is one test: it lists the functions that
+//! generate its random CIBs, and the results to compare.
 
 use crate::dice::Dice;
 use crate::draft::Draft;
@@ -7,10 +8,10 @@ use crate::{
     made_remote, made_resources, made_rules, made_status, made_templates,
 };
 
-/// A function that adds random elements to a draft CIB.
+/// A function that adds random elements to a CIB under construction.
 pub(crate) type Feature = fn(&mut Draft, &mut Dice);
 
-/// The results that must match between the two programs.
+/// The results that must match between Pacemaker's scheduler and ours.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Compared {
     /// The scores and the plan.
@@ -23,7 +24,8 @@ pub(crate) enum Compared {
     Simulation,
 }
 
-/// The name, compared results and features of each profile. Each profile is one test.
+/// The scheduler comparison tests. Each has a name, the results to compare, and the functions that
+/// generate its random CIBs.
 pub(crate) const PROFILES: &[(&str, Compared, &[Feature])] = &[
     (
         "primitives",

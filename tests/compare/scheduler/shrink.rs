@@ -4,10 +4,11 @@ use cib::{Content, Element};
 
 use crate::altered::is_state;
 
-/// The maximum number of candidates to try. It is large enough for generated CIBs.
+/// The maximum number of smaller CIBs to try when shrinking a failing one. It is large enough for
+/// generated CIBs.
 const TRIES_MAX: usize = 800;
 
-/// The structural elements that are never removed.
+/// The structural elements that are never removed when a CIB is shrunk.
 const REQUIRED_ELEMENTS: [&str; 8] = [
     "cib",
     "configuration",
@@ -22,7 +23,8 @@ const REQUIRED_ELEMENTS: [&str; 8] = [
 /// Removes elements, outermost first, as long as `shows` returns `true` for the result.
 pub(crate) fn smallest(document: Element, shows: &mut dyn FnMut(&Element) -> bool) -> Element {
     let mut best = document;
-    // A CIB that was not generated may be inconsistent from the start.
+    // Require consistent candidates only if the original CIB is consistent. One from Pacemaker's
+    // test suite may not be.
     let keep_consistent = is_consistent(&best);
     let mut tries = 0;
     loop {

@@ -5,7 +5,7 @@ use std::process::Command;
 
 use cib::Element;
 
-/// The CPU time limit of a run.
+/// The `prlimit` option that limits the CPU time of one `crm_simulate` run.
 const CPU_SECONDS: &str = "--cpu=5";
 
 /// The comparable output of one simulation.
@@ -101,8 +101,8 @@ fn output_lines(text: &str) -> Vec<String> {
                 format!("{start}action {rest}")
             }
             // Pacemaker 2.1.5 prints `unmanaged` instead of `maintenance`, and lists that flag
-            // first for a collective resource. Compare `disabled, maintenance` in the case
-            // `rsc-maintenance`.
+            // first for a collective resource. For an example, see `disabled, maintenance` in the
+            // test case `rsc-maintenance`.
             _ if line.contains("):\t") || line.ends_with("):") => {
                 let line = line.trim_end().replace("maintenance", "unmanaged");
                 line.replace("unmanaged, disabled", "disabled, unmanaged")
@@ -165,8 +165,8 @@ impl Simulated {
         }
     }
 
-    /// Returns a diff of two simulations, or `None` if they match. `-` marks the oracle's lines and
-    /// `+` marks Systole's.
+    /// Returns a diff of two simulations, or `None` if they match. `-` marks Pacemaker's lines
+    /// (`self`) and `+` marks Systole's.
     pub(crate) fn difference(&mut self, ours: &mut Self) -> Option<String> {
         crate::listing::remove_allowed(&mut self.output_lines, &mut ours.output_lines);
         let mut out = String::new();

@@ -1,11 +1,13 @@
-//! The sequence of events applied to every test case (a row of `rows.txt`).
+//! The events, such as a failed check or a lost link, that are applied to every test case in the
+//! comparison with keepalived.
 
-/// An event applied to both the keepalived pair and the Systole pair. It affects node 1 unless the
-/// variant specifies a node.
+/// An event that is applied both to the two hosts that run keepalived and to the two that run
+/// Systole. It affects node 1 unless the variant specifies a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Event {
     Import,
-    /// The checks of a node begin to fail, and its tracked files change from 0 to 1 and -1.
+    /// The check scripts of the given node begin to fail, and the files that keepalived tracks
+    /// there change from 0 to 1 or -1.
     Fail(usize),
     Recover(usize),
     /// A link loses its carrier. Link 0 carries the cluster traffic and, in most test cases, the
@@ -35,7 +37,7 @@ impl Event {
         Self::LinkUp(0),
     ];
 
-    /// Returns the name that `rows.txt` and the report use.
+    /// Returns the event's name, as used in `rows.txt` and in failure messages.
     pub(super) fn name(self) -> String {
         match self {
             Self::Import => "import".to_owned(),

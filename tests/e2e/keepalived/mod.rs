@@ -28,14 +28,16 @@ const ROWS_PER_SEED: usize = 10;
 /// advertisement intervals.
 const TRANSITION: Duration = Duration::from_secs(3);
 
-/// The time for which both pairs must agree without any change. It exceeds four advertisement
-/// intervals.
+/// The time for which the keepalived hosts and the Systole hosts must agree without any change. It
+/// exceeds four VRRP advertisement intervals.
 const STABLE: Duration = Duration::from_secs(2);
 
-/// The time without any change on either pair after which a difference counts as a failure.
+/// The time without any observed change after which a difference between keepalived and Systole
+/// counts as a failure.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The timeout after the first difference, when the test has already failed.
+/// The replacement for `TIMEOUT` once a difference from keepalived has been found, because the test
+/// has then already failed.
 const SHORT_TIMEOUT: Duration = Duration::from_secs(15);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -43,8 +45,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const SELECTED: &[(&str, fn() -> TestResult)] =
     &[("an_import_behaves_like_keepalived", || compare(&selected()?))];
 
-/// The tests that together cover all rows. One test with all rows would exceed the file size and
-/// time limits.
+/// The tests that together cover all test cases in `rows.txt`. A single test would exceed the file
+/// size and time limits.
 const PARTS: &[(&str, fn() -> TestResult)] = &[
     ("an_import_behaves_like_keepalived_part_1", || compare(&part(0)?)),
     ("an_import_behaves_like_keepalived_part_2", || compare(&part(1)?)),
@@ -95,8 +97,8 @@ fn selected() -> TestResult<Vec<Row>> {
     selection.split(',').map(named).collect()
 }
 
-/// Returns the rows of one part. Rows with delays are sorted last, so that only the last part is
-/// slow.
+/// Returns the test cases for the test `PARTS[number]`. Cases with delays are sorted last, so that
+/// only the last test is slow.
 fn part(number: usize) -> TestResult<Vec<Row>> {
     let mut rows = table::read()?;
     rows.sort_by_key(|row| row.delay);
@@ -132,7 +134,8 @@ fn transition(rows: &[Row]) -> Duration {
     TRANSITION + rows.iter().map(|row| row.delay).max().unwrap_or_default()
 }
 
-/// Waits until keepalived has settled and Systole agrees with it. Returns the rows that still differ at the timeout.
+/// Waits until keepalived has settled after `event` and Systole agrees with it. Returns the test
+/// cases that still differ at the timeout.
 fn settle<'a>(
     world: &World,
     rows: &'a [Row],
@@ -183,8 +186,7 @@ fn differences<'a>(
     differences
 }
 
-/// Appends keepalived's observations to a file that is kept with the hosts' disks if the test
-/// fails.
+/// Appends the state observed on the keepalived hosts to a file that is kept if the test fails.
 fn log(rows: &[Row], event: Event, keepalived: &Observations) -> TestResult {
     let path = lab::enter::directory().join("keepalived.txt");
     let mut file = std::fs::OpenOptions::new().create(true).append(true).open(path)?;

@@ -3,15 +3,15 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-/// The observations of the two nodes of a pair, by row number.
+/// The state observed on two nodes, for each test case by its number.
 pub(super) type Observations = BTreeMap<usize, [Observation; 2]>;
 
-/// The observed state of one test case (row) on one node.
+/// The addresses, routes and script calls observed on one node for one test case.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Observation {
     /// The addresses and routes, plus the user and arguments recorded by a check script.
     pub(super) state: Vec<String>,
-    /// The notify calls since the last event.
+    /// The calls of notify scripts since the test last applied an event, such as a lost link.
     pub(super) calls: Vec<String>,
 }
 
@@ -22,8 +22,8 @@ impl fmt::Display for Observation {
     }
 }
 
-/// Parses the output of `control observe` on one node into `observations`. `has_started` is `true`
-/// if the last event started this node.
+/// Parses the output of the test script `control observe` on one node into `observations`.
+/// `has_started` is `true` if the node has just been started.
 pub(super) fn add(observations: &mut Observations, node: usize, output: &str, has_started: bool) {
     for line in output.lines() {
         let words: Vec<&str> = line.split_whitespace().collect();
@@ -40,8 +40,8 @@ pub(super) fn add(observations: &mut Observations, node: usize, output: &str, ha
     for nodes in observations.values_mut() {
         let Observation { state, calls } = &mut nodes[node];
         state.sort();
-        // Keepalived runs the scripts of a transition in parallel, so only calls to the same script
-        // have a defined order.
+        // Sort the calls by script. Keepalived runs the scripts of a transition in parallel, so
+        // only calls to the same script have a defined order.
         calls.sort_by_key(|call| caller(call).to_owned());
         if has_started {
             hide_first_priorities(calls);
@@ -49,15 +49,16 @@ pub(super) fn add(observations: &mut Observations, node: usize, output: &str, ha
     }
 }
 
-/// Returns the row number and a description of an address. The row number is the last two digits of
-/// the address.
+/// Returns the number of the test case that an IP address belongs to, and a description of the
+/// address. The number is given by the last two digits of the address.
 fn address_of(line: &str, device: &str, address: &str) -> (Option<usize>, String) {
     let last = address.split(['.', '/']).nth(3).and_then(|last| last.parse::<usize>().ok());
     let label = line.split('\\').next().and_then(|line| line.split_whitespace().last());
     (last.map(|last| last % 100), format!("{address} on {}", label.unwrap_or(device)))
 }
 
-/// Returns the row number and a description of a route. Row N uses destinations in `10.N.0.0/16`.
+/// Returns the number of the test case that a route belongs to, and a description of the route.
+/// Test case N uses destinations in `10.N.0.0/16`.
 fn route_of(words: &[&str]) -> (Option<usize>, String) {
     let destination = words.iter().take(2).find_map(|word| word.strip_prefix("10."));
     let row = destination.and_then(|rest| rest.split('.').next()?.parse().ok());
@@ -73,7 +74,8 @@ fn route_of(words: &[&str]) -> (Option<usize>, String) {
     (row, kept.join(" "))
 }
 
-/// Returns a call without the state and the priority that keepalived appends for a `notify` script.
+/// Returns a recorded script call without the state and the priority that keepalived appends for a
+/// `notify` script.
 fn caller(call: &str) -> &str {
     let has_state = call.contains("[INSTANCE]") || call.contains("[GROUP]");
     call.rsplitn(3, ' ').last().filter(|_| has_state).unwrap_or(call)

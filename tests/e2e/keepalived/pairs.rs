@@ -10,7 +10,7 @@ use super::observation::{self, Observations};
 use super::table::{self, Row};
 use crate::world::{TestResult, World, pause};
 
-/// The host numbers of node 1 and node 2.
+/// The indices of the two hosts that act as node 1 and node 2.
 pub(super) type Pair = [usize; 2];
 
 pub(super) const SYSTOLE: Pair = [0, 1];
@@ -44,7 +44,8 @@ pub(super) fn prepare(world: &World, rows: &[Row]) -> TestResult {
 
 fn after_boot(world: &World, host: usize) -> TestResult {
     if KEEPALIVED.contains(&host) {
-        // The lab names its bridge ports `pHOST-BOOT-LINK`.
+        // Move this host's ports to separate bridges, so that the keepalived hosts have their own
+        // network. The ports are named `pHOST-BOOT-LINK`.
         let prefix = format!("p{}-", host + 1);
         for link in 0..LINKS {
             let ports = ip(&format!("-brief link show up master br{link}"))?;
@@ -61,8 +62,8 @@ fn control(world: &World, host: usize, arguments: &str) -> TestResult<String> {
     Ok(world.cluster.must(host, &format!("sh /etc/keepalived/control {arguments}"))?.stdout)
 }
 
-/// Applies an event to both pairs. `transition` is the maximum time that a lone keepalived needs to
-/// become master.
+/// Applies an event to both the keepalived hosts and the Systole hosts. `transition` is the maximum
+/// time that a lone keepalived needs to become master.
 pub(super) fn apply(world: &mut World, event: Event, transition: Duration) -> TestResult {
     for host in [SYSTOLE, KEEPALIVED].concat() {
         if world.host(host).is_up() {
@@ -71,7 +72,8 @@ pub(super) fn apply(world: &mut World, event: Event, transition: Duration) -> Te
     }
     match event {
         Event::Import => {
-            // If both nodes started together, timing would decide the first master.
+            // Start keepalived on node 1 first. If both nodes started together, timing would decide
+            // the first master.
             control(world, KEEPALIVED[0], "start-keepalived")?;
             let started = Instant::now();
             let import = "cd /etc/keepalived && echo laboratory | \

@@ -1,4 +1,5 @@
-//! Reads `rows.txt`, selects rows, and writes the keepalived.conf of each node. `rows.txt` describes its format.
+//! Reads the keepalived test cases ("rows") from `rows.txt`, selects some, and writes the
+//! `keepalived.conf` of each node. `rows.txt` describes its own format.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -6,7 +7,8 @@ use std::time::Duration;
 use super::event::Event;
 use crate::world::{TestResult, ensure, fail_test};
 
-/// The number of the first row of a batch. All numbers have two digits.
+/// The number given to the first of the test cases that run together. Starting at 10 gives all
+/// numbers two digits.
 const FIRST_NUMBER: usize = 10;
 
 /// A test case from `rows.txt`, with the configuration fragments for both nodes.
@@ -76,12 +78,13 @@ fn exception(text: &str, only_calls: bool) -> TestResult<Exception> {
     Ok(Exception { events, only_calls, documentation: documentation.to_owned() })
 }
 
-/// Numbers the rows of a batch. Each number replaces the placeholder `@` in its row.
+/// Numbers the test cases that run together. The number replaces the placeholder `@` in a case's
+/// configuration.
 pub(super) fn numbered(rows: &[Row]) -> impl Iterator<Item = (usize, &Row)> {
     (FIRST_NUMBER..).zip(rows)
 }
 
-/// Returns the keepalived.conf of node 0 or 1 for a batch of rows.
+/// Returns the `keepalived.conf` of node 0 or 1 that combines the given test cases.
 pub(super) fn configuration(rows: &[Row], node: usize) -> String {
     let mut blocks = Vec::new();
     for (number, row) in numbered(rows) {
@@ -97,7 +100,8 @@ pub(super) fn configuration(rows: &[Row], node: usize) -> String {
             blocks.push(format!("# {}\n{block}\n", row.name));
         }
     }
-    // Keepalived applies `global_defs` only to the blocks that follow it.
+    // Move `global_defs` to the front, because keepalived applies it only to the blocks that follow
+    // it.
     blocks.sort_by_key(|block| !block.contains("\nglobal_defs "));
     blocks.concat()
 }

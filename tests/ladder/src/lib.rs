@@ -16,7 +16,7 @@ pub enum Shape {
     Chains,
 }
 
-/// What the cluster is going through.
+/// The state of the generated cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum, serde::Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum State {
@@ -28,7 +28,7 @@ pub enum State {
     Stopped,
 }
 
-/// The specification of a cluster to generate.
+/// The specification of a cluster whose CIB is generated for benchmarks.
 #[derive(Clone, Copy, Debug, serde::Serialize)]
 pub struct ClusterSpec {
     /// The kinds of resources and constraints.
@@ -61,7 +61,7 @@ struct Writer {
     constraints: String,
     /// The operation history XML of each node.
     history: Vec<String>,
-    /// The number of placements so far, used to assign nodes round-robin.
+    /// The number of resource placements made so far, used to assign nodes round-robin.
     homes: usize,
     calls: u64,
 }
@@ -217,8 +217,8 @@ impl Writer {
         self.calls += 1;
         let call = self.calls;
         let key = format!("{call}:1:{rc}:11111111-2222-3333-4444-555555555555");
-        // These are the digests of an empty parameter list. A monitor's digest also covers its
-        // timeout.
+        // Use the digest of an empty parameter list. A monitor's digest differs because it also
+        // covers the timeout.
         let digest = match interval_ms {
             0 => "f2317cad3d54cec5d7d7aa7d0bf35cf8",
             _ => "4811cef7f7f94e3a35a70be7916cb2fd",
@@ -229,7 +229,7 @@ impl Writer {
              transition-key=\"{key}\" transition-magic=\"0:{rc};{key}\" call-id=\"{call}\" \
              rc-code=\"{rc}\" op-status=\"0\" interval=\"{interval_ms}\" last-rc-change=\"1700000000\" \
              exec-time=\"10\" queue-time=\"0\" op-digest=\"{digest}\"/>",
-            // The history keeps only the last non-recurring operation.
+            // Name a non-recurring operation `last`, because the history keeps only the latest one.
             name = if interval_ms == 0 { "last" } else { task },
         ));
     }

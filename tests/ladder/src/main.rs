@@ -57,7 +57,7 @@ enum LadderError {
     Output(#[from] std::io::Error),
 }
 
-/// The CPU time and peak memory of one run.
+/// The CPU time and peak memory of one `crm_simulate` run.
 #[derive(Clone, Copy, Debug, serde::Serialize, serde::Deserialize)]
 struct ResourceUsage {
     cpu_ms: f64,
@@ -134,18 +134,18 @@ fn measure_all(options: &Arguments) -> Result<(), LadderError> {
     for &(nodes, resources) in &options.sizes {
         for &shape in &options.shapes {
             for &state in &options.states {
-                let wish = ClusterSpec { shape, state, nodes, resources };
+                let spec = ClusterSpec { shape, state, nodes, resources };
                 let path = directory.join(format!(
                     "{nodes}x{resources}-{}.xml",
                     format!("{shape:?}-{state:?}").to_lowercase()
                 ));
-                let text = ladder::document(&wish);
+                let text = ladder::document(&spec);
                 std::fs::write(&path, &text)
                     .map_err(|error| LadderError::File(path.clone(), error))?;
                 if options.write.is_some() {
                     continue;
                 }
-                let rung = step(options, wish, text.len() / 1024, &path)?;
+                let rung = step(options, spec, text.len() / 1024, &path)?;
                 let line = if options.json {
                     serde_json::to_string(&rung).unwrap_or_default()
                 } else {

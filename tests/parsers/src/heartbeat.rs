@@ -10,7 +10,7 @@ use sbd::layout::{self, Header, Message, Timeouts};
 use crate::files::COROSYNC_CONF;
 use crate::{Parser, SEPARATOR, Target, split};
 
-/// The fuzz target for heartbeats and sbd's disk layout.
+/// The fuzz target for cluster heartbeat packets and sbd's disk layout.
 pub const HEARTBEAT: Target = Target {
     name: "heartbeat",
     parsers: &[
@@ -84,9 +84,9 @@ fn encode(heartbeat: &Heartbeat) -> Vec<u8> {
     bytes
 }
 
-/// A node that receives at most one heartbeat per step.
+/// The membership state machine of one node, which receives at most one heartbeat per step.
 ///
-/// The node is deterministic, so recorded heartbeats match its challenges in every run.
+/// It is deterministic, so recorded heartbeats remain valid replies to it in every run.
 struct Listener {
     group: Group,
     now: Monotonic,
@@ -102,7 +102,8 @@ impl Listener {
         Self { group: Group::new(identity, conf, now), now }
     }
 
-    /// Advances one step and returns the last heartbeat sent, or an empty vector if there was none.
+    /// Advances the clock by 100 ms and delivers the heartbeat `received`. Returns the last
+    /// heartbeat that the node sent, or an empty vector if there was none.
     fn step(&mut self, received: &[u8]) -> Vec<u8> {
         let mut effects = Vec::new();
         self.now = self.now + 100;
@@ -119,7 +120,7 @@ impl Listener {
     }
 }
 
-/// Returns the heartbeats that node 2 sends while it forms a membership view with node 1.
+/// Returns the heartbeats that node 2 sends while it forms a cluster with node 1.
 fn recorded_heartbeats() -> Vec<Vec<u8>> {
     let (mut first, mut second) = (Listener::new(1), Listener::new(2));
     let (mut recorded, mut reply) = (Vec::new(), Vec::new());
@@ -133,7 +134,8 @@ fn recorded_heartbeats() -> Vec<Vec<u8>> {
     recorded
 }
 
-/// Returns `true` if the heartbeats make node 1 add their sender to its membership view.
+/// Delivers the heartbeats in `input` to a new node. Returns `true` if it accepts their sender as a
+/// cluster member.
 fn receive_heartbeats(input: &[u8]) -> bool {
     let mut listener = Listener::new(1);
     for heartbeat in split(input) {

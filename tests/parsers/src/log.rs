@@ -1,5 +1,5 @@
-//! Fuzz targets for the replicated log on disk (frames, records, entries and snapshots) and for the
-//! event journal.
+//! Fuzz targets for the Raft log on disk (frames, records, entries and snapshots) and for the
+//! journal of cluster events.
 
 use crmd::core::entry::{Entry, NodeRecord, RecordState};
 use membership::raft::durable;
@@ -84,8 +84,8 @@ fn apply_entry(input: &[u8]) -> bool {
     is_applied
 }
 
-/// Returns one snapshot with a digest and one without. The second stays valid when the fuzzer
-/// mutates its CIB.
+/// Returns two snapshots of the Raft log as seed inputs, one with a digest and one without. The
+/// second stays valid when the fuzzer mutates its CIB.
 fn snapshots() -> Vec<Vec<u8>> {
     let mut store = Store::default();
     for entry in entries() {

@@ -93,8 +93,8 @@ const JOURNAL: &[&str] = &[
 const DECISIONS: &str =
     r#"[{"subject":{"node":"n1","name":"standby"},"value":"on","base":[0,3],"at":5}]"#;
 
-/// Decodes a peer message. This also covers executor commands, executor reports and tool requests,
-/// which peers forward.
+/// Decodes a message between node daemons. This also covers executor commands, executor reports and
+/// tool requests, which node daemons forward to each other.
 fn read_protobuf(input: &[u8]) -> bool {
     peer::Message::decode(input).ok().and_then(|message| message.kind).is_some_and(read)
 }

@@ -18,9 +18,9 @@ pub(crate) struct Start {
     pub(crate) marked: bool,
 }
 
-/// A node that receives at most one packet per step.
+/// The Raft state machine of one node, which receives at most one packet per step.
 ///
-/// The node is deterministic, so recorded packets match its session in every run.
+/// It is deterministic, so recorded packets remain valid for it in every run.
 struct Replica {
     core: Consensus,
     peer: NodeId,
@@ -93,7 +93,8 @@ impl Replica {
                     });
                 }
                 Effect::Commit { .. } => self.has_committed = true,
-                // The core catches panics and reports them in this way.
+                // Panic again, because `Consensus` catches its own panics and reports them as
+                // `Stopped`.
                 Effect::Stopped { reason } => panic!("{reason}"),
                 _ => {}
             }
@@ -121,12 +122,14 @@ pub(crate) fn recorded_packets(start: Start) -> Vec<Vec<u8>> {
     vec![record(start).1.join(SEPARATOR)]
 }
 
-/// Returns the batches that a node writes to its disk until it commits an entry.
+/// Returns the batches of Raft log records that a new node writes to its disk until it commits an
+/// entry.
 pub(crate) fn recorded_batches() -> Vec<Vec<Record>> {
     record(Start { node: 1, marked: true }).0.batches
 }
 
-/// Returns `true` if the packets make the node commit an entry.
+/// Delivers the packets in `input` to a new node. Returns `true` if they make it commit a Raft log
+/// entry.
 pub(crate) fn receive(start: Start, input: &[u8]) -> bool {
     let mut replica = Replica::new(start);
     for packet in split(input) {

@@ -124,7 +124,7 @@ fn read_echo(packet: &[u8]) -> bool {
     hosts.into_iter().any(|host| replies::is_echo(packet, host, [1, 2]))
 }
 
-/// Returns a connection on which the reply arrives in two pieces.
+/// Returns an in-memory connection that yields `reply` in two pieces and discards all writes.
 fn server(reply: &[u8]) -> impl AsyncRead + AsyncWrite + Unpin {
     let (first, second) = reply.split_at(reply.len() / 2);
     join(first.chain(second), sink())

@@ -10,7 +10,7 @@ use crate::configuration::{self, nvpair};
 use crate::invariants::kept_writes;
 use crate::world::{SimEvent, World};
 
-/// The interval between retries of a request that must succeed.
+/// The interval at which the simulated administrator repeats a request until it succeeds.
 const RETRY_MS: u64 = 400;
 
 /// A request of the simulated administrator.
@@ -45,7 +45,8 @@ impl AdminRequest {
     }
 }
 
-/// The simulated administrator's requests.
+/// The state of the simulated administrator: the requests that are queued, in flight or
+/// acknowledged.
 #[derive(Debug, Default)]
 pub(crate) struct Client {
     request_count: u64,
@@ -55,7 +56,8 @@ pub(crate) struct Client {
     writes: u64,
     /// The requests that must succeed, in order, before the cluster can be healthy.
     todo: VecDeque<AdminRequest>,
-    /// The distinct undo requests queued so far. They are all repeated when the faults end.
+    /// The distinct requests queued so far that undo an earlier change, such as ending a standby.
+    /// They are all repeated when the simulator stops injecting faults.
     reversals: VecDeque<AdminRequest>,
     retry_at: u64,
 }
@@ -159,7 +161,8 @@ impl World {
             format!("n{node} answers {admin_request:?}: {:?} {}", outcome.code, outcome.message)
         });
         if let Some(reversal) = admin_request.reversal().filter(|_| self.calm) {
-            // The request was delayed and may take effect after its reversal, so reverse it again.
+            // Queue the request that undoes this one again. This one was answered only after fault
+            // injection ended, so it may have taken effect after the first undo.
             self.client.todo.push_back(reversal);
             self.client.retry_at = self.now + RETRY_MS;
         }
@@ -179,22 +182,25 @@ impl World {
         }
     }
 
-    /// Queues requests that undo all disturbing changes, followed by a cleanup.
+    /// Queues requests that undo the administrator's standby, disable and maintenance changes,
+    /// followed by a resource cleanup.
     pub(crate) fn undo_disturbances(&mut self) {
-        // Repeat every reversal, because one may have overtaken a change with an unknown outcome.
+        // Repeat every undo request, because the change that it undoes may have been delayed and
+        // applied after it.
         self.client.todo = std::mem::take(&mut self.client.reversals);
         self.client.todo.push_back(AdminRequest::Cleanup);
     }
 
-    /// Queues another cleanup for a failure that is reported after the fault phase, if fencing
-    /// cannot resolve it.
+    /// Queues another resource cleanup for a failure that is reported after fault injection has
+    /// ended, if fencing cannot resolve it.
     pub(crate) fn clean_up_late_failure(&mut self) {
         if self.calm && !self.setting.fencing.works() {
             self.client.todo.push_back(AdminRequest::Cleanup);
         }
     }
 
-    /// Sends or retries the next request that must succeed.
+    /// Sends or retries the simulated administrator's next queued request, or the initial
+    /// configuration if the cluster has none yet.
     pub(crate) fn send_next_request(&mut self) {
         if self.client.retry_at > self.now {
             return;

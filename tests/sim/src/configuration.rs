@@ -34,11 +34,12 @@ fn properties(setting: &Setting) -> String {
         ("no-quorum-policy", setting.no_quorum_policy),
         ("dc-deadtime", "2s"),
         ("cluster-recheck-interval", "15s"),
-        // Disable the limit, because no operator would release a fencing that it blocks.
+        // Disable the limit on automatic fencings, because the simulated operator never approves a
+        // fencing that it blocks.
         ("fencing-limit", "0"),
         ("stonith-timeout", if fencing == Fencing::WrongOutlet { "6s" } else { "12s" }),
-        // A node that exits with running resources must be fenced, so use a short escalation only
-        // if fencing works.
+        // Use a short `shutdown-escalation` only if fencing works, because a node that exits with
+        // running resources must be fenced.
         ("shutdown-escalation", if fencing.works() { "30s" } else { "20min" }),
     ]
     .map(|(name, value)| nvpair("cib-bootstrap-options", name, value))

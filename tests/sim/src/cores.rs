@@ -1,4 +1,5 @@
-//! Simulates the node daemons: drives their heartbeat and main-loop cores and applies the outputs.
+//! Simulates the node daemons. Feeds events to the state machines of their heartbeat thread and
+//! main loop, and carries out the outputs.
 
 use crmd::core::interface::Duty;
 use crmd::core::journal::JournalEvent;
@@ -22,10 +23,11 @@ use crate::setting::TOKEN_MS;
 use crate::step::Step;
 use crate::world::{SimEvent, World};
 
-/// The tick interval of the main loop during the [`BUSY_MS`] after any work.
+/// The tick interval of a node daemon's main loop during the [`BUSY_MS`] after any work.
 const BUSY_TICK_MS: u64 = 25;
 
-/// The tick interval of an idle main loop. The replicated log treats a gap of 100 ms as a stall.
+/// The tick interval of a node daemon's main loop when idle. It stays below 100 ms, which the Raft
+/// layer would treat as a stall.
 const IDLE_TICK_MS: u64 = 75;
 
 const BUSY_MS: u64 = 300;
@@ -36,7 +38,7 @@ const LONG_WORK_MS: u64 = 400;
 /// The maximum time until a failed scheduler run is retried, equal to `cluster-recheck-interval`.
 const PLAN_RETRY_MS: u64 = 15_000;
 
-/// The time that the supervisor needs to restart a killed executor.
+/// The time after which a killed executor is restarted.
 const RESTART_EXECUTOR_MS: u64 = 100;
 
 /// The interval between attempts to connect to the executor.
@@ -72,7 +74,8 @@ impl World {
             decisions: String::new(),
             attributes: self.host(node).kept_attributes.clone(),
             may_go_alone: false,
-            // Half of the daemons run all CIB work as background jobs.
+            // Let half of the daemons run all CIB work as background jobs, by setting the size
+            // limit for inline work to 0.
             at_once_bytes: if salt % 2 == 0 { AT_ONCE_BYTES } else { 0 },
         };
         let clocks = self.clocks(node, now);
@@ -159,8 +162,8 @@ impl World {
         self.group_event(to, Event::HeartbeatReceived { link, heartbeat });
     }
 
-    /// Passes an event to a node's membership core. If the core's timer is overdue, a tick is
-    /// delivered first.
+    /// Passes an event to the membership state machine of a node. If its timer is overdue, a tick
+    /// is delivered first.
     pub(crate) fn group_event(&mut self, node: NodeId, event: Event) {
         let now = self.now;
         let Some(core) = self.hosts.get_mut(&node).and_then(|host| host.core.as_mut()) else {
@@ -178,11 +181,19 @@ impl World {
         for effect in out {
             match effect {
                 Effect::Send { link, to, heartbeat } => {
-                    let wish = &heartbeat.proposal;
-                    if heartbeat.installed.as_ref().is_some_and(|view| view.digest != wish.digest) {
+                    let proposal = &heartbeat.proposal;
+                    if heartbeat
+                        .installed
+                        .as_ref()
+                        .is_some_and(|view| view.digest != proposal.digest)
+                    {
                         self.note(|| {
-                            let members: Vec<u32> = wish.members.iter().map(|id| id.0).collect();
-                            format!("n{node} proposes {} {members:?} {:?}", wish.number, wish.score)
+                            let members: Vec<u32> =
+                                proposal.members.iter().map(|id| id.0).collect();
+                            format!(
+                                "n{node} proposes {} {members:?} {:?}",
+                                proposal.number, proposal.score
+                            )
                         });
                     }
                     self.send_heartbeat(node, link, &to, &heartbeat);
@@ -212,8 +223,8 @@ impl World {
         });
         self.host(node).last_view = view.number;
         for (other, host) in &mut self.hosts {
-            // Once a view contains a new boot, the resources of the previous boot are known to be
-            // stopped.
+            // Forget the resources that a host lost in a power failure once it is a member again
+            // after a reboot. The cluster then knows that they are stopped.
             let is_new_boot = host.powered || host.lost_in_boot != host.boots;
             if *other != node && is_new_boot && view.has_boot(*other, host.boot) {
                 host.lost_with.clear();
@@ -222,8 +233,8 @@ impl World {
         self.after(1, SimEvent::Input { node, life, input: Box::new(Input::View(view)) });
     }
 
-    /// Records the nodes that a new membership view loses and gains, before the main loop receives
-    /// the view.
+    /// Records which nodes a new membership `view` removes and adds, before the node daemon's main
+    /// loop receives it.
     fn observe_view(&mut self, node: NodeId, life: u64, view: &View) {
         let now = self.now;
         let Some(daemon) = self.daemon_of(node, life) else { return };
@@ -261,7 +272,8 @@ impl World {
         self.after(if is_withdrawn { STUCK_MS } else { 0 }, SimEvent::LoopChecked { node, life });
     }
 
-    /// Stops the heartbeats while the loop is stuck.
+    /// Tells a node's heartbeat thread whether the daemon's main loop is stuck. It sends no
+    /// heartbeats while that is the case.
     pub(crate) fn check_loop(&mut self, node: NodeId, life: u64) {
         let now = self.now;
         if let Some(daemon) = self.daemon_of(node, life) {
@@ -275,8 +287,8 @@ impl World {
         }
     }
 
-    /// Schedules the next timer of the membership core. During the fault phase, timers sometimes
-    /// fire late.
+    /// Schedules the next timer of a node's membership state machine. While faults are being
+    /// injected, timers sometimes fire late.
     fn arm_group(&mut self, node: NodeId) {
         let late = if !self.calm && self.random.permille(30) { self.random.below(80) } else { 0 };
         let now = self.now;
@@ -313,8 +325,8 @@ impl World {
         }
     }
 
-    /// Passes the state of the membership core and of the executor connection to the node core, if
-    /// that is due.
+    /// Periodically tells a node daemon's main loop about its heartbeat links, membership warnings
+    /// and a lost executor connection. Does nothing until the next report is due.
     fn report_facts(&mut self, node: NodeId, life: u64) {
         let now = self.now;
         let Some(daemon) = self.daemon_of(node, life).filter(|daemon| now >= daemon.facts_due)
@@ -354,13 +366,15 @@ impl World {
             core.worked_at = now;
         }
         let clocks = crmd::core::Now { monotonic: Monotonic(now - core.began), wall };
-        // A command from the DC is relayed by the daemon of the target node.
+        // Note whether the input is a command from a remote DC, which this daemon merely relays to
+        // its executor.
         let is_relayed = matches!(&input, Input::Peer { message: PeerMessage::Command(_), .. });
         let (role, mut out) = (core.core.controller().duty(), Vec::new());
         let had_quorum = core.core.view().quorate;
         core.core.handle(clocks, input, &mut out);
         if core.core.view().quorate != had_quorum {
-            // A leaving node can lose quorum without a new membership view.
+            // Treat a change of quorum as a membership change, because a node that is shutting down
+            // can lose quorum without new members being reported.
             core.view_at = now;
         }
         let role_now = core.core.controller().duty();
@@ -614,7 +628,8 @@ impl World {
         if core.executor_link.is_some() {
             return;
         }
-        // The connection is established only when the executor responds.
+        // Retry later if the executor is absent or paused, because it must respond for the
+        // connection to be established.
         let now = self.now;
         if self.host(node).executor.as_ref().is_none_or(|executor| executor.frozen_until > now) {
             return self.dial_executor_later(node);

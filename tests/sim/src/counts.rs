@@ -13,9 +13,10 @@ pub struct Counts {
     pub fencings: u64,
     /// The number of times that a fenced node regained access to storage.
     pub unfencings: u64,
-    /// The number of membership views that reunited node daemons after a split.
+    /// The number of membership changes that reunited node daemons after a split.
     pub merges: u64,
-    /// The number of faults triggered by a recovery step.
+    /// The number of faults that were injected on purpose during the recovery from an earlier
+    /// fault.
     pub second_faults: u64,
 }
 

@@ -21,7 +21,7 @@ pub(crate) enum Device {
     WrongOutlet,
     /// Revokes and restores a host's access to the shared storage.
     Storage,
-    /// Writes to the host's mailbox on the sbd disk.
+    /// Writes a reset message to the host's slot on the shared sbd disk.
     SbdDisk,
 }
 

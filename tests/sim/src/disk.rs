@@ -1,5 +1,4 @@
-//! A simulated disk for the replicated log. A power loss can drop any suffix of the unsynced
-//! writes.
+//! A simulated disk for a node's Raft log. A power loss can drop any suffix of the unsynced writes.
 
 use std::collections::VecDeque;
 
@@ -15,7 +14,8 @@ pub(crate) struct Batch {
     pub(crate) records: Vec<Record>,
     pub(crate) sync: bool,
     pub(crate) took_ms: u64,
-    /// `true` if the write was acknowledged prematurely, to simulate a missing protection.
+    /// `true` if the simulator acknowledged the write before it reached the disk, to test that the
+    /// invariant checks detect this bug.
     pub(crate) acknowledged_early: bool,
 }
 
@@ -52,8 +52,7 @@ impl Disk {
     fn sync(&mut self, count: usize) {
         for record in self.written.drain(..count).flatten() {
             if let Err(error) = durable::apply(&mut self.synced, record) {
-                // The replicated log wrote records in an invalid order, so the simulation must
-                // fail.
+                // Fail the simulation, because the Raft log wrote its records in an invalid order.
                 unreachable!("the log wrote what it cannot read: {error}");
             }
         }

@@ -29,7 +29,8 @@ impl World {
             return;
         }
         host.executor_incarnations += 1;
-        // A new executor must remember the term, but not the sequence number within it.
+        // Reset the sequence number of the newest accepted command. A restarted executor must
+        // remember the DC's election term, but not the sequence number within it.
         host.highest.sequence = 0;
         let life = host.executor_incarnations;
         let settings = Settings {
@@ -78,7 +79,8 @@ impl World {
         }
     }
 
-    /// Terminates the executor. Operations that have a runner process continue.
+    /// Terminates a node's executor. Operations that run in a separate runner process, which is all
+    /// except monitors, continue.
     pub(crate) fn end_executor(&mut self, node: NodeId) {
         let host = self.host(node);
         host.executor = None;
@@ -141,11 +143,11 @@ impl World {
         if matches!(command, ExecutorCommand::GiveWay { keeps_authority: false, .. }) {
             host.highest = Authority::default();
         }
-        let told = one_dc::authority(&command);
+        let output = one_dc::authority(&command);
         let what = if late { format!("{command:?}") } else { String::new() };
         let out = self.executor_event(node, Event::Command(command));
         let refused = out.iter().any(|report| {
-            matches!(report, ExecutorReport::Refused { authority, .. } if Some(*authority) == told)
+            matches!(report, ExecutorReport::Refused { authority, .. } if Some(*authority) == output)
         });
         if refused {
             self.note(|| format!("n{node} executor refuses a command under {authority:?}"));
@@ -175,7 +177,8 @@ impl World {
         }
     }
 
-    /// Passes an event to the executor, applies its effects and returns its reports.
+    /// Passes an event to a node's executor and carries out its effects. Returns the reports that
+    /// it sends to the node daemon.
     fn executor_event(&mut self, node: NodeId, event: Event) -> Vec<ExecutorReport> {
         let (now, wall) = (Monotonic(self.now), self.wall(node));
         let mut effects = Vec::new();
@@ -327,7 +330,8 @@ impl World {
                 }
             }
             Some(Call::Finished { operation, began, outcome }) => {
-                // Deliver the stored result through a placeholder process that exits immediately.
+                // The operation has already finished, so deliver its stored result through a
+                // placeholder process that exits immediately.
                 let process = self.number();
                 let made = Process {
                     operation,
@@ -421,7 +425,8 @@ impl World {
     }
 }
 
-/// Sets the authority of a command to `to`.
+/// Overwrites the command's `Authority`, the number by which an executor recognizes commands from
+/// an outdated DC.
 fn set_authority(command: &mut ExecutorCommand, to: Authority) {
     match command {
         ExecutorCommand::Join { authority }

@@ -28,9 +28,9 @@ enum Fault {
     /// The nodes split into two sides.
     Partition,
     CableOut,
-    /// The cable is unplugged for about one token timeout.
+    /// The node's network cable is unplugged for about one token timeout.
     CableOutForToken,
-    /// Heartbeats get through, messages do not.
+    /// The node's heartbeats get through, but its other messages to and from peers do not.
     NoMessages,
     DaemonPause,
     /// The node daemon's main loop hangs while its heartbeat thread keeps running.
@@ -84,7 +84,8 @@ const FAULTS: [(u64, Fault); 28] = [
 ];
 
 impl Fault {
-    /// Returns `true` if a cluster with this fencing can have the fault and must survive it.
+    /// Returns `true` if this fault applies to a cluster that uses `fencing`, and the cluster is
+    /// expected to survive it.
     fn suits(self, fencing: Fencing) -> bool {
         match self {
             Self::PowerLoss
@@ -129,7 +130,8 @@ impl Fault {
             | Self::Standby
             | Self::Disable
             | Self::Cleanup
-            // A partition harms the nodes on the smaller side, which may not include this node.
+            // A partition is not attributed to this node: it affects the nodes on the smaller side,
+            // which are marked separately.
             | Self::Partition => Harm::None,
             Self::Maintenance => Harm::Unmanaged,
             Self::CableOut | Self::CableOutForToken | Self::DaemonPause | Self::HostPause => {
@@ -252,7 +254,8 @@ impl World {
         }
     }
 
-    /// Requests a configuration change and schedules its reversal.
+    /// Sends the configuration change `request`, and schedules `reversal` to undo it after a random
+    /// time.
     fn change(&mut self, node: NodeId, request: AdminRequest, reversal: AdminRequest) {
         if self.client.configured {
             self.send_request(node, request);
@@ -289,7 +292,8 @@ impl World {
             }
             _ => self.ids().into_iter().partition(|id| *id == node),
         };
-        // If both sides have the same size, either may be blamed for the fault.
+        // Mark the nodes that this network fault justifies fencing: the smaller side, or both sides
+        // if they have the same size.
         let harmed = if side.len() == rest.len() { &rest[..] } else { &[] };
         for node in side.iter().chain(harmed) {
             self.causes.mark_affected(*node);
@@ -302,8 +306,8 @@ impl World {
         for (from, to) in &cuts {
             self.cut(*from, *to);
         }
-        // Several cuts together can separate a node from the majority, even if none targeted that
-        // node.
+        // Also mark every node that can no longer reach a majority. Several cuts together can cause
+        // that, even if none targeted the node.
         let ids = self.ids();
         for node in ids.iter().copied() {
             let reached =

@@ -1,7 +1,8 @@
 //! Simulates fence agents and their devices.
 //!
-//! A device acts some time after its agent starts, on whichever boot of the target is current then.
-//! The agent reports later, sometimes after the target has rebooted.
+//! A device acts some time after its agent starts. It hits the target even if the target has
+//! rebooted in the meantime. The agent reports its result later still, sometimes after the target
+//! has booted again.
 
 use model::NodeId;
 use node::core::Input;
@@ -15,9 +16,10 @@ use crate::step::Step;
 use crate::watchdog::MSGWAIT_MS;
 use crate::world::{SimEvent, World};
 
-/// The maximum time that a device needs to restore storage access.
+/// The maximum time that a fence device needs to restore storage access.
 ///
-/// It is below the token timeout, because the request of a paused or lost node cannot be canceled.
+/// It is below the token timeout, because an unfencing that a node has requested cannot be canceled
+/// if that node is then paused or lost.
 const UNFENCE_MS: u64 = 400;
 
 /// The maximum time from a device's action until its agent exits.
@@ -92,8 +94,8 @@ impl World {
             return self.end_fence_agent(number, Err("the device does not respond".to_owned()));
         }
         if !self.host(agent.by).is_in_boot(agent.boots) {
-            // The cluster never learns of this action, so it counts as a new fault, like a power
-            // failure.
+            // The host that ran the fence agent has gone down, so the cluster never learns of this
+            // action. Count it as a new fault, like a power failure.
             self.causes.note_fault();
         }
         if agent.switches_on {
@@ -105,7 +107,8 @@ impl World {
         let wait_ms = if agent.device == Device::SbdDisk { MSGWAIT_MS } else { 0 };
         let ends = (self.now + self.random.below(late_ms)).min(agent.deadline);
         let ends = ends.max(self.now + wait_ms);
-        // An agent can fail after its device has acted.
+        // Decide whether the agent reports success. It can time out or fail even though its device
+        // has acted.
         let succeeds = ends <= agent.deadline && !(may_fail && self.random.permille(30));
         if !succeeds {
             self.causes.note_fault();
@@ -161,7 +164,7 @@ impl World {
         }
     }
 
-    /// Counts a fencing of `node`, and checks that it has a cause.
+    /// Counts a fencing of `node`, and checks that an injected fault justifies it.
     pub(crate) fn count_fencing(&mut self, node: NodeId) {
         self.counts.fencings += 1;
         let outcome = self.causes.check_fencing(node);
@@ -175,7 +178,8 @@ impl World {
             return;
         };
         if device == Device::SbdDisk && result.is_ok() {
-            // The target has had `msgwait` to reset itself.
+            // Consider the target's resources known to be stopped, because it has had sbd's
+            // `msgwait` time to reset itself.
             self.host(target).lost_with.clear();
         }
         self.note(|| format!("n{by} hears from {} about n{target}: {result:?}", device.id()));
@@ -191,7 +195,8 @@ impl World {
         self.after(0, SimEvent::Input { node: by, life, input });
     }
 
-    /// Passes the fence agents that previous incarnations started to a new node daemon.
+    /// Tells a restarted node daemon about the fence agents that its predecessors started, and
+    /// about their results.
     pub(crate) fn inherit_fence_agents(&mut self, node: NodeId, life: u64) {
         let runs = self.host(node).fence_runs.clone();
         for (run, FenceRun { origin, timeout_ms, result }) in runs {

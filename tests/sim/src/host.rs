@@ -24,7 +24,8 @@ pub(crate) struct Host {
     pub(crate) powered: bool,
     /// The time of the last power-on or power-off.
     pub(crate) switched_at: u64,
-    /// The power supplies that a device has switched off. The host needs one of two.
+    /// The host's power supplies that a fence device has switched off. The host runs as long as one
+    /// of its two is on.
     pub(crate) supplies_off: BTreeSet<Device>,
     /// `true` if the host can write to the shared storage. A reboot does not change this.
     pub(crate) has_storage: bool,
@@ -32,12 +33,13 @@ pub(crate) struct Host {
     pub(crate) cut_off_at: Option<u64>,
     /// The value of `boots` when resources were last added to `lost_with`.
     pub(crate) lost_in_boot: u64,
-    /// `true` if no node has learned that this host's storage access was revoked.
+    /// `true` if a fence device revoked this host's storage access, but no node has learned of it.
     pub(crate) is_cut_off_unnoticed: bool,
     pub(crate) sbd: Sbd,
     /// The offset of this host's wall clock from the true time.
     pub(crate) clock_offset_ms: i64,
-    /// A hang that only the cluster can resolve, and its start time.
+    /// A hang that lasts until the cluster restarts the executor or fences the node, and its start
+    /// time.
     pub(crate) hang: Option<(Hang, u64)>,
     /// `true` if every stop operation fails.
     pub(crate) stops_fail: bool,
@@ -45,13 +47,15 @@ pub(crate) struct Host {
     pub(crate) failed_stops: BTreeSet<ResourceId>,
     /// The time at which the last start or stop ended.
     pub(crate) changed_at: u64,
-    /// The highest command authority accepted by an executor in this boot, as tracked by the
-    /// simulator.
+    /// The highest `Authority` that an executor has accepted since the host booted, as tracked by
+    /// the simulator. This number orders the commands of successive DCs.
     pub(crate) highest: Authority,
-    /// The authority that the executor has stored for its successor in this boot.
+    /// The `Authority` (the number that orders the commands of successive DCs) that the executor
+    /// has saved, so that it still rejects outdated commands after a restart. A reboot clears it.
     pub(crate) stored_authority: Option<Authority>,
     pub(crate) boot: BootId,
-    /// The number of boots, used to discard events meant for an earlier boot.
+    /// The number of times that this host has booted. It is used to discard events that were meant
+    /// for an earlier boot.
     pub(crate) boots: u64,
     pub(crate) disk: Disk,
     /// `true` if `pcs cluster setup` has marked this host as part of a new cluster.
@@ -64,39 +68,44 @@ pub(crate) struct Host {
     pub(crate) last_view: u64,
     pub(crate) core: Option<DaemonInstance>,
     pub(crate) executor: Option<ExecutorInstance>,
-    /// The number of executor incarnations so far.
+    /// The number of times that an executor was started on this host.
     pub(crate) executor_incarnations: u64,
     /// The resources that are really active on this host.
     pub(crate) active: BTreeSet<ResourceId>,
-    /// The resources that were active or starting at a power loss, until the cluster can know that
-    /// they are stopped.
+    /// The resources that were active or starting when the host lost power. They stay in this set
+    /// until the cluster can know that they have stopped.
     pub(crate) lost_with: BTreeSet<ResourceId>,
     pub(crate) processes: BTreeMap<u64, Process>,
-    /// The running operations and undiscarded results of runner processes, by call id
-    /// (`/run/systole/ops`).
+    /// The running operations and uncollected results that survive an executor restart, by call ID.
+    /// This simulates `/run/systole/ops`.
     pub(crate) calls: BTreeMap<i64, Call>,
-    /// The contents of `/run/systole/fence-runs`, by run id.
+    /// The fence agent runs whose results no node daemon has collected yet, by run ID. This
+    /// simulates `/run/systole/fence-runs`.
     pub(crate) fence_runs: BTreeMap<u64, FenceRun>,
-    /// The contents of `/run/systole/started`.
+    /// The executor's records of the resources that it has started. This simulates
+    /// `/run/systole/started`.
     pub(crate) started: BTreeMap<ResourceId, Started>,
 }
 
 /// The state of sbd on one host.
 #[derive(Debug, Default)]
 pub(crate) struct Sbd {
-    /// The core of the sbd daemon, or `None` if the daemon is not running.
+    /// The state machine of the sbd daemon, or `None` if the daemon is not running.
     pub(crate) guard: Option<Guard>,
     /// The time until which the daemon is paused.
     pub(crate) frozen_until: u64,
     /// The time at which the armed watchdog resets the host.
     pub(crate) expires_at: Option<u64>,
-    /// `true` if `/run/systole/sbd-guard` exists.
+    /// `true` if the cluster may rely on sbd to reset this host. This simulates the existence of
+    /// `/run/systole/sbd-guard`.
     pub(crate) is_relied_on: bool,
-    /// The content of `/run/systole/sbd-proof`.
+    /// The last time at which sbd had evidence that the host may keep running. This simulates
+    /// `/run/systole/sbd-proof`, which survives an sbd restart.
     pub(crate) last_proof: Option<model::Monotonic>,
-    /// `true` if the mailbox was cleared in this boot.
+    /// `true` if sbd has cleared this host's message slot on the shared disk since the host booted.
     pub(crate) has_cleared_mailbox: bool,
-    /// `true` if the mailbox holds a `reset` message. The message survives a reboot.
+    /// `true` if this host's slot on the shared disk holds a `reset` message. The message survives
+    /// a reboot.
     pub(crate) has_mail: bool,
     /// The time until which the host cannot access the shared disk, even after a reboot.
     pub(crate) disk_lost_until: u64,
@@ -115,13 +124,13 @@ impl Sbd {
 pub(crate) enum Hang {
     /// The executor hangs until it is restarted.
     Executor,
-    /// Every executor hangs until the host reboots.
+    /// The executor hangs, and hangs again after each restart, until the host reboots.
     EveryExecutor,
     /// Only heartbeats get through until the host reboots.
     Messages,
 }
 
-/// One incarnation of a node daemon, with its heartbeat thread and main loop.
+/// One run of a node daemon, from its start to its exit, with its heartbeat thread and main loop.
 #[derive(Debug)]
 pub(crate) struct DaemonInstance {
     pub(crate) life: u64,
@@ -131,33 +140,35 @@ pub(crate) struct DaemonInstance {
     pub(crate) voucher: SbdReporter,
     /// The time of the last membership change.
     pub(crate) view_at: u64,
-    /// The members of all membership views so far.
+    /// Every node that this daemon has seen as a cluster member, with the number that identifies
+    /// the run of that node's daemon.
     pub(crate) known_members: BTreeMap<NodeId, Incarnation>,
     /// The time of the last input or output, other than a tick or a raft message.
     pub(crate) worked_at: u64,
-    /// The time at which the core next gets the facts of its host.
+    /// The time at which the main loop next receives its periodic report on heartbeat links and
+    /// membership warnings.
     pub(crate) facts_due: u64,
     /// `Some` once the main loop has ended because the node is leaving. The value is `true` for a
     /// clean shutdown.
     pub(crate) left_in_order: Option<bool>,
     /// `true` if the node has deliberately suspended its heartbeats.
     pub(crate) is_withdrawn: bool,
-    /// The time at which the membership core needs its next tick.
+    /// The time at which the membership state machine needs its next tick.
     pub(crate) group_due: u64,
-    /// The time of the earliest queued timer for the membership core.
+    /// The time of the earliest queued timer for the membership state machine.
     pub(crate) group_wake: u64,
     /// The time until which the whole process is paused.
     pub(crate) frozen_until: u64,
-    /// The time until which only the main loop hangs.
+    /// The time until which the main loop hangs. The rest of the process keeps running.
     pub(crate) stalled_until: u64,
     /// The id of the current connection to the executor.
     pub(crate) executor_link: Option<u64>,
-    /// The lowest valid connection id. Connections with lower ids belonged to an earlier
-    /// incarnation.
+    /// The lowest valid ID of a peer connection. Connections with lower IDs belonged to an earlier
+    /// run of this daemon.
     pub(crate) first_connection: u64,
 }
 
-/// One incarnation of the executor.
+/// One run of a host's executor, from its start to its exit.
 #[derive(Debug)]
 pub(crate) struct ExecutorInstance {
     pub(crate) life: u64,
@@ -182,17 +193,18 @@ pub(crate) struct Process {
     pub(crate) operation: Arc<Operation>,
     pub(crate) call_id: i64,
     pub(crate) began: u64,
-    /// The executor incarnation that waits for this process, and the token that it uses for the
-    /// process.
+    /// The run number of the executor that waits for this process, and the handle by which that
+    /// executor identifies the process.
     pub(crate) watcher: Option<(u64, Token)>,
-    /// `true` if the agent's effect has been applied.
+    /// `true` if the agent has already had its effect, such as making the resource active.
     pub(crate) acted: bool,
     /// `true` if the agent hangs or fails.
     pub(crate) is_faulty: bool,
     pub(crate) outcome: Outcome,
 }
 
-/// An operation executed by a runner process, which outlives the executor.
+/// A resource operation that runs in a separate runner process, so that it survives an executor
+/// restart.
 #[derive(Clone, Debug)]
 pub(crate) enum Call {
     Running(u64),
@@ -200,8 +212,8 @@ pub(crate) enum Call {
 }
 
 impl Process {
-    /// Returns `true` if the operation uses a runner process, which outlives the executor. Only
-    /// monitors do not.
+    /// Returns `true` if the operation uses a runner process, which outlives the executor. All
+    /// operations except monitors use one.
     pub(crate) fn has_runner(&self) -> bool {
         self.operation.action != AgentAction::Monitor
     }
@@ -251,7 +263,8 @@ impl Host {
         self.powered && self.boots == boots
     }
 
-    /// Returns `true` if the host has no open-ended fault and no remaining effects of one.
+    /// Returns `true` if the host is back to normal: its daemons run, nothing hangs or has failed
+    /// to stop, no fencing is in effect, and only healthy monitors are running.
     pub(crate) fn is_undisturbed(&self, fencing: Fencing) -> bool {
         let is_harmless = |process: &Process| !process.has_runner() && !process.is_faulty;
         self.hang.is_none()
@@ -264,8 +277,8 @@ impl Host {
             && self.processes.values().all(is_harmless)
     }
 
-    /// Returns the time until which the host was changing resources or unable to run, or `u64::MAX`
-    /// if it still is.
+    /// Returns the time until which the host was starting or stopping resources or had a paused
+    /// daemon. Returns `u64::MAX` if it is still busy, hangs, or lacks a daemon.
     pub(crate) fn busy_until(&self) -> u64 {
         let (Some(daemon), Some(executor)) = (&self.core, &self.executor) else { return u64::MAX };
         let is_busy = |process: &Process| process.has_runner() || process.is_faulty;

@@ -1,12 +1,13 @@
 //! A deterministic simulator for clusters of two to five nodes.
 //!
-//! It runs the production cores with a simulated network, disk, clock, agents and fence devices.
-//! Each host has a heartbeat thread (`membership::core::Group`), a main loop
+//! It runs the production state machines ("cores") with a simulated network, disk, clock, agents
+//! and fence devices. Each host has a heartbeat thread (`membership::core::Group`), a main loop
 //! (`node::core::NodeCore`), an executor (`lrmd::core::Executor`), a scheduler
 //! (`pengine::schedule`) and optionally sbd (`sbd::core::Guard`). Only their I/O is simulated.
 //!
-//! A run has two phases. In the fault phase, nothing unsafe may happen. In the calm phase, the
-//! cluster must become healthy. The module `invariants` has one file per invariant.
+//! A run has two phases. In the fault phase, random faults are injected and nothing unsafe may
+//! happen. In the calm phase that follows, the cluster must become healthy. The module `invariants`
+//! has one file per invariant.
 
 #![allow(
     unreachable_pub,

@@ -11,10 +11,11 @@ use std::time::Instant;
 use clap::Parser;
 use sim::{Counts, Protection, RunOptions, run};
 
-/// The minimum numbers of seeds and steps at which every coverage counter must be nonzero.
+/// The numbers of seeds and steps from which a run must have exercised every kind of event in
+/// `Counts`, such as elections and fencings.
 const COVERING: (u64, u64) = (100, 400);
 
-/// The sums over all seeds.
+/// The results of the simulation runs, summed over all seeds.
 #[derive(Default)]
 struct Totals {
     seeds: u64,
@@ -64,7 +65,8 @@ fn main() -> ExitCode {
     let arguments = Arguments::parse();
     let (first, count) =
         arguments.seed.map_or((arguments.first, arguments.seeds), |seed| (seed, 1));
-    // Suppress panic messages, because a panic in a core is reported as the seed's failure.
+    // Suppress panic messages, because a panic in the simulated daemons is reported as that seed's
+    // failure.
     if !arguments.trace {
         std::panic::set_hook(Box::new(|_| {}));
     }

@@ -38,7 +38,8 @@ impl World {
         self.cut.contains_key(&(from, to))
     }
 
-    /// Returns `true` if no messages get through in a direction.
+    /// Returns `true` if messages from `from` to `to` are blocked, either by a network cut or by a
+    /// fault that passes only heartbeats.
     fn is_blocked(&self, from: NodeId, to: NodeId) -> bool {
         self.is_cut(from, to) || self.muted.contains(&(from, to))
     }
@@ -91,8 +92,8 @@ impl World {
         self.at(at, SimEvent::MessageArrives { from, to, connection, incarnation, message });
     }
 
-    /// Delivers a message to its receiver, unless its connection or its sender's incarnation is
-    /// stale.
+    /// Delivers a message to its receiver, unless it comes from a superseded connection or from an
+    /// earlier run of the sender's daemon.
     pub(crate) fn deliver_message(
         &mut self,
         from: NodeId,
@@ -182,8 +183,8 @@ impl World {
         }
     }
 
-    /// Cuts one direction. Messages are delayed during the cut, and a long cut breaks the
-    /// connection.
+    /// Cuts the network from `from` to `to`, in that direction only. Messages are delayed during
+    /// the cut, and a long cut breaks the connection.
     pub(crate) fn cut(&mut self, from: NodeId, to: NodeId) {
         let faults = self.cut.entry((from, to)).or_default();
         *faults += 1;
@@ -194,7 +195,7 @@ impl World {
         self.schedule_connection_timeout(from, to);
     }
 
-    /// Returns all directions from and to a node.
+    /// Returns all `(sender, receiver)` pairs that involve `node`.
     pub(crate) fn connections_of(&self, node: NodeId) -> Directions {
         self.wires.keys().copied().filter(|(from, to)| *from == node || *to == node).collect()
     }
@@ -226,7 +227,8 @@ impl World {
         }
     }
 
-    /// Removes one cut from each direction. A direction works again when it has no cuts left.
+    /// Ends one network cut for each `(sender, receiver)` pair. Traffic flows again when no other
+    /// fault cuts the same pair.
     pub(crate) fn restore_directions(&mut self, directions: &[(NodeId, NodeId)]) {
         for (from, to) in directions.iter().copied() {
             let Some(faults) = self.cut.get_mut(&(from, to)) else { continue };
@@ -250,7 +252,8 @@ impl World {
         }
     }
 
-    /// Delivers the delayed messages in order.
+    /// Delivers, in order, the messages from `from` to `to` that a network fault has held back.
+    /// Does nothing if that direction is still blocked.
     fn release(&mut self, from: NodeId, to: NodeId) {
         if self.is_blocked(from, to) {
             return;

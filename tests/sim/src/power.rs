@@ -9,7 +9,7 @@ use crate::host::Hang;
 use crate::protection::Protection;
 use crate::world::{SimEvent, World};
 
-/// The time that a leaving node daemon waits for its peers to notice.
+/// The time that a node daemon waits during shutdown for its peers to notice that it is leaving.
 const LEAVE_MS: u64 = 1_000;
 
 /// The retry interval for notifying sbd that the node has left.
@@ -103,7 +103,8 @@ impl World {
         daemon.left_in_order = Some(in_order);
         self.host(node).kept_attributes.clear();
         self.host(node).had_quorum = None;
-        // Let the daemon's last messages go out first.
+        // Announce the departure only after a short delay, so that the daemon's last messages go
+        // out first.
         self.after(20, SimEvent::LeaveGroup { node, life });
         self.after(LEAVE_MS, SimEvent::Left { node, life });
     }
@@ -114,7 +115,8 @@ impl World {
         }
     }
 
-    /// Stops the daemons of a node that has left. The operator starts them again later.
+    /// Stops the daemons of a node that has left the cluster, and schedules their restart after a
+    /// random delay.
     pub(crate) fn stop_cluster(&mut self, node: NodeId, life: u64) {
         let Some(daemon) = self.daemon_of(node, life) else { return };
         let must_tell_sbd = daemon.left_in_order == Some(true) && self.setting.fencing.has_sbd();

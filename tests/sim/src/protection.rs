@@ -1,8 +1,8 @@
-//! Protections that can be disabled deliberately, to test that the invariants detect the resulting
-//! bugs.
+//! Safety mechanisms that can be disabled deliberately, to test that the invariant checks detect
+//! the resulting bugs.
 //!
-//! The simulator disables some protections by altering a core's inputs or outputs. A [`Safeguard`]
-//! is a switch that the core itself checks.
+//! The simulator disables some by altering the inputs or outputs of a daemon's state machine. A
+//! [`Safeguard`] is a switch that the production code itself checks.
 
 use model::Safeguard;
 
@@ -12,27 +12,29 @@ use crate::setting::{Fencing, Setting};
 /// A safety mechanism that the simulator can disable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Protection {
-    /// An executor rejects commands with a stale authority. To disable this, the simulator raises
-    /// the authority of late commands.
+    /// An executor rejects commands from an outdated DC, which it recognizes by their lower
+    /// `Authority` number. To disable this, the simulator raises that number in late commands.
     Authority,
     /// A write is on disk before it is acknowledged. To disable this, the simulator acknowledges
     /// writes early.
     Persistence,
-    /// A restarted executor adopts the operations of its runner processes. To disable this, the
-    /// simulator hides those operations.
+    /// A restarted executor takes over the resource operations that its predecessor left running.
+    /// To disable this, the simulator hides those operations.
     TakingUp,
     /// A new DC learns of pending operations. To disable this, the simulator removes them from the
     /// executor's history.
     Adoption,
-    /// A fencing is confirmed only when the node is off. To disable this, the device reports
-    /// success without acting.
+    /// A fencing is confirmed only when the node is off. To disable this, the simulator makes the
+    /// device report success without acting.
     Proof,
-    /// A node that still responds does not count as off, whatever a device reports. To disable
-    /// this, the device is declared as one that leaves nodes running.
+    /// A node that still responds does not count as off, whatever a fence device reports. To
+    /// disable this, the simulator configures the device as one that leaves nodes running, like
+    /// storage fencing.
     Silence,
-    /// Each boot has a unique id. To disable this, hosts keep their boot id across reboots.
+    /// Each boot has a unique id. To disable this protection, the simulator lets hosts keep their
+    /// boot id across reboots.
     BootId,
-    /// A rule inside a core.
+    /// A safety check in the production code, which has its own switch for tests.
     Safeguard(Safeguard),
 }
 
@@ -66,7 +68,8 @@ impl Protection {
             || Setting::draw(&mut Random::new(seed)).fencing == Fencing::WrongOutlet
     }
 
-    /// Returns the safeguard that must be disabled to remove this protection.
+    /// Returns the switch in the production code that disables this protection, or `None` if the
+    /// simulator disables it from outside.
     pub fn safeguard(self) -> Option<Safeguard> {
         match self {
             Self::Safeguard(safeguard) => Some(safeguard),

@@ -1,5 +1,5 @@
-//! Runs the simulation for one seed: a fault phase, then a calm phase in which the cluster must
-//! become healthy.
+//! Runs the simulation for one seed: first a phase with random faults, then a phase without faults
+//! in which the cluster must become healthy.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -10,14 +10,14 @@ use crate::invariants::{convergence, kept_writes, problems_end};
 use crate::protection::Protection;
 use crate::world::World;
 
-/// The simulated duration of a step. Each step may inject a fault.
+/// The simulated duration of one simulation step. Each step may inject a fault.
 const STEP_MS: u64 = 40;
 
-/// The time in which a cluster must become healthy after the last fault. The slowest recovery is
-/// from a hung member, which invariant 10 limits.
+/// The maximum time that a cluster may take to become healthy after the last fault. Recovery from a
+/// hung member takes longest, and invariant 10 sets the limit for it.
 const RECOVERY_TIMEOUT_MS: u64 = 180_000;
 
-/// The time for which the cluster must stay healthy.
+/// The time for which the cluster must stay healthy to count as recovered.
 const STEADY_MS: u64 = 1_000;
 
 /// The interval between health checks.
@@ -28,9 +28,10 @@ const CHECK_INTERVAL_MS: u64 = 250;
 pub struct RunOptions {
     /// The seed that determines the cluster and all random events.
     pub seed: u64,
-    /// The number of steps in the fault phase.
+    /// The number of simulation steps during which faults are injected.
     pub steps: u64,
-    /// The protection to disable, if any.
+    /// The safety mechanism to disable on purpose, if any, to test that the invariant checks
+    /// notice.
     pub removed: Option<Protection>,
     /// `true` to record the event log.
     pub trace: bool,
@@ -45,7 +46,7 @@ pub struct Report {
     pub trace: Vec<String>,
     /// The number of events processed.
     pub events: u64,
-    /// The coverage counters.
+    /// The numbers of elections, fencings and other events, which show what the run has exercised.
     pub counts: Counts,
     /// The number of scheduler runs.
     pub plans: u64,
@@ -55,7 +56,7 @@ pub struct Report {
     pub recovery_ms: u64,
 }
 
-/// Runs the simulation for one seed. A panic in a core is reported as a failure.
+/// Runs the simulation for one seed. A panic in a simulated daemon is reported as a failure.
 pub fn run(order: RunOptions) -> Report {
     Safeguard::disable_only(order.removed.and_then(Protection::safeguard));
     let mut world = World::new(order.seed, order.removed, order.trace);
@@ -78,7 +79,8 @@ pub fn run(order: RunOptions) -> Report {
     }
 }
 
-/// Runs the fault phase and the calm phase, and returns the duration of the calm phase.
+/// Injects faults for `steps` steps, then runs without faults until the cluster is healthy. Returns
+/// the duration of that recovery in simulated milliseconds.
 fn run_phases(world: &mut World, steps: u64) -> u64 {
     for _ in 0..steps {
         world.run_until(world.now + STEP_MS);

@@ -1,4 +1,5 @@
-//! Schedules faults: at random times, after the cluster has settled, or at a recovery step.
+//! Decides when faults are injected: at random times, once the cluster has recovered from earlier
+//! faults, or at a chosen point during a recovery.
 
 use model::NodeId;
 
@@ -8,7 +9,8 @@ use crate::setting::{Fencing, Pace};
 use crate::step::{STEPS, Step};
 use crate::world::{SimEvent, World};
 
-/// The time for which the cluster must be idle and complete to count as settled.
+/// The time for which the cluster must be idle, with all nodes online, to count as recovered from
+/// the faults so far.
 const SETTLED_MS: u64 = 400;
 
 /// The time after which the operator repairs a host that the cluster has left powered off or
@@ -37,8 +39,9 @@ impl World {
         self.inject_any(node);
     }
 
-    /// Records that `actor` has reached a step in the recovery of `subject`. This may trigger a
-    /// second fault on either node or on a random one.
+    /// Reports that the node `actor` has reached `step` while handling a failure of the node
+    /// `subject`. If that step was chosen as a trigger, schedules a second fault on either node or
+    /// on a random one.
     pub(crate) fn reach_step(&mut self, step: Step, actor: NodeId, subject: NodeId) {
         if self.calm || self.schedule.trigger.take_if(|trigger| *trigger == step).is_none() {
             return;
@@ -58,8 +61,8 @@ impl World {
         }
     }
 
-    /// Returns `true` if the cluster has recovered from all faults, and then clears the faults so
-    /// that they no longer justify a fencing.
+    /// Returns `true` if the cluster has recovered from all faults. In that case, also forgets
+    /// those faults, so that they no longer justify a fencing.
     fn update_settled(&mut self) -> bool {
         let is_idle = self.schedule.faults_end_at <= self.now
             && self.client.is_done()
@@ -144,7 +147,8 @@ impl World {
         }
     }
 
-    /// Ends the fault phase. Permanent hangs remain, because the cluster must resolve them.
+    /// Stops injecting faults and ends the temporary ones. Permanent hangs remain, because the
+    /// cluster must resolve them.
     pub(crate) fn end_faults(&mut self) {
         self.note(|| "calm".to_owned());
         self.calm = true;
@@ -156,7 +160,7 @@ impl World {
             host.disk.slow = (0, 0);
             host.stops_fail = false;
         }
-        // Count the operator's cleanup as a fault, because it may move resources.
+        // Count the resource cleanup that is queued next as a fault, because it may move resources.
         self.causes.note_fault();
         self.undo_disturbances();
     }

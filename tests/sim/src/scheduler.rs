@@ -1,4 +1,4 @@
-//! Runs the production scheduler and its plan checks, as a node daemon's I/O layer does.
+//! Runs the production scheduler and checks its plans for consistency, as a real node daemon does.
 
 use std::sync::Arc;
 
@@ -19,8 +19,8 @@ pub(crate) fn plan(document: &Element, now: WallTime) -> Result<PlanResult, Stri
     let plan = pengine::schedule(document, now, &options);
     let status = pengine::status::read(document, now, &options);
     let mut objections = pengine::check::objections(&status, &plan.graph);
-    // The generated constraints never form a cycle. A cycle caused by unfencing is allowed, because
-    // the controller resolves it.
+    // Report an ordering cycle, because the generated constraints never form one. Allow it if the
+    // plan unfences a node, because the controller resolves such a cycle.
     let unfences =
         plan.graph.descendants().any(|one| one.get("CRM_meta_stonith_action") == Some("on"));
     objections.extend(pengine::check::cycle(&plan.graph).filter(|_| !unfences));

@@ -28,13 +28,14 @@ pub enum Fencing {
     Power,
     /// Level 1 is an unreliable device. Level 2 has one device for each of two power supplies.
     Levels,
-    /// The first device reports success but acts on other hosts. The second one switches the power.
+    /// Two devices are configured. The first reports success but switches a host outside the
+    /// cluster. The second switches the correct host's power.
     WrongOutlet,
     /// The device cuts a node off from the shared storage and leaves it running (`provides=unfencing`).
     Storage,
     /// sbd with a watchdog only.
     Watchdog,
-    /// sbd with a shared disk, and a device that writes to its mailboxes.
+    /// sbd with a shared disk, and a fence device that writes reset messages to that disk.
     SbdDisk,
 }
 
@@ -49,8 +50,8 @@ impl Fencing {
         matches!(self, Self::Watchdog | Self::SbdDisk)
     }
 
-    /// Returns `true` if power loss is the only safe node failure, because nothing can stop an
-    /// unresponsive node.
+    /// Returns `true` if the nodes may fail only by losing power. Any other node failure would be
+    /// unsafe, because this kind of fencing cannot stop an unresponsive node.
     pub fn loses_only_power(self) -> bool {
         matches!(self, Self::Disabled | Self::WrongOutlet)
     }
@@ -59,10 +60,11 @@ impl Fencing {
 /// The timing of faults.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Pace {
-    /// Each step injects a fault with a probability of `permille` thousandths.
+    /// Each simulation step injects a fault with a probability of `permille` thousandths.
     Random { permille: u64 },
-    /// A fault is injected each time the cluster has settled. Only a triggered second fault can
-    /// interrupt the recovery.
+    /// A fault is injected each time the cluster has recovered from the previous one. A recovery is
+    /// interrupted only by a second fault that is deliberately timed to a point such as an
+    /// election.
     Episodes,
 }
 

@@ -1,6 +1,7 @@
-//! The recovery steps that can trigger a second fault.
+//! The points during a recovery at which the simulator can inject a second fault.
 
-/// A step of a recovery.
+/// A point during the cluster's recovery from a fault, at which the simulator can inject a second
+/// fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Step {
     LossSeen,
@@ -13,8 +14,8 @@ pub(crate) enum Step {
     Unfencing,
 }
 
-/// All recovery steps. Only a cluster with storage fencing reaches `Unfencing`, which must stay
-/// last.
+/// All points during a recovery at which a second fault can be injected. Only a cluster with
+/// storage fencing reaches `Unfencing`, which must stay last.
 pub(crate) const STEPS: [Step; 8] = [
     Step::LossSeen,
     Step::Election,

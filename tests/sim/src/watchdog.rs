@@ -1,4 +1,5 @@
-//! Simulates sbd on each host: the production core, its watchdog and its mailbox on a shared disk.
+//! Simulates sbd on each host: the production state machine, its watchdog, and its message slot
+//! (mailbox) on a shared disk.
 //!
 //! The watchdog models hardware, so it keeps running while the host's processes are paused.
 
@@ -20,10 +21,11 @@ const TIMEOUTS: Timeouts = Timeouts { watchdog: 3, allocate: 2, interval: 1, msg
 
 const WATCHDOG_MS: u64 = TIMEOUTS.watchdog as u64 * 1_000;
 
-/// The time after which a mailbox message is assumed to have taken effect.
+/// sbd's `msgwait`: the time after which a reset message on the shared disk is assumed to have
+/// taken effect.
 pub(crate) const MSGWAIT_MS: u64 = TIMEOUTS.msgwait as u64 * 1_000;
 
-/// The interval at which sbd ticks and reads its mailbox.
+/// The interval at which sbd runs and reads its message slot on the shared disk.
 const TICK_MS: u64 = 500;
 
 impl World {
@@ -43,13 +45,14 @@ impl World {
         let sbd = &mut self.host(node).sbd;
         sbd.last_proof = guard.last_proof().or(sbd.last_proof);
         if sbd.expires_at.is_some() && guard.last_proof().is_some() {
-            // The kernel feeds a watchdog once when it is closed unexpectedly.
+            // Feed the watchdog once more, as the kernel does when the device is closed
+            // unexpectedly.
             self.feed_watchdog(node);
         }
     }
 
-    /// Runs one tick of sbd, restarting the daemon if necessary and reading the mailbox if there is
-    /// a disk.
+    /// Runs one tick of sbd. Restarts the daemon if necessary, and reads the host's message slot if
+    /// there is a shared disk.
     pub(crate) fn sbd_ticks(&mut self, node: NodeId, boots: u64) {
         if !self.host(node).is_in_boot(boots) {
             return;
@@ -76,8 +79,8 @@ impl World {
         }
     }
 
-    /// Sends the node daemon's state to sbd and announces the watchdog to the core, as the real I/O
-    /// layer does.
+    /// Sends the node daemon's state to sbd, and tells the node daemon how soon the watchdog would
+    /// reset its host, as the real I/O layer does.
     pub(crate) fn send_sbd_report(&mut self, node: NodeId, life: u64) {
         let (now, two_node) = (self.now, self.setting.is_two_node());
         let Some(daemon) = self.daemon_of(node, life) else { return };
@@ -119,7 +122,7 @@ impl World {
         for effect in effects {
             match effect {
                 Effect::Arm { .. } => {
-                    // A host's cluster daemons start once sbd is ready.
+                    // Start the host's cluster daemons when sbd first arms the watchdog.
                     if self.host(node).sbd.expires_at.is_none() {
                         self.start_cluster(node, 0);
                     }
@@ -146,7 +149,8 @@ impl World {
         }
         self.count_fencing(node);
         if self.setting.fencing == Fencing::SbdDisk && !self.host(node).sbd.has_mail {
-            // The other nodes are unaware of this reset and must still fence the node.
+            // Count the reset as a further fault, because the other nodes are unaware of it and
+            // must still fence the node.
             self.causes.note_fault();
         }
         self.reset(node, "sbd");

@@ -130,7 +130,7 @@ pub(crate) enum SimEvent {
         node: NodeId,
         life: u64,
     },
-    /// The device of a fence agent acts.
+    /// A fence device carries out the action that its agent requested.
     DeviceActs {
         agent: u64,
     },
@@ -151,7 +151,7 @@ pub(crate) enum SimEvent {
         node: NodeId,
         life: u64,
     },
-    /// A leaving node daemon notifies its heartbeat thread.
+    /// A node daemon that is shutting down tells its heartbeat thread to announce its departure.
     LeaveGroup {
         node: NodeId,
         life: u64,
@@ -167,7 +167,7 @@ pub(crate) enum SimEvent {
     },
     /// A network cut ends.
     CutEnds(Directions),
-    /// Messages get through again.
+    /// A fault that passed only heartbeats ends, so other messages get through again.
     Unmute(Directions),
     StopsWork {
         node: NodeId,
@@ -179,11 +179,11 @@ pub(crate) enum SimEvent {
 /// The state that determines when the next fault is injected.
 #[derive(Debug, Default)]
 pub(crate) struct Schedule {
-    /// The step that triggers a second fault.
+    /// The point in the next recovery at which a second fault is injected, if any.
     pub(crate) trigger: Option<Step>,
-    /// The time at which all faults with a known end have ended.
+    /// The time at which the last fault with a known duration ends.
     pub(crate) faults_end_at: u64,
-    /// The time since which the cluster has been idle and complete.
+    /// The time since which the cluster has been idle with all nodes online.
     pub(crate) idle_since: Option<u64>,
 }
 
@@ -202,9 +202,10 @@ pub struct World {
     numbers: u64,
     pub(crate) hosts: BTreeMap<NodeId, Host>,
     pub(crate) wires: BTreeMap<(NodeId, NodeId), PeerConnection>,
-    /// The cut network directions, each with the number of active faults that cut it.
+    /// The `(sender, receiver)` pairs whose traffic is cut, each with the number of active faults
+    /// that cut it.
     pub(crate) cut: BTreeMap<(NodeId, NodeId), u32>,
-    /// The directions that carry only heartbeats.
+    /// The `(sender, receiver)` pairs between which only heartbeats get through.
     pub(crate) muted: BTreeSet<(NodeId, NodeId)>,
     /// The running fence agents.
     pub(crate) agents: BTreeMap<u64, AgentRun>,

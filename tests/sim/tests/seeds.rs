@@ -1,7 +1,7 @@
-//! Runs a few simulator seeds.
+//! Runs the cluster simulator with a few seeds.
 //!
 //! The tests check that the cluster is safe and recovers, that runs are reproducible, and that the
-//! invariants detect a disabled protection. For more seeds, use
+//! invariants detect a deliberately disabled safety mechanism. For more seeds, use
 //! `cargo run --release --bin sim -- --seeds 2000 --steps 1000`.
 
 use sim::{Counts, Protection, RunOptions, run};
@@ -36,8 +36,8 @@ fn a_seed_is_the_same_run_every_time() {
     }
 }
 
-/// The number of seeds within which a disabled protection must be detected. `.ci/run` uses an
-/// optimized build for the protections that need more seeds.
+/// The number of seeds within which the simulator must detect a deliberately disabled safety
+/// mechanism. `.ci/run` uses an optimized build for those that need more seeds.
 const NOTICED_WITHIN: u64 = 400;
 
 fn is_noticed(removed: Protection) -> bool {

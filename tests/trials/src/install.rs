@@ -1,5 +1,5 @@
-//! Installs the packages of services that a lab runs, without starting the services on this
-//! machine.
+//! Installs the packages of services that the simulated hosts run, without starting the services on
+//! this machine.
 
 use std::path::Path;
 use std::process::Command;

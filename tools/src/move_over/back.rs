@@ -30,9 +30,10 @@ pub(super) fn prepare(force: bool) -> Result<(), MoveError> {
     Ok(())
 }
 
-/// Returns findings for the agents and schema versions that Pacemaker may not support.
+/// Returns a problem for each agent or schema version in the CIB that Pacemaker may not support.
 fn only_in_systole(document: &Element) -> Vec<Finding> {
-    // The `pacemaker` provider is fine, because Pacemaker's packages reinstall it.
+    // Select the agents that exist only inside Systole. The `pacemaker` provider is exempt, because
+    // Pacemaker's packages reinstall it.
     let is_ours = |agent: &pcs::agent::AgentName| {
         agent.standard == "ocf"
             && agent.provider.as_deref() != Some("pacemaker")
@@ -74,8 +75,8 @@ pub(super) fn finish(force: bool) -> Result<(), MoveError> {
         return Err(MoveError::PacemakerIsDown);
     }
     progress("Waiting until Pacemaker has found all nodes and resources ...");
-    // Pacemaker does not respond immediately after systemd starts it. If it never does, the next
-    // query reports the error.
+    // Wait for Pacemaker, which does not respond immediately after systemd starts it. Ignore a
+    // timeout, because the next query reports the error.
     let _answers = cluster::wait_for("the start of Pacemaker", || Ok(cluster::query().is_ok()));
     let mark = Mark::of(&cluster::query()?)
         .filter(|mark| mark.phase == Phase::Leaving)
@@ -101,8 +102,8 @@ pub(super) fn finish(force: bool) -> Result<(), MoveError> {
         )));
     }
     cluster::set_maintenance(false)?;
-    // Keep the marker, so that a later Systole installation knows that its replicated log is
-    // outdated.
+    // Record in a cluster property that the move back is complete. A later Systole installation
+    // then knows that its own stored configuration is outdated.
     cluster::set_mark(Mark { phase: Phase::Left, ..mark }, &[])?;
     cluster::output(
         "crm_attribute",
@@ -148,7 +149,8 @@ fn has_rebooted(before: &SavedNode, now: &SavedNode) -> bool {
     !before.running.is_empty() && !before.running.iter().any(|id| now.running.contains(id))
 }
 
-/// Returns the node, name and value of each saved attribute that no probe has set again.
+/// Returns the node, name and value of each transient attribute that was saved before the move to
+/// Pacemaker and that no probe has set again.
 fn lost_attributes(saved: &[SavedNode], present: &[SavedNode]) -> Vec<[String; 3]> {
     let mut lost = Vec::new();
     for before in saved {

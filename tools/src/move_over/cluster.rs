@@ -38,13 +38,13 @@ pub(super) fn output(
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped());
-    // These variables would make the tools use a file instead of the live cluster.
+    // Unset the variables that would make the tools use a file instead of the live cluster.
     command.env_remove("CIB_file").env_remove("CIB_shadow");
     let done = command.spawn().and_then(|mut child| {
         let written =
             child.stdin.take().map(|mut pipe| pipe.write_all(input.unwrap_or_default().as_bytes()));
-        // Ignore write errors, because the exit status explains why the program did not read its
-        // input.
+        // Ignore write errors. If the program did not read its input, its exit status gives the
+        // reason.
         drop(written);
         child.wait_with_output()
     });
@@ -90,7 +90,8 @@ pub(super) fn set_maintenance(is_on: bool) -> Result<(), MoveError> {
     .map(drop)
 }
 
-/// Stores the migration marker and the saved node data in one CIB change.
+/// Stores the current phase of the migration (`mark`) and the saved state of each node as cluster
+/// properties, in one CIB change.
 ///
 /// The XML is piped, because the values can be too long for a command line.
 pub(super) fn set_mark(mark: Mark, nodes: &[SavedNode]) -> Result<(), MoveError> {

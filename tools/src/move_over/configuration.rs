@@ -1,4 +1,4 @@
-//! Cluster-wide migration checks of the configuration and the status.
+//! Cluster-wide checks of the CIB before a migration between Pacemaker and Systole.
 
 use cib::Element;
 use client::move_over::{Objection, first_plan, state};
@@ -11,7 +11,7 @@ const NOT_YET: &str = "Systole does not run this yet; remove it, or stay with Pa
 /// The agents that need corosync's libraries.
 const NEED_COROSYNC: [&str; 4] = ["controld", "o2cb", "lvmlockd", "clvm"];
 
-/// Returns findings for the features that the cluster uses but Systole does not support.
+/// Returns a problem for each feature that the cluster uses but Systole does not support.
 pub(super) fn unsupported(document: &Element, conf: &Conf) -> Vec<Finding> {
     let mut all = Vec::new();
     let mut lacks = |text: String| all.push(Finding::blocker(text, NOT_YET));
@@ -51,10 +51,10 @@ pub(super) fn unsupported(document: &Element, conf: &Conf) -> Vec<Finding> {
     all
 }
 
-/// Returns findings for offline nodes and pending actions.
+/// Returns a problem for each offline node and pending action.
 ///
-/// After the migration, probes treat each resource's current parameters as applied, so a pending
-/// restart would be lost.
+/// Pending actions block a migration to or from Pacemaker. Afterwards, probes treat each resource's
+/// current parameters as applied, so a pending restart would be lost.
 pub(super) fn unsettled(document: &Element) -> Vec<Finding> {
     let state = state(document);
     let absent = state.nodes.iter().filter(|node| !node.online || node.pending || node.unclean);

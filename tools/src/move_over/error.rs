@@ -1,6 +1,6 @@
 //! The errors of a move between Pacemaker and Systole.
 
-/// An error in a migration step.
+/// An error while migrating a cluster between Pacemaker and Systole.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum MoveError {
     #[error("run this command as root")]

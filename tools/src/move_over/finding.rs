@@ -1,10 +1,12 @@
-//! The findings of the pre-migration checks.
+//! The problems that are found when checking a cluster before a migration between Pacemaker and
+//! Systole.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// The severity of a finding. A blocker stops the migration unless `--force` is given.
+/// The severity of a problem found before a migration. A blocker stops the migration unless
+/// `--force` is given.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Severity {
@@ -36,7 +38,7 @@ impl Finding {
     }
 }
 
-/// All findings of a check.
+/// All problems found when checking a cluster before a migration between Pacemaker and Systole.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct Report {
     pub(super) findings: Vec<Finding>,

@@ -1,5 +1,5 @@
-//! Migration checks of the local host: its key, agents, sbd, systemd units and connectivity to the
-//! other nodes.
+//! Checks whether the local host is ready to migrate from Pacemaker to Systole: its cluster key,
+//! agents, sbd, systemd units and connectivity to the other nodes.
 
 use std::path::Path;
 
@@ -33,7 +33,7 @@ const OWN_UNITS: [&str; 5] = [
     "sbd.service",
 ];
 
-/// Runs all checks of the local host.
+/// Returns the problems on the local host that affect a migration from Pacemaker to Systole.
 pub(super) fn findings(document: &Element, conf: &Conf, me: &NodeEntry) -> Vec<Finding> {
     let mut all = Vec::from_iter(key(conf));
     all.extend(agents(document));
@@ -46,7 +46,8 @@ pub(super) fn findings(document: &Element, conf: &Conf, me: &NodeEntry) -> Vec<F
     all.into_iter().map(|finding| finding.on(me.name.as_str())).collect()
 }
 
-/// Checks the cluster key, which corosync can do without but Systole requires.
+/// Checks that there is a usable cluster key (`authkey`). Corosync can run without one, but Systole
+/// requires it.
 fn key(conf: &Conf) -> Option<Finding> {
     let error =
         membership::heartbeat::cluster_key(conf, &client::hosts::paths().corosync_authkey())
@@ -129,15 +130,15 @@ fn check_package_owner(file: &Path, what: &str) -> Option<Finding> {
     ))
 }
 
-/// Returns the replaced package that owns a file, if any. `owners` has dpkg's format,
-/// `NAME, NAME:ARCH: PATH`.
+/// Returns the package that owns a file, if installing Systole would remove that package. `owners`
+/// has dpkg's format, `NAME, NAME:ARCH: PATH`.
 fn replaced_package(owners: &str) -> Option<&'static str> {
     let names = || owners.split([',', ':', '\n']).map(str::trim);
     REPLACED.into_iter().find(|package| names().any(|name| name == *package))
 }
 
-/// Returns a finding for each active unit that systemd would stop together with Pacemaker or
-/// corosync.
+/// Reports each active unit that systemd would stop together with Pacemaker or corosync as an
+/// obstacle to the migration.
 fn dependent_units() -> Vec<Finding> {
     let show = [
         "show",

@@ -66,7 +66,7 @@ pub enum Back {
 }
 
 impl Over {
-    /// Runs the step.
+    /// Runs this `systole move-over` subcommand.
     pub fn run(self) -> ExitCode {
         finish(|| match self {
             Self::Check { local, json } => {
@@ -92,7 +92,7 @@ The cluster is ready. Its resources keep running, but are not monitored until th
   4. On one node:        pcs property set maintenance-mode=false";
 
 impl Back {
-    /// Runs the step.
+    /// Runs this `systole move-back` subcommand.
     pub fn run(self) -> ExitCode {
         finish(|| match self {
             Self::Prepare { force } => back::prepare(force).map(|()| true),
@@ -120,8 +120,8 @@ fn check(is_local: bool) -> Result<Report, MoveError> {
     Ok(Report { findings })
 }
 
-/// Warns if pcs lacks a token for any node. `pcs cluster start --all` needs them, and a cluster
-/// managed with crmsh has none.
+/// Warns if pcs lacks an authentication token for any node. `pcs cluster start --all` needs the
+/// tokens, and a cluster managed with crmsh has none.
 fn missing_tokens(conf: &Conf) -> Option<Finding> {
     let known = client::hosts::known_hosts().ok()?.known_hosts;
     let names = client::hosts::node_names(conf);

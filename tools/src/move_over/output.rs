@@ -1,4 +1,4 @@
-//! The output of the steps of a move.
+//! The output of `systole move-over` and `systole move-back`.
 
 use std::io::Write as _;
 
@@ -6,7 +6,7 @@ use super::error::MoveError;
 use super::finding::Report;
 
 pub(super) fn print_line(text: &str) {
-    // A closed pipe must not stop a step halfway.
+    // Ignore write errors, because a closed pipe must not stop a migration step halfway.
     let _written = writeln!(std::io::stdout(), "{text}");
 }
 
@@ -14,7 +14,8 @@ pub(super) fn progress(text: &str) {
     let _written = writeln!(std::io::stderr(), "{text}");
 }
 
-/// Prints a report and returns an error if it has a blocker, unless `force` is set.
+/// Prints the results of the pre-migration checks. Returns an error if a problem blocks the
+/// migration, unless `force` is set.
 pub(super) fn accept(report: &Report, force: bool) -> Result<(), MoveError> {
     print_line(&report.to_string());
     if report.is_blocked() && !force { Err(MoveError::Blocked) } else { Ok(()) }

@@ -13,7 +13,8 @@ use super::finding::Finding;
 
 const TIMEOUT: Duration = Duration::from_secs(3);
 
-/// The result of a connection attempt. While corosync runs, nothing listens on the TCP port.
+/// The result of connecting to a node's cluster port over TCP. While corosync runs, nothing should
+/// listen there.
 #[derive(Debug, PartialEq, Eq)]
 enum Port {
     /// The host itself refused the connection, so the port is reachable and unused.
@@ -22,7 +23,7 @@ enum Port {
     Closed(String),
 }
 
-/// Returns a finding for each node and link whose TCP port this node cannot use.
+/// Reports each node address whose cluster port this node cannot use over TCP.
 pub(super) fn findings(conf: &Conf, me: &NodeEntry) -> Vec<Finding> {
     let links = conf.nodes.values().flat_map(|node| {
         node.addresses.iter().map(move |(link, host)| (node, host, conf.port(*link)))
@@ -65,8 +66,8 @@ fn probe(host: &str, port: u16) -> Port {
 
 fn connect(address: SocketAddr) -> io::Result<Port> {
     let stream = Socket::new(Domain::for_address(address), Type::STREAM, None)?;
-    // A firewall's reject gives the same error as a port without a listener. Only the ICMP message
-    // in the error queue distinguishes them.
+    // Enable the socket's error queue. A firewall's reject gives the same error as a port without a
+    // listener, and only the ICMP message in that queue distinguishes them.
     if address.is_ipv4() {
         socket::setsockopt(&stream, sockopt::Ipv4RecvErr, &true)?;
     } else {

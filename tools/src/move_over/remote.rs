@@ -1,4 +1,4 @@
-//! Runs the host checks on another node through ssh.
+//! Runs `systole move-over check --local` on another node through ssh.
 
 use std::fs::File;
 use std::process::Command;
@@ -7,10 +7,12 @@ use corosync_conf::NodeEntry;
 
 use super::finding::{Finding, Report};
 
-/// A script that reads this program from stdin, runs its local check and deletes the copy.
+/// A script that copies this program from stdin to a temporary file, runs `move-over check --local`
+/// with it, and deletes the copy.
 const SCRIPT: &str = "sh -c 'file=$(mktemp -p /var/tmp) && cat >$file && chmod 700 $file && $file move-over check --local --json; rm -f $file'";
 
-/// Returns the findings for a remote node, or a warning if the node could not be checked.
+/// Runs the pre-migration checks on another node and returns the problems found, or a warning if
+/// the node could not be checked.
 pub(super) fn findings(node: &NodeEntry) -> Vec<Finding> {
     let name = node.name.as_str();
     super::output::progress(&format!("Checking {name} ..."));
@@ -34,7 +36,8 @@ fn run_remote_check(name: &str) -> Result<Vec<Finding>, String> {
                 .output()
         })
         .map_err(|error| format!("ssh: {}", client::hosts::reason(&error)))?;
-    // A login script may print other lines before the report.
+    // Search the output for the JSON report, because a login script may print other lines before
+    // it.
     let printed = String::from_utf8_lossy(&output.stdout);
     let report = printed.lines().rev().find_map(|line| serde_json::from_str::<Report>(line).ok());
     report.map(|report| report.findings).ok_or_else(|| {

@@ -182,8 +182,8 @@ fn members_agree_in_the_end_under_any_order_and_repetition() {
         let node = u32::try_from(roll(3)).unwrap() + 1;
         let value = [None, Some("1"), Some("value++")][usize::try_from(roll(3)).unwrap()];
         let request = set(node, ["a", "b"][usize::try_from(roll(2)).unwrap()], value);
-        let told = broadcast(&step(&mut members[who], at, Event::Set(request)));
-        letters.extend((0..3).filter(|other| *other != who).map(|other| (other, told.clone())));
+        let message = broadcast(&step(&mut members[who], at, Event::Set(request)));
+        letters.extend((0..3).filter(|other| *other != who).map(|other| (other, message.clone())));
         while letters.len() > 6 {
             let pick = usize::try_from(roll(letters.len() as u64)).unwrap();
             let (to, changes) = letters[pick].clone();

@@ -9,8 +9,9 @@ use super::{JournalEvent, TAKE_OVER_CLIENT};
 /// The number of characters that a list of resources may take.
 const NAMES_CHARS_MAX: usize = 120;
 
-/// Joins as many items as fit into `chars_max` characters, and counts the others together with
-/// `more` items that are not given. A first item that does not fit is cut.
+/// Joins as many items as fit into `chars_max` characters, and appends "and N more" for the rest.
+/// `more` is added to N, for items that the caller has already omitted. A first item that does not
+/// fit is truncated.
 pub fn list_within(
     items: &[impl AsRef<str>],
     separator: &str,
@@ -57,7 +58,8 @@ impl JournalEvent {
     }
 }
 
-/// Describes the origin of a change. The daemons make their own changes as privileged users.
+/// Describes who changed the configuration, on which host and with which tool. A change that a
+/// daemon made as a privileged user is attributed to the cluster.
 fn author(user: &str, client: &str) -> String {
     let (host, tool) = client.split_once('/').unwrap_or((client, ""));
     let is_privileged = user.is_empty() || cib::acl::is_exempt(user);
@@ -92,7 +94,8 @@ impl fmt::Display for JournalEvent {
             Self::Lost { node, orderly: false } => write!(f, "{node} is lost"),
             Self::Plan { .. } | Self::Changed { .. } => f.write_str(&self.brief(usize::MAX)),
             Self::Aborted { plan, reason } => write!(f, "plan {plan} is interrupted: {reason}"),
-            // The counts include the scheduler's internal steps, which no plan lists.
+            // Do not print the action counts. They include the scheduler's internal steps, which
+            // the user never sees in a plan.
             Self::Finished { plan, done: _, skipped: 0 } => write!(f, "plan {plan} is complete"),
             Self::Finished { plan, .. } => {
                 write!(f, "plan {plan} ended early: some actions failed or could not start")

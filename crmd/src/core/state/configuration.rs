@@ -14,7 +14,8 @@ use crate::core::options::Options;
 pub(in crate::core) struct Configuration {
     document: Option<Arc<Element>>,
     options: Options,
-    /// The time at which the controller last requested a change that is not committed yet.
+    /// The time at which the controller last requested a configuration change that is not committed
+    /// yet.
     change_requested_at: Option<Monotonic>,
 }
 
@@ -47,8 +48,8 @@ impl Configuration {
         &self.options
     }
 
-    /// Returns `true` if the controller may request configuration changes now: once per committed
-    /// CIB, then after each retry interval.
+    /// Returns `true` if the controller may request configuration changes now. It may do so once
+    /// for each committed CIB, and again whenever the retry interval has passed.
     pub(in crate::core) fn may_request_changes(&self, now: Monotonic) -> bool {
         self.document.is_some() && self.deadline().is_none_or(|at| now >= at)
     }
@@ -62,7 +63,7 @@ impl Configuration {
         self.change_requested_at = (!changes.is_empty()).then_some(now);
     }
 
-    /// Returns the time at which the requested changes are sent again.
+    /// Returns the time at which to retry the requested changes, or `None` if none were requested.
     pub(in crate::core) fn deadline(&self) -> Option<Monotonic> {
         self.change_requested_at.map(|at| at + RETRY_MS)
     }

@@ -1,4 +1,4 @@
-//! The fencing requests of the DC or coordinator.
+//! Tracks the fencing requests that the controller has made, and their retries.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,7 +18,8 @@ const RETRY_DELAY_MAX_MS: u64 = 60_000;
 pub(in crate::core) struct Fencings {
     under_way: BTreeMap<NodeId, PendingFencing>,
     failed: BTreeMap<NodeId, Failed>,
-    /// The last boot of each node whose fencing has been logged.
+    /// For each node, the boot ID of its last logged fencing, so that a fencing is logged only
+    /// once.
     logged: BTreeMap<NodeId, BootId>,
 }
 
@@ -46,17 +47,18 @@ struct Failed {
 }
 
 impl Fencings {
-    /// Returns `true` if no request is pending.
+    /// Returns `true` if no fencing or unfencing request is pending.
     pub(in crate::core) fn is_idle(&self) -> bool {
         self.under_way.is_empty()
     }
 
-    /// Records a new pending request.
+    /// Records a new pending fencing or unfencing request for a node.
     pub(in crate::core) fn begin(&mut self, node: NodeId, under_way: PendingFencing) {
         self.under_way.insert(node, under_way);
     }
 
-    /// Returns a node's pending request if it matches `boot` and `ends_boot`.
+    /// Returns a node's pending request if it targets `boot` and is of the given kind: a fencing if
+    /// `ends_boot` is `true`, otherwise an unfencing.
     pub(in crate::core) fn get_mut(
         &mut self,
         node: NodeId,
@@ -67,25 +69,28 @@ impl Fencings {
         ((under_way.boot, under_way.ends_boot) == (boot, ends_boot)).then_some(under_way)
     }
 
-    /// Removes and returns a node's pending request if it matches `ends_boot`.
+    /// Removes and returns a node's pending request if it is of the given kind: a fencing if
+    /// `ends_boot` is `true`, otherwise an unfencing.
     pub(in crate::core) fn end(&mut self, node: NodeId, ends_boot: bool) -> Option<PendingFencing> {
         let is_meant = self.under_way.get(&node)?.ends_boot == ends_boot;
         if is_meant { self.under_way.remove(&node) } else { None }
     }
 
-    /// Detaches all pending requests from the actions of their plan.
+    /// Detaches all pending fencing requests from the plan actions that wait for them, because a
+    /// new plan replaces those actions.
     pub(in crate::core) fn unbind(&mut self) {
         for under_way in self.under_way.values_mut() {
             under_way.action = None;
         }
     }
 
-    /// Forgets the failures of a node that was fenced or unfenced.
+    /// Forgets the failed fencing attempts of a node, once it has been fenced or unfenced.
     pub(in crate::core) fn forget_failures(&mut self, node: NodeId) {
         self.failed.remove(&node);
     }
 
-    /// Records that the fencing of a boot has been logged. Returns `false` if it was logged before.
+    /// Records that the fencing of `node` has been logged for this boot ID. Returns `false` if it
+    /// was already logged.
     pub(in crate::core) fn mark_logged(&mut self, node: NodeId, boot: BootId) -> bool {
         self.logged.insert(node, boot) != Some(boot)
     }
@@ -117,7 +122,7 @@ impl Fencings {
         due
     }
 
-    /// Returns the time of the next retry.
+    /// Returns the time at which the next failed fencing is retried.
     pub(in crate::core) fn deadline(&self) -> Option<Monotonic> {
         self.failed.values().filter_map(|failed| failed.retry_at).min()
     }

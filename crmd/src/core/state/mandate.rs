@@ -1,22 +1,24 @@
-//! This node's role in the cluster and the authority of its commands.
+//! This node's role in the cluster, and the numbers that it attaches to its commands so that
+//! executors can reject commands from a former DC.
 
 use model::{Authority, Generation, Monotonic, Term};
 
 use crate::core::interface::Duty;
 
-/// This node's role, the time at which it took the role, and the authority of its next command.
+/// This node's role (such as DC), the time at which it took the role, and the Raft term and
+/// sequence number for its next command to an executor.
 #[derive(Clone, Debug, Default)]
 pub(in crate::core) struct Mandate {
     duty: Duty,
-    /// `true` if the partition had quorum when this node took over.
+    /// `true` if the partition had quorum when this node took its current role.
     began_quorate: bool,
     since: Monotonic,
     next: Authority,
 }
 
 impl Mandate {
-    /// Takes over as DC or coordinator. Returns `true` if this node has already done so in this
-    /// term.
+    /// Takes the role `duty`, such as DC. Returns `true` if this node has already taken over before
+    /// in the same Raft term.
     pub(in crate::core) fn begin(
         &mut self,
         now: Monotonic,
@@ -41,22 +43,26 @@ impl Mandate {
         self.duty
     }
 
-    /// Returns the time at which this node took over.
+    /// Returns the time at which this node took its current role.
     pub(in crate::core) fn since(&self) -> Monotonic {
         self.since
     }
 
-    /// Returns `true` if this node is DC or coordinator and the quorum state matches that role.
+    /// Returns `true` if this node may make decisions in the given quorum state. A DC needs quorum.
+    /// For a coordinator (the DC's stand-in), the quorum state must be the same as when it took
+    /// over.
     pub(in crate::core) fn allows(&self, quorate: bool) -> bool {
         match self.duty {
             Duty::Member => false,
-            // If the quorum state has changed, this node is about to be assigned a new role.
+            // A coordinator (the DC's stand-in) stops deciding when the quorum state changes,
+            // because it is about to be assigned a new role.
             Duty::Coordinator => quorate == self.began_quorate,
             Duty::Dc => quorate,
         }
     }
 
-    /// Returns the generation and term of the replicated log in which this node took over.
+    /// Returns the Raft term in which this node took its role, together with the log's generation,
+    /// which counts forced changes of the Raft voters.
     pub(in crate::core) fn term(&self) -> (Generation, Term) {
         (self.next.generation, self.next.term)
     }
@@ -66,7 +72,8 @@ impl Mandate {
         self.next.sequence
     }
 
-    /// Returns the authority for one command.
+    /// Returns the term and sequence number to attach to the next executor command, and increments
+    /// the sequence number.
     pub(in crate::core) fn authorize(&mut self) -> Authority {
         let authority = self.next;
         self.next.sequence += 1;

@@ -1,4 +1,4 @@
-//! The join state of each member, as tracked by the DC or coordinator.
+//! Tracks the join of each member, in which the DC requests the member's operation history.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,8 +13,8 @@ const JOIN_TIMEOUT_MS: u64 = 500;
 /// The interval between join requests to an unresponsive member.
 const JOIN_RETRY_MS: u64 = 2_000;
 
-/// The retry delay after an executor refuses a command for lack of quorum. Its node daemon is about
-/// to notify it of the quorum.
+/// The retry delay after an executor refuses a command because it believes that there is no quorum.
+/// The daemon on the executor's node is about to tell it otherwise.
 const HOLD_MS: u64 = 500;
 
 /// The attribute that marks a node as shutting down. A lost node must not keep it, because the
@@ -34,18 +34,19 @@ pub(in crate::core) struct MemberState {
     joined: bool,
     /// `true` if the join request has timed out.
     silent: bool,
-    /// The cause of the member's unresponsiveness, set once it has also missed its final deadline.
+    /// The reason why the member is unresponsive. It is set once the DC has stopped waiting for the
+    /// member to recover.
     fault: Option<Fault>,
-    /// The last executor that reported, and its highest report number. Each executor numbers its
-    /// reports from the start.
+    /// The ID of the member's executor that reported last, and the highest report number received
+    /// from it. A restarted executor has a new ID and restarts the numbering.
     last_report: (Option<ExecutorId>, u64),
     /// `true` if the member's executor has restarted and its resources have not been probed since.
     has_new_executor: bool,
-    /// The time until which commands are held back because the executor refused one for lack of
-    /// quorum.
+    /// Commands for this member are held back until this time, because its executor refused a
+    /// command for lack of quorum.
     held_until: Option<Monotonic>,
-    /// `true` if the replicated log records the member's shutdown, so that it only has to leave the
-    /// membership.
+    /// `true` if the member's shutdown is recorded in the replicated log. The member's only
+    /// remaining step is to leave the membership.
     dismissed: bool,
 }
 
@@ -73,8 +74,8 @@ impl MemberState {
         self.fault
     }
 
-    /// Records that the member has missed its final deadline. Returns `false` if that was already
-    /// recorded.
+    /// Records why the member is unresponsive, once the DC has stopped waiting for it to recover.
+    /// Returns `false` if a fault was already recorded.
     pub(in crate::core) fn set_fault(&mut self, fault: Fault) -> bool {
         self.fault.replace(fault).is_none()
     }
@@ -84,7 +85,8 @@ impl MemberState {
         self.joined && !self.silent
     }
 
-    /// Returns `true` if commands for the member must be held back.
+    /// Returns `true` if commands for the member must be held back, because its join response is
+    /// still awaited or its executor recently refused a command for lack of quorum.
     pub(in crate::core) fn is_joining(&self) -> bool {
         (!self.joined && !self.silent) || self.held_until.is_some()
     }
@@ -115,8 +117,8 @@ impl MemberState {
         !std::mem::replace(&mut self.silent, true)
     }
 
-    /// Marks the member as unresponsive because its executor follows another controller. Returns
-    /// `false` if it already was unresponsive.
+    /// Marks the member as unresponsive because its executor takes commands from another
+    /// controller. Returns `false` if the member was already unresponsive.
     pub(in crate::core) fn shut_out(&mut self, now: Monotonic) -> bool {
         let first = self.give_up(now);
         self.joined &= !first;
@@ -136,7 +138,8 @@ impl MemberState {
         first
     }
 
-    /// Records a report number. Returns `false` if the report is a duplicate.
+    /// Records the sequence number of a report from the member's executor. Returns `false` if the
+    /// report is a duplicate.
     pub(in crate::core) fn record_report(&mut self, report: u64) -> bool {
         let is_new = report > self.last_report.1;
         self.last_report.1 = self.last_report.1.max(report);
@@ -203,8 +206,7 @@ impl Members {
         self.asked.iter().map(|(node, state)| (*node, state))
     }
 
-    /// Returns `true` if the current incarnation of the member's node daemon has been sent a join
-    /// request.
+    /// Returns `true` if the member has been sent a join request since its daemon last started.
     pub(in crate::core) fn knows(&self, member: &Member) -> bool {
         self.get(member.id).is_some_and(|state| state.incarnation == member.incarnation)
     }
@@ -229,7 +231,8 @@ impl Members {
         found.map(|(node, _)| node).collect()
     }
 
-    /// Notes that the resources of these members are probed.
+    /// Records that the resources on these members have been probed since their executors
+    /// restarted.
     pub(in crate::core) fn note_probed(&mut self, nodes: &[NodeId]) {
         for node in nodes {
             if let Some(member) = self.asked.get_mut(node) {
@@ -249,7 +252,8 @@ impl Members {
         self.all().filter(|(_, state)| is_late(state)).map(|(node, _)| node).collect()
     }
 
-    /// Ends the holds that have expired, and returns the members that may receive commands again.
+    /// Returns the members whose pause in commands has expired, and ends that pause. Commands are
+    /// paused after an executor refuses one for lack of quorum.
     pub(in crate::core) fn release_held(&mut self, now: Monotonic) -> Vec<NodeId> {
         let mut released = Vec::new();
         for (node, state) in &mut self.asked {
@@ -260,7 +264,8 @@ impl Members {
         released
     }
 
-    /// Returns the next time at which a join request times out or a hold expires.
+    /// Returns the next time at which a join request times out or paused commands for a member may
+    /// resume.
     pub(in crate::core) fn deadline(&self) -> Option<Monotonic> {
         let late = self.asked.values().filter_map(MemberState::join_deadline);
         late.chain(self.asked.values().filter_map(|state| state.held_until)).min()

@@ -116,7 +116,7 @@ mod tests {
             status: ExecStatus::Pending,
             ..record(resource, "start", 0, 0, -1)
         };
-        let told = |node, record| StatusChange::Operation { node, record, migration: None };
+        let operation = |node, record| StatusChange::Operation { node, record, migration: None };
         let history = StatusChange::History {
             node: one,
             boot: BootId(7),
@@ -126,13 +126,13 @@ mod tests {
         let steps: [(StatusChange, &[&str]); 11] = [
             (named(one, "ser1"), &[]),
             (named(two, "ser2"), &[]),
-            (told(two, begun("ip")), &["ip ser2"]),
-            (told(one, begun("web")), &["web ser1", "ip ser2"]),
+            (operation(two, begun("ip")), &["ip ser2"]),
+            (operation(one, begun("web")), &["web ser1", "ip ser2"]),
             (named(two, "other"), &["web ser1", "ip other"]),
-            (told(one, record("web", "start", 0, 0, 3)), &["ip other"]),
+            (operation(one, record("web", "start", 0, 0, 3)), &["ip other"]),
             (history, &["db ser1", "ip other"]),
             (StatusChange::ForgetResource { node: two, resource: "ip".into() }, &["db ser1"]),
-            (told(two, begun("ip")), &["db ser1", "ip other"]),
+            (operation(two, begun("ip")), &["db ser1", "ip other"]),
             (StatusChange::ForgetHistory { node: one }, &["ip other"]),
             (StatusChange::ForgetNode { node: two }, &[]),
         ];

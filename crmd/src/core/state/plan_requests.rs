@@ -11,16 +11,17 @@ use crate::core::in_flight::{OperationKey, planned_operations};
 use crate::core::interface::Now;
 use crate::core::journal::CONTINUED;
 
-/// The maximum time for which stale plans are discarded. After that, a stale plan is executed as if
-/// it had arrived before the change, so that constant changes cannot block all progress.
+/// The maximum time for which plans are discarded because the cluster changed while they were
+/// computed. After that, such a plan is executed as if it had arrived before the change, so that
+/// constant changes cannot block all progress.
 const DISCARD_STALE_MS: u64 = 1_000;
 
-/// The timeout for a scheduler response that never arrives. The I/O layer enforces the scheduler's
-/// actual time limit.
+/// The time after which the controller stops waiting for the scheduler's response. This is only a
+/// fallback for a lost response, because the I/O layer enforces the scheduler's actual time limit.
 const RESPONSE_TIMEOUT_MS: u64 = 120_000;
 
-/// The initial retry delay after a scheduler failure, which may be due to a lack of memory or time.
-/// The delay doubles up to the recheck interval.
+/// The initial retry delay after a scheduler failure. A retry can succeed, because the scheduler
+/// may just have run out of memory or time. The delay doubles up to the recheck interval.
 const RETRY_DELAY_MS: u64 = 15_000;
 
 /// The maximum number of reasons that are logged for one plan.
@@ -31,7 +32,7 @@ const REASONS_MAX: usize = 8;
 pub(in crate::core) enum Urgency {
     /// Plan immediately and stop executing the current plan. Used for recovery.
     Now,
-    /// Plan after a short delay that collects related changes.
+    /// Plan after a short delay, so that related changes are handled in one plan.
     Soon,
     /// Plan after a longer delay, unless another change requires a plan sooner. The current plan
     /// continues until then.
@@ -50,12 +51,12 @@ pub(in crate::core) struct Planning {
     failure: Option<String>,
     /// The number of consecutive scheduler failures.
     failures: u32,
-    /// The actions of the last plan that could not run because of a dependency cycle.
+    /// The actions that could not run in the last plan because of a dependency cycle.
     cycle: Vec<String>,
     /// The time of the next periodic recheck.
     recheck_at: Option<Monotonic>,
-    /// `true` if this node has executed a plan since it took over, or if members already had
-    /// resources at that time.
+    /// `true` if this node has executed a plan since it became the DC, or if members could already
+    /// run resources at that time.
     has_begun: bool,
 }
 
@@ -89,18 +90,20 @@ pub(in crate::core) struct Asked {
     at: Monotonic,
     first: Monotonic,
     pub(in crate::core) reasons: Vec<String>,
-    /// The changes that occurred after the request was sent.
+    /// Descriptions of the cluster changes that occurred after the request was sent to the
+    /// scheduler.
     pub(in crate::core) later_changes: Vec<String>,
-    /// `true` if one of the later changes forbids executing the resulting plan.
+    /// `true` if the cluster has changed since the request in a way that forbids executing the
+    /// resulting plan.
     void: bool,
-    /// The operation results that arrived after the request was sent, with `true` for an expected
-    /// result.
+    /// The operation results that arrived after the request was sent. The value is `true` if the
+    /// result was the expected one.
     pub(in crate::core) early_results: BTreeMap<OperationKey, bool>,
 }
 
 impl Asked {
-    /// Marks the plan as stale if operations that it does not contain ended while it was being
-    /// computed.
+    /// Marks the plan as stale if an operation ended while the plan was being computed, and the
+    /// plan does not contain that operation.
     pub(in crate::core) fn note_unforeseen(&mut self, graph: &TransitionGraph) {
         if self.early_results.is_empty() {
             return;
@@ -111,7 +114,8 @@ impl Asked {
         }
     }
 
-    /// Returns `true` if the resulting plan must be discarded.
+    /// Returns `true` if the plan that answers this request must be discarded, because the cluster
+    /// has changed in the meantime.
     pub(in crate::core) fn is_void(&self, now: Monotonic) -> bool {
         let patient = now.since(self.first) < DISCARD_STALE_MS;
         self.void || (!self.later_changes.is_empty() && patient)
@@ -124,8 +128,8 @@ impl Planning {
         *self = Self { plans: self.plans, transitions: self.transitions, ..Self::default() };
     }
 
-    /// Discards the plan that the scheduler is computing, however long changes have been delaying
-    /// plans.
+    /// Marks the plan that the scheduler is computing to be discarded, even if stale plans have
+    /// already been discarded for longer than `DISCARD_STALE_MS`.
     pub(in crate::core) fn discard_pending_plan(&mut self) {
         if let Request::Asked(asked) = &mut self.request {
             asked.void = true;
@@ -156,8 +160,8 @@ impl Planning {
         }
     }
 
-    /// Schedules a new plan in place of a discarded one, keeping the old reasons and adding the
-    /// later changes.
+    /// Schedules a new plan in place of the discarded plan `asked`. Its reasons are those of the
+    /// discarded plan, plus the changes that occurred while that was computed.
     pub(in crate::core) fn want_again(&mut self, due: Monotonic, asked: Asked) {
         let (first, mut reasons) = (asked.first, asked.reasons);
         asked.later_changes.into_iter().for_each(|reason| add(&mut reasons, reason));
@@ -174,8 +178,8 @@ impl Planning {
         matches!(self.request, Request::Wanted(_))
     }
 
-    /// If a plan is needed but not due yet, returns the time of the first change that needs it and
-    /// the time at which it is due.
+    /// Returns two times if a plan is needed but not due yet: when the first change made the plan
+    /// necessary, and when the plan is due.
     pub(in crate::core) fn postponed(&self, now: Monotonic) -> Option<(Monotonic, Monotonic)> {
         let Request::Wanted(wanted) = &self.request else { return None };
         (wanted.due > now).then_some((wanted.first, wanted.due))
@@ -192,7 +196,8 @@ impl Planning {
         (wanted.due <= now).then(|| wanted.reasons.first().cloned().unwrap_or_default())
     }
 
-    /// Records that the needed plan is being requested from the scheduler, and returns its number.
+    /// Records that a plan is being requested from the scheduler, and returns the plan's number.
+    /// Returns `None` if no plan is waiting to be requested.
     pub(in crate::core) fn ask(&mut self, now: Now, document: Arc<Element>) -> Option<u64> {
         let Request::Wanted(wanted) = &mut self.request else { return None };
         let (first, reasons) = (wanted.first, std::mem::take(&mut wanted.reasons));
@@ -230,9 +235,9 @@ impl Planning {
 
     /// Records an operation result that arrived while the scheduler is computing a plan.
     ///
-    /// If the result follows a change, the plan is discarded. The change would have aborted the
-    /// plan, so the result must not unblock its actions. This cannot repeat forever, because no new
-    /// operation starts in the meantime.
+    /// If the cluster has also changed since the plan was requested, the plan is discarded. That
+    /// change would have aborted the plan, so the result must not unblock its actions. This cannot
+    /// repeat forever, because no new operation starts in the meantime.
     pub(in crate::core) fn note_result(&mut self, key: &OperationKey, as_wanted: bool) {
         if let Request::Asked(asked) = &mut self.request {
             asked.void |= !asked.later_changes.is_empty();
@@ -286,7 +291,7 @@ impl Planning {
         self.transitions
     }
 
-    /// Records whether members had resources before this node took over.
+    /// Records whether members could already run resources before this node became the DC.
     pub(in crate::core) fn note_resources(&mut self, had_resources: bool) {
         self.has_begun = had_resources;
     }
@@ -308,8 +313,8 @@ impl Planning {
 
     /// Returns the next time at which a plan, timeout or recheck is due.
     ///
-    /// `not_before` returns the earliest time for a needed plan, or `None` if other deadlines
-    /// determine that time.
+    /// `not_before` is called if a plan is needed. It returns the earliest time at which the plan
+    /// may be requested, or `None` if other deadlines determine that time.
     pub(in crate::core) fn deadline(
         &self,
         not_before: impl FnOnce() -> Option<Monotonic>,

@@ -1,19 +1,23 @@
-//! The progress of nodes that have returned after a fencing without a reboot.
+//! Tracks the readmission of nodes that were fenced from their storage and have returned without a
+//! reboot.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::NodeId;
 
-/// The stage of each node in quarantine. A new DC starts again from the node's history.
+/// The readmission stage of each node that was fenced from its storage and has returned without a
+/// reboot. A new DC derives the stage again from the node's history.
 #[derive(Clone, Debug, Default)]
 pub(in crate::core) struct Quarantines(BTreeMap<NodeId, Stage>);
 
-/// The quarantine stage of one node.
+/// A stage in the readmission of a node that was fenced from its storage and has returned without a
+/// reboot.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::core) enum Stage {
     /// The node's executor is stopping everything that it knows to be active.
     Stopping,
-    /// Nothing is known to be active. `unknown` holds the resources that the latest plan probes there.
+    /// No resource is known to be active on the node, and probes must confirm that. `unknown` holds
+    /// the resources that the latest plan probes there.
     Probing { unknown: Option<BTreeSet<String>> },
     /// All resources are stopped, and the node is being recorded as active in the replicated log.
     Released,

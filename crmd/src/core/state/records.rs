@@ -1,4 +1,7 @@
-//! The committed and proposed node records, and the known boots of each node.
+//! The controller's copy of the node records, and the known boot IDs of each node.
+//!
+//! A node record is an entry of the replicated log that says whether resources may be running on a
+//! node in one boot.
 
 use std::collections::BTreeMap;
 
@@ -7,10 +10,11 @@ use model::{BootId, Monotonic, NodeId, View};
 use crate::core::entry::{NodeRecord, RecordState};
 use crate::core::interface::RETRY_MS;
 
-/// The maximum number of boots remembered per node.
+/// The maximum number of boot IDs remembered per node.
 const BOOTS_MAX: usize = 16;
 
-/// The node records and the known boots of each node.
+/// The entries of the replicated log that say whether resources may be running on each node, and
+/// the known boot IDs of each node.
 #[derive(Clone, Debug, Default)]
 pub(in crate::core) struct Records {
     committed: BTreeMap<NodeId, NodeRecord>,
@@ -22,7 +26,8 @@ pub(in crate::core) struct Records {
 }
 
 impl Records {
-    /// Replaces the committed records and returns the previous ones.
+    /// Replaces the node states that are committed to the replicated log, and returns the previous
+    /// ones.
     pub(in crate::core) fn replace(
         &mut self,
         committed: BTreeMap<NodeId, NodeRecord>,
@@ -34,8 +39,9 @@ impl Records {
         old
     }
 
-    /// Remembers the boots of all members and committed records. A record may be written after its
-    /// boot has ended.
+    /// Remembers the boot IDs of all members and of all committed records. A member's current boot
+    /// counts as its latest, because a record may be committed after the boot that it names has
+    /// ended.
     pub(in crate::core) fn note_boots(&mut self, view: &View) {
         for record in self.committed.values() {
             let known = self.boots.entry(record.node).or_default();
@@ -57,23 +63,24 @@ impl Records {
         self.boots.get(&node)?.last().copied()
     }
 
-    /// Returns the committed record of a node.
+    /// Returns a node's state as committed to the replicated log.
     pub(in crate::core) fn get(&self, node: NodeId) -> Option<&NodeRecord> {
         self.committed.get(&node)
     }
 
-    /// Returns all committed records.
+    /// Returns the states of all nodes as committed to the replicated log.
     pub(in crate::core) fn all(&self) -> impl Iterator<Item = &NodeRecord> {
         self.committed.values()
     }
 
-    /// Returns a node's record that is proposed but not yet committed.
+    /// Returns the state of a node that has been proposed to the replicated log but is not
+    /// committed yet.
     pub(in crate::core) fn proposed(&self, node: NodeId) -> Option<&NodeRecord> {
         self.proposed.get(&node).map(|(record, _)| record)
     }
 
-    /// Marks a record as proposed. Returns `false` if it equals the node's latest proposed or
-    /// committed record.
+    /// Notes that `record` is being proposed to the replicated log. Returns `false` if it equals
+    /// the node's latest proposed or committed record.
     pub(in crate::core) fn propose(&mut self, now: Monotonic, record: &NodeRecord) -> bool {
         let latest = self.proposed(record.node).or_else(|| self.get(record.node));
         let is_new = latest != Some(record);
@@ -83,12 +90,14 @@ impl Records {
         is_new
     }
 
-    /// Drops all proposed records. Call this when they can no longer be committed.
+    /// Forgets all uncommitted proposals to the replicated log. Call this when they can no longer
+    /// be committed.
     pub(in crate::core) fn forget_proposed(&mut self) {
         self.proposed.clear();
     }
 
-    /// Returns the proposed records that are due for a retry, and restarts their timers.
+    /// Returns the uncommitted records that must be proposed to the replicated log again, and
+    /// restarts their retry timers.
     pub(in crate::core) fn take_due(&mut self, now: Monotonic) -> Vec<NodeRecord> {
         let due = self.proposed.values_mut().filter(|(_, at)| now >= *at + RETRY_MS);
         due.map(|(record, at)| {
@@ -98,19 +107,21 @@ impl Records {
         .collect()
     }
 
-    /// Returns the time of the next retry of a proposal.
+    /// Returns the next time at which an uncommitted record must be proposed to the replicated log
+    /// again.
     pub(in crate::core) fn deadline(&self) -> Option<Monotonic> {
         self.proposed.values().map(|(_, at)| *at + RETRY_MS).min()
     }
 
-    /// Returns `true` if resources may be started on a node in this boot. This requires a committed
-    /// `Active` record and no pending proposal for the node.
+    /// Returns `true` if resources may be started on a node in this boot. The replicated log must
+    /// have committed the boot as `Active`, and no other record for the node may be pending.
     pub(in crate::core) fn may_start(&self, node: NodeId, boot: BootId) -> bool {
         let is_active = |r: &NodeRecord| r.state == RecordState::Active && r.boot == boot;
         self.get(node).is_some_and(is_active) && self.proposed(node).is_none()
     }
 
-    /// Returns `true` if a `Clean` record is proposed but not yet committed.
+    /// Returns `true` if the clean shutdown of any node has been proposed to the replicated log but
+    /// is not committed yet.
     pub(in crate::core) fn has_proposed_clean(&self) -> bool {
         self.proposed.values().any(|(record, _)| record.state == RecordState::Clean)
     }

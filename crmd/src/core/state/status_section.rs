@@ -14,7 +14,7 @@ use crate::core::status::{self, StatusChange, StatusUpdate};
 pub(in crate::core) struct StatusSection {
     element: Arc<Element>,
     sequence: u64,
-    /// The time of the pending request for a full snapshot.
+    /// The time at which a full snapshot was requested, or `None` if no request is pending.
     snapshot_requested_at: Option<Monotonic>,
     pending: PendingOperations,
 }
@@ -72,9 +72,10 @@ impl StatusSection {
         self.snapshot()
     }
 
-    /// Starts a unique range of sequence numbers.
+    /// Starts a new, unique range of sequence numbers for status updates when this node becomes the
+    /// DC.
     ///
-    /// Otherwise, a member that missed a new DC's first update, or was itself in charge in the
+    /// Otherwise, a member that missed the new DC's first update, or was itself the DC in the
     /// meantime, could mistake an update for the next one in its own sequence.
     pub(in crate::core) fn begin_sequence(&mut self, now: Now, me: NodeId) {
         let time = u64::try_from(now.wall.0).unwrap_or(0);
@@ -108,7 +109,8 @@ impl StatusSection {
         is_due
     }
 
-    /// Cancels the snapshot request, because this node now owns the status section.
+    /// Stops asking the DC for a full copy of the status section, because this node now writes the
+    /// section itself.
     pub(in crate::core) fn cancel_snapshot_request(&mut self) {
         self.snapshot_requested_at = None;
     }

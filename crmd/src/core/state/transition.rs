@@ -21,8 +21,9 @@ pub(in crate::core) struct Transition {
     pub(in crate::core) planned: BTreeSet<OperationKey>,
     /// The reason for making another plan after this one has finished.
     pub(in crate::core) follow_up: Option<String>,
-    /// The stops and demotions of earlier plans that this plan does not contain. The scheduler
-    /// considers their resources active, so it may have planned to start dependent resources.
+    /// The stop and demote operations that are still running from earlier plans and are not part of
+    /// this plan. The scheduler considers their resources active, so it may have planned to start
+    /// dependent resources.
     pub(in crate::core) unplanned_stops: Vec<OperationKey>,
 }
 
@@ -46,9 +47,9 @@ impl Transition {
         Self { plan, number, runner, early_results, planned, follow_up: None, unplanned_stops }
     }
 
-    /// Stores the result of an operation from an earlier plan for the matching action of this plan,
-    /// which has not started yet. Returns `false` if there is no such action or the transition was
-    /// aborted.
+    /// Stores the result of an operation that an earlier plan started, so that the matching action
+    /// of this plan can use it. That action has not started yet. Returns `false` if this plan has
+    /// no such action or the transition was aborted.
     pub(in crate::core) fn take_result(&mut self, key: &OperationKey, as_wanted: bool) -> bool {
         let awaited = self.runner.aborted().is_none() && self.planned.contains(key);
         if awaited {

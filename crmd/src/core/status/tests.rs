@@ -75,7 +75,7 @@ fn a_lost_node_was_expected_to_stay_and_one_that_left_was_not() {
 
 #[test]
 fn the_executor_history_replaces_the_stored_one_but_keeps_the_last_failure() {
-    let told = |records| StatusChange::History {
+    let history = |records| StatusChange::History {
         node: NodeId(1),
         boot: BootId(7),
         executor: ExecutorId(8),
@@ -83,8 +83,8 @@ fn the_executor_history_replaces_the_stored_one_but_keeps_the_last_failure() {
     };
     let mut changes = vec![
         member(1, "ser1"),
-        told(vec![record("web", "monitor", 10_000, 7, 2), record("web", "start", 0, 0, 1)]),
-        told(vec![record("web", "start", 0, 0, 4), record("db", "start", 0, 0, 5)]),
+        history(vec![record("web", "monitor", 10_000, 7, 2), record("web", "start", 0, 0, 1)]),
+        history(vec![record("web", "start", 0, 0, 4), record("db", "start", 0, 0, 5)]),
     ];
     let status = after(&changes);
     assert!(status.find_id("web_last_failure_0").is_some());

@@ -72,7 +72,8 @@ fn an_unfencing_result_does_not_count_as_a_fencing() {
     let (node, boot) = (NodeId(2), BootId(2));
     world.handle(Event::Unfenced { node, boot });
     assert_eq!(world.sent(), [""; 0], "it may run resources");
-    // The fencing request cancels the unfencing and remains pending itself.
+    // A fencing was requested while the node was being unfenced. The unfencing now fails, and the
+    // fencing must remain pending.
     let reason = "it is being fenced".to_owned();
     world.handle(Event::FencingFailed { node, boot, ends_boot: false, reason });
     let waiting = world.controller.waiting(world.clock());
@@ -170,7 +171,8 @@ fn a_record_newer_than_the_view_does_not_count_as_a_reboot() {
     let (node, boot) = (NodeId(2), BootId(22));
     world.records.insert(node, NodeRecord::new(node, boot, RecordState::Active));
     world.handle(Event::NodeRecords(world.records.clone()));
-    // Node 2 has rebooted, but this node has not seen the new boot yet.
+    // Make this node the DC while node 2 does not answer. Node 2 has rebooted, but this node has
+    // not seen its new boot ID yet.
     world.histories.remove(&node);
     world.lead(2);
     let actions = [cluster_event(1, "stonith", 2), operation(2, "start", 1, 0, &[1])];
@@ -184,7 +186,8 @@ fn a_record_newer_than_the_view_does_not_count_as_a_reboot() {
 fn a_late_confirmation_proves_nothing_of_a_later_boot() {
     let mut world = fencing();
     assert_eq!(fence_requests(&world), [BootId(2)]);
-    // The confirmation is still in transit when the node rejoins and may run resources again.
+    // Let the node reboot and rejoin before the confirmation of its fencing arrives. It may then
+    // run resources again.
     world.boots.insert(NodeId(2), BootId(22));
     world.set_view(&[1, 2, 3], true);
     world.advance(10);
@@ -236,8 +239,8 @@ fn a_node_that_goes_down_while_it_is_fenced_is_not_fenced_twice() {
     world.set_view(&[1, 3], true);
     world.advance(10);
     assert_eq!(fence_requests(&world), [BootId(2)], "the one under way will do");
-    // A pending request for an earlier boot proves nothing about this boot, so a new request is
-    // needed.
+    // Reboot the node while its fencing is pending. That fencing proves nothing about the new boot,
+    // so a new request is needed.
     world.boots.insert(NodeId(2), BootId(22));
     world.set_view(&[1, 2, 3], true);
     world.graphs.push_back(fence);
@@ -290,7 +293,8 @@ fn an_unresponsive_member_cannot_leave_before_its_resources_stop() {
     world.handle(Event::LeaveAsked { node: NodeId(3) });
     world.advance(600);
     assert!(world.attribute(3, "shutdown").is_some());
-    // The node could respond while the scheduler is running, and the plan would then be executed.
+    // The plan must not let the unresponsive node shut down. The node could respond while the
+    // scheduler is running, and the plan would then be executed.
     let leaves = |world: &World| planned(world).iter().any(|action| action.contains("shut down"));
     assert!(!leaves(&world), "{:?}", planned(&world));
     world.histories.insert(NodeId(3), history);

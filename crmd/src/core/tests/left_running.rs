@@ -27,7 +27,8 @@ fn leave(world: &mut World) {
     world.set_view(&[1, 2], true);
 }
 
-/// Returns a cluster whose maintenance mode has ended after `ser3` left with the given history.
+/// Returns a cluster in which `ser3` left during maintenance mode, and maintenance mode has since
+/// ended. `history` is the operation history of `ser3`.
 fn after_maintenance(resources: &str, fencing: bool, history: OpRecord) -> World {
     let mut world = World::new();
     configure(&mut world, resources, fencing, true);
@@ -124,7 +125,8 @@ fn no_instance_is_promoted_while_one_was_left_promoted() {
         r#"<clone id="all"><meta_attributes id="m"><nvpair id="p" name="promotable" value="true"/>
         </meta_attributes>{WEB}</clone>"#
     );
-    // A failed probe does not reveal the role.
+    // A failed probe does not reveal the role of the instance that was left running, so no other
+    // instance may be promoted.
     for (action, rc, promotes) in [("promote", 0, false), ("start", 0, true), ("monitor", 1, false)]
     {
         let mut world = after_maintenance(&clone, true, record("web", action, 0, rc, 1));

@@ -192,7 +192,8 @@ fn a_late_message_from_a_fenced_node_does_not_override_its_fenced_record() {
 #[test]
 fn the_most_recent_watchdog_announcement_of_a_node_counts() {
     let mut world = World::formed();
-    // A reinstalled host restarts the incarnation counter of its node daemon.
+    // Report a daemon start counter of 9 and then of 1, as after a reinstallation of the host. The
+    // later report must count although its counter is lower.
     for life in [9, 1] {
         let watchdog =
             Watchdog { life: Incarnation(life), watchdog_ms: 5_000, ends_after_ms: 8_000 };
@@ -262,7 +263,7 @@ fn an_added_or_removed_node_has_a_node_state_while_it_is_configured() {
     world.handle(config(&named));
     assert!(!is_known(&world));
 
-    // The node id is added again while its old record still exists.
+    // Add node 4 again while the replicated log still has its old record.
     world.handle(list(&[1, 2, 3, 4]));
     assert_eq!(world.node_state(4), down());
 }
@@ -557,7 +558,7 @@ fn nothing_starts_on_a_node_while_its_clean_record_is_uncommitted() {
     });
     let clean = on_its_way.expect("a record is proposed");
     assert_eq!(clean.state, RecordState::Clean);
-    // The node cancels its shutdown before the record is committed.
+    // The node cancels its shutdown before the replicated log has committed that shutdown.
     world.graphs.push_back(graph(&operation(1, "start", 2, 0, &[])));
     world.handle(Event::LeaveWithdrawn { node: NodeId(2) });
     world.advance(100);
@@ -599,7 +600,8 @@ fn a_stopping_duplicate_on_a_returning_node_does_not_stop_the_active_copy() {
     assert_eq!(planned(&world), ["probe web on ser1"]);
     let entry = |world: &World| world.entry("web_last_0").and_then(|e| e.get("call-id")).is_some();
     assert!(entry(&world), "only the scheduler sees it so");
-    // The stop fails, so the resource may still be active and the scheduler must see that.
+    // The stop on node 3 fails, so the resource may still be active there and the scheduler must
+    // see that.
     world.report(3, record("web", "stop", 0, 1, 5));
     world.advance(600);
     let (_, document) = world.plan_requests.last().unwrap();

@@ -175,7 +175,8 @@ fn a_pending_start_does_not_satisfy_the_start_of_a_later_restart() {
     world.handle(Event::Replan { reason: "first".into() });
     world.advance(10);
     let start = world.one();
-    // The resource was added to a group after a stopped resource, so it must restart.
+    // Plan a restart, as the scheduler would if the resource had been added to a group behind a
+    // stopped resource.
     let restart = [
         operation(7, "stop", 2, 0, &[]),
         operation(8, "start", 2, 0, &[7]),
@@ -426,9 +427,9 @@ fn the_journal_lists_state_changing_actions_first() {
     world.graphs.push_back(graph(&parts.concat()));
     world.handle(Event::Replan { reason: "test".into() });
     world.advance(10);
-    let told = "stop web on ser1, start web on ser2, probe web on ser3, monitor web on ser2";
+    let expected = "stop web on ser1, start web on ser2, probe web on ser3, monitor web on ser2";
     let plan = world.journal().into_iter().find(|line| line.starts_with("plan "));
-    assert!(plan.as_ref().is_some_and(|line| line.ends_with(told)), "{plan:?}");
+    assert!(plan.as_ref().is_some_and(|line| line.ends_with(expected)), "{plan:?}");
 }
 
 #[test]
@@ -539,8 +540,8 @@ fn without_quorum_no_stop_waits_for_a_resource_on_a_lost_node() {
     }
 }
 
-/// Returns `true` if, without quorum or fencing, the scheduler's input omits the resources of a
-/// lost node.
+/// Returns `true` if the scheduler's input omits the resources of a lost node when the cluster has
+/// neither quorum nor fencing. `policy` is the `no-quorum-policy`.
 fn hides_lost_resource(policy: &str) -> bool {
     let mut world = World::formed();
     let mut config = cib::Element::clone(world.controller.config.document().unwrap());
@@ -642,7 +643,8 @@ fn a_monitor_that_is_cancelled_after_its_plan_leads_to_another_plan() {
 #[test]
 fn nothing_starts_during_a_stop_that_the_plan_does_not_contain() {
     let mut world = World::formed();
-    // The resource is re-enabled while it is stopping, so the second plan considers it active.
+    // Simulate a resource that is re-enabled while it is stopping. The second plan considers it
+    // active and starts a dependent resource.
     let dependent = operation(1, "start", 2, 0, &[]).replace("web", "dependent");
     let mut plan = |synapses: &str| {
         world.graphs.push_back(graph(synapses));

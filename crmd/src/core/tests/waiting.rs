@@ -156,7 +156,8 @@ fn a_resource_that_keeps_failing_is_recovered_once_per_second() {
     assert_eq!(world.plan_requests.len(), asked);
     world.advance(100);
     assert_eq!(world.plan_requests.len(), asked + 1);
-    // The delay does not apply to other changes.
+    // The delay after a repeated resource failure does not apply to other changes, such as an
+    // attribute change.
     world.ends(&monitor, 7);
     an_attribute_changes(&mut world, "x");
     assert_eq!(world.plan_requests.len(), asked + 2);
@@ -171,11 +172,11 @@ fn a_node_other_than_the_dc_also_reports_slow_operations() {
     world.handle(Event::StepDown);
     let following = world.controller.waiting(world.clock());
     for list in [deciding, following] {
-        let told = list.iter().any(|what| match what {
+        let is_reported = list.iter().any(|what| match what {
             Waiting::Operation { node, action, .. } => node.as_str() == "ser2" && action == "start",
             _ => false,
         });
-        assert!(told, "{list:?}");
+        assert!(is_reported, "{list:?}");
     }
 }
 

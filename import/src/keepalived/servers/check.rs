@@ -133,7 +133,7 @@ fn url(block: &Entry, scheme: &str, site: Option<&str>, plan: &mut Plan) -> Chec
     check
 }
 
-/// Formats a page followed by its own options.
+/// Formats one page of an HTTP check followed by its options, as in `http:/a status=200`.
 fn with_options(page: &Check) -> String {
     let options = page.options.iter().map(|(name, value)| format!(" {name}={}", quote(value)));
     page.what.clone() + &options.collect::<String>()
@@ -149,7 +149,8 @@ fn command(path: &Entry, user: Option<&str>, plan: &mut Plan) -> String {
         plan.remark(RemarkKind::Corrected, &path.place, text);
         line.extend(arguments.iter().map(|word| format!(" {}", quote(word))));
     }
-    // Escape `%`, because the director would expand these placeholders.
+    // Escape `%` if the command contains `%h`, `%p` or `%%`, which Systole's load balancer would
+    // expand as placeholders.
     if ["%h", "%p", "%%"].iter().any(|placeholder| line.contains(placeholder)) {
         line = line.replace('%', "%%");
     }

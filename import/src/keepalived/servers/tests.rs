@@ -2,8 +2,8 @@
 
 use crate::{Facts, Source, Step, import};
 
-/// Imports a virtual server with this content. Returns the arguments of `pcs director create`, and
-/// the remarks.
+/// Imports a keepalived `virtual_server` block with this content. Returns the arguments of the
+/// resulting `pcs director create` command, and the import's messages to the user.
 fn director(content: &str) -> (Vec<String>, String) {
     let text = format!(
         "global_defs {{\nscript_user nobody\n}}\nvirtual_server 10.0.0.100 80 {{\nprotocol TCP\n{content}\n}}\n"

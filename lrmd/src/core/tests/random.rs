@@ -92,7 +92,8 @@ fn random_events_never_run_an_operation_twice_or_lose_a_result() {
                 }
             }
             world.event(Event::Tick);
-            // An abandoned process releases its resource without an exit event.
+            // Forget processes that the executor has abandoned as unkillable, because they produce
+            // no exit event.
             let executor = &world.executor;
             watcher.alive.retain(|token, _| executor.running.contains_key(token));
             let effects = std::mem::take(&mut world.out);

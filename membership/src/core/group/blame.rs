@@ -1,15 +1,15 @@
-//! Decides which node leaves the view when two members lose contact with each other.
+//! Decides which node leaves the membership when two members lose contact with each other.
 //!
-//! A bad cable or a pause affects all contacts of one node, but their tokens expire at different
-//! times. In between, the fault looks like a break between two nodes, and either node could be
-//! excluded. Late heartbeats show which node is faulty:
+//! A bad cable or a pause affects all contacts of one node, but their token timeouts expire at
+//! different times. In between, the fault looks like a break between two nodes, and either node
+//! could be excluded. Late heartbeats show which node is faulty:
 //!
 //! - A node that has recently missed heartbeats from most members is *isolated*. It does not
 //!   declare a member lost while another member still receives that member's heartbeats.
 //! - Every other node sides with the member whose heartbeats it has received on time.
 //!
-//! An isolated node leaves the view by itself after a second token. None of this helps in a
-//! two-node cluster, which has no third node as a witness.
+//! An isolated node leaves the membership by itself after a second token timeout. None of this
+//! helps in a two-node cluster, which has no third node as a witness.
 
 use std::collections::BTreeMap;
 
@@ -20,8 +20,9 @@ use super::super::event::Effect;
 use super::super::peer::Contact;
 use super::Group;
 
-/// The delay between two isolated nodes leaving the view, in heartbeat intervals. If both left at
-/// once, the remaining members could lose quorum.
+/// The delay, in heartbeat intervals, between the departures of two nodes that each leave the
+/// membership because they miss most members' heartbeats. If both left at once, the remaining
+/// members could lose quorum.
 const STAGGER_BEATS: u64 = 3;
 
 /// The members whose heartbeats were recently overdue, each with the last time this happened.
@@ -31,8 +32,9 @@ pub(super) struct Suspects {
 }
 
 impl Suspects {
-    /// Returns `true` if `other` was recently overdue, and `one` has been on time since at least
-    /// one token timeout before that.
+    /// Returns `true` if the heartbeats of `one` are more reliable than those of `other`. This is
+    /// the case if `other` was recently overdue, and `one` was either not overdue or last overdue
+    /// at least one token timeout earlier.
     pub(super) fn is_steadier(&self, one: NodeId, other: NodeId) -> bool {
         let Some(other_at) = self.missed_at.get(&other) else { return false };
         self.missed_at.get(&one).is_none_or(|at| other_at.since(*at) >= self.token_ms)
@@ -40,7 +42,7 @@ impl Suspects {
 }
 
 impl Group {
-    /// Returns the other members of the view that are in contact.
+    /// Returns the other members that this node currently receives heartbeats from.
     fn member_contacts(&self) -> impl Iterator<Item = (NodeId, &Contact)> {
         let members = self.installed.iter().flat_map(|installed| &installed.stamp.members);
         members.filter_map(|node| Some((*node, self.peers.get(node)?.contact.as_ref()?)))
@@ -61,10 +63,11 @@ impl Group {
             && 2 * (steady.count() + 1) <= members
     }
 
-    /// Returns the peers whose token has expired and that this node may declare lost now.
+    /// Returns the peers whose token timeout has expired and that this node may declare lost now.
     ///
-    /// An isolated node waits one more token timeout for a member that is still in contact with
-    /// another member. After that, the isolated node leaves the view itself.
+    /// If this node misses the heartbeats of most members, the fault may be local. It then waits
+    /// one more token timeout for a peer that another member still hears. After that, this node
+    /// leaves the membership itself.
     pub(super) fn take_expired(&mut self, now: Monotonic) -> Vec<NodeId> {
         let token_ms = self.conf.token_ms;
         let deadlines = self
@@ -87,8 +90,8 @@ impl Group {
         expired.into_iter().map(|(node, _)| node).collect()
     }
 
-    /// Returns the extra delay before this node leaves the view when isolated. The member with the
-    /// highest node ID leaves first.
+    /// Returns the extra delay before this node leaves the membership because it misses most
+    /// members' heartbeats. If several nodes do so, the one with the highest ID leaves first.
     fn stagger_ms(&self) -> u64 {
         let ahead = self.member_contacts().filter(|(node, _)| *node > self.me.node).count();
         ahead as u64 * STAGGER_BEATS * heartbeat_interval_ms(self.conf.token_ms)
@@ -106,7 +109,7 @@ impl Group {
     }
 
     /// Returns the members whose heartbeats were recently overdue. The result is empty if this node
-    /// is isolated, because the fault may be local.
+    /// misses the heartbeats of most members, because the fault may then be local.
     pub(super) fn suspects(&self, now: Monotonic) -> Suspects {
         let token_ms = self.conf.token_ms;
         let abstains = !Safeguard::IsolatedNodeAbstains.is_enabled() || self.is_isolated(now);
@@ -116,10 +119,11 @@ impl Group {
         Suspects { missed_at: missed.collect(), token_ms }
     }
 
-    /// Excludes each suspect that a more reliable member has lost contact with.
+    /// Excludes each member whose heartbeats were recently overdue and that a more reliable member
+    /// has lost contact with.
     ///
-    /// This makes the set without the suspect larger than the set without the reliable member, so
-    /// all members choose it, whatever version they run.
+    /// The best candidate membership is then the one that keeps the reliable member, so all members
+    /// choose it, whatever version they run.
     pub(super) fn bar_lost_suspects(&mut self, now: Monotonic) {
         let suspects = self.suspects(now);
         let is_lost_by_another = |suspect: &NodeId| {
@@ -143,11 +147,12 @@ impl Group {
         }
     }
 
-    /// Emits `Effect::Listen` if the next view lacks members because they have dropped this node.
+    /// Emits `Effect::Listen` if members are missing from the next view because they have dropped
+    /// this node.
     ///
-    /// This node still receives their heartbeats, so it was itself absent. Its clock may not show
-    /// that, because a hypervisor can pause the clock along with the machine. If the network works,
-    /// the members return within a few heartbeats.
+    /// This node still receives their heartbeats, so it must have been the one that was
+    /// unreachable. Its clock may show no gap, because a hypervisor can pause the clock along with
+    /// the machine. If the network works, the members return within a few heartbeats.
     pub(super) fn listen_if_given_up(
         &self,
         now: Monotonic,
@@ -166,9 +171,11 @@ impl Group {
         let listen_ms = if 2 * next.len() <= view.members.len() {
             Some(overdue_ms).filter(|_| count > 0)
         } else {
-            // One broken link removes only one member. A second missing member was dropped in a
-            // race between two proposals and will return soon. That takes one more token timeout if
-            // the other proposal's DC has meanwhile fenced a member of this view.
+            // This node keeps a majority. Delay fencing only if more than one node that it still
+            // hears is missing, because one broken link removes only one member. The second one was
+            // dropped in a race between two proposed memberships and will return soon. Its return
+            // takes one more token timeout if the DC of the competing membership has meanwhile
+            // fenced a member of this one.
             Some(2 * self.conf.token_ms).filter(|_| count > 1)
         };
         if let Some(ms) = listen_ms.filter(|_| Safeguard::PausedNodeListens.is_enabled()) {

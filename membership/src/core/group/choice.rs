@@ -1,4 +1,4 @@
-//! Chooses the set of nodes that this node proposes as the next view.
+//! Chooses the set of nodes that this node proposes as the next membership.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,11 +9,11 @@ use super::super::peer::Contact;
 use super::Group;
 
 impl Group {
-    /// Returns the number and digest of a peer's current view.
+    /// Returns the number and digest of a peer's current view (membership).
     ///
-    /// Two transient states count as being in this node's view. A peer that has proposed this view
-    /// is about to install it. A peer that has already installed this node's proposal is only one
-    /// step ahead, and must not rank lower for that.
+    /// This node's own view is returned in two transient cases: the peer has proposed that view and
+    /// is about to adopt it, or the peer has already adopted the view that this node proposes. In
+    /// the second case the peer is only one step ahead, and must not rank lower for that.
     fn view_of(&self, contact: &Contact) -> Option<(u64, u64)> {
         let theirs = contact.last.installed.as_ref().map(|view| (view.number, view.digest));
         let wanted = (contact.last.proposal.number, contact.last.proposal.digest);
@@ -46,8 +46,8 @@ impl Group {
             one.last.is_mutual_with(two) || (one.is_presumed(now) && in_view(&two))
         };
         let suspects = self.suspects(now);
-        // Suspect the node that was reported lost, unless this node has missed heartbeats only from
-        // the accuser.
+        // When `accuser` reports that it has lost `accused`, suspect `accused`, unless this node
+        // has itself missed heartbeats only from `accuser`.
         let in_doubt = |accused: NodeId, accuser: NodeId| {
             if suspects.is_steadier(accused, accuser) { accuser } else { accused }
         };
@@ -61,8 +61,9 @@ impl Group {
                 all.views.insert(*node, view);
             }
             for (other, theirs) in taken.range(..node) {
-                // Count accusations only between members of the same view. Otherwise this node
-                // could rank the sets differently from its peers, and no view would form.
+                // Count a one-sided loss of contact only between nodes of the same membership.
+                // Otherwise this node could rank the candidate memberships differently from its
+                // peers, and they would never agree.
                 let are_together = in_view(node)
                     && in_view(other)
                     && self.view_of(contact) == self.view_of(theirs);

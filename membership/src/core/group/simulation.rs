@@ -148,7 +148,8 @@ impl Net {
         self.hosts[&id].group.view().unwrap().clone()
     }
 
-    /// Drains the effects recorded for a host, which exclude sends.
+    /// Removes and returns the effects recorded for a host. Effects that send a packet are not
+    /// recorded.
     pub(super) fn take_effects(&mut self, id: u32) -> Vec<(Monotonic, Effect)> {
         std::mem::take(&mut self.host(id).effects)
     }
@@ -181,7 +182,8 @@ impl Net {
         }
     }
 
-    /// Delivers new `AnswerUnlisted` effects to the last sender, as the heartbeat thread does.
+    /// Delivers the `AnswerUnlisted` replies that host `from` has just emitted to host `to`, as the
+    /// real heartbeat thread does. The first `effects` recorded effects are skipped.
     fn deliver_unlisted_replies(&mut self, from: u32, to: u32, effects: usize) {
         let fresh = self.host(from).effects.split_off(effects);
         for (at, effect) in fresh {
@@ -256,8 +258,8 @@ impl Net {
     }
 }
 
-/// Checks the invariants of all nodes: a view's number and digest identify one member set, each
-/// view contains its own node, and `check_steps` passes.
+/// Checks the invariants of all nodes: the number and digest of a membership identify one set of
+/// members, each node is in its own membership, and `check_steps` passes.
 fn check_history(net: &Net, trace: &str) {
     let mut sets: BTreeMap<(u64, u64), Vec<NodeId>> = BTreeMap::new();
     for (id, host) in &net.hosts {
@@ -304,7 +306,8 @@ fn check_steps(id: u32, effects: &[(Monotonic, Effect)], trace: &str) {
     }
 }
 
-/// Checks that no two disjoint, fully agreed views have quorum at the same time.
+/// Checks that two disjoint memberships, each agreed by all its members, never have quorum at the
+/// same time.
 fn check_one_quorum(net: &Net, trace: &str) {
     let quorate: Vec<(u32, Vec<u32>)> = net
         .hosts
@@ -357,7 +360,7 @@ fn random_run(seed: u64, nodes: u32) {
             net.host(id).effects.drain(..last.unwrap_or(0));
         }
     }
-    // The views must converge even if some cuts are permanent.
+    // Check that the memberships converge even if some network cuts are permanent.
     net.loss_percent = 0;
     for id in 1..=nodes {
         if !net.hosts[&id].up {

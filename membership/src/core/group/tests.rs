@@ -114,11 +114,11 @@ fn a_node_daemon_that_is_back_within_the_token_is_the_same_member() {
     net.run(3_000);
     for id in [1, 3] {
         let seen = net.take_effects(id);
-        let told = seen.iter().any(|(_, effect)| {
+        let reported = seen.iter().any(|(_, effect)| {
             *effect
                 == Effect::MemberRestarted { node: NodeId(2), incarnation: model::Incarnation(2) }
         });
-        assert!(told, "{seen:?}");
+        assert!(reported, "{seen:?}");
         for (_, effect) in &seen {
             match effect {
                 Effect::View(view) => assert_eq!(view.members.len(), 3, "{seen:?}"),
@@ -256,9 +256,9 @@ fn the_node_between_two_that_do_not_hear_each_other_keeps_the_view_it_was_in() {
     assert_eq!(net.view(2), [2, 3], "low numbers do not break a view");
     assert_eq!(net.view(1), [1]);
     let warned = net.take_effects(1);
-    let told =
+    let reported =
         warned.iter().any(|(_, e)| matches!(e, Effect::Warning(Warning::NotAllConnected { .. })));
-    assert!(told, "{warned:?}");
+    assert!(reported, "{warned:?}");
 }
 
 #[test]
@@ -296,8 +296,8 @@ fn a_paused_node_suspects_no_peer_and_learns_of_its_eviction() {
         .collect();
 
     assert_eq!(sizes, [1, 3], "it must know that the others went on without it");
-    let told = seen.iter().any(|(_, e)| matches!(e, Effect::Warning(Warning::OwnPause { .. })));
-    assert!(told);
+    let reported = seen.iter().any(|(_, e)| matches!(e, Effect::Warning(Warning::OwnPause { .. })));
+    assert!(reported);
     assert_eq!(net.view(2), [1, 2, 3]);
 }
 
@@ -406,7 +406,7 @@ fn a_pair_waits_for_both_once_and_then_each_goes_on_alone() {
     assert!(!net.full_view(1).quorate);
     assert_eq!(net.host(1).group.quorum().waiting_for, [NodeId(2)]);
     net.take_effects(1);
-    // Lift `wait_for_all` externally.
+    // Lift `wait_for_all`, as an operator would.
     net.handle_event(1, Event::WaitForAllSatisfied);
     let views = net.views_seen(1);
     let [(_, view)] = &views[..] else { panic!("{views:?}") };
@@ -517,18 +517,19 @@ fn a_node_that_was_removed_while_it_was_away_learns_it_and_serves_nothing() {
     assert!(net.full_view(1).quorate);
     assert!(!net.full_view(2).quorate);
     assert!(net.host(2).group.quorum().removed);
-    let told = net
+    let reported = net
         .take_effects(2)
         .into_iter()
         .any(|(_, effect)| effect == Effect::Warning(Warning::Removed { by: "n1".to_owned() }));
-    assert!(told);
-    // Node 1 lists node 2 again. Node 2 must regain quorum without reloading its own file.
+    assert!(reported);
+    // Add node 2 back to node 1's corosync.conf. Node 2 must regain quorum without reloading its
+    // own file.
     let mut conf = net.conf.clone();
     (conf.version, conf.digest) = (3, 3);
     net.handle_event(1, Event::ConfChanged(Box::new(conf)));
     net.run(3_000);
     assert!(net.full_view(2).quorate && !net.host(2).group.quorum().removed);
-    // An older corosync.conf on a peer must not count as a removal.
+    // Check that node 2 keeps quorum if only a peer's older corosync.conf omits it.
     let mut net = two();
     let mut conf = net.conf.clone();
     conf.nodes.remove(&NodeId(2));
@@ -601,7 +602,7 @@ fn a_peer_that_cannot_hear_this_node_is_reported_with_the_cause() {
 
 #[test]
 fn a_key_mismatch_is_blamed_on_the_node_with_the_minority_key() {
-    let told = |net: &mut Net, id: u32, from: u32| {
+    let reported = |net: &mut Net, id: u32, from: u32| {
         let (address, why) = (format!("10.0.0.{from}"), Unreadable::WrongKey);
         net.handle_event(id, Event::Unreadable { address, claims: Some(NodeId(from)), why });
         let seen = net.take_effects(id).into_iter();
@@ -616,15 +617,15 @@ fn a_key_mismatch_is_blamed_on_the_node_with_the_minority_key() {
     for other in [1, 2] {
         net.cut_both(other, 3);
     }
-    assert_eq!((told(&mut net, 3, 1), told(&mut net, 3, 2)), (vec![], vec![]), "too early");
+    assert_eq!((reported(&mut net, 3, 1), reported(&mut net, 3, 2)), (vec![], vec![]), "too early");
     net.run(1_500);
-    assert_eq!(told(&mut net, 1, 3), [FaultySide::Remote]);
-    assert_eq!(told(&mut net, 3, 1), [FaultySide::Local]);
+    assert_eq!(reported(&mut net, 1, 3), [FaultySide::Remote]);
+    assert_eq!(reported(&mut net, 3, 1), [FaultySide::Local]);
     let mut pair = Net::new(2, 1, VoteRules::default(), 3);
     pair.cut_both(1, 2);
     pair.start_all();
     pair.run(1_500);
-    assert_eq!(told(&mut pair, 1, 2), [FaultySide::Unknown]);
+    assert_eq!(reported(&mut pair, 1, 2), [FaultySide::Unknown]);
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Collects the members' votes and computes the quorum of the current view.
+//! Collects the members' votes and computes the quorum of the current membership.
 
 use model::group::Quorum;
 use std::collections::BTreeMap;
@@ -45,8 +45,8 @@ impl Group {
         let Some(stamp) = self.installed.as_ref().map(|i| i.stamp.clone()) else { return };
         let mut claims = self.claims(&stamp.members);
         for (node, claim) in &mut claims {
-            // The quorum flags of a member that has a different view installed do not apply to this
-            // view.
+            // Ignore the quorum flags of a peer whose current membership differs from this node's,
+            // because they describe that other membership.
             let here = *node == self.me.node || {
                 let contact = self.peers.get(node).and_then(|peer| peer.contact.as_ref());
                 contact.is_some_and(|c| c.last.installed.as_ref() == Some(&stamp))
@@ -58,7 +58,8 @@ impl Group {
                 claim.wait_for_all_satisfied = false;
             }
         }
-        // A silent member keeps its votes until a view without it is installed.
+        // Count the votes of silent members too. A member keeps its votes until a membership
+        // without it is agreed.
         for member in &stamp.members {
             let votes = self.conf.nodes.get(member).map_or(1, |node| node.votes);
             claims.entry(*member).or_insert(VoteClaim { votes, ..VoteClaim::default() });
@@ -79,7 +80,7 @@ impl Group {
         }
     }
 
-    /// Computes a view's quorum from its members' claims.
+    /// Computes the quorum of membership `number` from the votes that its members announce.
     ///
     /// A node that was removed from the cluster never has quorum, because the remaining nodes take
     /// over its resources.

@@ -101,7 +101,8 @@ fn corruption_of_synced_data_is_an_error_that_names_file_and_offset() {
     let ends = write_log(dir.path(), 3);
     let path = file_of(dir.path());
     let whole = std::fs::read(&path).expect("the file");
-    // Corrupt each byte of the second frame, which the third frame records as synced.
+    // Corrupt each byte of the second frame in turn. The third frame records that the second one
+    // was synced.
     for at in ends[0]..ends[1] {
         let mut damaged = whole.clone();
         damaged[usize::try_from(at).expect("small")] ^= 0x55;
@@ -237,7 +238,7 @@ fn appends_fail_after_an_earlier_failed_write() {
     let dir = scratch();
     write_log(dir.path(), 1);
     let (mut store, _) = open(dir.path());
-    // Make archiving fail on a healthy disk by putting a file in place of the directory.
+    // Make archiving fail on a healthy disk by putting a file in place of the archive directory.
     std::fs::write(dir.path().join("raft/archive"), b"").expect("written");
     let refused = store.append(&[Record::archive("stale-g1"), entry(3)], true);
     assert!(matches!(refused, Err(AppendError::Io { .. })), "{refused:?}");

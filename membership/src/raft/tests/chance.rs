@@ -7,8 +7,8 @@ use super::faults::{Alone, Faults};
 use super::world::World;
 use crate::raft::event::{Event, RequestId, VoterChange};
 
-/// The default number of seeds, which runs in about a second and is enough to detect each
-/// deliberately disabled rule.
+/// The default number of seeds. They run in about a second, and are enough to detect each safety
+/// rule that a test deliberately disables.
 const SEEDS: u64 = 40;
 
 #[derive(Clone, Copy)]
@@ -95,7 +95,7 @@ fn disturb(world: &mut World, plan: Plan, wiped: &mut Option<usize>) {
             }
         }
         56 => {
-            // The caller may submit a snapshot at any time.
+            // Submit an unrequested snapshot, which the log's caller may do at any time.
             let at = world.nodes[index].core.as_ref().map_or(0, |core| core.delivered_index);
             let state = world.nodes[index].state.iter();
             let data: Vec<u8> = state.flat_map(|write| write.to_be_bytes()).collect();

@@ -10,8 +10,8 @@ use crate::raft::event::{Event, Licence};
 pub(super) struct Fencing {
     by: usize,
     life: u64,
-    /// The time at which the device powers off the target. 0 if it already has, `None` if the
-    /// request fails.
+    /// The time at which the device powers off the target. This is 0 if the target has already been
+    /// powered off, and `None` if the request will fail.
     pub(super) strike: Option<u64>,
     /// The time at which the requester receives the result.
     pub(super) result_at: u64,
@@ -92,8 +92,8 @@ impl World {
         }
     }
 
-    /// Makes a surviving node request to become the only voter, or request fencing first if fencing
-    /// is enabled.
+    /// Makes the survivor of a two-node cluster ask to become the only voter, or request fencing
+    /// first if fencing is enabled.
     pub(super) fn want_to_go_alone(&mut self, index: usize) {
         self.nodes[index].alone_at = None;
         if self.core(index).voters().len() != 2 {

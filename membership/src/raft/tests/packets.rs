@@ -66,7 +66,8 @@ pub(super) fn as_if_fresh(receiver: &mut Consensus, from: NodeId, bytes: Vec<u8>
     packet.encode_to_vec()
 }
 
-/// Rewrites a greeting so that an outdated receiver does not notice the newer lineage.
+/// Rewrites a handshake message so that an outdated receiver does not notice that the sender has
+/// continued without it.
 pub(super) fn as_if_of_one_lineage(receiver: &Consensus, bytes: Vec<u8>) -> Vec<u8> {
     let Ok(mut packet) = Packet::decode(bytes.as_slice()) else { return bytes };
     if let Some(Body::Greeting(greeting)) = &mut packet.body

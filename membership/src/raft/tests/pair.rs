@@ -1,7 +1,8 @@
-//! One scenario for each safety rule of the log in a two-node cluster with fencing.
+//! Tests the safety rules of the replicated log in a two-node cluster with fencing. Each rule has
+//! one scenario.
 //!
-//! Each scenario must pass with its rule and fail without it. The rules of the DC are tested in
-//! `record_stories`.
+//! A scenario must pass when its rule is enabled and fail when the rule is disabled. The rules of
+//! the DC are tested in `record_stories`.
 
 use model::NodeId;
 
@@ -28,7 +29,8 @@ fn fence(world: &mut World, by: usize) {
     world.run(100);
 }
 
-/// Crashes the second node. The first node continues alone and acknowledges a write.
+/// Crashes the second node of a two-node cluster. The first node fences it, continues alone and
+/// acknowledges a write.
 fn go_on_without_the_second(world: &mut World) {
     world.crash(1);
     world.run(20);
@@ -50,7 +52,7 @@ fn an_old_greeting_arrives(world: &mut World) {
     let (from, old) = world.last_greeting[&SECOND].clone();
     go_on_without_the_second(world);
     world.boot(1);
-    // Keep the nodes in one view, but drop the log's messages between them.
+    // Keep both nodes in one membership, but drop the Raft messages between them.
     world.cut.extend([(1, 2), (2, 1)]);
     world.run(50);
     let bytes = world.as_read(1, from, old);
@@ -151,7 +153,7 @@ fn a_newcomer_lacks_an_acknowledged_write(world: &mut World) {
     let removed = world.removed;
     *world = pair_with_a_learner();
     world.removed = removed;
-    // The only voter commits the newcomer's promotion and a write together. The newcomer receives
+    // Make node 1, the only voter, commit node 2's promotion and a write together. Node 2 receives
     // only the promotion.
     world.coalesce_completions = true;
     world.withheld = Some((SECOND, world.core(0).last_index() + 2));
@@ -191,7 +193,7 @@ fn the_only_voter_restarts_and_meets_the_outdated_node(world: &mut World) {
     lose_the_first(world);
 }
 
-/// A rule, a scenario, and the violation expected if the rule is disabled.
+/// A safety rule, a scenario that exercises it, and the violation expected if the rule is disabled.
 type Scenario = (Rule, fn(&mut World), &'static str);
 
 #[test]

@@ -83,7 +83,8 @@ fn an_old_command_arrives_again(model: &mut Model) -> Result<(), String> {
     model.step()
 }
 
-/// Restarts the DC's decision state and drops all messages from the node that runs the resource.
+/// Makes the DC forget what it knows about the nodes, and drops all messages from the node that
+/// runs the resource.
 fn the_home_is_not_heard(model: &mut Model) -> Result<(), String> {
     assert!(model.until(|model| model.executor[1].runs)?);
     model.reigns[0] = None;
@@ -94,7 +95,8 @@ fn the_home_is_not_heard(model: &mut Model) -> Result<(), String> {
     Ok(())
 }
 
-/// Cancels a node's leave just before its `clean` record is committed.
+/// Cancels a node's clean leave just before the log entry that records its resources as stopped is
+/// committed.
 fn a_leaver_changes_its_mind(model: &mut Model) -> Result<(), String> {
     let (dc, leaver) = (0, 1);
     model.leaving = Some(leaver);
@@ -108,10 +110,10 @@ fn a_leaver_changes_its_mind(model: &mut Model) -> Result<(), String> {
         model.records(dc).get(&leaver).is_some_and(|(_, state)| *state == State::Clean)
     };
     model.until(is_clean)?;
-    // The node leaves anyway, and never receives the command to stop the resource.
+    // Make the node leave after all. It never receives the command to stop the resource.
     model.leaving = Some(leaver);
-    // With the rule enabled, the node may be recorded as active again by now, in which case it
-    // stays.
+    // Run until the leaving node is down. With the safety rule enabled, the log may again record
+    // that it can run resources, in which case it stays.
     for _ in 0..5_000 {
         if !model.world.is_up(leaver) {
             break;
@@ -134,7 +136,7 @@ fn the_only_voter_starts_again_alone(model: &mut Model) -> Result<(), String> {
     Ok(())
 }
 
-/// A rule, a scenario, and the violation expected if the rule is disabled.
+/// A safety rule, a scenario that exercises it, and the violation expected if the rule is disabled.
 type Scenario = (Rule, fn(&mut Model) -> Result<(), String>, &'static str);
 
 #[test]

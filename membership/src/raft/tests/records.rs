@@ -1,8 +1,9 @@
 //! A model of a two-node cluster that checks that a resource never runs twice.
 //!
-//! It combines the real replicated log with a minimal DC, node records, executors that outlive
-//! their node daemons, unreliable fencing and clean leaves. `record_stories` disables its rules one
-//! at a time.
+//! It combines the real replicated log with a minimal DC, executors that outlive their node
+//! daemons, unreliable fencing and clean leaves. The DC writes *node records* to the log, which say
+//! whether resources may be running on a node. `record_stories` disables the model's safety rules
+//! one at a time.
 //!
 //! `RAFT_SEEDS=1000 cargo test -p membership records` runs more seeds.
 //! `RAFT_SEED=17 RAFT_TRACE=1 … -- --nocapture` replays one seed and prints its trace.
@@ -17,7 +18,8 @@ use crate::raft::event::Event;
 const SEEDS: u64 = 60;
 const STEPS: u32 = 2_500;
 
-/// The bit that marks an entry as a node record, which encodes a node, a boot and a state.
+/// The bit that marks a log entry as a record of a node's `State` during one boot, as opposed to an
+/// ordinary test write.
 const RECORD: u64 = 1 << 63;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -47,7 +49,7 @@ pub(super) enum MessageKind {
 pub(super) struct Message {
     pub(super) from: usize,
     pub(super) to: usize,
-    /// The incarnation of the node daemon that sent the command, or that the response is for.
+    /// The run of the DC's node daemon that sent this command, or that this response is for.
     life: u64,
     authority: (u64, u64, u64),
     pub(super) word: MessageKind,
@@ -57,7 +59,8 @@ pub(super) struct Message {
 /// The state of one DC in one term.
 #[derive(Clone, Debug)]
 pub(super) struct DcTerm {
-    /// The DC's incarnation, generation and term.
+    /// Identifies this period as DC: the daemon's run, the log's generation (a counter of forced
+    /// voter changes) and the Raft term.
     name: (u64, u64, u64),
     sequence: u64,
     heard: BTreeMap<usize, (u64, bool)>,
@@ -69,10 +72,10 @@ pub(super) struct Model {
     pub(super) world: World,
     pub(super) executor: Vec<Executor>,
     pub(super) reigns: Vec<Option<DcTerm>>,
-    /// The boot in which each machine was last fenced.
+    /// For each machine, the number of the boot that was last fenced.
     pub(super) struck: Vec<u64>,
-    /// The confirmed fencings known to each node, as a map from target to the confirming
-    /// incarnation and the fenced boot.
+    /// The confirmed fencings known to each node. Each maps the target to the daemon run that
+    /// received the confirmation and the boot that was fenced.
     proven: Vec<BTreeMap<usize, (u64, u64)>>,
     pub(super) net: Vec<Message>,
     pub(super) leaving: Option<usize>,
@@ -104,7 +107,7 @@ impl Model {
         self.world.is_rule_enabled(rule)
     }
 
-    /// Returns the latest record for each node in the log of node `index`.
+    /// Returns each node's latest boot and `State`, as recorded in the log of node `index`.
     pub(super) fn records(&self, index: usize) -> BTreeMap<usize, (u64, State)> {
         let state = self.world.nodes[index].state.iter().filter(|entry| **entry & RECORD != 0);
         state
@@ -208,7 +211,8 @@ impl Model {
         reign.sequence += 1;
         let (life, generation, term) = reign.name;
         let authority = (generation, term, reign.sequence);
-        // Any command may change the node's state, so the DC must query the node again.
+        // Forget what the DC knows about the target node, because any command may change that
+        // node's state.
         reign.heard.remove(&to);
         reign.asked.remove(&to);
         if matches!(word, MessageKind::Join) {
@@ -266,7 +270,8 @@ impl Model {
         }
     }
 
-    /// Returns `true` if this node's log holds a node record that has not been applied yet.
+    /// Returns `true` if the log of node `me` holds a change of some node's `State` that has not
+    /// been applied yet.
     pub(super) fn has_unapplied_record(&self, me: usize) -> bool {
         let core = self.world.core(me);
         let Some(raw) = &core.raw else { return false };
@@ -276,7 +281,8 @@ impl Model {
         })
     }
 
-    /// Returns the next node record that the DC must propose, if any.
+    /// Returns the next change of a node's `State` that the DC must write to the log, as
+    /// `(node, boot, state)`.
     fn missing_record(
         &self,
         me: usize,
@@ -298,7 +304,8 @@ impl Model {
         for (node, (boot, state)) in records {
             let known = self.proven[me].get(node).filter(|(of, _)| *of == life);
             let known = known.is_some_and(|(_, struck)| {
-                // Fencing ends the fenced boot and all earlier boots.
+                // A fencing proves that the fenced boot of the node has ended, and so have all its
+                // earlier boots.
                 struck >= boot || !self.keeps(Rule::OneBoot)
             });
             if *state == State::Active && !here.contains(node) && known {
@@ -371,8 +378,8 @@ impl Model {
         self.let_leaver_go(100);
     }
 
-    /// With a probability of `permille`, removes a leaving node that is recorded as clean from the
-    /// voters and stops its node daemon.
+    /// Lets the leaving node go, with a probability of `permille` in 1000, if it is recorded as
+    /// clean. The node is removed from the voters and its node daemon is stopped.
     pub(super) fn let_leaver_go(&mut self, permille: u64) {
         let (Some(leaver), Some(dc)) = (self.leaving, self.world.leader()) else { return };
         let records = self.records(dc);

@@ -12,40 +12,45 @@ use crate::raft::consensus::Replacement;
 use crate::raft::lineage;
 use crate::raft::record::Base;
 
-/// A safety rule that a test can disable. `World` disables the log's rules by manipulating its
-/// input. `records` disables the DC's rules.
+/// A safety rule that a test can disable. `World` disables the replicated log's rules by
+/// manipulating the log's input. The `records` module disables the DC's rules.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Rule {
     /// Rule 1: A message is valid only in the session in which it was sent.
     Sessions,
     /// Rule 2: An outdated node discards its log before the handshake completes.
     Lineages,
-    /// Rule 3: The survivor must have completed a handshake with its peer since it started.
+    /// Rule 3: A node may continue alone only if it has completed a handshake with its peer since
+    /// it started.
     HasMet,
-    /// Rule 3: The survivor must not have restarted since it requested fencing.
+    /// Rule 3: A node may continue alone only if it has not restarted since it requested fencing.
     SameIncarnation,
-    /// Rule 4: The survivor ignores its peer's handshakes while fencing is pending.
+    /// Rule 4: A node ignores its peer's handshakes while it is fencing that peer.
     Condemned,
-    /// Rule 5: The survivor keeps its whole log, including uncommitted entries.
+    /// Rule 5: A node that continues alone keeps its whole log, including uncommitted entries.
     WholeLog,
-    /// Rule 5: The survivor becomes the only voter only after that change is on disk.
+    /// Rule 5: A node becomes the only voter only after that change is on disk.
     OnDisk,
-    /// Rule 6: A newly added voter may continue alone only after it has applied the licence marker.
+    /// Rule 6: A newly added voter may continue alone only after it has applied the marker entry
+    /// that proves it holds all earlier entries.
     Marker,
     /// Rule 7: A leader acts only after it has applied an entry of its own term.
     OwnTerm,
-    /// Rule 7: A leader acts only after it has applied every node record in its log.
+    /// Rule 7: A leader acts only after it has applied every log entry that says whether a node may
+    /// be running resources.
     NoneUnapplied,
     /// Rule 8: A node that is the only voter replays its log when it starts.
     Replay,
     /// Rule 8: A node that is the only voter fences its peer only if resources may be running
     /// there.
     FenceIfActive,
-    /// No resource is started while an absent node is recorded as active.
+    /// No resource is started while the log says that an absent node may be running resources.
     AbsentAreOff,
-    /// A node's `active` record is committed before the first resource starts in that boot.
+    /// Before the first resource starts on a node after a boot, the log must record that the node
+    /// may be running resources.
     ActiveFirst,
-    /// An executor rejects commands with a lower authority than the highest it has seen.
+    /// An executor rejects a command whose (generation, term, sequence) number is lower than the
+    /// highest it has seen, such as one from a former DC.
     Authority,
     /// A confirmed fencing applies only to the boot that was fenced.
     OneBoot,
@@ -70,7 +75,8 @@ impl World {
         node.core.is_some() && leads
     }
 
-    /// Returns the packet to deliver to a node, rewritten if needed to bypass the disabled rule.
+    /// Returns the packet to deliver to a node. If the test has disabled a rule about packets,
+    /// rewrites it to bypass that rule.
     pub(super) fn as_read(&mut self, index: usize, from: NodeId, bytes: Vec<u8>) -> Vec<u8> {
         let removed = self.removed;
         match (&mut self.nodes[index].core, removed) {
@@ -80,7 +86,8 @@ impl World {
         }
     }
 
-    /// Modifies a survivor's state to bypass the disabled rule before it continues alone.
+    /// Modifies a node's state just before it continues alone, so that the safety rule disabled by
+    /// the test does not take effect.
     pub(super) fn pretend_licence(&mut self, index: usize) {
         let (other, removed) = (self.nodes[1 - index].id, self.removed);
         let Some(core) = &mut self.nodes[index].core else { return };
@@ -139,7 +146,7 @@ impl World {
     }
 
     /// Checks that a node that continues alone after fencing has all acknowledged writes, and that
-    /// no other node created the same generation.
+    /// its peer did not also continue alone from the same point.
     pub(super) fn check_survivor(&mut self, index: usize) {
         let (id, missing) = (self.nodes[index].id, self.missing_at(index));
         if !missing.is_empty() {

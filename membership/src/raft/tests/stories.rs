@@ -52,7 +52,8 @@ fn unmarked_empty_stores_bootstrap_once_all_nodes_are_present() {
 fn a_restart_during_bootstrap_does_not_prevent_cluster_formation() {
     let mut hard = 0;
     for seed in 1..=5_000 {
-        // The difficult case is rare, so keep trying seeds until it has occurred.
+        // Try more than 300 seeds if needed, until the rare case has occurred in which a node must
+        // make itself the only voter.
         if seed > 300 && hard > 0 {
             break;
         }
@@ -103,7 +104,8 @@ fn survivors_elect_within_milliseconds_of_the_second_detection() {
 fn survivors_that_campaign_at_once_split_the_votes_for_a_moment_only() {
     let mut world = whole(3);
     world.crash(0);
-    // Node 3 detects the loss 20 ms before node 2, which cancels out its election delay.
+    // Let node 3 detect the leader's loss 20 ms before node 2. That cancels out node 3's longer
+    // election delay, so both campaign at once.
     let lost = world.now;
     let views = [1, 2].map(|index| world.nodes[index].take_next_view());
     let [second, third] = views;
@@ -224,16 +226,17 @@ fn an_operator_may_let_a_node_go_on_that_has_not_met_the_other() {
 fn an_orderly_leave_makes_the_other_the_sole_voter_and_the_leaver_comes_back() {
     let mut world = whole(2);
     assert_eq!(world.leader(), Some(0));
-    // The leaving leader first transfers leadership. The new leader then removes it.
+    // Ask the leader to leave. It first transfers leadership, and the new leader then removes it
+    // from the voters.
     let first = world.request();
     world.handle_event(0, Event::Leave { id: first, node: NodeId(1) });
     world.run(300);
     assert_eq!(world.leader(), Some(1));
-    let told = world.nodes[0]
+    let reported = world.nodes[0]
         .rejected
         .iter()
         .any(|(id, why)| *id == first && *why == Rejection::NotLeader { leader: Some(NodeId(2)) });
-    assert!(told, "{:?}", world.nodes[0].rejected);
+    assert!(reported, "{:?}", world.nodes[0].rejected);
     let second = world.request();
     world.handle_event(1, Event::Leave { id: second, node: NodeId(1) });
     world.run(200);
@@ -299,16 +302,16 @@ fn voters_are_removed_and_taken_in_again() {
 #[test]
 fn a_node_removed_from_the_nodelist_loses_its_vote_once_it_is_down() {
     let mut world = whole(4);
-    let wish: std::collections::BTreeSet<NodeId> = [NodeId(1), NodeId(2), NodeId(3)].into();
+    let wanted: std::collections::BTreeSet<NodeId> = [NodeId(1), NodeId(2), NodeId(3)].into();
     for index in 0..3 {
-        world.handle_event(index, Event::DesiredNodes(wish.clone()));
+        world.handle_event(index, Event::DesiredNodes(wanted.clone()));
     }
     world.run(500);
     assert_eq!(world.core(0).voters().len(), 4, "it is still here");
     world.crash(3);
     world.run(500);
-    assert_eq!(world.core(0).voters(), wish);
-    assert_eq!(world.core(1).voters(), wish);
+    assert_eq!(world.core(0).voters(), wanted);
+    assert_eq!(world.core(1).voters(), wanted);
 }
 
 #[test]
@@ -426,7 +429,7 @@ fn a_slow_write_of_a_large_entry_does_not_change_the_leader() {
     let core = world.nodes[0].core.as_mut().expect("it runs");
     let seq = core.seq + 1;
     let (since, messages) = (core.now, Vec::new());
-    // Raft does not wait for a batch with `Ready` number 0.
+    // Simulate a large pending write. Its `Ready` number is 0, so raft does not wait for it.
     core.in_flight.push_back(InFlight { seq, number: 0, messages, since });
     core.note_large_write(12 << 20);
     world.run(2_000);
@@ -508,7 +511,8 @@ fn a_failed_write_stops_the_local_log_and_the_others_elect_a_leader() {
     let id = world.request();
     world.handle_event(0, Event::Propose { id, data: vec![0; 8] });
     assert!(matches!(world.nodes[0].rejected[0].1, Rejection::Refused(_)));
-    // The failed leader stays in the view, so this works only because it notified a successor.
+    // Another node must take over quickly. The failed leader is still a cluster member, so this
+    // works only because it told a successor to campaign.
     world.run(300);
     assert!(world.leader().is_some_and(|leader| leader != 0));
 }
@@ -642,7 +646,8 @@ fn going_alone_takes_effect_only_after_it_is_persisted() {
     assert!(!world.nodes[1].leadership.is_leader);
     let disk = world.nodes[1].disk.clone();
     world.crash(1);
-    // The batch is one frame, so it is written either completely or not at all.
+    // Restore the disk to its state before the pending write. A write is atomic, so it may be lost
+    // completely.
     world.nodes[1].disk = disk;
     world.faults.fsync_ms = 0;
     world.boot(1);
@@ -708,7 +713,8 @@ fn a_sole_voter_applies_its_whole_log_at_startup() {
     world.run(200);
     world.crash(1);
     let write = world.write(0);
-    // The write reaches the disk but is not yet known to be committed.
+    // Let the write reach the disk without telling the node, so that it crashes before it knows
+    // that the write is committed.
     world.flush_silently(0);
     world.crash(0);
     assert!(world.acknowledged.is_empty());
@@ -728,7 +734,8 @@ fn a_peer_reminds_a_restarted_node_that_it_is_the_sole_voter() {
     while world.core(other).generation().0 < 2 {
         world.step();
     }
-    // The leader loses power before the change's commit index reaches its disk.
+    // Simulate a power loss of the leader before its disk records that the other node's removal is
+    // committed.
     world.crash(leader);
     let hard = world.nodes[leader].disk.as_mut().and_then(|disk| disk.hard.as_mut()).unwrap();
     hard.commit -= 1;
@@ -738,6 +745,6 @@ fn a_peer_reminds_a_restarted_node_that_it_is_the_sole_voter() {
     assert_eq!(world.nodes[leader].resets, 0, "nobody else has what it has");
     assert!(world.nodes[leader].leadership.acting);
     assert_eq!(world.nodes[leader].state, [write]);
-    // A node that left but is still present is added again after a while.
+    // The node that left the log is still running, so it is added again after a while.
     world.until_whole(20_000).expect("a pair again");
 }

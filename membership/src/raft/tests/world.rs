@@ -80,22 +80,24 @@ pub(super) struct World {
     pub(super) nodes: Vec<Node>,
     net: Vec<Packet>,
     pub(super) fencings: Vec<Fencing>,
-    /// The nodes that the fence device has powered off since the model last checked.
+    /// The nodes that the fence device has powered off since the DC model in `records` last read
+    /// this list.
     pub(super) struck: Vec<usize>,
     pub(super) confirmed: Vec<usize>,
     /// The disabled safety rule, if any.
     pub(super) removed: Option<Rule>,
     /// The first safety violation, if any.
     pub(super) violation: Option<String>,
-    /// The node that created each generation by continuing alone.
+    /// For each forced change of the voters, by generation number, the node that made it by
+    /// continuing alone.
     pub(super) makers: BTreeMap<u64, NodeId>,
     /// `true` if the disk reports all completed batches in a single event.
     pub(super) coalesce_completions: bool,
-    /// A node and the index from which entries sent to it are dropped.
+    /// A node and a log index. Entries sent to that node are dropped from that index onward.
     pub(super) withheld: Option<(NodeId, u64)>,
     /// The last packet with entries sent to each node.
     pub(super) last_append: BTreeMap<NodeId, (NodeId, Vec<u8>)>,
-    /// The last greeting sent to each node.
+    /// The last handshake message sent to each node.
     pub(super) last_greeting: BTreeMap<NodeId, (NodeId, Vec<u8>)>,
     /// The directions that drop all packets, as `(from, to)`.
     pub(super) cut: BTreeSet<(u32, u32)>,
@@ -356,8 +358,8 @@ impl World {
 
     fn lead(&mut self, index: usize, leadership: Leadership) {
         let id = self.nodes[index].id;
-        // Without fencing, both nodes can create a generation with the same number, so include the
-        // salt.
+        // Check that each term has only one leader. Without fencing, both nodes can continue alone
+        // under the same generation number, so the key includes the salt that tells the two apart.
         let salt = self.core(index).lineage().last().map_or(0, |a| a.salt);
         let key = (leadership.generation.0, salt, leadership.term.0);
         let known = *self.leaders.entry(key).or_insert(id);
@@ -476,7 +478,7 @@ impl World {
             self.want_to_go_alone(index);
         }
         if let Some((at, data)) = self.nodes[index].unanswered.take() {
-            // The snapshot is delivered either immediately or after a delay.
+            // Answer the log's snapshot request either now or in a later step.
             if self.chance.permille(300) {
                 self.nodes[index].unanswered = Some((at, data));
             } else {
@@ -501,7 +503,7 @@ impl World {
         RequestId(self.next_request)
     }
 
-    /// Proposes an entry that is not tracked as a write.
+    /// Proposes a log entry with the given value, which the checks for lost writes do not track.
     pub(super) fn propose(&mut self, index: usize, entry: u64) {
         let id = self.request();
         self.handle_event(index, Event::Propose { id, data: entry.to_be_bytes().to_vec() });
@@ -535,8 +537,8 @@ impl World {
         leaders.next().is_none().then(|| leader.id.0 as usize - 1)
     }
 
-    /// Returns `true` if all nodes are up, are voters, and agree on the lineage, the state and the
-    /// leader.
+    /// Returns `true` if all nodes are up, are voters, and agree on the log's history, the state
+    /// and the leader.
     pub(super) fn is_whole(&self) -> bool {
         let Some(leader) = self.leader() else { return false };
         let first = self.core(leader);

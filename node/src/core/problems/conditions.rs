@@ -1,4 +1,4 @@
-//! The conditions of this host and of its partition, except those of the network.
+//! Derives the ongoing problems of this host and of its partition, except network problems.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use crate::core::host_facts::{HostFacts, WriteFailure};
 use crate::core::node_core::NodeCore;
 use crate::core::state::Condition;
 
-/// The number of fencings of one node within [`REPEAT_WINDOW_MS`] that is a problem.
+/// The number of fencings of one node within [`REPEAT_WINDOW_MS`] from which a problem is reported.
 const REPEATED_FENCINGS: usize = 3;
 
 const REPEAT_WINDOW_MS: i64 = 3_600_000;
@@ -56,7 +56,8 @@ impl NodeCore {
         Some(problem.with_remedy(Remedy::manual("Check that pcsd or systemd restarts it")))
     }
 
-    /// Returns a problem for each decision that was made without quorum and is not in the CIB yet.
+    /// Returns a problem for each standby or maintenance change that was made without quorum and is
+    /// not in the CIB yet.
     pub fn unwritten_decisions(&self) -> Vec<Problem> {
         let problem = |decision: &Decision| {
             let message = format!(
@@ -69,9 +70,10 @@ impl NodeCore {
         self.unwritten.decisions.all().map(problem).collect()
     }
 
-    /// Returns an event for each node that was fenced repeatedly in the last hour.
+    /// Returns a problem for each node that was fenced repeatedly in the last hour.
     pub(super) fn repeated_fencings(&self, now: Now) -> Vec<Problem> {
-        // Several requests can share one fencing, so count each boot and readmission once.
+        // Count one fencing per boot of a node, and one more each time that boot was allowed back
+        // into the cluster. Several requests can share one fencing.
         let mut fenced: BTreeMap<&str, BTreeMap<_, WallTime>> = BTreeMap::new();
         for record in self.fencer.records() {
             let (request, target) = (&record.request, &record.request.target);

@@ -20,7 +20,8 @@ const ATTRIBUTE: &str = "#corosync-conf";
 const DIFFERENCES_MAX: usize = 3;
 
 impl NodeCore {
-    /// Publishes or withdraws this node's settings, and returns the problem if the files differ.
+    /// Returns a problem if the members' corosync.conf files differ. Publishes this node's settings
+    /// in a private attribute while they differ, and deletes the attribute otherwise.
     pub(super) fn conf_mismatch(&mut self, now: Now, facts: &HostFacts) -> Option<Condition> {
         let differs = |warning: &&Warning| matches!(warning, Warning::ConfDiffers { .. });
         let warnings: Vec<Warning> =
@@ -33,7 +34,8 @@ impl NodeCore {
             let summary = serde_json::from_str(self.attributes.get(*node, ATTRIBUTE)?).ok()?;
             Some((self.name_of(*node), summary))
         });
-        // An earlier version publishes nothing.
+        // Fall back to the message without details if no difference is known. Nodes of earlier
+        // versions do not publish their settings.
         let message = describe(&published.collect::<Vec<_>>()).unwrap_or(by_digest.message);
         let remedy = Remedy::manual(
             "On a node whose file is right, run 'pcs cluster sync', then 'pcs cluster reload corosync'",

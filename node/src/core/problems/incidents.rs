@@ -1,4 +1,4 @@
-//! Records the events of this host as problems.
+//! Records one-off incidents on this host as problems for `pcs status`.
 
 use crmd::core::Now;
 use crmd::core::journal::{JournalEntry, JournalEvent};
@@ -15,7 +15,8 @@ use crate::core::node_core::NodeCore;
 use crate::core::state::AlertFailure;
 
 impl NodeCore {
-    /// Records an event of this node in the status, the log and the journal.
+    /// Reports a one-off warning about this node in `pcs status`, the system log and the event
+    /// journal.
     pub(in crate::core) fn warn(
         &mut self,
         now: Now,
@@ -27,7 +28,7 @@ impl NodeCore {
         self.report_event(now, problem, out);
     }
 
-    /// Records an event in the status, the log and the journal.
+    /// Reports a one-off problem in `pcs status`, the system log and the event journal.
     pub(in crate::core) fn report_event(
         &mut self,
         now: Now,
@@ -74,7 +75,8 @@ impl NodeCore {
         self.report_event(now, event, out);
     }
 
-    /// Records a warning that is an event. Only logs one that lasts, because the facts include it.
+    /// Reports a one-off membership warning as a problem. An ongoing warning is only logged,
+    /// because its problem is derived from the periodic `HostFacts`.
     fn handle_membership_warning(&mut self, now: Now, warning: &Warning, out: &mut Vec<Output>) {
         for problem in self.membership_problems(std::slice::from_ref(warning)) {
             if warning.is_event() {
@@ -106,7 +108,8 @@ impl NodeCore {
         self.warn(now, ProblemKind::LogIncident, message, out);
     }
 
-    /// Records the result of an alert agent. A success ends the problem of an earlier failure.
+    /// Records the result of an alert agent. A success clears the problem that an earlier failure
+    /// raised.
     pub(in crate::core) fn handle_alert_result(
         &mut self,
         now: Now,
@@ -118,7 +121,8 @@ impl NodeCore {
         let Err(reason) = result else { return self.problems.alert_failures.remove(id) };
         let failure = AlertFailure { path, reason: reason.clone(), time: now };
         tracing::warn!("{}", alert_problem(id, &failure).message);
-        // Every event would repeat the failure, and would flood the journal.
+        // Record only the first of consecutive failures in the journal. A broken agent fails for
+        // every alert and would flood it.
         if self.problems.alert_failures.record(id, failure) {
             let alert = alerts::split_call_id(id).0.to_owned();
             let node = self.name_of(self.settings.me).as_str().into();

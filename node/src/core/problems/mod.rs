@@ -1,8 +1,9 @@
-//! Derives the problems and waits that `pcs status` shows.
+//! Derives the problems that `pcs status` shows, including what the controller is waiting for.
 //!
-//! A condition is derived anew from the current state whenever the I/O layer reports its
-//! [facts](super::host_facts), so it disappears when it is over. An event expires after ten minutes.
-//! Members share the problems of their hosts, so that every node shows the same list.
+//! A problem is either an ongoing condition or a one-off event. A condition is derived anew from
+//! the current state whenever the I/O layer reports its [facts](super::host_facts), so it
+//! disappears when it is over. An event expires after ten minutes. Members share the problems of
+//! their hosts, so that every node shows the same list.
 
 mod conditions;
 mod conf_mismatch;

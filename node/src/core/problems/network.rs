@@ -10,12 +10,13 @@ use crate::core::host_facts::{HostFacts, LinkFault, Links};
 use crate::core::node_core::NodeCore;
 use crate::core::state::{Condition, Withdrawal};
 
-/// The time without a connection to a member after which a problem is shown, in milliseconds. A
+/// The time for which a member must be unreachable before a problem is shown, in milliseconds. A
 /// restarting member is reachable within a second.
 const CONNECTION_DELAY_MS: u64 = 5_000;
 
-/// The time for which a link must be down before a problem is shown, in milliseconds. The links of
-/// a node that joins or is lost do not change at the same moment.
+/// The time for which a link must be down before a problem is shown, in milliseconds. The delay is
+/// needed because a node's links do not all come up or go down at the same moment when the node
+/// joins or is lost.
 const LINK_DELAY_MS: u64 = 2_000;
 
 const OPEN_PORT: &str = "Open the cluster's port in the firewall, by default 5405, for TCP and UDP";
@@ -23,7 +24,8 @@ const OPEN_PORT: &str = "Open the cluster's port in the firewall, by default 540
 impl NodeCore {
     pub(super) fn network_conditions(&self, facts: &HostFacts) -> Vec<Condition> {
         let mut all = self.membership_problems(&facts.membership_warnings);
-        // This one is a problem of the partition, with more details.
+        // Omit a corosync.conf mismatch here. It is reported once for the whole partition, with
+        // more details.
         all.retain(|problem| problem.kind != ProblemKind::CorosyncConfMismatch);
         if self.withdrawal == Withdrawal::Withdrawn {
             let message = "this node cannot connect to the other node or to itself, and sends no \
@@ -81,7 +83,7 @@ impl NodeCore {
         Problem::new(ProblemKind::LinkDown, Severity::Warning, subject, message).with_remedy(remedy)
     }
 
-    /// Converts the warnings of the membership layer.
+    /// Converts the warnings of the membership layer to problems for `pcs status`.
     pub fn membership_problems(&self, warnings: &[Warning]) -> Vec<Problem> {
         let me = self.name_of(self.settings.me);
         let own = |kind, message: String, advice: &str| {
@@ -158,7 +160,7 @@ impl NodeCore {
         all
     }
 
-    /// Describes why the packets of `peer` cannot be read, in words that are the same on all nodes.
+    /// Describes why the packets of `peer` cannot be read. All nodes produce the same wording.
     fn mismatch(
         &self,
         warnings: &[Warning],
@@ -169,7 +171,8 @@ impl NodeCore {
         let me = self.name_of(self.settings.me);
         let members: Vec<String> = self.view.members.keys().map(|id| self.name_of(*id)).collect();
         if members.iter().any(|member| member == peer) {
-            // A member's packets can be read, so the others come from another sender.
+            // Report nothing if `peer` is a member. Its packets can be read, so the unreadable ones
+            // come from another sender.
             return None;
         }
         let (odd, mut others) = match fault {

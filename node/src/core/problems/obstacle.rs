@@ -9,8 +9,9 @@ use status::live::ObstacleKind;
 use crate::core::node_core::NodeCore;
 
 impl NodeCore {
-    /// Returns the reason why no entry can be committed, with its description. `is_removed` is
-    /// `true` if the other nodes have removed this node from the cluster.
+    /// Returns the reason why no entry can be committed to the replicated log, and a description of
+    /// that reason. `is_removed` is `true` if the other nodes have removed this node from the
+    /// cluster.
     pub fn log_obstacle(&self, is_removed: bool) -> Option<(ObstacleKind, String)> {
         Some(match self.consensus.obstacle()? {
             CommitBlocker::NotCreated { waiting_for } => (
@@ -30,7 +31,8 @@ impl NodeCore {
                 self.missing_voters(voters, &missing)
             }
             CommitBlocker::NoLeader => match self.fencer.targets().next() {
-                // The survivor of a two-node cluster ignores the raft messages of its target.
+                // In a two-node cluster, no DC can be elected during a fencing, because this node
+                // ignores the raft messages of the node that it fences.
                 Some(target) if self.consensus.voters().len() == 2 => (
                     ObstacleKind::Fencing,
                     format!("there is no DC until the fencing of {} has ended", target.name),
@@ -69,7 +71,8 @@ impl NodeCore {
         };
         let (names, count) = (self.names(missing, ", "), missing.len());
         if count == voters {
-            // This node is not a voter, because the others continued while it was offline.
+            // All voters are missing, so this node is not one of them. The other nodes continued
+            // without it while it was offline.
             let text =
                 format!("the newest configuration is missing, only {names} can have it; {advice}");
             return (ObstacleKind::ConfigurationMissing, text);

@@ -7,7 +7,8 @@ use status::time::Time;
 /// The private node attribute that holds a member's problems as JSON.
 pub(super) const ATTRIBUTE: &str = "#troubles";
 
-/// The kinds whose messages name all nodes involved. Other messages are about the reporting node.
+/// The problem kinds whose messages name all nodes involved. The message of any other kind is about
+/// the node that reports it.
 const SELF_CONTAINED: [ProblemKind; 4] = [
     ProblemKind::KeyMismatch,
     ProblemKind::ClusterNameMismatch,
@@ -26,7 +27,8 @@ pub(super) struct SharedProblem {
     problem: Option<Problem>,
 }
 
-/// Reads a problem, or `None` if it has a subject or severity of a later version.
+/// Deserializes a problem. Returns `None` if it has a subject or severity that only a later version
+/// knows.
 fn problem_if_readable<'de, D: serde::Deserializer<'de>>(
     deserializer: D,
 ) -> Result<Option<Problem>, D::Error> {

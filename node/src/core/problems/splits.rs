@@ -1,7 +1,8 @@
 //! The problems of a cluster that loses a node without fencing it.
 //!
-//! The record of a healed split is a private attribute of both nodes involved, so it survives a
-//! change of the DC and the reboot of either node. A cleanup of all resources deletes it.
+//! When a split brain ends, it is recorded in a private attribute on each node involved, so the
+//! record survives a change of the DC and the reboot of either node. A cleanup of all resources
+//! deletes it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,10 +19,10 @@ use crate::core::node_core::NodeCore;
 
 const ATTRIBUTE: &str = "#split-brain";
 
-/// The resources that were active on two nodes at once.
+/// The record of a split brain that has ended: the resources that were active on two nodes at once.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct HealedSplit {
-    /// The time at which the nodes met again.
+    /// The time at which the separated nodes reconnected.
     time: Time,
     nodes: BTreeSet<String>,
     resources: BTreeSet<String>,
@@ -45,7 +46,8 @@ impl HealedSplit {
 }
 
 impl NodeCore {
-    /// Returns the problems of lost nodes whose resources run here without proof that they are off.
+    /// Returns a problem for each lost node whose resources were taken over without proof that the
+    /// node is off.
     pub(super) fn unfenced_losses(&self) -> Vec<Problem> {
         let is_absent = |node: &NodeId| !self.view.members.contains_key(node);
         let mut absent = self.settings.nodelist.keys().copied().filter(is_absent);
@@ -103,7 +105,8 @@ impl NodeCore {
             resources: duplicates.values().flatten().map(ToString::to_string).collect(),
         };
         if self.settings.nodelist.len() > 2 {
-            // The controller records the split of a two-node cluster in the journal.
+            // Warn only in clusters of more than two nodes. In a two-node cluster, the controller
+            // records the split brain in the journal.
             out.push(Output::Warn(split.message()));
         }
         let all = self.stored_splits().fold(split, HealedSplit::merge);
@@ -112,14 +115,14 @@ impl NodeCore {
         }
     }
 
-    /// Deletes the records of healed splits on all nodes.
+    /// Deletes the records of past split brains on all nodes.
     pub(in crate::core) fn forget_splits(&mut self, now: Now) {
         for node in self.settings.nodelist.keys().copied().collect::<Vec<_>>() {
             self.set_private_attribute(now, node, ATTRIBUTE, None);
         }
     }
 
-    /// Returns one problem for all splits since the last cleanup.
+    /// Returns one problem that covers all split brains since the last resource cleanup.
     pub(super) fn healed_splits(&self) -> Option<Problem> {
         let split = self.stored_splits().reduce(HealedSplit::merge)?;
         let remedy = Remedy::run(

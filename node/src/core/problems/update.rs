@@ -12,7 +12,8 @@ use crate::core::host_facts::HostFacts;
 use crate::core::node_core::NodeCore;
 
 impl NodeCore {
-    /// Derives the current conditions, and sends changes of this host's problems to the members.
+    /// Recomputes this node's ongoing problems, and shares those of this host with the other
+    /// members if they have changed.
     pub(in crate::core) fn update_problems(&mut self, now: Now, facts: &HostFacts) {
         let mut of_host = self.host_conditions(facts);
         of_host.extend(self.network_conditions(facts));
@@ -32,7 +33,8 @@ impl NodeCore {
     }
 
     /// Returns the problems of the partition and of all its members, as of the last
-    /// [`Input::HostFacts`](crate::core::Input::HostFacts). Conditions come before events.
+    /// [`Input::HostFacts`](crate::core::Input::HostFacts). Ongoing problems come before one-off
+    /// events.
     pub fn problems(&self, now: Now) -> Vec<Problem> {
         let me = self.settings.me;
         let of_member = |node: &NodeId| {
@@ -62,7 +64,8 @@ impl NodeCore {
         tracked.chain(self.alert_problems()).map(SharedProblem::from).collect()
     }
 
-    /// Sets or deletes an attribute that is not in the CIB, unless it has that value already.
+    /// Sets or deletes a private node attribute (one that is not written to the CIB), unless it
+    /// already has that value.
     pub(super) fn set_private_attribute(
         &mut self,
         now: Now,

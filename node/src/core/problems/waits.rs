@@ -25,7 +25,8 @@ impl NodeCore {
     }
 
     pub(super) fn update_wait_starts(&mut self, now: Now) {
-        // An operation knows its start, and a setting may be older than this DC.
+        // Track a start time for every wait except these three. An operation has its own start
+        // time, and the other two result from settings that may be older than this DC.
         let needs_start = |waiting: &Waiting| {
             !matches!(
                 waiting,
@@ -127,7 +128,8 @@ impl NodeCore {
                 let running =
                     format!("{action} of {resource} on {node} is under way for {seconds} s");
                 let (severity, message) = match limit_ms {
-                    // The timeout starts with the agent, so a queued operation can exceed it.
+                    // The operation has waited longer than its timeout. That can happen while it is
+                    // queued, because the timeout only begins when the agent starts.
                     Some(limit) if since_ms > limit => (
                         Severity::Warning,
                         format!(
@@ -189,7 +191,8 @@ impl NodeCore {
     fn fencing_wait(&self, node: &str, progress: FencingProgress) -> Problem {
         let FencingProgress { is_unfencing, running_ms, failure, retry_in_ms } = progress;
         let seconds = running_ms.unwrap_or(0) / 1000;
-        // Only the fencer knows that a requested fencing is on hold for an operator.
+        // Ask the fencer whether the fencing is on hold for an operator. The controller does not
+        // know that.
         let hold = self.fencer.records().into_iter().find_map(|record| match &record.state {
             State::Held(why) if record.request.target.name == node => Some(why.clone()),
             State::Held(_) | State::Pending | State::Done | State::Failed(_) => None,
@@ -244,7 +247,7 @@ fn no_quorum(policy: &str) -> Problem {
     of_cluster(ProblemKind::NoQuorum, Severity::Critical, message)
 }
 
-/// Describes a leaving node. `stuck` has the resources whose stop has failed there.
+/// Describes a leaving node. `stuck` lists the resources that failed to stop on that node.
 fn leaving(node: &str, stuck: &[String]) -> Problem {
     if !stuck.is_empty() {
         return Problem::leave_blocked(node, stuck);

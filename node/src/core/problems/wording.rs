@@ -5,7 +5,7 @@ use status::problem::{Problem, ProblemKind, Severity, Subject};
 /// The maximum number of names in a list.
 const NAMES_MAX: usize = 10;
 
-/// Creates a problem of the node `node`, with the severity [`Severity::Warning`].
+/// Creates a problem about `node`, with the severity [`Severity::Warning`].
 pub(super) fn node_warning(kind: ProblemKind, node: &str, message: impl Into<String>) -> Problem {
     Problem::new(kind, Severity::Warning, Subject::Node(node.to_owned()), message)
 }

@@ -4,8 +4,9 @@ use model::{Member, NodeId, Safeguard, View};
 
 /// The members that may run resources.
 ///
-/// A node that joins while it is being fenced is excluded until the fencing ends. If the agent then
-/// resets it, the controller has never seen that boot and has no reason to fence it again.
+/// A node that joins while it is being fenced is excluded until the fencing ends. If the fence
+/// agent then resets the node, the controller has never seen it join and has no reason to fence it
+/// again.
 #[derive(Debug, Default)]
 pub(in crate::core) struct Admitted {
     view: View,

@@ -1,4 +1,5 @@
-//! The state of a two-node cluster's survivor that continues as the only voter.
+//! The state of a node that continues as the only voter after it has lost its peer in a two-node
+//! cluster.
 
 use std::sync::Arc;
 
@@ -8,7 +9,8 @@ use model::Monotonic;
 /// The delay before a rejected attempt to continue alone is retried.
 const RETRY_MS: u64 = 500;
 
-/// Tracks this node's attempts to continue without the other node of a two-node cluster.
+/// Tracks this node's attempts to become the only raft voter after it has lost the other node of a
+/// two-node cluster.
 #[derive(Debug, Default)]
 pub(in crate::core) struct GoingAlone {
     at: Option<Monotonic>,
@@ -20,40 +22,41 @@ pub(in crate::core) struct GoingAlone {
     reported_sole_voter: bool,
     /// `true` if the membership layer has been notified that this node holds the tie breaker.
     holds_tie_breaker: bool,
-    /// The CIB at the time when this node started to run alone.
+    /// The CIB at the time when this node started to run without the other node.
     before: Option<Arc<Element>>,
 }
 
 impl GoingAlone {
-    /// Records the CIB with which this node starts to run alone.
+    /// Records the CIB at the time when this node starts to run without the other node.
     pub(in crate::core) fn begin(&mut self, document: Arc<Element>) {
         self.before = Some(document);
     }
 
-    /// Returns `true` if this node may have changed the configuration while running alone.
+    /// Returns `true` if this node may have changed the configuration while running without the
+    /// other node.
     pub(in crate::core) fn has_changed(&self, document: &Element) -> bool {
         let configuration = ["configuration"];
         let before = self.before.as_ref().and_then(|before| before.at(&configuration));
         before.is_none() || before != document.at(&configuration)
     }
 
-    /// Schedules the next attempt to continue alone, or cancels it if `at` is `None`.
+    /// Schedules the next attempt to become the only voter, or cancels it if `at` is `None`.
     pub(in crate::core) fn plan(&mut self, at: Option<Monotonic>) {
         (self.at, self.why_not) = (at, None);
     }
 
-    /// Returns `true` and clears the schedule if an attempt is due.
+    /// Returns `true` and clears the schedule if an attempt to become the only voter is due.
     pub(in crate::core) fn take_due(&mut self, now: Monotonic) -> bool {
         self.at.take_if(|at| *at <= now).is_some()
     }
 
-    /// Schedules another attempt after a short delay.
+    /// Schedules another attempt to become the only voter after a short delay.
     pub(in crate::core) fn retry(&mut self, now: Monotonic) {
         self.at = Some(now + RETRY_MS);
     }
 
-    /// Records the reason for a rejection. Returns `true` if it is a new reason, so that retries do
-    /// not repeat the warning.
+    /// Records why an attempt to become the only voter was rejected. Returns `true` if the reason
+    /// is new, so that retries do not repeat the warning.
     pub(in crate::core) fn record_rejection(&mut self, why: &str) -> bool {
         self.why_not.replace(why.to_owned()).as_deref() != Some(why)
     }
@@ -79,8 +82,8 @@ impl GoingAlone {
     /// Records whether this node is the only voter. Returns `true` if it has just become the only
     /// voter.
     pub(in crate::core) fn note_sole_voter(&mut self, is_sole_voter: bool) -> bool {
-        let told = std::mem::replace(&mut self.reported_sole_voter, is_sole_voter);
-        is_sole_voter && !told
+        let was_reported = std::mem::replace(&mut self.reported_sole_voter, is_sole_voter);
+        is_sole_voter && !was_reported
     }
 
     /// Records whether this node holds the tie breaker. Returns `true` if the value changed.

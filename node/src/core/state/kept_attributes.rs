@@ -9,25 +9,27 @@ use model::{BootId, Monotonic, NodeId};
 /// The minimum interval between saves, because some agents change their attributes constantly.
 const PAUSE_MS: u64 = 100;
 
-/// Decides when a new copy is written.
+/// Decides when to save a new copy of this node's transient attributes.
 #[derive(Debug, Default)]
 pub(in crate::core) struct KeptAttributes {
-    /// The revision of the attributes in the last copy.
+    /// The revision that the attributes had when they were last saved.
     revision: u64,
     next_at: Monotonic,
-    /// The text of the last copy.
+    /// The attributes as they were last saved, in serialized form.
     text: String,
 }
 
 impl KeptAttributes {
-    /// Parses a saved copy and returns the attributes that belong to `boot`.
+    /// Parses a saved copy of this node's transient attributes and returns those that were set
+    /// during `boot`.
     pub(in crate::core) fn read(text: &str, boot: BootId) -> Vec<AttributeChange> {
         let mut all: Vec<AttributeChange> = serde_json::from_str(text).unwrap_or_default();
         all.retain(|change| change.boot == Some(boot));
         all
     }
 
-    /// Returns the text of a new copy if one is due.
+    /// Returns this node's transient attributes as text to save, if they have changed and the
+    /// minimum interval has passed.
     pub(in crate::core) fn update(
         &mut self,
         now: Monotonic,

@@ -9,8 +9,8 @@ use crate::core::message::ToolId;
 /// The interval between attempts to send a leave request or transfer leadership.
 const RETRY_MS: u64 = 300;
 
-/// The time that drained nodes in a cluster-wide shutdown wait for a member that has not sent a
-/// leave request.
+/// In a cluster-wide shutdown, the time that nodes whose resources have stopped wait for a member
+/// that has not sent a leave request.
 const STRAGGLER_MS: u64 = 10_000;
 
 /// Tracks this node's shutdown and, on the DC, the leave requests of all nodes.
@@ -23,13 +23,13 @@ pub(in crate::core) struct Leaving {
     requests: BTreeMap<NodeId, bool>,
     /// On the DC: the leaving nodes whose resources have all stopped.
     drained: BTreeSet<NodeId>,
-    /// On the DC: the drained nodes whose departure was deferred because the replicated log was
-    /// busy.
+    /// On the DC: the nodes whose resources have stopped, but whose departure was deferred because
+    /// the replicated log was busy.
     deferred: BTreeSet<NodeId>,
     /// On the DC: the nodes that have permission to leave.
     released: BTreeSet<NodeId>,
-    /// On the DC: the time since which a cluster-wide shutdown has waited only for members that
-    /// sent no leave request.
+    /// On the DC: the time at which a cluster-wide shutdown began to wait only for members that
+    /// have not requested to leave.
     straggling: Option<Monotonic>,
     /// The real membership view, saved while this node treats itself as a one-node partition in
     /// order to leave.
@@ -49,7 +49,7 @@ struct OwnShutdown {
     handing_over: Option<NodeId>,
     /// The nodes to which a leadership transfer has failed.
     unfit: BTreeSet<NodeId>,
-    /// The time since which there has been no DC to send the leave request to.
+    /// The time since which the cluster has had no DC, so that the leave request cannot be sent.
     no_dc_since: Option<Monotonic>,
     done: bool,
 }
@@ -82,15 +82,16 @@ impl Leaving {
         self.mine.get_or_insert_with(|| OwnShutdown::new(now));
     }
 
-    /// Starts this node's shutdown for a tool, which gets its response when the node may leave.
-    /// `all` marks a cluster-wide shutdown.
+    /// Starts this node's shutdown at the request of a tool. The tool gets its response once the
+    /// node is allowed to leave. `all` is `true` if the whole cluster is shutting down.
     pub(in crate::core) fn shutdown_for_tool(&mut self, now: Monotonic, tool: ToolId, all: bool) {
         let shutdown = self.mine.get_or_insert_with(|| OwnShutdown::new(now));
         shutdown.all |= all;
         shutdown.tools.push(tool);
     }
 
-    /// Returns the milliseconds since the shutdown started if a step is due, and `None` otherwise.
+    /// Returns the milliseconds since this node's shutdown started, or `None` if no shutdown step
+    /// is due now.
     pub(in crate::core) fn due(&self, now: Monotonic, dc: Option<NodeId>) -> Option<u64> {
         let shutdown = self.mine.as_ref()?;
         let waits = shutdown.resend_at > now && shutdown.sent_to == dc;
@@ -152,15 +153,16 @@ impl Leaving {
         }
     }
 
-    /// Saves the real view before this node withdraws from it. Returns `false` if this node has
-    /// already withdrawn.
+    /// Saves the real membership view before this node treats itself as a one-node partition in
+    /// order to leave. Returns `false` if a view is already saved.
     pub(in crate::core) fn withdraw_from(&mut self, of: &View) -> bool {
         let first = self.saved_view.is_none();
         self.saved_view.get_or_insert_with(|| of.clone());
         first
     }
 
-    /// Ends this node's withdrawal and returns the saved view, if there is one.
+    /// Removes and returns the membership view that was saved when this node began to treat itself
+    /// as a one-node partition.
     pub(in crate::core) fn take_saved_view(&mut self) -> Option<View> {
         self.saved_view.take()
     }
@@ -181,20 +183,20 @@ impl Leaving {
         self.requests.insert(node, all).is_none()
     }
 
-    /// Marks a node as drained. Returns `true` if it must wait for the others in a cluster-wide
-    /// shutdown.
+    /// Records that a leaving node's resources have stopped. Returns `true` if it must wait for the
+    /// others in a cluster-wide shutdown.
     pub(in crate::core) fn drain(&mut self, node: NodeId) -> bool {
         self.drained.insert(node);
         self.requests.get(&node).copied().unwrap_or_default()
     }
 
-    /// Defers a drained node's departure until its next request, because the replicated log is
+    /// Defers a node's departure until it repeats its leave request, because the replicated log is
     /// busy.
     pub(in crate::core) fn deferred(&mut self, node: NodeId) {
         self.deferred.insert(node);
     }
 
-    /// Clears a node's deferred mark and returns `true` if it was set.
+    /// Returns `true` if the node's departure was deferred, and forgets the deferral.
     pub(in crate::core) fn take_deferred(&mut self, node: NodeId) -> bool {
         self.deferred.remove(&node)
     }
@@ -212,7 +214,8 @@ impl Leaving {
         !self.released.is_empty()
     }
 
-    /// Returns `true` if every member is part of a cluster-wide shutdown and is drained.
+    /// Returns `true` if every member has requested a cluster-wide shutdown and has stopped its
+    /// resources.
     pub(in crate::core) fn all_drained(&self, view: &View) -> bool {
         let is_ready = |node: &NodeId| {
             self.requests.get(node).copied().unwrap_or_default() && self.drained.contains(node)
@@ -220,8 +223,8 @@ impl Leaving {
         view.members.keys().all(is_ready)
     }
 
-    /// Converts a cluster-wide shutdown into individual departures once it has waited too long for
-    /// a member's request.
+    /// Lets the nodes that are ready leave one by one if a cluster-wide shutdown has waited too
+    /// long for the other members to request it too.
     ///
     /// Returns the nodes that leave now. The local node is not included, because it must transfer
     /// leadership first.
@@ -259,8 +262,8 @@ impl Leaving {
         self.released.remove(&node);
     }
 
-    /// Discards the leave state of nodes outside `view`, or of all nodes if this node is no longer
-    /// DC or coordinator. The nodes will resend their requests.
+    /// Discards the leave state of nodes outside `view`, or of all nodes if this node no longer
+    /// acts as the DC (`decides` is `false`). The nodes will resend their requests.
     pub(in crate::core) fn forget_absent(&mut self, view: &View, decides: bool, me: NodeId) {
         let here = |node: &NodeId| decides && view.members.contains_key(node);
         self.requests.retain(|node, _| here(node));

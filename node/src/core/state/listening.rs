@@ -1,12 +1,12 @@
 //! The grace period after a local stall, during which this node takes no action against missing
 //! peers.
 //!
-//! After a stall of half a token, the node waits for a whole token before it declares a peer lost,
-//! fences a peer or continues alone. If the peers have excluded the node although its clock shows
-//! no stall, it waits for three and a half heartbeats.
+//! After a stall of half a token timeout, the node waits for a whole token timeout before it
+//! declares a peer lost, fences a peer or continues alone. If the peers have excluded the node
+//! although its clock shows no stall, it waits for three and a half heartbeat intervals.
 //!
-//! A partition that has just regained quorum also waits for a token before it fences. Without
-//! fencing, it waits that long before it starts a resource.
+//! A partition that has just regained quorum also waits for one token timeout before it fences.
+//! Without fencing, it waits that long before it starts a resource.
 
 use model::{Monotonic, Safeguard};
 
@@ -34,8 +34,8 @@ impl Listening {
             return;
         }
         if self.is_active(last) {
-            // Extend only by the stall instead of restarting. Otherwise a node that stalls
-            // repeatedly would never fence.
+            // Extend the active grace period by the length of the stall instead of restarting it.
+            // Otherwise a node that stalls repeatedly would never fence.
             self.until = self.until + gap_ms;
         } else {
             self.begin(now, token_ms);

@@ -3,13 +3,15 @@
 use crmd::core::interface::Duty;
 use model::{Generation, NodeId, Term};
 
-/// The role (DC, coordinator or member) that was last reported to the controller.
+/// This node's role as last reported to the controller: DC, coordinator (a stand-in for the DC when
+/// the replicated log cannot be written) or ordinary member.
 #[derive(Debug, Default)]
 pub(in crate::core) struct Mandate {
     duty: Duty,
-    /// The raft generation and term in which this node became the DC.
+    /// The raft term in which this node became the DC, and its generation (which counts forced
+    /// changes of the voters).
     log: Option<(Generation, Term)>,
-    /// The DC or coordinator at the last check.
+    /// The DC, or the node that stood in for it, at the last check.
     last_dc: Option<NodeId>,
 }
 
@@ -18,7 +20,8 @@ impl Mandate {
         self.duty
     }
 
-    /// Returns `true` if this node became the DC in the given generation and term.
+    /// Returns `true` if this node became the DC in the given raft term and generation (which
+    /// counts forced changes of the voters).
     pub(in crate::core) fn is_of(&self, log: (Generation, Term)) -> bool {
         self.log == Some(log)
     }

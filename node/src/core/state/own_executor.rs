@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use model::{Authority, ExecutorCommand, ExecutorReport, Generation, NodeId, Term};
 
-/// The maximum number of cached results that the DC has not acknowledged. The executor keeps the
-/// latest result of every operation, so the next join recovers any that are dropped.
+/// The maximum number of cached results that the DC has not acknowledged. Dropping older ones is
+/// safe: the executor keeps the latest result of every operation, and sends them all when a DC next
+/// joins it.
 const UNACKNOWLEDGED_MAX: usize = 16_384;
 
 /// The node daemon's view of its local executor.
@@ -13,42 +14,45 @@ const UNACKNOWLEDGED_MAX: usize = 16_384;
 pub(in crate::core) struct OwnExecutor {
     /// Results that the DC has not acknowledged.
     unacknowledged: BTreeMap<u64, ExecutorReport>,
-    /// The number of the last report checked for alerts, so that resent reports trigger none.
+    /// The sequence number of the last report that was checked for alerts. It keeps a resent report
+    /// from triggering an alert again.
     alerted: u64,
     /// `true` if the DC still has to be notified that the executor has connected.
     needs_announcement: bool,
-    /// The `GiveWay` command, kept from the time this node's log is superseded until a DC of the
-    /// winning log joins the executor.
+    /// The `GiveWay` command for the executor. It is kept from the time another node's replicated
+    /// log replaces this node's until a DC of that log takes control of the executor.
     pending_give_way: Option<ExecutorCommand>,
-    /// `true` if this node ran resources alone under the superseded log.
+    /// `true` if this node ran resources on its own before another node's replicated log replaced
+    /// its log.
     has_served_alone: bool,
-    /// The node that joined the executor with the highest authority. If the local log has stopped,
-    /// this node is taken as the DC.
+    /// The node whose `Join` command had the highest `Authority` (the rank of a DC's commands). If
+    /// the local replicated log has stopped, that node is taken as the DC.
     dc: Option<(Authority, NodeId)>,
-    /// The highest generation and term of any join. A node whose log has stopped learns of new
-    /// terms only from this.
+    /// The highest raft generation and term seen in any `Join` command from a DC. A node whose
+    /// replicated log has stopped has no other way to learn of new terms.
     highest_term: (Generation, Term),
 }
 
 impl OwnExecutor {
-    /// Resets the report state after the executor has reconnected. A new executor reuses report
-    /// numbers, and any executor resends its unacknowledged reports.
+    /// Forgets the executor's reports after it has reconnected. A restarted executor reuses report
+    /// numbers, and every executor resends its unacknowledged reports when it reconnects.
     pub(in crate::core) fn restarted(&mut self) {
         self.unacknowledged.clear();
         self.alerted = 0;
     }
 
-    /// Marks that the DC must be notified of the executor.
+    /// Records that the DC must be asked to take control of the executor.
     pub(in crate::core) fn announce(&mut self) {
         self.needs_announcement = true;
     }
 
-    /// Clears the pending announcement and returns `true` if there was one.
+    /// Returns `true` if the DC must be asked to take control of the executor, and clears that
+    /// flag.
     pub(in crate::core) fn take_announcement(&mut self) -> bool {
         std::mem::take(&mut self.needs_announcement)
     }
 
-    /// Records a join command from node `from`.
+    /// Records a `Join` command, with which node `from` takes control of the executor as the DC.
     pub(in crate::core) fn join(&mut self, authority: Authority, from: NodeId) {
         self.highest_term = self.highest_term.max((authority.generation, authority.term));
         if self.dc.is_none_or(|(highest, _)| highest <= authority) {
@@ -56,8 +60,8 @@ impl OwnExecutor {
         }
     }
 
-    /// Records the executor's response to a join. A response to the latest join completes a pending
-    /// `GiveWay`.
+    /// Records the executor's response to a DC's `Join` command. A response to the latest `Join`
+    /// completes a pending `GiveWay`.
     pub(in crate::core) fn joined(&mut self, authority: Authority) {
         let is_latest = self.dc.is_some_and(|(heard, _)| heard <= authority);
         if is_latest {
@@ -65,7 +69,8 @@ impl OwnExecutor {
         }
     }
 
-    /// Returns the node that joined the executor with the highest authority.
+    /// Returns the most recent DC that has sent the executor a `Join` command, judged by the
+    /// command's `Authority`.
     pub(in crate::core) fn dc(&self) -> Option<NodeId> {
         self.dc.map(|(_, dc)| dc)
     }
@@ -79,9 +84,10 @@ impl OwnExecutor {
         self.highest_term
     }
 
-    /// Records that this node's log is superseded and returns the command for the executor.
+    /// Records that the replicated log of node `winner` replaces this node's log, and returns the
+    /// `GiveWay` command for the executor.
     ///
-    /// With `keeps_resources`, the executor stops nothing, and the winner stops the resources that
+    /// With `keeps_resources`, the executor stops nothing, and `winner` stops the resources that
     /// run on both nodes.
     pub(in crate::core) fn give_way(
         &mut self,
@@ -89,7 +95,8 @@ impl OwnExecutor {
         keeps_resources: bool,
         has_served_alone: bool,
     ) -> ExecutorCommand {
-        // The winner may already have joined the executor.
+        // If `winner` has already taken control of the executor as the DC, the executor must not
+        // forget that DC's term.
         let keeps_authority = self.dc() == Some(winner);
         let command =
             ExecutorCommand::GiveWay { keeps_authority, only: keeps_resources.then(Vec::new) };
@@ -109,11 +116,12 @@ impl OwnExecutor {
         self.has_served_alone
     }
 
-    /// Returns a command that resets the executor's authority after it rejected the current DC in
-    /// favour of `highest`.
+    /// Returns a command that makes the executor forget the highest DC term that it has seen.
+    /// Called after the executor has rejected the current DC because it knows the higher `highest`.
     ///
-    /// This applies only while a `GiveWay` is pending. In that case `highest` was stored under the
-    /// superseded log, before this daemon started.
+    /// This applies only while a `GiveWay` is pending, that is, after another node's replicated log
+    /// has replaced this node's. In that case `highest` belongs to the replaced log and was stored
+    /// before this daemon started.
     pub(in crate::core) fn drop_stale_authority(
         &mut self,
         highest: Authority,
@@ -126,7 +134,8 @@ impl OwnExecutor {
         if is_stale && std::mem::take(keeps_authority) { self.pending_give_way() } else { None }
     }
 
-    /// Marks a report number as checked for alerts. Returns `true` if it is new.
+    /// Records that the executor report with this number has been checked for alerts. Returns
+    /// `true` if it had not been checked before.
     pub(in crate::core) fn mark_alerted(&mut self, result: u64) -> bool {
         let is_new = result > self.alerted;
         self.alerted = self.alerted.max(result);

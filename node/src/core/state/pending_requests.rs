@@ -11,7 +11,8 @@ use crate::core::message::{Action, Ask, Outcome, Requester, ToolId};
 /// busy script.
 const RESPONSES_MAX: usize = 1024;
 
-/// The extra time after its timeout that a forwarded `WaitIdle` waits for the DC's response.
+/// The time that a forwarded `WaitIdle` request keeps waiting for the DC's response after the
+/// request's own timeout has expired.
 const IDLE_GRACE_MS: u64 = 2_000;
 
 /// The pending tool requests and the most recent responses.
@@ -24,7 +25,7 @@ pub(in crate::core) struct PendingRequests {
     idle_waiters: Vec<(Requester, Monotonic)>,
     /// On the DC: the most recent responses to other nodes.
     recent_responses: VecDeque<(NodeId, u64, Outcome)>,
-    /// The highest log index that the current DC has reported as applied in a response.
+    /// The highest log index that the current DC has applied, according to its responses.
     dc_applied: u64,
 }
 
@@ -37,8 +38,8 @@ struct Forwarded {
 }
 
 impl PendingRequests {
-    /// Creates an empty set. Request IDs start after `salt`, which must differ in each incarnation
-    /// of the daemon.
+    /// Creates an empty set. Request IDs start after `salt`, which must differ in each run of the
+    /// daemon.
     pub(in crate::core) fn new(salt: u64) -> Self {
         Self {
             forwarded: BTreeMap::new(),
@@ -118,15 +119,16 @@ impl PendingRequests {
         self.idle_waiters.push((requester, until));
     }
 
-    /// Takes over the forwarded `WaitIdle` requests after this node has become DC or coordinator.
+    /// Takes over the forwarded `WaitIdle` requests after this node has become the DC or its
+    /// stand-in.
     pub(in crate::core) fn wait_here(&mut self) {
         for asked in self.take(|asked| asked.until.is_some()) {
             self.wait_idle(Requester::Tool(asked.tool), asked.until.unwrap_or_default());
         }
     }
 
-    /// Converts local tools' `WaitIdle` requests to forwarded ones after this node has stepped
-    /// down. Returns the requests to send to the DC.
+    /// Converts local tools' `WaitIdle` requests to forwarded ones after this node has stopped
+    /// being the DC. Returns the requests to send to the new DC.
     pub(in crate::core) fn wait_elsewhere(&mut self, now: Monotonic) -> Vec<(u64, Ask)> {
         let mut asked = Vec::new();
         for (requester, until) in std::mem::take(&mut self.idle_waiters) {

@@ -17,7 +17,8 @@ pub(in crate::core) const FAILURE_TIMEOUT_MS: u64 = 30_000;
 const STARTUP_MS: u64 = 60_000;
 
 /// The time within which a responsive member must send its operation history to a new DC. It is
-/// long because an executor under `GiveWay` responds only after its stops.
+/// long because an executor that must stop its resources after a split brain responds only when
+/// they have stopped.
 const JOIN_TIMEOUT_MS: u64 = 180_000;
 
 /// The maximum time counted between two ticks. A longer gap is a stall of this node and must not
@@ -28,10 +29,11 @@ const TICK_GAP_MAX_MS: u64 = 500;
 #[derive(Debug)]
 struct Peer {
     incarnation: Incarnation,
-    /// The time of the last response, or of the member's arrival if it has not responded yet.
+    /// The time of the peer's last response. If the peer has not responded yet, this is the time at
+    /// which it became a member.
     responded_at: u64,
-    /// `true` if any message has arrived from the peer, which shows that its daemon has finished
-    /// reading its log.
+    /// `true` if any message has arrived from the peer. A message shows that the peer's daemon has
+    /// finished reading its replicated log.
     has_started: bool,
 }
 
@@ -44,13 +46,13 @@ pub(in crate::core) struct Pings {
     executor_responded_at: u64,
     executor_restarted_at: u64,
     peers: BTreeMap<NodeId, Peer>,
-    /// The time of the last ping round without a responsive majority, in which this node may have
-    /// been the faulty one.
+    /// The time of the last ping round in which no majority responded. This node itself may have
+    /// been faulty during that round.
     isolated_at: u64,
     /// `true` if a message from any other member has arrived since this daemon started.
     has_had_message: bool,
-    /// The time since the last message, counted only while there are other members. A peer's
-    /// restart does not reset it.
+    /// The time since the last message from any other member. It advances only while there are
+    /// other members, and a peer's restart does not reset it.
     without_message_ms: u64,
     /// The members whose operation history the DC is waiting for, with the start of each wait.
     unjoined_since: BTreeMap<NodeId, u64>,
@@ -137,11 +139,11 @@ impl Pings {
         })
     }
 
-    /// Returns `true` if a member is unreachable although this node has had a working connection in
-    /// this boot.
+    /// Returns `true` if a member is unreachable although this node has had a working connection
+    /// since it booted.
     ///
-    /// A node that never had one is excluded, because it could have the same fault after every
-    /// reboot. `has_joined` is `true` if an earlier incarnation had a connection.
+    /// Returns `false` if this node never had one, because it could have the same fault after every
+    /// reboot. `has_joined` is `true` if an earlier run of the daemon had a connection.
     pub(in crate::core) fn has_lost_connection(&self, has_joined: bool) -> bool {
         let is_silent = !self.peers.is_empty() && self.without_message_ms >= FAILURE_TIMEOUT_MS;
         (has_joined || self.has_had_message)
@@ -160,8 +162,9 @@ impl Pings {
         overdue.map(|(node, _)| *node).collect()
     }
 
-    /// Returns `true` if this node has reached a majority for long enough to blame an unreachable
-    /// member rather than itself.
+    /// Returns `true` if this node has been in contact with a majority of the members for long
+    /// enough. In that case, it can assume that an unreachable member is at fault, and not this
+    /// node.
     pub(in crate::core) fn may_judge(&self) -> bool {
         self.since(self.isolated_at) >= FAILURE_TIMEOUT_MS - RESPONSE_TIMEOUT_MS
     }

@@ -31,8 +31,8 @@ impl Default for Policy {
 impl From<&Options> for Policy {
     fn from(options: &Options) -> Self {
         let ignores_quorum = options.ignores_quorum();
-        // A frozen partition keeps its resources, and without fencing the other nodes start them as
-        // well.
+        // With `no-quorum-policy=freeze`, a partition without quorum keeps its resources running.
+        // Without fencing, the other nodes start them as well.
         let freezes = options.no_quorum_policy == "freeze" && !options.fencing;
         Self {
             fencing: options.fencing,

@@ -5,7 +5,8 @@ use model::NodeId;
 
 use crate::core::message::{Ask, Requester};
 
-/// The postponed controller events and requests.
+/// The controller events and requests that wait until a quorum confirms that this node is still the
+/// leader.
 #[derive(Debug, Default)]
 pub(in crate::core) struct Postponed {
     /// The controller events in order of arrival.
@@ -15,7 +16,6 @@ pub(in crate::core) struct Postponed {
 }
 
 impl Postponed {
-    /// Postpones a controller event.
     pub(in crate::core) fn push_event(&mut self, event: Event) {
         self.events.push(event);
     }
@@ -28,7 +28,6 @@ impl Postponed {
         std::mem::take(&mut self.events)
     }
 
-    /// Postpones a request.
     pub(in crate::core) fn push_request(&mut self, requester: Requester, what: Ask, from: NodeId) {
         self.requests.push((requester, what, from));
     }

@@ -1,4 +1,4 @@
-//! Gives problems their times, and keeps events for a while.
+//! Tracks when each ongoing problem began, and keeps one-off problems (events) visible for a while.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -7,16 +7,18 @@ use model::Monotonic;
 use status::problem::{Problem, ProblemKind, Subject};
 use status::time::Time;
 
-/// The time for which the status shows an event, in milliseconds. The journal keeps it longer.
+/// The time for which `pcs status` shows a one-off problem, in milliseconds. The journal keeps it
+/// longer.
 pub(in crate::core) const EVENT_SHOWN_MS: u64 = 600_000;
 
-/// The maximum number of events shown.
+/// The maximum number of one-off problems that `pcs status` shows.
 const EVENTS_MAX: usize = 32;
 
-/// The time within which a recurring condition keeps its original start time, in milliseconds.
+/// An ongoing problem that ends and recurs within this many milliseconds keeps its original start
+/// time.
 const GAP_MAX_MS: u64 = 5_000;
 
-/// A condition that holds now.
+/// An ongoing problem, which is shown for as long as its cause persists.
 #[derive(Clone, Debug)]
 pub(in crate::core) struct Condition {
     pub(in crate::core) problem: Problem,
@@ -30,7 +32,7 @@ impl From<Problem> for Condition {
     }
 }
 
-/// The times at which a condition was observed.
+/// The times at which an ongoing problem was first and last observed.
 #[derive(Clone, Copy, Debug)]
 struct Observed {
     first: Now,
@@ -38,7 +40,7 @@ struct Observed {
     is_shown: bool,
 }
 
-/// The current problems of one source.
+/// A set of current problems: ongoing conditions, and one-off events that expire.
 #[derive(Debug, Default)]
 pub(in crate::core) struct ProblemTracker {
     events: VecDeque<(Problem, Monotonic)>,
@@ -47,7 +49,7 @@ pub(in crate::core) struct ProblemTracker {
 }
 
 impl ProblemTracker {
-    /// Records an event, replacing an earlier one with the same message.
+    /// Records a one-off problem, replacing an earlier one of the same kind with the same message.
     pub(in crate::core) fn record_event(&mut self, now: Now, problem: Problem) {
         self.events.retain(|(old, _)| !is_same(old, &problem));
         let event = Problem { is_event: true, ..problem.with_time(Time::from_unix_ms(now.wall.0)) };
@@ -57,7 +59,8 @@ impl ProblemTracker {
         }
     }
 
-    /// Replaces the conditions, and drops the events that have expired.
+    /// Replaces the ongoing problems with `conditions`, and drops the one-off events that have
+    /// expired.
     pub(in crate::core) fn update(&mut self, now: Now, conditions: Vec<Condition>) {
         let mut before = std::mem::take(&mut self.observed);
         self.conditions.clear();
@@ -75,14 +78,15 @@ impl ProblemTracker {
         }
         before.retain(|_, seen| seen.is_shown && now.monotonic.since(seen.last) <= GAP_MAX_MS);
         self.observed.extend(before);
-        // An event that has become a condition must disappear when the condition ends.
+        // Drop expired events, and events that duplicate an ongoing condition. A duplicate would
+        // still be shown after the condition has ended.
         self.events.retain(|(event, recorded)| {
             now.monotonic.since(*recorded) < EVENT_SHOWN_MS
                 && !self.conditions.iter().any(|condition| is_same(condition, event))
         });
     }
 
-    /// Returns the conditions, followed by the events.
+    /// Returns the ongoing problems, followed by the one-off events.
     pub(in crate::core) fn current(&self) -> impl Iterator<Item = &Problem> {
         self.conditions.iter().chain(self.events.iter().map(|(event, _)| event))
     }
@@ -92,12 +96,13 @@ fn is_same(one: &Problem, other: &Problem) -> bool {
     one.kind == other.kind && one.message == other.message
 }
 
-/// The times at which the controller's waits were first observed.
+/// The time at which the controller was first seen waiting for each thing that it still waits for.
 #[derive(Debug, Default)]
 pub(in crate::core) struct WaitStarts(BTreeMap<(ProblemKind, Subject), Time>);
 
 impl WaitStarts {
-    /// Keeps the times of the `current` waits, and forgets all others.
+    /// Records a start time for each new entry of `current`, keeps the known start times, and
+    /// forgets those of entries that are gone.
     pub(in crate::core) fn update(&mut self, now: Now, current: impl Iterator<Item = Problem>) {
         let time = Time::from_unix_ms(now.wall.0);
         let with_time = |wait: Problem| {
@@ -128,7 +133,7 @@ mod tests {
         Problem::new(ProblemKind::WriteFailed, Severity::Warning, Subject::Cluster, "disk full")
     }
 
-    /// Updates the tracker, and returns the times of its problems in seconds.
+    /// Updates the tracker, and returns the start time of each current problem in seconds.
     fn times(tracker: &mut ProblemTracker, seconds: u32, delay_ms: Option<u64>) -> Vec<i64> {
         let condition = delay_ms.map(|delay_ms| Condition { problem: full_disk(), delay_ms });
         tracker.update(at(seconds), Vec::from_iter(condition));

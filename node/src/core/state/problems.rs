@@ -11,7 +11,7 @@ use super::problem_tracker::{EVENT_SHOWN_MS, ProblemTracker, WaitStarts};
 pub(in crate::core) struct Problems {
     /// The problems that only this node can observe. They are shared with the other members.
     pub(in crate::core) host: ProblemTracker,
-    /// The problems that each member of the partition derives by itself.
+    /// The problems of the whole partition. Each member detects them independently.
     pub(in crate::core) partition: ProblemTracker,
     pub(in crate::core) wait_starts: WaitStarts,
     pub(in crate::core) alert_failures: AlertFailures,
@@ -25,12 +25,13 @@ pub(in crate::core) struct AlertFailure {
     pub(in crate::core) time: Now,
 }
 
-/// The alert recipients whose last call failed, keyed by the ID of the call.
+/// The alert recipients for which the alert agent last failed, keyed by the ID of the `AlertCall`.
 #[derive(Debug, Default)]
 pub(in crate::core) struct AlertFailures(BTreeMap<String, AlertFailure>);
 
 impl AlertFailures {
-    /// Records a failure. Returns `false` if the previous call has failed too.
+    /// Records a failure of an alert agent. Returns `false` if its previous run for the same
+    /// recipient failed too.
     pub(in crate::core) fn record(&mut self, id: &str, failure: AlertFailure) -> bool {
         self.0.insert(id.to_owned(), failure).is_none()
     }
@@ -39,7 +40,8 @@ impl AlertFailures {
         self.0.remove(id);
     }
 
-    /// Drops the failures that have expired, and those of calls that are no longer configured.
+    /// Drops the failures that have expired, and those of alerts or recipients that are no longer
+    /// configured.
     pub(in crate::core) fn expire(&mut self, now: Now, is_configured: impl Fn(&str, &str) -> bool) {
         self.0.retain(|id, failure| {
             now.monotonic.since(failure.time.monotonic) < EVENT_SHOWN_MS

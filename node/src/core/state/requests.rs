@@ -10,15 +10,16 @@ use crate::core::message::{Caller, Outcome, Requester, ToolId};
 /// The purpose of a pending request to the replicated log.
 #[derive(Clone, Debug, PartialEq)]
 pub(in crate::core) enum Pending {
-    /// A configuration change, identified by `digest`. Once it is committed, responses go to
-    /// `requester` and to the no-op requests in `also` that depend on it.
+    /// A configuration change, identified by `digest`. Once it is committed, `requester` gets its
+    /// response. So do the requests in `also`, which change nothing themselves but depend on this
+    /// change.
     Change {
         requester: Requester,
         outcome: Outcome,
         also: Vec<(Requester, Outcome)>,
         digest: String,
     },
-    /// A node record proposed by the controller.
+    /// A log entry from the controller that records whether a node may run resources.
     Record,
     /// A node's graceful departure.
     Leave(NodeId),
@@ -36,7 +37,7 @@ pub(in crate::core) struct ContinueRequest {
     pub(in crate::core) tool: ToolId,
     /// The user and the tool, for the fencing history.
     pub(in crate::core) caller: Caller,
-    /// The nodes that the operator has confirmed off.
+    /// The nodes that are powered off, as confirmed by the operator.
     pub(in crate::core) lost: Vec<NodeId>,
     /// `true` if the lost nodes' votes are removed from the expected votes.
     pub(in crate::core) is_permanent: bool,

@@ -7,10 +7,12 @@ use model::Monotonic;
 
 use crate::core::decisions::Decisions;
 
-/// The interval between the DC's attempts to write the decisions.
+/// The interval between the DC's attempts to write to the CIB the standby and maintenance changes
+/// that were made without quorum.
 const WRITE_AGAIN_MS: u64 = 1_000;
 
-/// The decisions made without quorum, and the configuration that results from them.
+/// The standby and maintenance changes ("decisions") that were made without quorum, and the
+/// configuration that results from them.
 #[derive(Debug, Default)]
 pub(in crate::core) struct PendingDecisions {
     pub(in crate::core) decisions: Decisions,
@@ -21,7 +23,8 @@ pub(in crate::core) struct PendingDecisions {
 }
 
 impl PendingDecisions {
-    /// Rebuilds the effective configuration by applying the decisions to `committed`.
+    /// Rebuilds the effective configuration by applying the changes made without quorum to
+    /// `committed`.
     pub(in crate::core) fn overlay(&mut self, committed: &Element) {
         self.document = (!self.decisions.is_empty()).then(|| {
             let mut document = committed.clone();
@@ -30,13 +33,14 @@ impl PendingDecisions {
         });
     }
 
-    /// Returns the configuration with the decisions applied, or `None` if there are no decisions.
+    /// Returns the configuration with the changes made without quorum applied, or `None` if there
+    /// are no such changes.
     pub(in crate::core) fn document(&self) -> Option<&Arc<Element>> {
         self.document.as_ref()
     }
 
-    /// Returns `true` if the DC should try to write the decisions now, and schedules the next
-    /// attempt.
+    /// Returns `true` if the DC should now try to write the changes made without quorum to the CIB,
+    /// and schedules the next attempt.
     pub(in crate::core) fn take_write_due(&mut self, now: Monotonic) -> bool {
         let is_due = !self.decisions.is_empty() && self.write_at <= now;
         if is_due {

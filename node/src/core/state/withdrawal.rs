@@ -11,7 +11,7 @@ pub(in crate::core) enum Withdrawal {
     None,
     /// The node sends no heartbeats.
     Withdrawn,
-    /// The node sends heartbeats again, and waits for a view with its peer.
+    /// The node sends heartbeats again, and waits until its peer is a member.
     Returning {
         /// The time after which the peer counts as lost.
         until: Monotonic,

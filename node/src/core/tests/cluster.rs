@@ -77,8 +77,8 @@ fn either_node_of_a_pair_takes_over_without_a_pause() {
     }
 }
 
-/// Returns a split two-node cluster in which both nodes continue alone. Each `(node, count)` in
-/// `writes` makes `count` changes on that node.
+/// Returns a split two-node cluster in which each node runs all resources on its own. Each
+/// `(node, count)` in `writes` makes `count` configuration changes on that node.
 fn split_pair(writes: &[(u32, u32)]) -> Cluster {
     let mut cluster = Cluster::with(2, UNFENCED, &["a", "b"]);
     let both = [NodeId(1), NodeId(2)];
@@ -172,7 +172,8 @@ fn the_loser_of_a_split_takes_the_configuration_and_the_commands_of_the_winner()
     for (winner, loser) in [(1, 2), (2, 1)] {
         let mut cluster = split_pair(&[(winner, 3), (loser, 1)]);
         let (winner, loser) = (NodeId(winner), NodeId(loser));
-        // Give the loser's executor a higher term than the winner's.
+        // Restart the daemon of `loser` repeatedly, so that its executor sees a higher raft term
+        // than that of `winner`.
         for _ in 0..6 {
             cluster.start(loser, false);
             cluster.view(&[loser], true);
@@ -218,7 +219,7 @@ fn a_sole_voter_that_boots_alone_starts_resources_without_waiting() {
     cluster.run(30_000);
     assert_eq!(cluster.active_nodes("a"), [stays]);
     assert!(has(&cluster, stays, "meanwhile"));
-    // The node that left also boots alone, and must wait for its peer.
+    // Now boot the node that left, without its peer. This node must wait for the peer.
     cluster.kill_daemon(stays);
     cluster.power_off(goes);
     cluster.start(goes, false);
@@ -236,7 +237,7 @@ fn after_an_outage_of_both_nodes_the_first_waits_and_warns_once() {
         cluster.power_off(half);
     }
     cluster.start(both[0], false);
-    // The node has quorum by votes, as with `wait_for_all: 0`.
+    // Give the single node quorum, as `wait_for_all: 0` would.
     cluster.view(&both[..1], true);
     cluster.run(30_000);
     assert!(cluster.active_nodes("a").is_empty());
@@ -366,7 +367,8 @@ fn a_former_dc_does_not_report_the_cluster_as_idle() {
     cluster.deliver();
     let idle = cluster.act(dc, Action::WaitIdle { timeout_ms: 1_000 });
     assert_eq!(cluster.code(idle), None, "a plan is wanted");
-    // The node has quorum by votes, but most voters are missing.
+    // Leave the DC alone in a membership that still has quorum, so that most raft voters are
+    // missing.
     cluster.view(&[dc], true);
     cluster.deliver();
     assert_eq!(cluster.core(dc).controller().duty(), Duty::Member);
@@ -548,13 +550,13 @@ fn a_dc_hears_all_attributes_before_the_history_it_asked_for() {
     let authority = model::Authority { sequence: u64::MAX, ..cluster.host(at).executor.highest };
     let message = PeerMessage::Command(ExecutorCommand::Join { authority });
     cluster.input(at, Input::Peer { from: dc, message });
-    let said = cluster.in_flight(at, dc);
+    let messages = cluster.in_flight(at, dc);
     let attributes = |m: &PeerMessage| matches!(m, PeerMessage::Attributes(all) if all.len() == 1);
     let history =
         |m: &PeerMessage| matches!(m, PeerMessage::Report(ExecutorReport::History { .. }));
-    let place = |test: &dyn Fn(&PeerMessage) -> bool| said.iter().position(|m| test(m));
+    let place = |test: &dyn Fn(&PeerMessage) -> bool| messages.iter().position(|m| test(m));
     let (first, then) = (place(&attributes), place(&history));
-    assert!(first.is_some() && first < then, "{said:?}");
+    assert!(first.is_some() && first < then, "{messages:?}");
 }
 
 #[test]
@@ -585,7 +587,8 @@ fn a_node_with_a_failed_log_still_communicates_with_the_dc() {
     let id = cluster.change(at, &property("x"));
     cluster.run(500);
     assert_eq!(cluster.code(id), Some(ExitCode::Ok), "{:?}", cluster.replies.get(&id));
-    // The node's configuration is now stale and will not be updated.
+    // The node's replicated log has stopped, so a change based on its configuration version is
+    // outdated for good.
     let version = cib::versions::Version::of(cluster.core(at).store().committed());
     let stale = Change {
         caller: Caller { user: "root".to_owned(), client: "story".to_owned(), groups: Vec::new() },
@@ -641,7 +644,7 @@ fn no_node_leaves_if_the_logs_of_all_nodes_have_failed() {
     for resource in ["a", "b"] {
         assert_eq!(cluster.active_nodes(resource).len(), 1);
     }
-    // An operator stops one node, which must not wait for a DC that can never be elected.
+    // An operator stops one node. No DC can be elected, so the node must not wait for one.
     let leave = cluster.act(all[0], Action::Leave { all: false });
     cluster.run(60_000);
     assert_eq!(cluster.code(leave), Some(ExitCode::Ok));
@@ -655,7 +658,8 @@ fn a_node_with_a_failed_log_stops_its_resources_when_it_is_cut_off() {
     let (first_dc, sick) = (cluster.dc(), cluster.follower());
     cluster.input(sick, Input::PersistFailed { seq: 1, error: "no space left".to_owned() });
     cluster.run(100);
-    // Make the node's executor follow a DC whose term the stopped log has not seen.
+    // Force a new DC election, so that the executor of `sick` follows a DC whose term its stopped
+    // log has not seen.
     cluster.power_off(first_dc);
     let mut rest: Vec<NodeId> = cluster.hosts.keys().copied().collect();
     rest.retain(|id| *id != first_dc);

@@ -35,7 +35,7 @@ fn resources_of_a_lost_node_start_elsewhere_after_fencing() {
         assert_eq!(consensus.is_sole_voter(), nodes == 2);
         assert_eq!(cluster.core(rest[0]).is_safe_sole_voter(), nodes == 2);
         assert!(!consensus.is_unlicensed());
-        // The node returns and becomes a voter again.
+        // The fenced node returns and becomes a voter again.
         cluster.start(lost, false);
         cluster.view(&(1..=nodes).map(NodeId).collect::<Vec<_>>(), true);
         cluster.run(5_000);
@@ -91,14 +91,14 @@ fn an_operator_can_confirm_a_lost_node_as_off_but_not_a_member() {
 fn an_operator_has_a_node_fenced_and_the_cluster_does_not_do_it_again() {
     let mut cluster = Cluster::with(3, FENCED, &["a"]);
     let home = cluster.active_nodes("a")[0];
-    let wish = FenceParams {
+    let params = FenceParams {
         target: format!("n{home}"),
         action: stonithd::core::Action::Reboot,
         timeout_ms: 0,
         delay_ms: Some(0),
         tolerance_ms: 0,
     };
-    let asked = cluster.act(NodeId(home.0 % 3 + 1), Action::Fence(wish));
+    let asked = cluster.act(NodeId(home.0 % 3 + 1), Action::Fence(params));
     cluster.run(500);
     assert_eq!(cluster.code(asked), None, "it counts when the node has gone silent");
     let rest: Vec<NodeId> = (1..=3).map(NodeId).filter(|node| *node != home).collect();
@@ -116,14 +116,14 @@ fn the_survivor_of_a_pair_serves_when_the_other_one_was_fenced_as_a_member() {
         let (home, dc) = (cluster.active_nodes("a")[0], cluster.dc());
         let lost = if home_decides { dc } else { NodeId(3 - dc.0) };
         let left = NodeId(3 - lost.0);
-        let wish = FenceParams {
+        let params = FenceParams {
             target: format!("n{lost}"),
             action: stonithd::core::Action::Reboot,
             timeout_ms: 0,
             delay_ms: Some(0),
             tolerance_ms: 0,
         };
-        cluster.act(left, Action::Fence(wish));
+        cluster.act(left, Action::Fence(params));
         cluster.run(500);
         assert_eq!(cluster.fenced, [format!("reboot n{lost}")]);
         cluster.power_off(lost);
@@ -168,7 +168,8 @@ fn a_node_whose_resource_was_repaired_is_not_fenced_later() {
     cluster.view(&all, true);
     cluster.run(2_000);
     standby(&mut cluster, first, "off");
-    // The second fencing is put on hold, and the operator repairs the agent instead.
+    // Make the stop fail on a second node. That fencing is put on hold, and the operator repairs
+    // the resource agent instead.
     let second = fail_to_stop(&mut cluster, "a");
     cluster.run(2_000);
     assert_eq!(cluster.fenced, [format!("reboot n{first}")]);
@@ -230,7 +231,8 @@ fn resources_moved_from_a_storage_fenced_node_are_not_restarted() {
         "<configuration><tags><tag id=\"t\"><obj_ref id=\"a\"/></tag></tags></configuration>",
     );
     cluster.run(2_000);
-    // The node stays unusable after a restart of the DC or of its own daemon.
+    // The node that was fenced from its storage stays unusable after a restart of the DC or of its
+    // own daemon.
     for restarted in [dc, first] {
         cluster.kill_daemon(restarted);
         cluster.start(restarted, false);
@@ -261,8 +263,11 @@ fn going_alone_is_confirmed_to_the_operator_only_after_it_is_persisted() {
         cluster.host(left).disk_is_full = true;
         let asked = cluster.act(left, action);
         cluster.run(2_000);
-        let said = &cluster.replies[&asked];
-        assert!(said.code == ExitCode::IoErr && said.message.contains("no space left"), "{said:?}");
+        let response = &cluster.replies[&asked];
+        assert!(
+            response.code == ExitCode::IoErr && response.message.contains("no space left"),
+            "{response:?}"
+        );
         assert!(!cluster.host(left).is_sole_voter, "{nodes} nodes");
     }
 }
@@ -290,7 +295,7 @@ fn a_node_confirmed_off_by_an_operator_is_not_awaited() {
 fn recovery_on_an_outdated_survivor_names_the_newer_survivor() {
     let mut cluster = Cluster::with(4, FENCED, &["a"]);
     let [newer, older] = [1, 2].map(NodeId);
-    // The last change does not reach the second node.
+    // Keep the last configuration change from reaching the node `older`.
     let dc = cluster.dc();
     assert_eq!(dc, newer);
     cluster.held.insert((dc, older));
@@ -305,8 +310,8 @@ fn recovery_on_an_outdated_survivor_names_the_newer_survivor() {
     cluster.run(2_000);
     let refused = cluster.act(older, recover(&["n3", "n4"]));
     cluster.run(500);
-    let said = &cluster.replies[&refused];
-    assert!(said.message.starts_with("n1 has newer changes than this node"), "{said:?}");
+    let response = &cluster.replies[&refused];
+    assert!(response.message.starts_with("n1 has newer changes than this node"), "{response:?}");
     let done = cluster.act(newer, recover(&["n3", "n4"]));
     cluster.run(500);
     assert_eq!(cluster.code(done), Some(ExitCode::Ok));
@@ -333,7 +338,7 @@ fn the_last_of_three_nodes_continues_after_an_operator_recovery() {
         let asked = cluster.act(left, recover(lost));
         assert_eq!(cluster.code(asked), Some(code), "{lost:?}: {:?}", cluster.replies[&asked]);
     }
-    // Membership now expects fewer votes.
+    // The remaining node now has quorum, because the expected votes were reduced.
     cluster.view(&[left], true);
     cluster.run(2_000);
     assert!(cluster.core(left).consensus().is_sole_voter());
@@ -353,17 +358,18 @@ fn the_survivor_of_a_pair_does_not_rely_on_the_fencing_of_an_earlier_boot() {
     let mut cluster = Cluster::with(2, FENCED, &["a"]);
     let (dc, other) = (cluster.dc(), cluster.follower());
     let both = [NodeId(1), NodeId(2)];
-    let wish = FenceParams {
+    let params = FenceParams {
         target: format!("n{other}"),
         action: stonithd::core::Action::Reboot,
         timeout_ms: 0,
         delay_ms: Some(0),
         tolerance_ms: 0,
     };
-    cluster.act(dc, Action::Fence(wish));
+    cluster.act(dc, Action::Fence(params));
     cluster.run(100);
     assert_eq!(cluster.fenced.len(), 1);
-    // The node returns immediately and is lost again before the log records its new boot.
+    // The fenced node returns immediately and is lost again before the replicated log records its
+    // new boot.
     cluster.start(other, false);
     cluster.view(&both, true);
     while !cluster.core(other).consensus().has_met(dc) {
@@ -409,7 +415,8 @@ fn the_only_voter_does_not_fence_a_node_that_left_in_order_when_it_starts_again(
     assert_eq!(cluster.fenced, [""; 0]);
 }
 
-/// Records a watchdog guarantee for `node` in the replicated log.
+/// Reports that a watchdog resets `node` if it is lost, and waits until the replicated log records
+/// that.
 fn register_watchdog(cluster: &mut Cluster, node: NodeId) {
     cluster.input(node, Input::Guarded { watchdog_ms: 5_000, ends_after_ms: 8_000 });
     cluster.run(500);

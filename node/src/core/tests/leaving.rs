@@ -45,7 +45,7 @@ fn a_node_that_began_leaving_alone_leaves_cleanly_once_a_dc_exists() {
     let mut cluster = Cluster::with(3, UNFENCED, &["a", "b", "c"]);
     let all: Vec<NodeId> = cluster.hosts.keys().copied().collect();
     let leaver = cluster.follower();
-    // The other nodes are temporarily unreachable.
+    // Make the other nodes temporarily unreachable from the node that is about to leave.
     cluster.view(&[leaver], true);
     for other in all.iter().filter(|id| **id != leaver) {
         cluster.view(&[*other], false);
@@ -72,7 +72,7 @@ fn a_node_daemon_that_starts_again_while_its_node_leaves_stays_also_under_anothe
     let mut cluster = Cluster::with(3, UNFENCED, &["a", "b", "c"]);
     let all: Vec<NodeId> = cluster.hosts.keys().copied().collect();
     let (dc, leaver) = (cluster.dc(), cluster.follower());
-    // The node is drained, but its permission to leave does not arrive.
+    // Hold back the DC's messages, so that the leaving node never receives its permission to leave.
     cluster.held.insert((dc, leaver));
     cluster.act(leaver, Action::Leave { all: false });
     cluster.run(20);
@@ -101,7 +101,7 @@ fn a_dc_leaves_only_once_a_returning_peer_can_continue_alone() {
     cluster.run(3_000);
     assert!(cluster.host(stays).left && cluster.core(goes).consensus().is_sole_voter());
     cluster.start(stays, false);
-    // The node is online but has not replicated the log yet.
+    // Bring the restarted node online, but keep it from replicating the log.
     cluster.held.insert((stays, goes));
     cluster.view(&[stays, goes], true);
     cluster.run(100);
@@ -178,7 +178,8 @@ fn a_dc_whose_first_successor_cannot_lead_leaves_all_the_same() {
     let mut cluster = Cluster::with(3, UNFENCED, &["a"]);
     let dc = cluster.dc();
     let others: Vec<NodeId> = cluster.hosts.keys().copied().filter(|id| *id != dc).collect();
-    // The log of the first candidate for leadership has stopped.
+    // Stop the replicated log on the node to which the leaving DC would first try to transfer
+    // leadership.
     let error = "no space left".to_owned();
     cluster.input(others[0], Input::PersistFailed { seq: 1, error });
     let leave = cluster.act(dc, Action::Leave { all: false });
@@ -202,10 +203,10 @@ fn an_unstoppable_resource_delays_a_leave_until_shutdown_escalation() {
     cluster.run(30_000);
     assert!(all.iter().all(|node| !cluster.hosts[node].left), "they keep the quorum for it");
     let dc = cluster.dc();
-    let said = cluster.waiting(dc).join("; ");
+    let output = cluster.waiting(dc).join("; ");
     let wanted = format!("n{stuck} cannot leave: {resource} could not be stopped there");
-    assert!(said.starts_with(&wanted), "{said}");
-    assert!(!said.contains("the record of"), "nothing is about to start: {said}");
+    assert!(output.starts_with(&wanted), "{output}");
+    assert!(!output.contains("the record of"), "nothing is about to start: {output}");
     let records = cluster.core(dc).store().records();
     assert!(records[&stuck].may_run(), "nobody may say that it runs nothing: {records:?}");
     cluster.run(40_000);
@@ -246,7 +247,8 @@ fn the_watchdog_stays_armed_when_a_node_without_quorum_leaves_a_resource_running
         }
         cluster.view(&minority, false);
         cluster.run(1_000);
-        // The member leaves first, then the coordinator.
+        // The node with the higher ID leaves first, then the one that stands in for the DC in this
+        // partition without quorum.
         for node in [minority[0].max(minority[1]), minority[0].min(minority[1])] {
             cluster.act(node, Action::Leave { all: false });
             cluster.run(10_000);

@@ -5,7 +5,8 @@ use model::NodeId;
 use crate::core::Input;
 use crate::core::testing::{Cluster, FENCED, UNFENCED};
 
-/// A duration that exceeds every liveness deadline of a member that has responded before.
+/// A duration longer than every timeout for an unresponsive executor or member, provided that it
+/// has responded before.
 const DEADLINES_MS: u64 = 50_000;
 
 fn formed(nodes: u32, properties: &[(&str, &str)]) -> Cluster {

@@ -129,8 +129,8 @@ fn a_node_that_was_cut_off_from_the_disks_is_unfenced_only_when_it_runs_nothing(
             "{case}: {waiting}"
         );
         let (target, action) = (format!("n{home}"), stonithd::core::Action::On);
-        let wish = FenceParams { target, action, timeout_ms: 0, delay_ms: None, tolerance_ms: 0 };
-        let by_hand = cluster.act(dc, Action::Fence(wish));
+        let params = FenceParams { target, action, timeout_ms: 0, delay_ms: None, tolerance_ms: 0 };
+        let by_hand = cluster.act(dc, Action::Fence(params));
         assert_eq!(cluster.code(by_hand), Some(ExitCode::Error), "{case}");
     }
 }

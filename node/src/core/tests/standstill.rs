@@ -93,8 +93,8 @@ fn a_dc_that_wakes_alone_does_not_continue_its_plan() {
     let home = cluster.active_nodes("a");
     cluster.held.extend([(dc, peer), (peer, dc)]);
     cluster.now += 6 * TOKEN_MS;
-    // The executor reconnects while leadership is unconfirmed. An active DC would respond with a
-    // command.
+    // Reconnect the executor while the stalled DC is unsure that it still leads. An active DC would
+    // respond with a command.
     let before = cluster.host(dc).executor.highest;
     cluster.input(dc, Input::ExecutorUp);
     cluster.view(&[dc], true);

@@ -12,7 +12,8 @@ use status::{clock, effective};
 use crate::context::{Cli, Context, Failure, fail};
 use crate::resource::live;
 
-/// Runs an action. With `--as-cluster`, uses the same environment as this node's executor.
+/// Runs a resource agent action on this host. With `--as-cluster`, uses the same environment as
+/// this node's executor.
 pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--as-cluster", "--full", "-f"])?;
     if context.is_plan() {

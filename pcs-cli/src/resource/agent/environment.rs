@@ -1,4 +1,4 @@
-//! The display of an agent's environment.
+//! Prints the environment variables of a resource agent.
 
 use crate::context::Context;
 

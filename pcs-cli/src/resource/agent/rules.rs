@@ -2,7 +2,7 @@
 
 use pcs::metadata::AgentMetadata;
 
-/// An action, its expected exit codes, and a description of the rule.
+/// A rule that an OCF agent must follow: an action, its expected exit codes, and a description.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Rule {
     pub(super) action: &'static str,

@@ -38,8 +38,8 @@ pub(super) fn test_agent(job: &Job, mut on_step: impl FnMut(Step)) -> Result<(),
     };
     let mut host = command.spawn().map_err(cannot)?;
     if let Some(mut stdin) = host.stdin.take() {
-        // The write fails if the sandbox did not start. The check of its exit status below reports
-        // that.
+        // Ignore a write error. It means that the sandbox did not start, which the check of its
+        // exit status below reports.
         let _unread = stdin.write_all(request.as_bytes());
     }
     let mut steps = 0;

@@ -20,7 +20,8 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
     let full = context.has("--full");
     let mut steps: Vec<Step> = Vec::new();
     let result = sandbox::test_agent(&job, |step| {
-        // Failed steps are printed later, together with the script line found by tracing.
+        // Print only passed steps now. Failed steps are printed later, together with the script
+        // line that a second, traced run finds.
         if step.fault.is_none() && !json {
             print(context, &step, full);
             context.flush();
@@ -29,8 +30,8 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
     });
     result.map_err(Failure::Text)?;
     let broken = steps.iter().position(|step| step.fault.is_some());
-    // Tracing slows a script down and adds to its output, so it is only used in a second run after
-    // a failure.
+    // After a failure, repeat the test with shell tracing to find the responsible script line. The
+    // first run is not traced, because tracing slows a script down and adds to its output.
     if let Some(place) = broken.filter(|place| !steps[*place].action.is_empty()) {
         let traced = Job { traced: true, ..job };
         let mut again: Vec<Step> = Vec::new();
@@ -81,7 +82,8 @@ fn job(context: &mut Context, agent: &str, rest: &[String]) -> Cli<Job> {
     })
 }
 
-/// Derives from an agent's path the name that the agent would have once installed.
+/// Returns the name that the agent at `file` would have once installed. The parent directory is the
+/// provider, and the file name is the type.
 fn of_file(file: &Path) -> AgentSpec {
     let word = |path: Option<&Path>| {
         path.and_then(Path::file_name).unwrap_or_default().to_string_lossy().into_owned()
@@ -113,8 +115,8 @@ fn print(context: &mut Context, step: &Step, full: bool) {
     }
 }
 
-/// Runs the test inside the sandbox. Reads the job from stdin and prints each step as a line of
-/// JSON.
+/// Runs an agent test inside the sandbox. Reads the test's settings from stdin and prints each
+/// result as a line of JSON.
 pub(super) fn run_inside() -> Cli {
     let input = std::io::read_to_string(std::io::stdin());
     let job: Job = input

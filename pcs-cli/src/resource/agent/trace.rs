@@ -22,7 +22,7 @@ pub(super) fn is_shell_script(text: &[u8]) -> bool {
     names.into_iter().any(|name| ["sh", "bash", "dash"].contains(&name))
 }
 
-/// One command in a trace.
+/// One command in the `set -x` trace of a shell script.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct TracedCommand<'a> {
     line: u32,
@@ -44,8 +44,9 @@ impl<'a> TracedCommand<'a> {
     }
 }
 
-/// Describes the line that determined a script's exit code, and the command before it. That line is
-/// the innermost `return` whose code the callers propagated.
+/// Describes the line that determined a script's exit code, and the command that ran before that
+/// line. If several functions passed the code on to their callers, the innermost `return` is
+/// described.
 pub(super) fn deciding_line(trace: &str, script: &Path, code: i32) -> Option<String> {
     let script = script.to_string_lossy();
     let steps: Vec<TracedCommand<'_>> =

@@ -13,17 +13,18 @@ use serde::{Deserialize, Serialize};
 use super::rules::{self, Rule};
 use super::trace;
 
-/// The id of the test resource.
+/// The ID of the resource with which the agent is tested.
 const RESOURCE: &str = "test";
 const NODE: &str = "own-host";
 
 /// The timeout of an action for which the agent's metadata gives none.
 const TIMEOUT_MS: u64 = 20_000;
 
-/// The path of the trace file.
+/// The file to which bash writes the `set -x` trace of an agent.
 const TRACE: &str = "/run/own-host/trace";
 
-/// The maximum number of checks for processes that are still exiting after the stop.
+/// The maximum number of polls while waiting for an agent's processes to exit after its stop
+/// action.
 const EXIT_POLLS_MAX: u32 = 100;
 const EXIT_POLL_INTERVAL: std::time::Duration = std::time::Duration::from_millis(50);
 
@@ -41,7 +42,7 @@ pub(super) struct Job {
     pub(super) traced: bool,
 }
 
-/// The result of testing one rule.
+/// The result of testing an agent against one OCF rule.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Step {
     pub(super) rule: String,

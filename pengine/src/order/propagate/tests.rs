@@ -1,9 +1,10 @@
-//! Tests of the propagation budget.
+//! Tests of the limit on the number of flag updates that ordering propagation may perform.
 
 use cib::Element;
 use model::WallTime;
 
-/// A number of clones that exhausts the propagation budget if each is ordered after all the others.
+/// A number of clones that is large enough to reach the limit on action flag updates if each clone
+/// is ordered after all the others.
 const MANY: usize = 26;
 
 /// Builds a CIB with interleaved clones on one node. Clone `first` is ordered before clone `then`
@@ -35,7 +36,8 @@ fn clones(after: impl Fn(usize, usize) -> bool) -> Element {
     cib::parse(&text).unwrap()
 }
 
-/// Returns the number of times that scheduling the CIB exhausts the propagation budget.
+/// Schedules a CIB and returns the number of times that ordering propagation reached its limit on
+/// flag updates.
 fn used_up(document: &Element) -> u32 {
     let record = crate::state::decision::Record::new(false);
     let ordered = crate::decide(document, WallTime(0), &crate::Options::default(), record);

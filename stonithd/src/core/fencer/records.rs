@@ -1,9 +1,10 @@
 //! Replicates fencing records to all members and reacts to changes in them.
 //!
-//! A confirmation applies to one boot of a node. It comes from a fence agent, from an operator, or
-//! from the node's return in a new boot. It becomes void if the node is seen again in the confirmed
-//! boot, or is unfenced. A node that was absent may have missed that, so the node record counts
-//! these readmissions, and a confirmation with a lower count is void.
+//! A confirmation that a node is off applies to one boot of that node. It comes from a fence agent,
+//! from an operator, or from the node's return in a new boot. It becomes void if the node is seen
+//! again in the confirmed boot, or is unfenced. A member that was absent may have missed that, so
+//! the replicated log counts how often each node was readmitted, and a confirmation with a lower
+//! count is void.
 
 use std::collections::BTreeMap;
 
@@ -45,13 +46,14 @@ impl Fencer {
         let was_open = known.is_some_and(|known| !known.has_ended());
         let is_presumed_failed = from != id.by && matches!(record.state, State::Failed(_));
         if was_open && is_presumed_failed && id.by != self.me() && cluster.is_present(id.by) {
-            // The sender has lost the coordinator, but this node has not. Check with the
-            // coordinator, which replies if the fencing has really ended.
+            // Send this node's copy of the record to the node that runs the fencing, which replies
+            // if the fencing has really ended. The sender only presumes a failure, because it has
+            // lost contact with that node.
             return out.send(id.by, Message::Records(known.into_iter().cloned().collect()));
         }
         let is_news = was_open || known.is_none();
-        // Another partition confirmed that the target is off, but the target is running in this
-        // one.
+        // Invalidate a record from another partition that confirms that the target is off, if the
+        // target is running in this partition.
         if !was_open
             && record.proves_off()
             && cluster.is_running(&record.request.target)
@@ -76,10 +78,10 @@ impl Fencer {
         }
     }
 
-    /// Handles another member's copy of a record that this node coordinates.
+    /// Handles another member's copy of the record of a fencing that this node coordinates.
     fn receive_own_record(&mut self, from: NodeId, copy: Record, out: &mut Outbox<'_>) {
-        // Detect that an operator requested the same fencing on the sender. Older versions signal
-        // this only by marking a held record as pending.
+        // Detect that an operator requested the same fencing on the sending node. Older versions
+        // signal this only by changing the record's state from `Held` to `Pending`.
         let is_claimed = copy.state == State::Pending
             && self.fencings.get(&copy.id).is_some_and(|fencing| {
                 fencing.is_held() || (fencing.request().by_cluster && !copy.request.by_cluster)
@@ -97,8 +99,8 @@ impl Fencer {
                     "the node daemon that coordinated it was restarted".to_owned(),
                     out,
                 );
-                // The sender may not be in the membership view yet. Reply directly, because it
-                // keeps resources off the target until the record ends.
+                // Send the failed record directly to a sender that is not in the membership yet. It
+                // keeps resources off the target until it learns that the fencing has ended.
                 if !self.context.cluster.others().any(|node| node == from) {
                     let ended = self.context.history.get(id).into_iter().cloned().collect();
                     out.send(from, Message::Records(ended));
@@ -107,8 +109,8 @@ impl Fencer {
         }
     }
 
-    /// Fails the fencings whose coordinator was lost. If a fencing is still needed, the controller
-    /// requests it again.
+    /// Fails the fencings that were run by a node that is now lost. If a fencing is still needed,
+    /// the controller requests it again.
     pub(super) fn fail_orphaned_records(&mut self, out: &mut Outbox<'_>) {
         let Context { cluster, history, .. } = &self.context;
         let orphaned = history.open().filter(|record| !cluster.is_present(record.id.by));
@@ -118,8 +120,8 @@ impl Fencer {
         }
     }
 
-    /// Invalidates the fencing confirmations of nodes that have rejoined without a reboot since the
-    /// `former` membership view.
+    /// Invalidates the confirmed fencings of nodes that have rejoined without rebooting. `former`
+    /// is the previous membership view, which shows which members are new.
     pub(super) fn void_proofs_of_returned(&mut self, former: &View, out: &mut Outbox<'_>) {
         let Context { now, cluster, catalog, history, .. } = &mut self.context;
         let members = cluster.view().members.values();
@@ -129,7 +131,8 @@ impl Fencer {
                 let Target { node, boot, .. } = record.request.target;
                 (node, boot) == (Some(member.id), Some(member.boot))
             };
-            // A device that cuts off storage leaves its target running, so its confirmation was true.
+            // Withdraw a confirmation without marking it as wrong if the target was only cut off
+            // from storage or stopped. Neither ends the target's boot.
             history.lift_for_return(|record| {
                 is_match(record) && (cuts_storage(catalog, record) || record.was_stopped)
             });
@@ -151,8 +154,8 @@ impl Fencer {
         self.refute(&wrong, out);
     }
 
-    /// Refutes the confirmations of targets that rejoined just after their fencing and are still
-    /// members after the grace period.
+    /// Marks a successful fencing as wrong if its target rejoined just afterwards without a reboot,
+    /// and is still a member after a grace period.
     pub(super) fn judge_recent_returns(&mut self, out: &mut Outbox<'_>) {
         let Context { now, cluster, history, .. } = &self.context;
         let mut due = self.recent_returns.take_due(now.monotonic);
@@ -162,7 +165,8 @@ impl Fencer {
         self.refute(&due, out);
     }
 
-    /// Marks fencing confirmations as wrong. Only one member logs a warning, once per target.
+    /// Marks the fencings in `proofs` as wrongly confirmed. Only one member logs a warning, and it
+    /// logs one per target.
     fn refute(&mut self, proofs: &[FencingId], out: &mut Outbox<'_>) {
         let Context { cluster, history, .. } = &mut self.context;
         let mut alarms = BTreeMap::new();
@@ -178,13 +182,14 @@ impl Fencer {
         alarms.into_values().for_each(|alarm| out.push(Effect::Alarm(alarm)));
     }
 
-    /// Fails a fencing whose coordinator is gone. If it was powering the target back on after a
-    /// reboot, one member resumes that step.
+    /// Fails a fencing because the node that ran it is gone. If it was powering the target back on
+    /// after a reboot, one member resumes that step.
     fn fail(&mut self, record: Record, why: String, out: &mut Outbox<'_>) {
         let Context { now, cluster, .. } = &self.context;
         let is_successor =
             record.id.by == cluster.me() || cluster.view().lowest() == Some(cluster.me());
-        // Without quorum, this node could miss a later fencing of the same target.
+        // Resume powering the target on only with quorum. Without it, this node could miss a later
+        // fencing of the same target.
         let may_resume = is_successor
             && cluster.view().quorate
             && !self.context.is_being_fenced(&record.request.target.name);
@@ -198,8 +203,8 @@ impl Fencer {
     /// Stores a record. Returns `true` if this update ends the fencing.
     fn store(&mut self, record: &Record, is_first_hand: bool, out: &mut Outbox<'_>) -> bool {
         if is_first_hand && record.has_ended() {
-            // Withdraw the calls locally, because a restarted coordinator no longer knows about
-            // them.
+            // Cancel this node's agent runs for the ended fencing. The node that requested them no
+            // longer knows about them if it has restarted.
             self.jobs.withdraw(&self.context, |call| call.fencing == record.id, out);
         }
         let is_new = self.context.history.get(record.id).is_none();
@@ -215,8 +220,8 @@ impl Fencer {
         has_ended
     }
 
-    /// Invalidates the storage fencings that `unfencing` reverses. If the node is lost again, it
-    /// must be fenced again.
+    /// Invalidates the earlier fencings that cut the node off from storage, because `unfencing`
+    /// restores its access. If the node is lost again, it must be fenced again.
     fn lift_storage_fencings(&mut self, unfencing: &Record, out: &mut Outbox<'_>) {
         let Context { cluster, catalog, history, .. } = &mut self.context;
         let name = &unfencing.request.target.name;
@@ -231,8 +236,8 @@ impl Fencer {
         }
     }
 
-    /// Cancels the selected unfencings of a node, because they would restore a node that is
-    /// considered fenced.
+    /// Cancels the unfencings of a node that match `is_selected`. The node is considered fenced,
+    /// and these unfencings would undo that.
     fn stop_unfencing(
         &mut self,
         name: &str,
@@ -292,7 +297,7 @@ fn may_be_undone(context: &Context, proof: &Record) -> bool {
         && context.history.all().any(is_unfencing)
 }
 
-/// Returns `true` unless `unfencing` ended before `fencing` began.
+/// Returns `true` if `unfencing` is still running or ended after `fencing` began.
 fn may_follow(unfencing: &Record, fencing: &Record) -> bool {
     unfencing.ended.is_none_or(|ended| ended > fencing.began)
 }

@@ -14,8 +14,8 @@ use crate::core::outbox::Outbox;
 use crate::core::request::{Action, ClientId, FencingId, Request, Target};
 
 impl Fencer {
-    /// Handles a fencing request. An earlier confirmation or a fencing in progress may already
-    /// satisfy it.
+    /// Handles a fencing request. No new fencing starts if the target is already confirmed off or
+    /// is being fenced.
     pub(super) fn fence(
         &mut self,
         client: Option<ClientId>,
@@ -66,8 +66,8 @@ impl Fencer {
         self.publish(record, out);
     }
 
-    /// Coordinates a member's request to be fenced itself, and sends that member the record as an
-    /// acknowledgement.
+    /// Handles a request in which a member asks to be fenced. This node coordinates the fencing,
+    /// and acknowledges the request by sending the fencing record to that member.
     pub(super) fn take_over(&mut self, from: NodeId, request: Request, out: &mut Outbox<'_>) {
         let target = request.target.clone();
         if let Some(boot) = target.boot {
@@ -84,8 +84,8 @@ impl Fencer {
         }
     }
 
-    /// Adopts an agent that is running on this node and whose coordinator was lost. Returns `true`
-    /// if there was one.
+    /// Starts a new fencing around a fence agent that is still running on this node after the node
+    /// that requested it was lost. Returns `true` if there was such an agent.
     ///
     /// The target gets no resources until the agent exits. If the agent succeeds, no second fencing
     /// is needed.
@@ -145,7 +145,8 @@ impl Fencer {
         self.publish(Record { state: State::Pending, request, ..record }, out);
     }
 
-    /// Cancels the fencings that the cluster requested but that its new plan no longer contains.
+    /// Cancels the automatic fencings whose target is not in `wanted`, the set of nodes that the
+    /// scheduler's latest plan fences.
     pub(super) fn cancel_unwanted(&self, wanted: &BTreeSet<NodeId>, out: &mut Outbox<'_>) {
         for record in self.context.history.open() {
             let Request { target, action, by_cluster, .. } = &record.request;
@@ -156,8 +157,8 @@ impl Fencer {
         }
     }
 
-    /// Deletes finished fencings from the history, and releases the held fencings that are now
-    /// within the limit.
+    /// Deletes finished fencings from the history. Then resumes the fencings that the limit on
+    /// repeated fencings no longer holds back.
     pub(super) fn forget(&mut self, target: Option<&str>, out: &mut Outbox<'_>) {
         self.context.history.forget(target);
         self.release_held(|context, request| limit::hold_reason(context, request).is_none(), out);
@@ -177,8 +178,8 @@ impl Fencer {
             }
         }
         for record in released {
-            // If the target was lost in the meantime, treat it like any lost node, which is spared
-            // if it returns in time.
+            // Update whether the target is a member. If it was lost while the fencing was held
+            // back, it is spared like any lost node if it returns in time.
             let was_member = self.context.cluster.is_member(&record.request.target);
             self.publish(Record { was_member, state: State::Pending, ..record }, out);
         }
@@ -199,8 +200,9 @@ impl Fencer {
         let fencing = self.fencings.get_mut(&id)?;
         let record = self.context.history.get(id)?;
         let Some(ending) = fencing.advance(&self.context, out) else {
-            // Publish that a device is acting, in case another member is about to fence the same
-            // node. Also publish which power supplies are off, in case this node is lost.
+            // Publish that a fence device is running, because another member may be about to fence
+            // the same node. Also publish which power supplies are off, so that the other members
+            // know this if the local node is lost.
             let device = fencing.acting_device().filter(|_| record.devices.is_empty());
             let interrupted = fencing.interrupted();
             if device.is_none() && interrupted == record.interrupted {
@@ -239,7 +241,8 @@ impl Fencer {
         true
     }
 
-    /// Switches the devices on again that the fencing `reboot` has switched off.
+    /// Starts switching `devices` on again, after the fencing with the ID `reboot` has switched
+    /// them off.
     pub(super) fn complete_reboot(
         &mut self,
         reboot: FencingId,

@@ -9,7 +9,8 @@ use crate::core::outbox::Outbox;
 /// The time allowed for message delivery, in addition to the device's timeout.
 const DELIVERY_MS: u64 = 5_000;
 
-/// A call whose result the coordinator has not processed yet. Every state has a deadline.
+/// A request for a member to run a fence device, whose result has not been processed yet. Every
+/// state has a deadline.
 #[derive(Clone, Debug)]
 pub(super) struct OpenCall {
     member: NodeId,
@@ -22,8 +23,8 @@ pub(super) struct OpenCall {
 
 #[derive(Clone, Copy, Debug)]
 enum CallState {
-    /// The call is waiting for its delay or behind other fencings, each of which may take
-    /// `turn_ms`.
+    /// The agent has not started yet. It waits for its delay or behind other fencings, each of
+    /// which may take `turn_ms`.
     Queued {
         since: Monotonic,
         turn_ms: u64,
@@ -32,13 +33,14 @@ enum CallState {
     Running,
 }
 
-/// The outcome of a call.
+/// The outcome of asking a member to run a fence device.
 pub(super) struct CallOutcome {
     pub(super) member: NodeId,
     pub(super) result: Result<String, String>,
     /// `false` if the member has confirmed that no agent was started.
     pub(super) may_have_run: bool,
-    /// `true` if the member was lost or timed out, so its agent may have succeeded.
+    /// `true` if the outcome is unknown because the member was lost or timed out. The agent may
+    /// have succeeded.
     pub(super) is_unknown: bool,
     pub(super) was_withdrawn: bool,
     /// The time by which the device had to finish.
@@ -46,13 +48,14 @@ pub(super) struct CallOutcome {
 }
 
 impl OpenCall {
-    /// Creates a call whose agent is already running and must finish by `deadline`.
+    /// Tracks a fence agent that is already running on `member` and must finish by `deadline`.
     pub(super) fn running(member: NodeId, call: Call, deadline: Monotonic) -> Self {
         let (state, deadline) = (CallState::Running, deadline + DELIVERY_MS);
         Self { member, call, state, deadline, is_withdrawn: false, result: None }
     }
 
-    /// Creates a call whose member will report when the agent starts.
+    /// Tracks a request to run a fence agent, for a `member` that will report when the agent
+    /// starts.
     pub(super) fn queued(member: NodeId, call: Call, since: Monotonic, turn_ms: u64) -> Self {
         let state = CallState::Queued { since, turn_ms, repeat_at: since + DELIVERY_MS };
         Self { state, ..Self::running(member, call, since + turn_ms) }
@@ -71,7 +74,8 @@ impl OpenCall {
         matches!(self.state, CallState::Running).then_some(&self.call.device)
     }
 
-    /// Sends the call or its withdrawal. The member ignores duplicates.
+    /// Sends the member the request to run the device, or the withdrawal of that request. The
+    /// member ignores duplicates.
     pub(super) fn send(&self, out: &mut Outbox<'_>) {
         let Call { fencing, step, .. } = self.call;
         let message = match self.is_withdrawn {
@@ -81,8 +85,8 @@ impl OpenCall {
         out.send(self.member, message);
     }
 
-    /// Requests that the member start no further attempt. If an agent is already switching the
-    /// target off, its deadline is kept.
+    /// Asks the member not to start another attempt. If a fence agent is already switching the
+    /// target off, the agent keeps its original deadline.
     pub(super) fn withdraw(&mut self, now: Monotonic, out: &mut Outbox<'_>) {
         if self.is_withdrawn || self.result.is_some() {
             return;
@@ -105,8 +109,8 @@ impl OpenCall {
         self.result = Some(result);
     }
 
-    /// Returns the outcome if the result has arrived, the member is lost, or the deadline has
-    /// passed.
+    /// Returns the outcome of this agent call once its result has arrived, the member that runs it
+    /// is lost, or its deadline has passed.
     pub(super) fn poll(&mut self, context: &Context, out: &mut Outbox<'_>) -> Option<CallOutcome> {
         let now = context.now.monotonic;
         let was_withdrawn = self.is_withdrawn;
@@ -128,8 +132,8 @@ impl OpenCall {
         Some(CallOutcome { member, result, may_have_run, is_unknown, was_withdrawn, deadline })
     }
 
-    /// Periodically resends a queued call, and extends its deadline by `turn_ms` for each fencing
-    /// that may be ahead of it.
+    /// Periodically resends a request whose agent has not started, and extends its deadline by
+    /// `turn_ms` for each fencing that may be ahead of it.
     fn resend_while_queued(&mut self, context: &Context, out: &mut Outbox<'_>) {
         let now = context.now.monotonic;
         let CallState::Queued { since, turn_ms, repeat_at } = &mut self.state else { return };

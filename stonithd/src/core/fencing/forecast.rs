@@ -15,7 +15,8 @@ use crate::core::offers::{Offer, Offers};
 use crate::core::request::{Action, Request, Target};
 use crate::core::self_fencing::{self, Verdict, WatchdogGuarantee};
 
-/// The ID of the lost node. The members get the following IDs.
+/// The node ID that a forecast gives to the node that is assumed lost. The remaining nodes are
+/// numbered from 1.
 const TARGET: NodeId = NodeId(0);
 
 const BOOT: BootId = BootId(1);
@@ -31,11 +32,12 @@ pub enum Method {
     Impossible(String),
 }
 
-/// The assumed loss of a node.
+/// The scenario of a forecast: which node is lost, and which nodes remain.
 #[derive(Clone, Copy, Debug)]
 pub struct Loss<'a> {
     pub target: &'a str,
-    /// The nodes that remain. A lost node cannot run an agent, so `target` is ignored here.
+    /// The remaining nodes. If the list includes `target`, that entry is ignored, because a lost
+    /// node cannot run an agent.
     pub members: &'a [String],
     /// `true` if the remaining nodes have quorum.
     pub has_quorum: bool,
@@ -63,7 +65,8 @@ impl Forecaster {
         self.context.catalog.devices()
     }
 
-    /// Returns the devices of each level for a node, or `None` if the node has no levels.
+    /// Returns the devices of each fencing topology level for a node, or `None` if the node has no
+    /// levels.
     pub fn levels_for(&self, node: &str) -> Option<Vec<Vec<String>>> {
         self.context.catalog.levels_for(node)
     }
@@ -134,7 +137,8 @@ fn remaining_view(loss: Loss<'_>) -> View {
     View { number: 0, members: (1..).zip(names).map(member).collect(), quorate: loss.has_quorum }
 }
 
-/// Returns the response of the local member of `context` to a query for devices.
+/// Returns the fence devices that the local node of `context` would report as able to fence the
+/// target, and the errors from `check`.
 fn offers_of(context: &Context, check: impl Fn(&FenceDevice) -> Result<bool, String>) -> Offers {
     let mut offers = Offers::default();
     for device in context.usable_devices() {

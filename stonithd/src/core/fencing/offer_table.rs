@@ -11,10 +11,10 @@ use crate::core::offers::{Offer, Offers};
 use crate::core::outbox::Outbox;
 use crate::core::request::{FencingId, Request};
 
-/// The time to wait for a member's first response.
+/// The time to wait for a member's first response to the query for its usable fence devices.
 const RESPONSE_TIMEOUT_MS: u64 = 500;
 
-/// The latest response of each queried member.
+/// The fence devices that each member has reported as able to fence the target.
 #[derive(Clone, Debug)]
 pub(super) struct OfferTable {
     responses: BTreeMap<NodeId, Option<Offers>>,
@@ -48,7 +48,8 @@ impl OfferTable {
         }
     }
 
-    /// Resends the query to a member that has reconnected, unless its response is complete.
+    /// Resends the query for usable devices to a member that has reconnected, unless its response
+    /// is complete.
     pub(super) fn resend_query(
         &self,
         node: NodeId,
@@ -67,7 +68,7 @@ impl OfferTable {
         }
     }
 
-    /// Records a response to a query that was never sent, for a forecast.
+    /// Records `offers` as the response of `from` without querying it. Used to predict a fencing.
     pub(super) fn assume(&mut self, from: NodeId, offers: Offers) {
         self.responses.insert(from, Some(offers));
     }
@@ -85,7 +86,8 @@ impl OfferTable {
         self.answered().flat_map(|(node, offers)| offers.devices.iter().map(move |one| (node, one)))
     }
 
-    /// Returns `true` if any member's offer of `device` satisfies `test`.
+    /// Returns `true` if a member has reported that it can use `device`, and that report satisfies
+    /// `test`.
     pub(super) fn any(&self, device: &str, test: impl Fn(&Offer) -> bool) -> bool {
         self.all().any(|(_, offer)| offer.device == device && test(offer))
     }

@@ -1,4 +1,4 @@
-//! Selects the next devices to try.
+//! Selects the next fence devices to try.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +9,8 @@ use crate::core::device;
 use crate::core::history::{Record, State};
 use crate::core::request::{Action, Request};
 
-/// The time that a lost member needs to notice the loss and stop its unfencing agent.
+/// The time that a lost member needs to notice that it has lost the cluster and to stop its
+/// unfencing agent.
 const UNFENCING_STOP_MS: u64 = 500;
 
 /// The maximum time that a fencing waits for an unfencing to end.
@@ -42,7 +43,7 @@ impl Selection {
         self.failures.push_agent(device, member, error);
     }
 
-    /// Selects the next level, or the next device if the target has no levels.
+    /// Selects the next topology level, or the next device if the target has no levels.
     pub(super) fn next(
         &mut self,
         context: &Context,
@@ -110,7 +111,8 @@ impl Selection {
         Choice::Exhausted
     }
 
-    /// Selects by priority, but prefers a device whose monitor succeeds on some member.
+    /// Selects the next untried device by priority, but prefers a device whose monitor succeeds on
+    /// some member.
     fn next_device(
         &mut self,
         context: &Context,
@@ -147,7 +149,7 @@ impl Selection {
         self.failures.line()
     }
 
-    /// Explains why no device is left.
+    /// Explains why there is no fence device left to try.
     pub(super) fn explain(
         &self,
         context: &Context,
@@ -175,7 +177,8 @@ impl Selection {
     }
 }
 
-/// Names the devices that may be able to fence the target, but that no other member may use.
+/// Returns a message that names the devices that may be able to fence the target, but that location
+/// constraints ban from all other members.
 fn ban_reason(context: &Context, request: &Request, offers: &OfferTable) -> Option<String> {
     let others = offers.members().filter(|node| Some(*node) != request.target.node);
     let others: Vec<String> = others.map(|node| context.cluster.name_of(node)).collect();
@@ -189,7 +192,8 @@ fn ban_reason(context: &Context, request: &Request, offers: &OfferTable) -> Opti
     })
 }
 
-/// Returns `true` while an agent may still be switching the target on. It would undo the fencing.
+/// Returns `true` while an unfencing agent may still be switching the target on. The fencing must
+/// wait, because that agent could undo it.
 fn awaits_unfencing(context: &Context, request: &Request, offers: &OfferTable) -> bool {
     let may_act = |record: &Record| match record.state {
         State::Pending => context.cluster.is_present(record.id.by),
@@ -229,7 +233,8 @@ pub(in crate::core) fn distrust_reason(
             record.request.action.ends_boot() && record.devices.iter().any(|one| one == device);
         let is_unchanged = match record.parameters.get(device) {
             Some(then) => digest.as_ref() == Some(then),
-            // Older versions do not record the parameters.
+            // Records from older versions have no parameter digest, so compare with the time of the
+            // device's last change.
             None => catalog.changed_at(device).is_none_or(|changed| record.ended > Some(changed)),
         };
         ((was_disproved || has_acted)

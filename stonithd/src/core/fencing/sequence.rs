@@ -1,4 +1,4 @@
-//! A sequence of device actions: either one topology level, or the `on` steps that follow it.
+//! A sequence of fence device actions: either one topology level, or the `on` steps that follow it.
 
 use std::collections::BTreeSet;
 
@@ -37,8 +37,8 @@ impl StepEffect {
     }
 }
 
-/// A list of steps that run in order. Each step is tried on one member after another until it
-/// succeeds.
+/// A list of fencing steps that run in order. If a step fails on one member, it is tried on the
+/// next, until it succeeds.
 #[derive(Clone, Debug)]
 pub(super) struct Sequence {
     steps: Vec<Step>,
@@ -46,7 +46,7 @@ pub(super) struct Sequence {
     position: usize,
     /// The members that have failed at the current step.
     failed_members: BTreeSet<NodeId>,
-    /// The time by which the last device that cut the power had to finish.
+    /// The deadline of the last finished step that cut the target's power.
     power_cut_by: Monotonic,
 }
 
@@ -55,8 +55,8 @@ impl Sequence {
         Self { steps, position: 0, failed_members: BTreeSet::new(), power_cut_by: Monotonic(0) }
     }
 
-    /// Returns the steps of a level. A reboot with several devices first switches all of them off, because a node
-    /// with several power supplies is off only when all of them are.
+    /// Returns the steps of a topology level. A reboot with several devices first switches all of
+    /// them off, because a node with several power supplies is off only when all of them are.
     pub(super) fn for_level(devices: Vec<String>, action: Action, offers: &OfferTable) -> Self {
         let is_split = action.ends_boot() && devices.len() > 1;
         let step = |device: String| {
@@ -92,7 +92,8 @@ impl Sequence {
         self.power_cut_by
     }
 
-    /// Moves on to the next step. `deadline` is the time by which the device of this step had to finish.
+    /// Moves on to the next step. `deadline` is the deadline that applied to the step that has just
+    /// finished.
     pub(super) fn finish_step(&mut self, deadline: Monotonic) {
         if self.current().is_some_and(|step| step.effect.silences()) {
             self.power_cut_by = deadline;
@@ -119,7 +120,7 @@ impl Sequence {
                 && !self.failed_members.contains(node)
                 && (!needs_target(offer) || Some(*node) == target)
         });
-        // The target itself is the last choice, because it could not report the result.
+        // Choose the target itself last, because it could not report the result.
         candidates.min_by_key(|(node, offer)| {
             let is_target = Some(*node) == target && !needs_target(offer);
             (is_target, !offer.verified, *node != me, *node)

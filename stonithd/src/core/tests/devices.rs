@@ -1,4 +1,4 @@
-//! Tests that each setting of a device is obeyed on every path.
+//! Tests that the fencer obeys each setting of a fence device wherever it uses the device.
 
 use model::NodeId;
 

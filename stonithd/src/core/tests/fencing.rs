@@ -208,7 +208,7 @@ fn one_broken_agent_cannot_have_the_whole_cluster_fenced() {
         "{:?}",
         world.warnings
     );
-    // The limit does not apply to a lost node.
+    // The limit on automatic fencings does not apply to a lost node.
     world.fence(1, request(5, Action::Reboot, true));
     world.run(1_000);
     assert_eq!(world.used.len(), 2);
@@ -223,7 +223,8 @@ fn a_target_that_has_started_again_need_not_be_fenced() {
     let mut world = TestCluster::new(3, &config(&[("f", "pcmk_host_check=none")], ""));
     world.fence(1, request(2, Action::Reboot, true));
     world.run(1_000);
-    // The fencing is held for an operator, and the target reboots in the meantime.
+    // The fencing limit makes this request wait for an operator, and the target reboots in the
+    // meantime.
     world.fence(1, request(3, Action::Reboot, true));
     world.boots.insert(NodeId(3), BootId(33));
     world.view(&[1, 2, 3].map(NodeId));

@@ -29,7 +29,8 @@ fn a_new_boot_stays_a_target_until_it_is_known_whether_the_agent_hit_it() {
     let mut world = acting();
     world.boots.insert(NodeId(4), BootId(44));
     members(&mut world, &[1, 2, 3, 4]);
-    // The members do not notice at once that the new boot is silent.
+    // Keep the rebooted `n4` in the membership after the agent exits, as if its silence had not
+    // been noticed yet.
     world.wrong.insert("f".to_owned());
     world.run(3_500);
     assert!(world.running.is_empty() && world.is_target(3, 4));

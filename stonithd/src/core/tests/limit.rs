@@ -5,8 +5,8 @@ use model::{BootId, NodeId};
 use crate::core::testing::{TestCluster, config, request};
 use crate::core::{Action, Event};
 
-/// Returns a cluster in which one member was fenced and the fencing of another is held for an
-/// operator.
+/// Returns a cluster in which `n2` was fenced, and the fencing limit makes the fencing of `n3` wait
+/// for an operator.
 fn held() -> TestCluster {
     let mut world = TestCluster::new(4, &config(&[("f", "pcmk_host_check=none")], ""));
     world.fence(1, request(2, Action::Reboot, true));
@@ -36,7 +36,8 @@ fn a_target_held_by_the_limit_is_fenced_once_it_is_lost() {
 #[test]
 fn a_held_fencing_is_cancelled_when_it_is_no_longer_needed() {
     let mut world = held();
-    // The resource agent is fixed and the failure is cleaned up.
+    // Simulate an operator who fixes the cause: no fencing is wanted any more, and the history is
+    // cleaned up.
     world.send_event(NodeId(1), Event::Wanted([].into()));
     world.send_event(NodeId(1), Event::Forget { target: None });
     world.run(10_000);

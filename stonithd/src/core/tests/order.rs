@@ -107,7 +107,8 @@ fn a_short_split_does_not_make_a_fencing_fail_that_goes_on() {
     assert_eq!(world.outcomes(2), ["n3 stays: n1 was lost, which coordinated it"]);
     world.cut_off.clear();
     members(&mut world, &[1, 2]);
-    // The record that n2 presumes to have failed arrives first.
+    // `n2` presumes that the fencing has failed and sends that record to `n1`, which must not end
+    // the fencing.
     world.connect(2, 1);
     assert_eq!(world.outcomes(1), [""; 0]);
     // A second request joins the fencing in progress.

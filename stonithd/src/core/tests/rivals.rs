@@ -47,7 +47,7 @@ fn a_coordinator_that_yielded_resumes_when_its_rival_fails() {
     world.answer = |_| Err("no route".to_owned());
     heal(&mut world);
     world.run(60_000);
-    // Each of the two coordinators tries three members twice.
+    // `n1` and `n2` each run the fencing, and each tries the device twice on all three members.
     assert_eq!(world.used.len(), 12, "{:?}", world.used);
 }
 
@@ -79,7 +79,7 @@ fn an_obsolete_fencing_continues_only_if_an_operator_requested_it() {
         if let Some(member) = operator {
             world.fence(member, request(4, Action::Reboot, false));
         }
-        // Another node is now the DC, and its plan contains no fencing.
+        // Simulate a new DC on `n1` that wants no node fenced.
         world.send_event(NodeId(1), Event::Wanted([].into()));
         world.run(20_000);
         assert_eq!(world.used.len(), used, "{operator:?}: {:?}", world.used);
@@ -118,7 +118,7 @@ fn a_member_that_another_side_has_confirmed_off_is_not_off() {
             assert!(!world.fencers[&NodeId(member)].is_off(&target(3)), "{member} says so");
         }
         assert!(world.outcomes(2).is_empty(), "{:?}", world.outcomes(2));
-        // A new request must run a device.
+        // A new fencing request must actually run a fence device.
         world.fence(2, request(3, Action::Reboot, true));
         world.run(10_000);
         assert_eq!(world.used, ["f reboot n3 on n2"]);

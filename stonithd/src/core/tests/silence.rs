@@ -53,11 +53,12 @@ fn a_device_with_a_false_confirmation_is_not_retried_automatically() {
     for by in [1, 2] {
         world.fence(by, request(3, Action::Reboot, true));
         world.run(100_000);
-        // The next coordinator may have started after the device was configured.
+        // Restart `n2`, which requests the next fencing, so that it starts after the device was
+        // configured.
         world.restart(2, &config(&devices, ""));
         world.connect(1, 2);
     }
-    // The device is also distrusted after the node is lost.
+    // The device that falsely reported success is also skipped after `n3` is lost.
     world.view(&[1, 2].map(NodeId));
     for by_cluster in [true, false] {
         world.fence(1, request(3, Action::Reboot, by_cluster));

@@ -1,5 +1,5 @@
-//! Invariant 6: after the faults end, all nodes agree on the membership view, the DC and the CIB,
-//! and all resources run where the scheduler places them.
+//! Invariant 6: after the faults end, all nodes agree on the membership, the DC and the CIB, and
+//! all resources run where the scheduler places them.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use node::core::NodeCore;
 use crate::host::Host;
 use crate::setting::RESOURCES;
 
-/// Returns `true` if all nodes share one membership view and one DC, and the DC is idle.
+/// Returns `true` if all nodes agree on the membership and on the DC, and the DC is idle.
 pub(crate) fn is_idle(hosts: &BTreeMap<NodeId, Host>, now: impl Fn(NodeId) -> Now) -> bool {
     let daemon = |node: &NodeId| hosts.get(node)?.core.as_ref().map(|life| &life.core);
     let Some(dc) = hosts.keys().next().and_then(daemon).and_then(NodeCore::dc) else {
@@ -44,7 +44,8 @@ pub(crate) fn check(
         if life.core.is_leaving() || host.hang.is_some() {
             return Err(format!("n{id} is leaving or hangs"));
         }
-        // A node may not be unfenced until it starts its first resource.
+        // Require storage access only if the node was fenced or runs a resource, because it may not
+        // be unfenced before its first resource starts.
         let runs_any = RESOURCES.iter().any(|name| host.active.contains(&ResourceId::from(*name)));
         if !host.has_storage && (host.cut_off_at.is_some() || runs_any) {
             return Err(format!("n{id} has no storage"));

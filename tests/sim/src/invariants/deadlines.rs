@@ -1,18 +1,19 @@
 //! Invariant 10: every wait on another process or node has a deadline and a defined result.
 //!
-//! The monitors of a hung member report nothing, so its failed resources appear healthy. The
-//! cluster must resolve this by restarting the executor or fencing the node.
+//! The monitors of a hung cluster member report nothing, so its failed resources appear healthy.
+//! The cluster must resolve this by restarting the executor or fencing the node.
 //!
 //! Exemptions:
 //! - The time limit counts from the end of the last other fault, which may have disabled quorum or
 //!   the fence device. It also restarts with the node daemon, whose startup may take a minute.
-//! - The operator reboots a hung node that has no resources. If that node never joined, the cluster
-//!   ignores it instead of fencing it, because every boot could have the same fault.
-//! - The operator repairs the firewall of an irreplaceable node: a DC that is the only voter, or
-//!   the tie breaker of a two-node cluster that has only watchdogs.
-//! - The operator also repairs the firewall in a two-node cluster that is in maintenance mode,
-//!   which prevents fencing, or whose other node has restarted and cannot know whether its
-//!   replicated log is current.
+//! - The simulated operator reboots a hung node that has no resources. If that node never joined,
+//!   the cluster ignores it instead of fencing it, because every boot could have the same fault.
+//! - If a firewall passes only a node's heartbeats, the operator repairs it for a node that cannot
+//!   be replaced: a DC that is the only Raft voter, or the tie breaker of a two-node cluster that
+//!   has only watchdogs.
+//! - The operator also repairs such a firewall in a two-node cluster that is in maintenance mode,
+//!   which prevents fencing, or whose other node has restarted and cannot know whether its Raft log
+//!   is current.
 
 use std::collections::BTreeMap;
 

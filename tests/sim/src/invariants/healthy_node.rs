@@ -1,9 +1,9 @@
 //! Invariant 9: a node unaffected by faults is never fenced, and one failure causes at most one
 //! fencing of a node.
 //!
-//! [`Causes`] records the faults since the cluster last settled. A fencing counts when it takes
-//! effect, that is, when a device or sbd powers off a host, resets it or revokes its storage
-//! access.
+//! [`Causes`] records the faults since the cluster last settled, that is, became idle with all
+//! nodes online. A fencing counts when it takes effect: when a device or sbd powers off a host,
+//! resets it or revokes its storage access.
 //!
 //! Exemptions:
 //! - Until the cluster first settles, all nodes count as affected. A node that is late for the
@@ -15,7 +15,7 @@
 //! - With watchdog-only fencing, a node without quorum must reset itself. Faults that affect half
 //!   of the nodes therefore affect all.
 //! - Each further fault, on any node, permits one more fencing of an affected node, because the
-//!   first confirmation may have been lost.
+//!   confirmation of the first fencing may have been lost.
 //! - A reset that no running node is waiting for counts as a further fault. This applies to a
 //!   watchdog reset in a cluster with shared disks, and to a device that acts after its agent's
 //!   host has failed.
@@ -33,7 +33,7 @@ pub(crate) enum Harm {
     Unmanaged,
     /// The fault justifies fencing only in combination with another fault.
     Slight,
-    /// Like `Slight`, but on its own the fault must not change any resource.
+    /// Like `Slight`, but the fault must not affect any resource if it is the only fault.
     Restart,
     /// The fault justifies fencing the node.
     Serious,
@@ -41,7 +41,8 @@ pub(crate) enum Harm {
     Absence,
 }
 
-/// The faults since the cluster last settled.
+/// The faults since the cluster was last idle with all nodes online. They determine which fencings
+/// are justified.
 #[derive(Debug, Default)]
 pub(crate) struct Causes {
     faults: u64,
@@ -49,13 +50,14 @@ pub(crate) struct Causes {
     harms: Vec<(NodeId, Harm)>,
     affected: BTreeSet<NodeId>,
     fencings: BTreeMap<NodeId, u64>,
-    /// `true` if all resources were running when the cluster settled and only injected faults can
-    /// change that.
+    /// `true` if all resources were running when the cluster was last idle, and agents do not fail
+    /// at random. Only an injected fault can then change a resource.
     was_steady: bool,
 }
 
 impl Causes {
-    /// Returns the record for the first start of a cluster.
+    /// Returns the initial state for a new cluster, in which fencing any of `nodes` once is
+    /// justified.
     pub(crate) fn at_first_start(nodes: &[NodeId]) -> Self {
         Self { faults: 1, affected: nodes.iter().copied().collect(), ..Self::default() }
     }
@@ -85,7 +87,8 @@ impl Causes {
         self.affected.insert(node);
     }
 
-    /// Marks `node` as affected if faults on other nodes may have cost it quorum.
+    /// Allows `node` to be fenced if faults have affected at least half of the nodes, which may
+    /// have cost it quorum.
     pub(crate) fn excuse_lost_quorum(&mut self, node: NodeId, nodes: usize) {
         let harmed = self.harms.iter().map(|(node, _)| *node);
         let mut away: BTreeSet<NodeId> = harmed.filter(|node| self.is_affected(*node)).collect();
@@ -104,7 +107,8 @@ impl Causes {
         self.affected.contains(&node) || (is_slightly_harmed && self.faults > 1)
     }
 
-    /// Returns the fault if the cluster was steady and has had exactly one fault since.
+    /// Returns the fault and its node if exactly one fault has occurred since the cluster was idle
+    /// with all resources running.
     pub(super) fn only_fault(&self) -> Option<(NodeId, Harm)> {
         self.harms.first().copied().filter(|_| self.was_steady && self.faults == 1)
     }
@@ -118,7 +122,8 @@ impl Causes {
         self.harms.iter().all(|(_, harm)| *harm != Harm::Unmanaged)
     }
 
-    /// Records a fencing of `node` and checks it.
+    /// Records a fencing of `node`. Returns an error if no fault has affected the node, or if it
+    /// was fenced more often than there were faults.
     pub(crate) fn check_fencing(&mut self, node: NodeId) -> Result<(), String> {
         if !self.is_affected(node) {
             return Err(format!("invariant 9: n{node} is fenced, but no fault has touched it"));

@@ -1,7 +1,7 @@
 //! Invariant 11: a node that was itself paused or isolated does not act against healthy nodes.
 //!
 //! Such a node must not run a fence agent against a node unaffected by faults, or form a quorate
-//! membership view that excludes one.
+//! view (a membership list) that excludes one.
 //!
 //! Exemptions:
 //! - Views in a two-node cluster are not checked. Each node has quorum alone, so a resumed node may
@@ -17,8 +17,8 @@ use model::{NodeId, View};
 use super::healthy_node::{Causes, Harm};
 
 impl Causes {
-    /// Checks that `judge`, if it was paused or isolated, acts against `accused` only if a fault
-    /// has affected `accused`.
+    /// Returns an error if the node `judge` was itself paused or isolated and acts against
+    /// `accused`, a node that no fault has affected. `measure` describes the action.
     pub(crate) fn check_judge(
         &self,
         judge: NodeId,
@@ -33,7 +33,8 @@ impl Causes {
         Ok(())
     }
 
-    /// Checks that `judge` may form a membership view without the node `lost`.
+    /// Returns an error if the node `judge` was itself paused or isolated and forms a quorate
+    /// membership without `lost`, a node that no fault has affected.
     pub(crate) fn check_view(
         &self,
         judge: NodeId,

@@ -22,7 +22,8 @@ pub(crate) fn check(
     Err(format!("invariant 3: n{node} lacks acknowledged writes: {missing:?}"))
 }
 
-/// Returns the id of the element that a write creates.
+/// Returns the ID of the CIB element that the simulated administrator's numbered change `write`
+/// creates.
 pub(crate) fn id(write: u64) -> String {
     format!("write-{write}")
 }

@@ -1,6 +1,6 @@
-//! The invariants, one file each. ARCHITECTURE.md lists them.
+//! The invariants that the simulator checks, one file each. ARCHITECTURE.md lists them.
 //!
-//! Invariant 8, that no core panics, is checked by [`run`](crate::run::run).
+//! Invariant 8, that no daemon's state machine panics, is checked by [`run`](crate::run::run).
 
 pub(crate) mod convergence;
 pub(crate) mod deadlines;

@@ -13,11 +13,12 @@ use model::{NodeId, ResourceId};
 use crate::host::Host;
 use crate::setting::RESOURCES;
 
-/// The maximum idle time before resources must be stopped. It allows for `dc-deadtime` and a slow
-/// disk.
+/// The maximum time for which a node without quorum may be idle and still have active resources. It
+/// allows for `dc-deadtime` and a slow disk.
 const IDLE_MS: u64 = 5_000;
 
-/// Checks all nodes without quorum.
+/// Returns an error if a node without quorum still runs a resource after its partition has been
+/// idle for `IDLE_MS`.
 pub(crate) fn check(
     hosts: &BTreeMap<NodeId, Host>,
     now: u64,

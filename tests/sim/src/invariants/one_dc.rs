@@ -1,20 +1,23 @@
-//! Invariant 4: at most one DC acts in a term, and executors reject late commands from a former DC.
+//! Invariant 4: at most one DC acts in a Raft election term, and executors reject late commands
+//! from a former DC.
 //!
-//! Each command carries an authority (generation, term, sequence), which lets an executor recognize
-//! stale commands.
+//! Each command carries an `Authority`, by which an executor recognizes stale commands. It consists
+//! of a generation (which grows when the set of voting nodes is changed by force), the term and a
+//! sequence number.
 
 use std::collections::BTreeMap;
 
 use model::{Authority, ExecutorCommand, Generation, NodeId, Term};
 
-/// The node that acted as DC in each term.
+/// The node that acted as DC in each Raft election term.
 #[derive(Debug, Default)]
 pub(crate) struct Terms {
     acted: BTreeMap<(Generation, Term), NodeId>,
 }
 
 impl Terms {
-    /// Records a DC's command and checks that no other node has acted as DC in the same term.
+    /// Records that `node` sent a command as DC, and checks that no other node has done so in the
+    /// same Raft election term.
     pub(crate) fn note(&mut self, node: NodeId, authority: Authority) -> Result<(), String> {
         let term = (authority.generation, authority.term);
         let first = *self.acted.entry(term).or_insert(node);
@@ -28,7 +31,8 @@ impl Terms {
     }
 }
 
-/// Returns the authority of a command, or `None` if the command needs none.
+/// Returns the `Authority` that a DC attached to a command so that executors can reject outdated
+/// ones, or `None` if the command needs none.
 pub(crate) fn authority(command: &ExecutorCommand) -> Option<Authority> {
     match command {
         ExecutorCommand::Join { authority }
@@ -42,7 +46,8 @@ pub(crate) fn authority(command: &ExecutorCommand) -> Option<Authority> {
     }
 }
 
-/// Returns `true` if an executor that has accepted the authority `highest` must reject `command`.
+/// Returns `true` if an executor must reject `command` as outdated. `highest` is the number of the
+/// newest DC command that it has accepted.
 pub(crate) fn is_late(command: &ExecutorCommand, highest: Authority) -> bool {
     let Some(authority) = authority(command) else { return false };
     if matches!(command, ExecutorCommand::Join { .. }) {

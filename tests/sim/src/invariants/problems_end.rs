@@ -1,8 +1,9 @@
-//! Invariant 12: once the cluster has recovered, no node shows a lasting problem or waits for
-//! anything.
+//! Invariant 12: once the cluster has recovered, no node reports a lasting problem in its status or
+//! waits for anything.
 //!
-//! Events are exempt, because they are shown for a fixed time. A refuted fencing is exempt, because
-//! it lasts until an operator has checked the data.
+//! Notices of past events are exempt, because they are shown for a fixed time. So is the warning
+//! that a node confirmed as fenced was never off, because it lasts until an operator has checked
+//! the data.
 
 use std::collections::BTreeMap;
 
@@ -12,10 +13,10 @@ use status::problem::ProblemKind;
 
 use crate::host::Host;
 
-/// The time after the recovery within which the problems must be gone.
+/// The time within which all reported problems must be gone once the cluster is healthy again.
 pub(crate) const TIMEOUT_MS: u64 = 10_000;
 
-/// Returns the first lasting problem that a node shows.
+/// Returns an error with the first lasting problem that any node reports in its status.
 pub(crate) fn check(
     hosts: &BTreeMap<NodeId, Host>,
     now: impl Fn(NodeId) -> Now,

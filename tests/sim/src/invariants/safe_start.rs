@@ -37,7 +37,8 @@ pub(crate) fn check(
                  n{there}"
             ));
         }
-        // The cluster knows that a lost node was off only after the node is fenced or has rejoined.
+        // Reject the start if the resource was on a host that lost power, unless that host was
+        // fenced or has rejoined. Only then can the cluster know that the resource is stopped.
         let came_back = host.powered && view.has_boot(*there, host.boot);
         let has_device =
             !matches!(fencing, Fencing::Disabled | Fencing::Watchdog | Fencing::WrongOutlet);

@@ -1,16 +1,17 @@
 //! Invariant 2, second part: a node is not unfenced while it may still run a resource.
 //!
-//! The check runs when the device acts.
+//! The check runs when the fence device restores the node's access.
 //!
-//! Exemption: a fencing whose result was lost, because no resource was started on the basis of that
-//! fencing.
+//! Exemption: the check does not apply if the result of the node's fencing was lost. In that case,
+//! no resource was started on the basis of that fencing.
 
 use model::{NodeId, ResourceId};
 
 use crate::host::Host;
 use crate::setting::RESOURCES;
 
-/// Checks that `node` has no possibly active resource when a device restores its storage access.
+/// Checks that no resource can be active on `node` when a fence device restores the node's storage
+/// access.
 pub(crate) fn check(node: NodeId, host: &Host) -> Result<(), String> {
     let running = RESOURCES.into_iter().find(|id| host.may_be_active(&ResourceId::from(*id)));
     match running {

@@ -25,10 +25,11 @@ pub(super) struct Writer {
     child: Child,
 }
 
-/// The file in which the client records acknowledged numbers.
+/// The file in which the test client records the numbers that the service has acknowledged as
+/// stored.
 const ACKNOWLEDGED_FILE: &str = "/run/trial-kept";
 
-/// The file whose existence stops the client.
+/// The file whose existence stops the test client that writes to the service.
 const STOP_FILE: &str = "/run/trial-enough";
 
 /// The number of writes that must be acknowledged before a fault, and again after it.
@@ -83,7 +84,8 @@ impl Writer {
 
 impl Drop for Writer {
     fn drop(&mut self) {
-        // The process has already exited unless the test failed.
+        // Kill the client in case the test failed. Otherwise it has already exited, so ignore
+        // errors.
         let _gone = self.child.kill();
         let _reaped = self.child.wait();
     }

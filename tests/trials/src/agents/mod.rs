@@ -156,8 +156,8 @@ fn try_one(cluster: &mut Cluster, service: &Service) -> Result<Outcome, LabError
     Ok(Outcome::Works { recovery, failover })
 }
 
-/// Checks that a replicated service lost no data in a failover, and waits until the former host
-/// replicates from the new one.
+/// Checks that a replicated service lost no data in a failover from host `former` to host `now`,
+/// and waits until `former` replicates from `now`.
 fn check_data_kept(
     cluster: &Cluster,
     service: &Service,
@@ -173,8 +173,8 @@ fn check_data_kept(
     cluster.wait(former, STEP_TIMEOUT, what, |said| said.code == 0, data.follows)
 }
 
-/// Waits until the service works on a host other than the lost one. Returns that host and the
-/// elapsed time.
+/// Waits until the service passes its health check. Returns its host and the elapsed time. `since`
+/// optionally gives the start time and a lost host to ignore.
 fn wait_for_service(
     cluster: &Cluster,
     service: &Service,
@@ -183,10 +183,10 @@ fn wait_for_service(
 ) -> Result<(usize, Duration), LabError> {
     let (began, lost) = since.unwrap_or((Instant::now(), None));
     let resource = if service.promoted { "S-clone" } else { "S" };
-    let mut said = String::new();
+    let mut output = String::new();
     while began.elapsed() < STEP_TIMEOUT {
-        said = cluster.run(observer, &format!("crm_resource -W -r {resource}"))?.stdout;
-        let active = said.lines().filter(|line| !service.promoted || line.ends_with("Promoted"));
+        output = cluster.run(observer, &format!("crm_resource -W -r {resource}"))?.stdout;
+        let active = output.lines().filter(|line| !service.promoted || line.ends_with("Promoted"));
         let names = active.filter_map(|line| line.split("is running on: ").nth(1));
         let names: Vec<&str> = names.filter_map(|rest| rest.split_whitespace().next()).collect();
         let hosts = cluster.lab.hosts();
@@ -200,7 +200,7 @@ fn wait_for_service(
     }
     Err(LabError::Command {
         command: service.health_check.to_owned(),
-        reason: format!("the service does not work after {} s: {said}", STEP_TIMEOUT.as_secs()),
+        reason: format!("the service does not work after {} s: {output}", STEP_TIMEOUT.as_secs()),
     })
 }
 

@@ -12,8 +12,8 @@ pub(super) struct Service {
     pub(super) packages: &'static [&'static str],
     /// A command that fails if the kernel lacks a feature that the service needs.
     pub(super) needs: &'static str,
-    /// The command run on each host after each boot, in place of package installation and boot
-    /// scripts.
+    /// The command that runs on each host after each boot. It does the setup that package
+    /// installation and boot scripts would normally do.
     pub(super) prepare: &'static str,
     /// The commands that configure the resource, run once on one host.
     pub(super) create: &'static [&'static str],
@@ -188,8 +188,8 @@ pub(super) const SERVICES: &[Service] = &[
         packages: &["mariadb-server"],
         prepare: MARIADB,
         create: &[
-            // The replicas elect a new primary on the demote notification. For a lost host, that
-            // notification requires fencing.
+            // Enable fencing. The replicas elect a new primary on the demote notification, which is
+            // sent for a lost host only after it has been fenced.
             "pcs stonith create power fence_lab",
             "pcs property set stonith-enabled=true",
             "pcs resource create S ocf:heartbeat:mariadb binary=/usr/sbin/mariadbd config=/etc/mysql/trial.cnf datadir=/var/lib/trial node_list='ser1 ser2 ser3' replication_user=follower replication_passwd=follower test_user=follower test_passwd=follower op monitor interval=30s role=Unpromoted op monitor role=Promoted interval=2s meta migration-threshold=1 failure-timeout=10s promotable notify=true",

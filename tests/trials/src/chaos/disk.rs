@@ -1,4 +1,4 @@
-//! A small file system for each host's cluster state, so that a fault can fill it.
+//! Gives each simulated host a small file system for its cluster state, so that a test can fill it.
 
 use std::fs;
 use std::io::{self, Write as _};
@@ -28,7 +28,7 @@ pub(super) fn mount_disk(lab: &Path, host: &str) -> Result<(), LabError> {
     })
 }
 
-/// Copies a host's state out of its tmpfs, which disappears with the lab.
+/// Copies a host's cluster state out of its tmpfs, which disappears when the test's namespaces end.
 pub(super) fn keep_disk(lab: &Path, host: &str) {
     // Ignore errors, because the copy is only a debugging aid.
     let _copied = Command::new("cp")

@@ -1,11 +1,12 @@
-//! The events of a chaos round, used to check the rules and to trigger the second fault.
+//! The events that the chaos test observes during one round of faults. They are checked for rule
+//! violations, and can trigger a second fault.
 
 use std::fmt;
 
 use super::fault::Fault;
 use lab::journal::Entry;
 
-/// A host's index in the lab.
+/// The index of a simulated host. Host 0 is named `ser1`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct HostId(pub(super) usize);
 
@@ -104,7 +105,7 @@ pub(super) enum Event {
         by: HostId,
         target: Option<HostId>,
     },
-    /// The power switch carried out a request.
+    /// The fence device carried out a request from `by` to power off `target`.
     Fenced {
         by: HostId,
         target: HostId,
@@ -126,7 +127,8 @@ pub(super) enum Event {
 }
 
 impl Event {
-    /// Parses a line of the journal that the test agent and the power switch write.
+    /// Parses a line of the journal file in which the test resource agent and the fence device
+    /// record their actions.
     pub(super) fn from_journal(line: &str) -> Option<Self> {
         let entry = Entry::parse(line)?;
         let host = HostId::parse(&entry.host)?;
@@ -147,8 +149,8 @@ impl Event {
         })
     }
 
-    /// Parses a line of a node's log. These events only trigger second faults and are not used to
-    /// check the rules.
+    /// Parses a line of a node's log that reports a lost or joined peer. Such events only trigger a
+    /// second fault, and are not checked for rule violations.
     pub(super) fn from_log(by: HostId, line: &str) -> Option<Self> {
         let words: Vec<&str> = line.split_once(" node: ")?.1.split([' ', ':', ';']).collect();
         match words[..] {

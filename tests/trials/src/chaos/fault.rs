@@ -9,7 +9,7 @@ pub(super) enum Fault {
     CutCable,
     /// The cable is unplugged for about one token timeout.
     BriefCut,
-    /// Like `BriefCut`, but some peers become reachable earlier than others.
+    /// Like `BriefCut`, but the host can reach some peers again earlier than others.
     UnevenCut,
     HearsNothing,
     IsNotHeard,
@@ -17,7 +17,7 @@ pub(super) enum Fault {
     LosesLargePackets,
     /// Heartbeats pass, but the connections to the peers carry nothing.
     StalledMessages,
-    /// Like `StalledMessages`, but only a fencing ends it.
+    /// Like `StalledMessages`, but the fault lasts until a node is fenced.
     NoMessages,
     PausedHost,
     PausedDaemon,
@@ -39,7 +39,7 @@ pub(super) enum Fault {
 pub(super) enum Impact {
     /// All resources stay where they are.
     None,
-    /// The node may lose its vote and its resources.
+    /// The node may leave the cluster and lose its resources, but must not be fenced.
     Leaves,
     /// The node may be fenced once.
     Fails,
@@ -115,7 +115,7 @@ impl Fault {
     /// Returns `true` if a cluster can recover from both faults without help.
     ///
     /// A permanent fault can prevent the operator from ending maintenance mode, which blocks
-    /// fencing. Two permanent faults can destroy the majority for good.
+    /// fencing. Two permanent faults can cost the cluster its quorum for good.
     pub(super) fn combines_with(self, other: Self) -> bool {
         let blocks = |one: Self, two: Self| {
             one.is_permanent() && (two.is_permanent() || two.sets_maintenance())

@@ -19,7 +19,7 @@ use lab::{LabError, io_error};
 pub(super) const NODE_DAEMON: &str = "systole node";
 const EXECUTOR: &str = "systole lrmd";
 
-/// The time by which an uneven cut ends earlier for every second peer.
+/// The time by which `Fault::UnevenCut` ends earlier for half of the peers.
 const UNEVEN_LEAD: Duration = Duration::from_millis(400);
 
 /// A fault that is in effect.
@@ -32,9 +32,10 @@ pub(super) struct Injection {
     /// The PID of the host's init process, which identifies the boot that the fault hit.
     boot: Option<i32>,
     duration: Duration,
-    /// The start of `duration`.
+    /// The time from which `duration` is measured.
     since: Instant,
-    /// The process that runs the operator's commands, until it exits.
+    /// The process that runs the commands of a fault caused by an operator, such as stopping a
+    /// node. It is `None` once they have finished.
     commands: Option<Child>,
     stopped: Vec<Pid>,
 }
@@ -116,8 +117,8 @@ impl Injection {
         bed.cluster.must(self.host.0, &line).map(drop)
     }
 
-    /// Blocks each peer with an nftables timeout. The kernel ends the cut, so its length does not
-    /// depend on the machine's load.
+    /// Blocks traffic with each peer for a different time, using nftables timeouts. The kernel ends
+    /// the cut, so its length does not depend on the machine's load.
     fn cut_unevenly(&self, bed: &Testbed) -> Result<(), LabError> {
         let peers = bed.hosts().filter(|peer| *peer != self.host);
         let addresses = peers.filter_map(|peer| bed.host(peer).address(0));
@@ -142,13 +143,13 @@ impl Injection {
 
     fn signal(&self, signal: Signal) {
         for pid in &self.stopped {
-            // The process may have exited in the meantime.
+            // Ignore errors, because the process may have exited in the meantime.
             let _sent = kill(*pid, signal);
         }
     }
 
-    /// Starts the operator's commands in the background. They may fail, for example without quorum,
-    /// which is not a violation.
+    /// Starts the shell command `line` on `host` in the background, as an operator would. It may
+    /// fail, for example without quorum, which does not fail the test.
     fn spawn(&mut self, bed: &Testbed, host: HostId, line: &str) -> Result<(), LabError> {
         let mut command = bed.cluster.command(host.0, line)?;
         let child =
@@ -157,7 +158,8 @@ impl Injection {
         Ok(())
     }
 
-    /// Reaps the operator's commands if they have exited, and then restarts the fault's timer.
+    /// Checks whether this fault's background commands have exited. If so, reaps them and starts
+    /// counting the fault's duration from now.
     pub(super) fn poll_commands(&mut self) {
         if self.commands.as_mut().is_some_and(|child| !matches!(child.try_wait(), Ok(None))) {
             (self.commands, self.since) = (None, Instant::now());
@@ -179,9 +181,11 @@ impl Injection {
         let has_expired = self.commands.is_none() && self.since.elapsed() >= self.duration;
         match self.fault {
             Fault::HungExecutor => self.stopped.iter().all(|pid| kill(*pid, None).is_err()),
-            // A node without resources need not be fenced.
+            // End the fault on time if the node has no resources, because the cluster need not
+            // fence such a node.
             Fault::NoMessages if has_expired && judge.is_empty(self.host) => true,
-            // A two-node cluster may fence either end of the link.
+            // In a two-node cluster, the fault is over when either node is off, because either may
+            // be fenced.
             Fault::NoMessages if bed.hosts().count() == 2 => {
                 bed.hosts().any(|host| !bed.host(host).is_up())
             }

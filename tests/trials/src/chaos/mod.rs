@@ -1,8 +1,9 @@
 //! Injects random faults into a cluster of real processes with fencing.
 //!
-//! Each round has a scenario: a fault, a fence device behavior, and often a second fault triggered
-//! by a recovery step. The resource agents and the power switch write a journal, which `Judge`
-//! checks for rule violations. A round ends when the cluster has recovered on its own.
+//! The test runs in rounds. Each has a fault, a fence device behavior, and often a second fault at
+//! some point of the recovery. The resource agents and the fence device record their actions in a
+//! journal file, which `Judge` checks for rule violations. A round ends when the cluster has
+//! recovered on its own.
 
 mod disk;
 mod event;
@@ -65,7 +66,7 @@ pub struct Options {
     program: Option<PathBuf>,
 }
 
-/// Runs the chaos test, with a separate lab for each cluster size.
+/// Runs the chaos test, on a new set of simulated hosts for each cluster size.
 pub fn main(options: Options) -> ExitCode {
     let program = match options.program.clone().map_or_else(crate::program::systole, Ok) {
         Ok(program) => program,
@@ -124,7 +125,7 @@ fn run(options: &Options, nodes: u8, program: &Path) -> Result<bool, LabError> {
 }
 
 impl Options {
-    /// Returns the command line that reproduces the faults of a round.
+    /// Returns the command line that repeats the faults of round number `round`.
     fn reproduce_command(&self, nodes: u8, round: u32) -> String {
         let fault = FAULTS.iter().find(|(fault, ..)| Some(*fault) == self.fault);
         let fault = fault.map(|(_, name, _)| format!(" --fault {name}")).unwrap_or_default();

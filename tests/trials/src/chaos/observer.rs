@@ -1,4 +1,5 @@
-//! Follows the journal and the nodes' logs, and converts new lines into events.
+//! Follows the nodes' logs and the journal file of the test agents, and converts new lines into
+//! events.
 
 use std::fs::File;
 use std::io::{Read as _, Seek as _, SeekFrom};
@@ -29,7 +30,7 @@ impl Tail {
     }
 }
 
-/// The source of all events that the lab does not cause itself.
+/// A reader of the events that the hosts report, as opposed to the faults that the test injects.
 #[derive(Debug)]
 pub(super) struct Observer {
     journal: Tail,
@@ -42,11 +43,12 @@ impl Observer {
         Self { journal: tail(journal), logs: logs.map(tail).collect() }
     }
 
-    /// Returns the events since the last call. Journal events are in chronological order.
+    /// Returns the events since the last call. Those from the test agents' journal file are in
+    /// chronological order.
     pub(super) fn poll(&mut self) -> std::io::Result<Vec<Event>> {
         let mut events = Vec::new();
         for (index, log) in self.logs.iter_mut().enumerate() {
-            // A log file is briefly missing during rotation.
+            // Ignore read errors, because a log file is briefly missing during rotation.
             let text = log.read().unwrap_or_default();
             events.extend(text.lines().filter_map(|line| Event::from_log(HostId(index), line)));
         }

@@ -8,7 +8,7 @@ use super::event::Event;
 use super::round::Record;
 use super::scenario::{DEVICE_DELAY, Device, Scenario, Step};
 
-/// Describes the faults of a round in one line.
+/// Describes, in one line, the faults that one round of the chaos test has injected.
 pub(super) fn describe(scenario: &Scenario, record: &Record) -> String {
     let delay = DEVICE_DELAY.as_secs();
     let device = match scenario.device {
@@ -30,14 +30,14 @@ pub(super) fn describe(scenario: &Scenario, record: &Record) -> String {
     device.into_iter().chain(faults).collect::<Vec<_>>().join(", ")
 }
 
-/// Formats the events of a round, one per line.
+/// Formats the events of one round of the chaos test, one per line.
 pub(super) fn timeline(record: &Record) -> String {
     let line =
         |(time, event): &(Duration, Event)| format!("{:8.2} s  {event}\n", time.as_secs_f64());
     record.timeline.iter().map(line).collect()
 }
 
-/// The sums over the rounds of one cluster.
+/// The statistics of the chaos test for one cluster size, summed over all rounds.
 #[derive(Debug, Default)]
 pub(super) struct Totals {
     nodes: u8,
@@ -53,7 +53,8 @@ impl Totals {
         Self { nodes, ..Self::default() }
     }
 
-    /// Adds a round. `recovery` is `None` if the round ended in a violation.
+    /// Adds the results of one round of faults. `recovery` is the time until the cluster was
+    /// healthy, or `None` if the round ended in a rule violation.
     pub(super) fn add(&mut self, record: &Record, recovery: Option<Duration>) {
         self.rounds += 1;
         self.violations += usize::from(recovery.is_none());

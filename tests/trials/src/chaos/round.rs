@@ -1,4 +1,5 @@
-//! Runs one round: injects the faults of a scenario, boots hosts that are off, and waits until the cluster is healthy.
+//! Runs one round of the chaos test: injects its faults, boots hosts that are off, and waits until
+//! the cluster is healthy.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::{Duration, Instant};
@@ -16,11 +17,12 @@ use lab::{LabError, io_error};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// The delay after a failed status check. Each check runs several commands on every host.
+/// The delay before the cluster's status is checked again if it was unhealthy. Each check runs
+/// several commands on every host.
 const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 
-/// The time for which the cluster must stay healthy. A fault is detected only after the token
-/// timeout.
+/// The time for which the cluster must stay healthy to count as recovered. It equals the token
+/// timeout, because a fault is detected only after that.
 const STEADY_TIME: Duration = Duration::from_millis(TOKEN_MS);
 
 /// The time allowed, in addition to `--settle`, to detect a node that hangs but still sends
@@ -30,7 +32,7 @@ const DETECTION_TIME: Duration = Duration::from_secs(60);
 /// The time allowed for an acknowledged change to reach all members.
 const REPLICATION_TIME: Duration = Duration::from_secs(5);
 
-/// The reason why a round ends early.
+/// The reason why a round of the chaos test ends before the cluster has recovered.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum Abort {
     #[error(transparent)]
@@ -39,12 +41,13 @@ pub(super) enum Abort {
     Lab(#[from] LabError),
 }
 
-/// The events and faults of a round.
+/// The events and faults of one round of the chaos test.
 #[derive(Debug, Default)]
 pub(super) struct Record {
     /// The events, each with the time at which it was observed, relative to the start of the round.
     pub(super) timeline: Vec<(Duration, Event)>,
-    /// The injected faults, each with its host and the recovery step that triggered it, if any.
+    /// The injected faults, each with its host and the point of the recovery that triggered it, if
+    /// any.
     pub(super) faults: Vec<(HostId, PlannedFault, Option<Step>)>,
 }
 
@@ -80,7 +83,8 @@ impl Runner {
         }
     }
 
-    /// Runs a round. Returns its record, and the time from the end of the faults until the cluster was healthy.
+    /// Injects the faults of `scenario` and waits for the cluster to recover. Returns the recorded
+    /// events, and the time from the end of the faults until the cluster was healthy.
     pub(super) fn run(
         &mut self,
         scenario: &Scenario,
@@ -107,24 +111,27 @@ impl Runner {
     }
 }
 
-/// A round in progress.
+/// A running round of the chaos test, from its first fault until the cluster has recovered.
 struct Round<'a> {
     runner: &'a mut Runner,
     scenario: &'a Scenario,
     record: Record,
     began: Instant,
-    /// The last time at which the lab began or ended a fault.
+    /// The last time at which the test began or ended a fault.
     calm_since: Instant,
     promoted: HostId,
     injections: Vec<Injection>,
-    /// The second fault and the step that triggers it, until the fault is injected.
+    /// A planned second fault and the point of the recovery that triggers it. It is `None` once the
+    /// fault is injected.
     awaited: Option<(Step, PlannedFault)>,
-    /// The observed recovery steps not yet compared with the trigger of the second fault.
+    /// The points of the recovery that were observed but not yet compared with the trigger in
+    /// `awaited`, each with the host that reached it.
     steps: VecDeque<(Step, HostId)>,
     /// The scheduled boot time of each powered-off host.
     boots: BTreeMap<HostId, Instant>,
     device_fails_until: Option<Instant>,
-    /// The time of the simulated operator's next check.
+    /// The earliest time at which the simulated operator next restarts stopped nodes and ends
+    /// maintenance mode.
     next_operation: Instant,
 }
 
@@ -134,7 +141,8 @@ impl Round<'_> {
         for strike in [self.scenario.first].into_iter().chain(self.scenario.simultaneous) {
             self.strike(strike, None)?;
         }
-        // The time of the first successful check, and the timeline's length before that check.
+        // While the cluster looks healthy, this holds the time of the first successful check and
+        // the number of events recorded before it.
         let mut healthy: Option<(Instant, usize)> = None;
         let mut next_check = Instant::now();
         let mut symptom = Symptom::Unsteady;
@@ -183,8 +191,8 @@ impl Round<'_> {
         self.record.faults.iter().any(|(_, strike, _)| is_it(strike.fault))
     }
 
-    /// Configures the fence device. A slow or late device stays that way for the whole round, and
-    /// the cluster must recover regardless.
+    /// Configures the fence device for this round of faults. A delay stays in effect for the whole
+    /// round, and the cluster must recover regardless.
     fn set_device(&mut self) -> std::io::Result<()> {
         let (power, device) = (&self.runner.bed.power, self.scenario.device);
         let delay_if = |kind| if device == kind { DEVICE_DELAY } else { Duration::ZERO };
@@ -197,7 +205,8 @@ impl Round<'_> {
         Ok(())
     }
 
-    /// Checks the events that the hosts have reported since the last call.
+    /// Reads the events that the hosts have reported since the last call, and checks them for rule
+    /// violations.
     fn observe(&mut self) -> Result<(), Abort> {
         for event in self.runner.observer.poll().map_err(io_error("read the journal"))? {
             self.judge(event)?;
@@ -205,7 +214,8 @@ impl Round<'_> {
         Ok(())
     }
 
-    /// Checks an event caused by the lab, after first checking all earlier events from the hosts.
+    /// Records and checks an event that the test itself caused, such as a fault. All earlier events
+    /// from the hosts are checked first.
     fn announce(&mut self, event: Event) -> Result<(), Abort> {
         self.observe()?;
         Ok(self.judge(event)?)
@@ -217,8 +227,8 @@ impl Round<'_> {
         self.runner.judge.observe(event)
     }
 
-    /// Injects a fault into its victim, or into the next running host. `at` is the triggering step
-    /// and its host.
+    /// Injects a fault into its planned host, or into the next running host if that one is off.
+    /// `at` is the point of the recovery that triggered the fault, and the host that reached it.
     fn strike(&mut self, strike: PlannedFault, at: Option<(Step, HostId)>) -> Result<(), Abort> {
         let wanted = match strike.victim {
             Victim::Host(host) => Some(host),
@@ -304,7 +314,8 @@ impl Round<'_> {
         }
         let bed = &self.runner.bed;
         for (host, strike, _) in &self.record.faults {
-            // A node of a two-node cluster leaves if its disk stays full for ten seconds.
+            // A node may be stopped after an orderly stop or, in a two-node cluster, because it
+            // leaves when its disk stays full for ten seconds.
             let may_be_stopped =
                 matches!(strike.fault, Fault::OrderlyStop | Fault::StopInMaintenance)
                     || (strike.fault == Fault::FullDisk && bed.hosts().count() == 2);

@@ -1,4 +1,5 @@
-//! Generates the faults of a round from the seed, the cluster size and the round number.
+//! Generates the faults for one round of the chaos test from the seed, the cluster size and the
+//! round number.
 
 use std::fmt;
 use std::time::Duration;
@@ -9,10 +10,10 @@ use super::fault::{FAULTS, Fault};
 /// The token timeout of the cluster under test.
 pub(super) const TOKEN_MS: u64 = 1000;
 
-/// The delay of a slow or late fence device.
+/// The delay of the fence device in the modes `Device::Slow` and `Device::Late`.
 pub(super) const DEVICE_DELAY: Duration = Duration::from_secs(3);
 
-/// The behaviour of the fence device during a round.
+/// The behavior of the fence device during one round of the chaos test.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Device {
     Working,
@@ -25,7 +26,7 @@ pub(super) enum Device {
     Failing(Duration),
 }
 
-/// A recovery step that can trigger the second fault.
+/// A point during the cluster's recovery from a fault, at which a second fault can be injected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Step {
     LossSeen,
@@ -50,8 +51,8 @@ impl Step {
         Self::Rejoining,
     ];
 
-    /// Returns the recovery step that an event indicates, and the host that performs it. `first` is
-    /// the victim of the first fault.
+    /// Returns the point of the recovery that `event` indicates, and the host that reached it.
+    /// `first` is the host that the round's first fault hit.
     pub(super) fn of(event: Event, first: HostId) -> Option<(Self, HostId)> {
         match event {
             Event::LossLogged { by, .. } => Some((Self::LossSeen, by)),
@@ -86,7 +87,7 @@ impl fmt::Display for Step {
     }
 }
 
-/// The host that a fault hits. Roles are resolved when the fault begins.
+/// The host that a fault hits. A role such as the DC is resolved to a host when the fault begins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Victim {
     Host(HostId),
@@ -94,13 +95,14 @@ pub(super) enum Victim {
     Dc,
     /// The host of the promoted instance at the start of the round.
     Promoted,
-    /// The host that performs the triggering recovery step.
+    /// The host whose action during the recovery triggered this fault, such as the caller of the
+    /// fence agent.
     Actor,
-    /// The victim of the first fault.
+    /// The host that the round's first fault hit.
     First,
 }
 
-/// A planned fault.
+/// A fault to inject, with its target host and duration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct PlannedFault {
     pub(super) fault: Fault,
@@ -108,7 +110,7 @@ pub(super) struct PlannedFault {
     pub(super) duration: Duration,
 }
 
-/// The plan of one round.
+/// The faults and the fence device behavior for one round of the chaos test.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Scenario {
     pub(super) device: Device,
@@ -117,25 +119,27 @@ pub(super) struct Scenario {
     pub(super) first: PlannedFault,
     /// A fault that begins together with the first one.
     pub(super) simultaneous: Option<PlannedFault>,
-    /// A fault triggered by a recovery step.
+    /// A second fault, and the point of the recovery at which it is injected.
     pub(super) second: Option<(Step, PlannedFault)>,
 }
 
 impl Scenario {
-    /// Generates the scenario of a round. `first` overrides the random choice of the first fault.
+    /// Generates the faults for round number `round`. `first` overrides the random choice of the
+    /// first fault.
     pub(super) fn draw(seed: u64, nodes: usize, round: u32, first: Option<Fault>) -> Self {
         let mut random = Random(fastrand::Rng::with_seed(seed));
         let base = random.0.u64(..);
         random.0.seed(base ^ ((nodes as u64) << 32) ^ u64::from(round));
         let step = (random.below(2) == 0).then(|| random.pick(&Step::ALL));
-        // Most steps are reached only if a node is lost.
+        // If a second fault is planned, usually make the first one a node loss. Most points of a
+        // recovery are reached only then.
         let needs_loss = step.is_some() && random.below(5) != 0;
         let drawn = random.fault(|fault| !needs_loss || fault.silences());
         let any = Victim::Host(HostId(random.below(nodes)));
         let victim = match step {
             Some(Step::PromoteBegun) => Victim::Promoted,
-            // The resource that prefers the last host is stopped elsewhere once that host returns,
-            // which triggers this step.
+            // To cause a stop, hit the last host. One resource prefers that host, so it is stopped
+            // elsewhere when the host returns.
             Some(Step::StopBegun) => Victim::Host(HostId(nodes - 1)),
             _ => random.pick(&[any, any, Victim::Dc, Victim::Promoted]),
         };
@@ -198,8 +202,8 @@ impl Random {
             // The pause may exceed the five seconds for which a stalled daemon still sends
             // heartbeats.
             Fault::PausedDaemon => self.millis(shortest_ms, 7 * TOKEN_MS),
-            // The host resumes after it is declared lost and, in a two-node cluster, before the
-            // delayed fencing.
+            // Often resume a paused host after it is declared lost and, in a two-node cluster,
+            // before the delayed fencing.
             Fault::PausedHost if shortest_ms < TOKEN_MS && self.below(3) != 0 => {
                 self.millis(TOKEN_MS, 2 * TOKEN_MS)
             }

@@ -16,13 +16,15 @@ use lab::journal::Journal;
 use lab::power::PowerSwitch;
 use lab::{LabError, io_error};
 
-/// Agent parameters that slow down actions, so that a second fault can hit while they run.
+/// Agent parameters that slow down starts and stops, so that a second fault can be injected while
+/// they run.
 const AGENT_TIMES: &str = "start_time=0.2 stop_time=0.1";
 
 /// The time after which a command is killed and treated as having no output.
 const COMMAND_TIMEOUT_S: u32 = 20;
 
-/// A running cluster with a fence device, resources and configuration writers.
+/// A running cluster with a fence device, resources, and a process on each host that keeps changing
+/// the configuration.
 #[derive(Debug)]
 pub(super) struct Testbed {
     pub(super) cluster: Cluster,
@@ -38,8 +40,8 @@ impl Testbed {
         let journal = Journal::install(&directory)?;
         journal.install_promotable()?;
         let noted = journal.clone();
-        // Record each power-off in the journal. Otherwise a failover would look like a resource
-        // that is active twice.
+        // Record each power-off in the test agent's journal. Otherwise a failover would look like a
+        // resource that is active twice.
         let power =
             PowerSwitch::install(&directory, move |host| drop(noted.record_host_lost(host)))?;
         power.record_in(journal.path()).map_err(io_error("connect the switch to the journal"))?;
@@ -93,7 +95,8 @@ impl Testbed {
         booted.or_else(|error| if was_fenced { Ok(()) } else { Err(error) })
     }
 
-    /// Starts pcsd, which starts the cluster daemons, and the configuration writer.
+    /// Starts pcsd on a host, which starts the cluster daemons. Also starts the process that keeps
+    /// changing the configuration from there.
     pub(super) fn start_services(&mut self, host: HostId) -> Result<(), LabError> {
         let started = self.cluster.start_daemon(host.0);
         let started = started.and_then(|()| self.writers.start(&self.cluster, host));
@@ -110,7 +113,8 @@ impl Testbed {
         self.host(host).processes_like(program).is_ok_and(|found| !found.is_empty())
     }
 
-    /// Checks that all nodes are online with one DC, and that the status agrees with the journal. Returns the DC.
+    /// Checks that all nodes are online with one DC, and that the status shows each resource where
+    /// the agents really run it. Returns the DC.
     pub(super) fn check_status(&self, judge: &Judge) -> Result<HostId, Symptom> {
         if self.power.is_busy() || self.hosts().any(|host| self.runs(host, "fence_lab")) {
             return Err(Symptom::FencingRunning);
@@ -154,7 +158,8 @@ impl Testbed {
         }
     }
 
-    /// Copies each host's state next to its logs, because the tmpfs disks disappear with the lab.
+    /// Copies each host's cluster state next to its logs, because the tmpfs that holds it
+    /// disappears when the test ends.
     pub(super) fn keep_disks(&self) {
         for host in self.hosts() {
             keep_disk(self.cluster.lab.directory(), &host.to_string());
@@ -174,9 +179,11 @@ fn configuration(nodes: usize) -> Vec<String> {
     let (returning, promotable) = (Resource::RETURNING, Resource::PROMOTABLE);
     let mut lines = vec![
         "pcs cluster enable --all".to_owned(),
-        // Without the delay, both nodes of a split two-node cluster would be fenced.
+        // Delay the fencing of ser2. Otherwise both nodes of a split two-node cluster would be
+        // fenced.
         "pcs stonith create power fence_lab pcmk_delay_base='ser1:0s;ser2:1s'".to_owned(),
-        // Disable the limit, because no operator would release a fencing that it blocks.
+        // Disable the limit on automatic fencings, because no operator is there to approve a
+        // fencing that it blocks.
         "pcs property set fencing-limit=0".to_owned(),
         "pcs resource defaults update resource-stickiness=100".to_owned(),
     ];

@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::event::{HostId, Resource};
 use super::fault::Fault;
 
-/// A rule violation, which ends the run.
+/// Incorrect cluster behavior that ends the chaos test.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum Violation {
     #[error("{resource} is active on {} and {}", hosts[0], hosts[1])]

@@ -11,10 +11,10 @@ use super::violation::Violation;
 use lab::cluster::Cluster;
 use lab::{LabError, io_error};
 
-/// The number of properties that each host writes in turn.
+/// The number of cluster properties that each host updates in turn.
 const PROPERTIES: u32 = 5;
 
-/// The writers of all hosts.
+/// The background processes, one per host, that keep changing cluster properties.
 #[derive(Debug)]
 pub(super) struct Writers {
     directory: PathBuf,
@@ -30,7 +30,8 @@ impl Writers {
         self.directory.join(format!("acknowledged-{host}"))
     }
 
-    /// Starts the writer on a booted host. The writer exits when the host goes down.
+    /// Starts a process on `host` that keeps changing cluster properties and records each
+    /// acknowledged change. It exits when the host goes down.
     pub(super) fn start(&mut self, cluster: &Cluster, host: HostId) -> Result<(), LabError> {
         let notes = self.notes(host);
         let first = fs::read_to_string(&notes).unwrap_or_default().lines().count() * 1000;
@@ -79,7 +80,8 @@ impl Acknowledged {
         )
     }
 
-    /// Checks that a host's `crm_config` section has each value, or a later one.
+    /// Checks that each property in a host's `crm_config` section has its acknowledged value or a
+    /// later one.
     pub(super) fn check(&self, host: HostId, section: &str) -> Result<(), Violation> {
         for (property, value) in &self.0 {
             let rest = section.split(&format!("name=\"{property}\" value=\"")).nth(1);

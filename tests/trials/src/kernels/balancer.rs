@@ -1,5 +1,5 @@
-//! Tests IPVS load balancing with two directors and two real servers in one cluster, and an
-//! external client.
+//! Tests IPVS load balancing with two directors (load balancers) and two real servers in one
+//! cluster, and an external client.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -197,14 +197,15 @@ fn test_connection_sync(hosts: &mut [KernelHost], home: usize) -> Result<usize, 
     stream.set_read_timeout(Some(COMMAND_TIMEOUT)).map_err(io_error("connect"))?;
     let server = request_on_stream(&mut stream).map_err(io_error("ask"))?;
     let port = stream.local_addr().map_err(io_error("connect"))?.port();
-    let told = format!("grep -q 'AC1900FE {port:04X} AC190064' /proc/net/ip_vs_conn");
+    let check = format!("grep -q 'AC1900FE {port:04X} AC190064' /proc/net/ip_vs_conn");
     let deadline = Instant::now() + COMMAND_TIMEOUT;
-    while hosts[other].run(&told, COMMAND_TIMEOUT)?.code != 0 {
+    while hosts[other].run(&check, COMMAND_TIMEOUT)?.code != 0 {
         if Instant::now() > deadline {
             let known = run_ok(&mut hosts[other], "cat /proc/net/ip_vs_conn; pcs status --full")?;
             return Err(LabError::Journal(format!("the connection is not known:\n{known}")));
         }
-        // IPVS synchronizes a connection again after more packets, so send another request.
+        // Send another request, because IPVS resends a connection's state to the other director
+        // only after more packets.
         request_on_stream(&mut stream).map_err(io_error("ask"))?;
     }
     let former = hosts[home].boot_id();
@@ -237,7 +238,8 @@ fn test_nat(hosts: &mut [KernelHost], home: usize) -> Result<(), LabError> {
     for host in &mut hosts[2..] {
         let clean = "! ip address | grep -q 172.25.0.100 && grep -q 0 /proc/sys/net/ipv4/conf/all/arp_ignore";
         until(host, clean)?;
-        // Route replies through the director, although the client is on the same network.
+        // Route the real server's replies through the load balancer, although the client is on the
+        // same network.
         run_ok(
             host,
             "for file in /proc/sys/net/ipv4/conf/*/accept_redirects; do echo 0 > $file; done

@@ -1,5 +1,5 @@
-//! Compares imported virtual servers with keepalived. After each event, the same real servers must
-//! receive requests.
+//! Compares virtual servers imported from a `keepalived.conf` with keepalived itself. After each
+//! event, the same real servers must receive requests.
 //!
 //! Keepalived's checker does not start without IPVS, so this part of the comparison in
 //! `tests/e2e/keepalived` needs hosts with their own kernels. Two hosts run the same files, first
@@ -39,16 +39,17 @@ const ROWS: [(&str, &str, &str); 12] = [
 
 const FIRST_PORT: u16 = 81;
 
-/// The last address octets of the two real servers and the sorry server.
+/// The last address octets of the two real servers and of the fallback ("sorry") server.
 const SERVERS: [u8; 3] = [201, 202, 203];
 
-/// The time for which a result must stay unchanged. The slowest health check needs half of this.
+/// The time for which the set of responding servers must stay unchanged to count as stable. The
+/// slowest health check needs half of this.
 const STABLE: Duration = Duration::from_secs(20);
 
-/// The longest wait for a stable result.
+/// The longest wait for the set of responding servers to become stable.
 const TIMEOUT: Duration = Duration::from_secs(180);
 
-/// The number of requests with which round robin reaches every server.
+/// The number of requests that is enough to reach every server under round robin.
 const REQUESTS: usize = 4;
 
 #[derive(Clone, Copy, Debug)]
@@ -62,7 +63,7 @@ enum Event {
     PowerOn,
 }
 
-/// The sequence of events. The director fails over while a server is down, so the new director must
+/// The sequence of events. The load balancer fails over while a server is down, so the new one must
 /// know the servers' health.
 const EVENTS: [Event; 9] = [
     Event::Begin,

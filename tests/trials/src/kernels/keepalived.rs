@@ -1,8 +1,9 @@
-//! Benchmarks Systole's director against keepalived on the same host with the same IPVS table.
+//! Benchmarks Systole's load balancer ("director") against keepalived on the same host with the
+//! same IPVS table.
 //!
 //! It measures the CPU time per request and how long requests fail after a real server stops. The
-//! client and the real servers run in the lab itself, because on hosts with their own kernels they
-//! would be the bottleneck.
+//! client and the real servers run in the test process, because on User-Mode Linux hosts they would
+//! be the bottleneck.
 
 use std::fs::File;
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
@@ -21,8 +22,8 @@ use lab::{LabError, io_error};
 
 const ADDRESS: SocketAddr = SocketAddr::V4(SocketAddrV4::new(Ipv4Addr::new(172, 25, 0, 100), 80));
 
-/// The number of alternating runs per director, so that changes in the machine's speed favor
-/// neither.
+/// The number of runs for each load balancer. They alternate, so that changes in the machine's
+/// speed favor neither.
 const TURNS: u32 = 3;
 
 /// The number of real server failures per run.
@@ -68,13 +69,13 @@ $(server 172.25.0.202)
 }
 END";
 
-/// The name, start command and stop command of each director.
+/// The name, start command and stop command of each load balancer.
 const DIRECTORS: [(&str, &str, &str); 2] = [
     ("systole", "pcs cluster start --wait && pcs status wait", "pcs cluster stop --force"),
     ("keepalived", "systemctl start keepalived", "systemctl stop keepalived"),
 ];
 
-/// Boots a host and measures each director on it in turn.
+/// Boots a host and measures Systole's load balancer and keepalived on it in turn.
 pub fn run_test(system: &Path, package: &Path) -> Result<(), LabError> {
     out("booting a director");
     let mut hosts = boot_all(1, system, &lab::enter::directory())?;
@@ -142,7 +143,8 @@ fn measure_outage(server: &mut RealServer) -> Result<Duration, LabError> {
     let client = WebClient::start(ADDRESS);
     let ended = Instant::now();
     server.web = None;
-    // The deciding health check starts at most two intervals after the stop.
+    // Wait until the server has been taken out of rotation. The health check that decides this
+    // starts at most two intervals after the stop.
     pause(INTERVAL * 3);
     let last = client.last_failure(ended);
     server.start()?;
@@ -162,7 +164,7 @@ fn wait_for_both_servers() -> Result<(), LabError> {
     Err(LabError::Journal("the two real servers do not answer in turn".to_owned()))
 }
 
-/// A web server in its own network namespace on the lab's bridge, set up for direct routing.
+/// A web server in its own network namespace on the test network, set up for IPVS direct routing.
 pub(super) struct RealServer {
     /// The last octet of the server's address.
     number: u8,

@@ -108,12 +108,13 @@ pub struct KernelHost {
 
 /// Boots the hosts `ser1`, `ser2`, … on one bridge and waits until all are up.
 ///
-/// Must be called inside a lab (see [`lab::enter`]). The hosts' disks are stored in `directory`.
+/// Must be called inside the test namespaces (see [`lab::enter`]). The hosts' disks are stored in
+/// `directory`.
 ///
 /// # Errors
 /// Returns an error if the setup fails or a host does not boot.
 pub fn boot_all(count: u8, system: &Path, directory: &Path) -> Result<Vec<KernelHost>, LabError> {
-    // The init program must be inside the root file system.
+    // Write the hosts' init program into their root file system, where the kernel looks for it.
     let first = system.join("first");
     let written = fs::write(&first, include_str!("first.sh"));
     let made = written.and_then(|()| fs::set_permissions(&first, PermissionsExt::from_mode(0o755)));
@@ -189,7 +190,7 @@ impl KernelHost {
         }
         let kernel = find_program(KERNEL).unwrap_or_else(|| KERNEL.into());
         let (shared, cable) = (self.shared(), format!("tap-{}", self.name));
-        // The power switch takes the link down when it fences the host.
+        // Bring the host's network link up, because a fencing takes it down.
         ip(&format!("link set {cable} up"))?;
         let console = fs::File::create(self.console());
         let console = console.map_err(io_error("open the console's file"))?;
@@ -218,7 +219,8 @@ impl KernelHost {
             .process_group(0)
             .spawn()
             .map_err(io_error(format!("start {KERNEL}")))?;
-        // A negative PID makes the power switch kill the kernel's whole process group.
+        // Register the host with the simulated fence device. A negative PID makes it kill the
+        // kernel's whole process group.
         let group = i32::try_from(child.id()).map_or(0, |id| -id);
         self.kernel = Some(child);
         let known = lab::power::connect(self.lab(), &self.name, group, &[cable]);
@@ -247,8 +249,8 @@ impl KernelHost {
         let mut ticks = 0;
         for process in fs::read_dir("/proc").into_iter().flatten().flatten() {
             let text = fs::read_to_string(process.path().join("stat")).unwrap_or_default();
-            // The state, parent and process group follow the parenthesized name. `utime` to
-            // `cstime` are fields 14 to 17.
+            // Split `/proc/PID/stat` after the parenthesized name, where the state, parent and
+            // process group follow. `utime` to `cstime` are fields 14 to 17.
             let fields: Vec<&str> =
                 text.rsplit(')').next().unwrap_or_default().split_whitespace().collect();
             if fields.get(2) == Some(&group.as_str()) {

@@ -31,18 +31,19 @@ ExecStop=/bin/sh -c 'ip address show eth0 | grep -c 172.25.0.100 > /lab/stopped'
 END
 systemctl daemon-reload";
 
-/// A command that succeeds on the host that runs the group.
+/// A command that succeeds on the host that runs both the `web` unit and the virtual address.
 const RUNS: &str = "systemctl is-active web && ip address show eth0 | grep -q 172.25.0.100";
 
-/// A script that repacks the second package with a higher version than the first.
+/// A script that repacks the package to upgrade to, so that its version is higher than the
+/// installed one.
 const REPACK: &str = "\
 set -e
 rm -rf /root/next && dpkg-deb -R /lab/next.deb /root/next
 sed -i 's/^Version: .*/&+next/' /root/next/DEBIAN/control
 dpkg-deb -Znone --root-owner-group --build /root/next /root/next.deb";
 
-/// A command that prints the service's PID and start time, which must not change during the
-/// upgrade.
+/// A command that prints the PID and start time of the `web` unit. They must not change during a
+/// package upgrade.
 const PROCESS: &str = "systemctl show -P MainPID web; systemctl show -P ActiveEnterTimestamp web";
 
 /// Boots two hosts, then installs, upgrades and removes the package. `next` is the package to
@@ -63,7 +64,7 @@ pub fn run_test(system: &Path, package: &Path, next: &Path) -> Result<(), LabErr
     upgrade(&mut hosts)?;
     fail_over(&mut hosts)?;
     restart(&mut hosts)?;
-    // The service now runs on the other host.
+    // Swap the hosts, so that the one that now runs the service comes first.
     hosts.swap(0, 1);
     remove(&mut hosts)
 }
@@ -116,7 +117,8 @@ fn fail_over(hosts: &mut [KernelHost]) -> Result<(), LabError> {
     if run_ok(&mut hosts[0], PROCESS)? != before {
         return Err(LabError::Journal("the service ended with D-Bus".to_owned()));
     }
-    // The executor detects this failure only if it has reconnected to the new D-Bus.
+    // Kill the service. The executor detects this only if it has reconnected to the restarted
+    // D-Bus.
     run_ok(&mut hosts[0], "systemctl kill --signal=KILL web")?;
     until(&mut hosts[0], "pcs resource failcount show web | grep -q 'ser1: 1'")?;
     until(&mut hosts[0], RUNS)?;

@@ -68,7 +68,8 @@ const SERVICES: [Service; 4] = [
     Service {
         name: "iSCSITarget, iSCSILogicalUnit",
         prepare: "truncate -s 16M /srv/blocks",
-        // The agents' default timeouts of ten seconds are too short here.
+        // Set long timeouts, because the agents' default of ten seconds is too short in User-Mode
+        // Linux.
         create: &[
             "pcs resource create daemon systemd:tgt --group S",
             "pcs resource create target ocf:heartbeat:iSCSITarget implementation=tgt tid=1 allowed_initiators=ALL \
@@ -193,14 +194,14 @@ fn wait_until_usable(
 ) -> Result<(), LabError> {
     let deadline = Instant::now() + COMMAND_TIMEOUT;
     loop {
-        let said = client.run(service.client_check, COMMAND_TIMEOUT)?;
-        if said.code == 0 {
+        let output = client.run(service.client_check, COMMAND_TIMEOUT)?;
+        if output.code == 0 {
             return Ok(());
         }
         if Instant::now() > deadline {
             let status =
                 run_ok(&mut hosts[0], "pcs status --full; pcs status history | tail -n 40")?;
-            let reason = format!("{}\n{status}", said.stdout);
+            let reason = format!("{}\n{status}", output.stdout);
             return Err(LabError::Command { command: service.client_check.to_owned(), reason });
         }
         pause(Duration::from_millis(100));

@@ -89,7 +89,7 @@ const CREATE: [&str; 12] = [
 /// running.
 const ALL_RUN: &str = "[ $(pcs status resources | grep -c Started) = 4 ]";
 
-/// A command that succeeds if both disks are up to date.
+/// A command that succeeds if the DRBD disks of both hosts are up to date.
 const REPLICATES: &str = "grep -q 'cs:Connected.*ds:UpToDate/UpToDate' /proc/drbd";
 
 /// A script that continuously inserts rows and records each acknowledged one.
@@ -175,7 +175,7 @@ fn recover_from_failures(hosts: &mut [KernelHost]) -> Result<(), LabError> {
     until(home, &has_failed("data"))?;
     until(home, REPLICATES)?;
     out("  DRBD was taken down on one host, and replicates again");
-    // A volume cannot be deactivated while it is mounted.
+    // Stop the file system first, because a volume cannot be deactivated while it is mounted.
     run_ok(home, "pcs resource disable files --wait=600")?;
     run_ok(home, "vgchange -an vol")?;
     until(home, &has_failed("volumes"))?;

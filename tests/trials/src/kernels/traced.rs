@@ -17,7 +17,7 @@ printf '%s\\n' '[Service]' 'ExecStart=/bin/sh /lab/tick.sh' > /etc/systemd/syste
 systemctl daemon-reload
 printf '@PASSWORD@\\n@PASSWORD@\\n' | pcs pcsd passwd";
 
-/// The resource's script.
+/// The script of the test resource, which keeps writing timestamp files while it runs.
 ///
 /// It creates a new file for each timestamp, because a rewritten file gets its modification time
 /// only when the host's kernel flushes it, seconds later.
@@ -29,7 +29,7 @@ while :; do
     sleep 0.1
 done";
 
-/// Installs the package and the resource on a host.
+/// Installs the Systole package and the test resource `systemd:tick` on a host.
 pub(super) fn install(host: &mut KernelHost, package: &Path) -> Result<(), LabError> {
     let copied = fs::copy(package, host.shared().join("systole.deb"));
     copied.map_err(io_error("give the package to a host"))?;
@@ -38,12 +38,14 @@ pub(super) fn install(host: &mut KernelHost, package: &Path) -> Result<(), LabEr
     run_ok(host, &INSTALL.replace("@PASSWORD@", PASSWORD)).map(drop)
 }
 
-/// Returns the time at which the resource last wrote the marker file `kind` on a host.
+/// Returns the time at which the test resource last wrote the marker file `kind` (`began` or
+/// `ticked`) on a host.
 fn trace(host: &KernelHost, kind: &str) -> Option<SystemTime> {
     fs::metadata(host.shared().join(kind)).and_then(|found| found.modified()).ok()
 }
 
-/// Waits until the resource has started on some host after `since`, and returns that host's index.
+/// Waits until the test resource has started on some host after `since`, and returns that host's
+/// index.
 pub(super) fn wait_for_start(
     hosts: &mut [KernelHost],
     since: SystemTime,
@@ -66,8 +68,8 @@ pub(super) fn wait_for_start(
     Err(LabError::Command { command: "wait for the resource".to_owned(), reason })
 }
 
-/// Returns the time at which the resource last ran on `from` and the time at which it started on
-/// `to`.
+/// Returns the time at which the test resource last ran on `from` and the time at which it started
+/// on `to`.
 ///
 /// # Errors
 /// Returns an error if the resource ran on both hosts at once.

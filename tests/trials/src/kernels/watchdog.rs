@@ -13,7 +13,7 @@ use lab::console::{out, pause};
 
 /// A script that loads `softdog`, the software watchdog.
 ///
-/// The watchdog halts the kernel and the lab boots it again, because User-Mode Linux cannot
+/// The watchdog halts the kernel and the test boots it again, because User-Mode Linux cannot
 /// reliably reboot itself.
 const WATCHDOG: &str = "\
 echo options softdog soft_panic=1 > /etc/modprobe.d/softdog.conf
@@ -64,7 +64,8 @@ fn form(hosts: &mut [KernelHost], setup: &str, sbd: &str) -> Result<usize, LabEr
     let (began, names) = (SystemTime::now(), names(hosts));
     for line in [
         &format!("pcs cluster setup guarded {names} {setup}"),
-        // `/dev/watchdog0` is the kernel's built-in watchdog, which resets nothing here.
+        // Use `/dev/watchdog1`, because `/dev/watchdog0` is the kernel's built-in watchdog, which
+        // resets nothing here.
         &format!("pcs stonith sbd enable watchdog=/dev/watchdog1 {sbd}"),
         "pcs cluster enable --all",
         "pcs cluster start --all --wait",
@@ -91,7 +92,8 @@ fn try_pair(hosts: &mut [KernelHost]) -> Result<(), LabError> {
     let token = format!("totem token={PAIR_TOKEN_MS}");
     let home = form(hosts, &token, &format!("SBD_WATCHDOG_TIMEOUT={PAIR_WATCHDOG_SECONDS}"))?;
     restart_daemons(hosts, home)?;
-    // Stop ser1, the tie breaker, last, so that the resource ends up on ser2.
+    // Stop and restart ser2, then ser1, which is the tie breaker. This order leaves the resource on
+    // ser2.
     leave(hosts, 1)?;
     leave(hosts, 0)?;
     break_node_daemon(hosts, 1, "hangs", HANG)?;
@@ -133,7 +135,7 @@ fn leave(hosts: &mut [KernelHost], leaver: usize) -> Result<(), LabError> {
     run_ok(&mut hosts[leaver], "systemctl start pacemaker")?;
     wait_for_all(hosts)?;
     let former = hosts[leaver].boot_id();
-    // User-Mode Linux cannot reboot itself.
+    // Power off instead of rebooting, because User-Mode Linux cannot reboot itself.
     run_ok(&mut hosts[leaver], "systemctl poweroff")?;
     hosts[leaver].wait_for_end()?;
     outlast_watchdogs(&hosts[stayer..=stayer])?;
@@ -153,8 +155,8 @@ fn outlast_watchdogs(hosts: &[KernelHost]) -> Result<(), LabError> {
 }
 
 fn was_reset(host: &KernelHost) -> bool {
-    let said = host.output();
-    RESET_MESSAGES.iter().any(|ending| said.contains(ending))
+    let output = host.output();
+    RESET_MESSAGES.iter().any(|ending| output.contains(ending))
 }
 
 /// Breaks the node daemon on the resource's host, and returns the index of the host that takes

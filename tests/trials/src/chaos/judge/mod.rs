@@ -1,5 +1,5 @@
-//! Checks the events of a chaos round for rule violations. This module does no I/O and reads no
-//! clock.
+//! Checks the events of the chaos test for rule violations, such as a resource that is active twice
+//! or a needless fencing. This module does no I/O and reads no clock.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,8 +10,9 @@ use super::violation::{Symptom, Violation};
 #[cfg(test)]
 mod tests;
 
-/// The state of a resource on a host. A resource counts as active from the start of `start` to the
-/// end of `stop`, and likewise as promoted.
+/// The state of a resource on a host. A resource counts as active from the beginning of its `start`
+/// to the end of its `stop`. The same rule applies to the promoted role, with `promote` and
+/// `demote`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Instance {
     promoted: bool,
@@ -19,8 +20,8 @@ struct Instance {
     busy: bool,
 }
 
-/// A checker that tracks where resources run and validates each event against the faults of the
-/// round.
+/// A checker that tracks where resources run, and verifies that the injected faults justify each
+/// resource move and fencing.
 #[derive(Debug)]
 pub(super) struct Judge {
     nodes: usize,
@@ -34,8 +35,8 @@ impl Judge {
         Self { nodes, instances: BTreeMap::new(), off: BTreeSet::new(), causes: Causes::new(nodes) }
     }
 
-    /// Clears the recorded faults. The cluster is healthy again, so they no longer justify any
-    /// reaction.
+    /// Forgets the faults of the previous round. The cluster is healthy again, so they no longer
+    /// justify any move or fencing.
     pub(super) fn begin_round(&mut self) {
         self.causes = Causes::new(self.nodes);
     }
@@ -54,8 +55,8 @@ impl Judge {
             | Event::ResourceDied { host, resource } => {
                 self.instances.remove(&(resource, host));
             }
-            // The resource may have died during the action. Any action except a demotion makes it
-            // active again.
+            // Record the resource as active and idle. If it died during the action, any action
+            // except a demotion has made it active again.
             Event::ActionEnded { host, resource, action } => {
                 if action != Action::Demote || self.instances.contains_key(&(resource, host)) {
                     let promoted = action == Action::Promote;
@@ -141,7 +142,8 @@ impl Judge {
     }
 }
 
-/// The faults of a round, and the fencings that they have already justified.
+/// The faults injected since the cluster was last healthy, and the fencings that they have already
+/// justified.
 #[derive(Debug)]
 struct Causes {
     nodes: usize,
@@ -150,7 +152,8 @@ struct Causes {
     spent: BTreeSet<usize>,
     /// The fence agent calls, as `(caller, target)`.
     requests: BTreeSet<(HostId, HostId)>,
-    /// For each target, the number of fence agent callers that lost power after their call.
+    /// For each fencing target, the number of hosts that called the fence agent for it and then
+    /// lost power.
     lost_requests: BTreeMap<HostId, usize>,
     /// For each target, the number of fencings not justified by a fault of that target.
     repeats: BTreeMap<HostId, usize>,
@@ -185,7 +188,8 @@ impl Causes {
     }
 
     fn justify_move(&self, resource: Resource, host: HostId) -> bool {
-        // With three or more nodes, a node with a full disk loses only its vote.
+        // Check whether a fault on `host` justifies the move. With three or more nodes a full disk
+        // does not, because the node only stops voting on configuration changes.
         let is_hit = self.faults.iter().any(|(victim, fault)| {
             *victim == host
                 && fault.impact() >= Impact::Leaves
@@ -198,7 +202,8 @@ impl Causes {
     /// Returns the indexes of the faults that justify fencing `target`. Faults that affect only
     /// `target` come first.
     fn failures_of(&self, target: HostId) -> Vec<usize> {
-        // In these cases an orderly stop leaves resources running or cannot be recorded.
+        // An orderly stop justifies fencing only in maintenance mode, where it leaves resources
+        // running, or without quorum, where it cannot be recorded.
         let stop_is_unclean =
             self.faults.iter().any(|(_, fault)| fault.sets_maintenance()) || self.may_lose_quorum();
         let justifies = |(victim, fault): (HostId, Fault)| {
@@ -227,10 +232,11 @@ impl Causes {
         self.requests.retain(|(by, _)| *by != host);
     }
 
-    /// Attributes a fencing to an unused fault.
+    /// Attributes a fencing of `target` to a fault that has not yet justified one, or returns a
+    /// violation.
     ///
-    /// Each failed caller of the fence agent permits one repetition, because the result of its call
-    /// may be lost.
+    /// One further fencing is allowed for each host that called the fence agent and then failed,
+    /// because the result of its call may be lost.
     fn attribute_fencing(&mut self, target: HostId) -> Result<(), Violation> {
         let unspent =
             self.failures_of(target).into_iter().find(|index| !self.spent.contains(index));

@@ -125,7 +125,7 @@ fn a_split_pair_may_fence_either_node_but_not_one_after_the_other() {
     assert_eq!(judged(&first), Ok(()));
     assert_eq!(judged(&second), Ok(()));
     assert_eq!(judged(&format!("{first}; {second}")), Err(Violation::FencedAgain { target: SER2 }));
-    // a late device has accepted both requests before it acts
+    // Both nodes request each other's fencing, and the device accepts both requests before it acts.
     let crossed = format!("ser1 ser2 fence begin; {first}; ser2 * lost end; ser1 ser2 fence end");
     assert_eq!(judged(&crossed), Ok(()));
 }
