@@ -127,8 +127,8 @@ impl Journal {
         format!("setsid sh -c 'while {note}; do sleep 0.05; done' < /dev/null > /dev/null 2>&1 &")
     }
 
-    /// Checks that `host` was dead before `resource` started on another host. `host` must run
-    /// [`Self::signs_of_life`].
+    /// Checks that `host` was dead before `resource` started on another host. The shell command from
+    /// [`Self::signs_of_life`] must have been started on `host`.
     ///
     /// # Errors
     /// Returns an error if `host` was still alive, or if the resource never started elsewhere.

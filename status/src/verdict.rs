@@ -426,7 +426,8 @@ fn was_stopped(cib: &IndexedCib<'_>, node: &str) -> bool {
     cib.node_states().any(|(name, state)| name == node && state.get("expected") == Some("down"))
 }
 
-/// Returns the reason why a resource does not run or is left alone, without naming the resource.
+/// Returns the reason why a resource is stopped, or why the cluster takes no action on it. The text
+/// does not name the resource.
 fn reason(explanation: &Explanation, cib: &IndexedCib<'_>) -> Verdict {
     let id = base_id(&explanation.resource);
     let Some(still) = &explanation.still else {

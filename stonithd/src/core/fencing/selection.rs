@@ -20,7 +20,8 @@ const UNFENCING_WAIT_MAX_MS: u64 = 10_000;
 pub(super) enum Choice {
     /// These devices together fence the target.
     Devices(Vec<String>),
-    /// Some members have not responded yet, or an unfencing is being stopped.
+    /// The choice must wait. Either some nodes have not yet reported which devices they can use, or
+    /// a running unfencing of the target must end first.
     Wait,
     Exhausted,
 }
