@@ -72,6 +72,8 @@ enum Helper {
     FenceRunner { call_file: PathBuf },
     #[command(hide = true)]
     Pengine,
+    #[command(hide = true, name = web::worker::ROLE)]
+    WebWorker,
     #[command(hide = true)]
     AsUser {
         /// The users to try, separated by commas
@@ -151,6 +153,7 @@ impl Helper {
         match self {
             Self::OpRunner { directory } => lrmd::runner::main(directory),
             Self::FenceRunner { call_file } => node::fence_runner::main(&call_file),
+            Self::WebWorker => web::worker::main(),
             Self::Pengine => finish(
                 node::scheduler::serve()
                     .map_err(|error| format!("the pipe of the scheduler broke: {error}")),

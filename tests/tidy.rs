@@ -17,6 +17,8 @@ const LAYERS: &[&[&str]] = &[
     &["pcs"],
     &["client", "import"],
     &["admin"],
+    &["exporter"],
+    &["web"],
     &["pcs-cli", "tools", "pcsd", "node", "lab"],
     &["sim", "ladder", "parsers", "trials"],
     &["systole"],

@@ -48,6 +48,7 @@
 //! # }
 //! ```
 
+pub mod action;
 mod change;
 pub mod director;
 pub mod doctor;

@@ -100,7 +100,8 @@ fn consequence(one: &Consequence) -> String {
     line
 }
 
-fn time(timing: &Timing) -> String {
+/// Formats the estimated duration of a step.
+pub fn time(timing: &Timing) -> String {
     let known = match timing.ms {
         0 if !timing.unknown.is_empty() => "How long it takes is not known yet".to_owned(),
         ms => format!("It takes about {}", seconds(ms)),
@@ -112,7 +113,7 @@ fn time(timing: &Timing) -> String {
 }
 
 /// Formats a duration, such as `340 ms`, `2.4 s` or `1 min 20 s`.
-fn seconds(ms: u64) -> String {
+pub fn seconds(ms: u64) -> String {
     match ms {
         0..1_000 => format!("{ms} ms"),
         1_000..60_000 => format!("{}.{} s", ms / 1_000, ms % 1_000 / 100),

@@ -145,7 +145,7 @@ fn finish(step: impl FnOnce() -> Result<bool, MoveError>) -> ExitCode {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
         Err(error) => {
-            progress(&format!("MoveError: {error}"));
+            progress(&format!("Error: {error}"));
             ExitCode::FAILURE
         }
     }

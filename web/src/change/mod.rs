@@ -1,0 +1,118 @@
+//! The steps of every change: the plan, "Apply", and the progress.
+
+mod plan_view;
+mod task_view;
+
+use admin::ConfigVersion;
+use admin::action::{Action, Change};
+use serde::{Deserialize, Serialize};
+
+use crate::context::Context;
+use crate::failure::{Failure, FailureKind, Result};
+use crate::reply::{Page, Reply};
+use crate::route::Route;
+use crate::url;
+
+pub(crate) const ROUTES: &[Route] = &[
+    Route::post("/plan", plan_action),
+    Route::post("/apply", apply),
+    Route::get("/tasks/{id}", task_view::show),
+];
+
+/// A change whose plan the user has been shown.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Proposal {
+    change: Change,
+    /// The version of the configuration on which the plan is based.
+    version: Option<String>,
+    /// The page to return to if the user cancels.
+    back: String,
+    /// The page that shows the result.
+    next: String,
+}
+
+impl Proposal {
+    pub(crate) fn new(change: Change, back: String, next: String) -> Self {
+        Self { change, version: None, back, next }
+    }
+
+    /// Plans the change, and renders the plan with the button "Apply".
+    pub(crate) fn show(self, context: &mut Context) -> Result<Page> {
+        self.show_with(context, None)
+    }
+
+    fn show_with(
+        mut self,
+        context: &mut Context,
+        notice: Option<plan_view::Notice>,
+    ) -> Result<Page> {
+        check_rights(context, &self.change)?;
+        let plan = context.session.plan_change(&self.change)?;
+        self.version = plan.plan.version.map(|version| version.to_string());
+        let (warnings, sealed) = (context.take_messages(), context.seal(&self)?);
+        let view = plan_view::PlanView {
+            change: &self.change,
+            plan: &plan,
+            warnings,
+            sealed,
+            back: &self.back,
+            notice,
+        };
+        Ok(view.render(context))
+    }
+}
+
+/// Fails if the user may not take one of the actions.
+pub(crate) fn check_rights(context: &Context, change: &Change) -> Result<()> {
+    let denial = change.actions.iter().find_map(|action| context.denial(action));
+    denial.map_or(Ok(()), |denial| Err(Failure::new(FailureKind::Forbidden, format!("{denial}."))))
+}
+
+/// Shows the plan of a button's action.
+fn plan_action(context: &mut Context) -> Result<Reply> {
+    let action: Action = serde_json::from_str(context.form.raw("action"))
+        .map_err(|_| Failure::new(FailureKind::Malformed, "The action is not known."))?;
+    let back = url::local(context.form.text("back")).to_owned();
+    let next = match action {
+        Action::ResourceDelete { .. }
+        | Action::ResourceUnclone { .. }
+        | Action::GroupRemove { .. }
+            if back.starts_with("/resources/") =>
+        {
+            "/resources".to_owned()
+        }
+        Action::NodeRemove { .. } | Action::ClusterDestroy { .. } => "/".to_owned(),
+        _ => back.clone(),
+    };
+    let change = Change { actions: vec![action], force: context.form.flag("force") };
+    let title = change.title();
+    match Proposal::new(change, back.clone(), next).show(context) {
+        Ok(page) => Ok(page.into()),
+        Err(failure) => Ok(plan_view::refusal(context, title, &failure, &back).into()),
+    }
+}
+
+/// Starts a planned change as a task. If the configuration has changed, shows a new plan instead.
+fn apply(context: &mut Context) -> Result<Reply> {
+    let proposal: Proposal = context.unseal("proposal")?;
+    check_rights(context, &proposal.change)?;
+    if proposal.change.confirmation().is_some_and(|name| name != context.form.text("confirmation"))
+    {
+        return Ok(proposal.show_with(context, Some(plan_view::Notice::WrongName))?.into());
+    }
+    let version = proposal.version.as_deref().and_then(|text| text.parse::<ConfigVersion>().ok());
+    context.session.require_version(version);
+    match context.session.check_required_version() {
+        Err(admin::Error::VersionMismatch { .. }) => {
+            context.session.require_version(None);
+            return Ok(proposal.show_with(context, Some(plan_view::Notice::Outdated))?.into());
+        }
+        result => result?,
+    }
+    let Proposal { change, next, .. } = proposal;
+    context.run_task(change.title(), next, |session| {
+        session.apply_change(&change)?;
+        Ok(session.settle(&change)?)
+    });
+    Ok(Reply::Task)
+}

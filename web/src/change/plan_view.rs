@@ -1,0 +1,142 @@
+//! The dialog that shows a plan.
+
+use admin::action::{Change, ChangePlan};
+use admin::plan::text;
+use maud::{Markup, html};
+use pcs::plan::{Consequence, Stage};
+
+use crate::context::Context;
+use crate::failure::Failure;
+use crate::reply::{Mode, Page};
+use crate::ui::{self, State};
+
+/// The number of actions that are listed before the rest is folded.
+const UNFOLDED_MAX: usize = 12;
+
+/// The reason why a plan is shown a second time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Notice {
+    Outdated,
+    WrongName,
+}
+
+/// The content of the dialog.
+#[derive(Debug)]
+pub(super) struct PlanView<'a> {
+    pub(super) change: &'a Change,
+    pub(super) plan: &'a ChangePlan,
+    /// The warnings that the library reported while it planned.
+    pub(super) warnings: Vec<String>,
+    /// The encrypted proposal that "Apply" sends back.
+    pub(super) sealed: String,
+    pub(super) back: &'a str,
+    pub(super) notice: Option<Notice>,
+}
+
+impl PlanView<'_> {
+    pub(super) fn render(&self, context: &Context) -> Page {
+        let ChangePlan { commands, plan, effects } = self.plan;
+        let is_empty = plan.nothing_to_do && effects.is_empty();
+        let warnings =
+            self.warnings.iter().chain(plan.steps.iter().flat_map(|step| &step.warnings));
+        let changes: Vec<String> =
+            plan.steps.iter().flat_map(|step| text::configuration(&step.configuration)).collect();
+        let content = html! {
+            @if self.notice == Some(Notice::Outdated) {
+                p.notice.warning role="alert" {
+                    strong { "The configuration has changed in the meantime." } " Nothing was applied. This is the new plan."
+                }
+            }
+            @for warning in warnings { p.notice.warning { (warning) } }
+            h2 { "What will happen" }
+            @if is_empty { p { "Nothing. The cluster is already as you ask." } }
+            @if !effects.is_empty() { ul.effects { @for effect in effects { li { (effect) } } } }
+            @for step in plan.steps.iter().filter(|step| !step.is_quiet()) { (stage(step)) }
+            @if !is_empty && !plan.steps.is_empty() && plan.steps.iter().all(Stage::is_quiet) {
+                p { (State::Well.label("No outage.")) " Nothing starts, stops or moves." }
+            }
+            @if !changes.is_empty() {
+                details.more {
+                    summary { "Changes to the configuration" }
+                    pre { @for line in &changes { (line.trim_start()) "\n" } }
+                }
+            }
+            h2 { "The same in a shell" }
+            (ui::commands(commands))
+            form method="post" action="/apply" data-fetch {
+                (ui::token(context))
+                input type="hidden" name="proposal" value=(self.sealed);
+                @if let Some(name) = self.change.confirmation() { (self.confirmation(name)) }
+                div.buttons.footer {
+                    @if !is_empty { button.primary { "Apply" } }
+                    a.button href=(self.back) data-close="always" { @if is_empty { "Close" } @else { "Cancel" } }
+                }
+            }
+        };
+        Page::new(None, self.change.title(), content).mode(Mode::Dialog)
+    }
+
+    fn confirmation(&self, name: &str) -> Markup {
+        let is_wrong = self.notice == Some(Notice::WrongName);
+        html! {
+            div.field {
+                label for="confirmation" { "Type " code { (name) } " to confirm" }
+                input #confirmation name="confirmation" required autocomplete="off" autocapitalize="none" spellcheck="false"
+                    aria-invalid=[is_wrong.then_some("true")] aria-describedby=[is_wrong.then_some("wrong-name")];
+                @if is_wrong { p.error #wrong-name { "The name does not match. Nothing was applied." } }
+            }
+        }
+    }
+}
+
+fn stage(stage: &Stage) -> Markup {
+    let (first, rest) = stage.actions.split_at(stage.actions.len().min(UNFOLDED_MAX));
+    let is_possible = !first.is_empty() && stage.actions.iter().all(|action| !action.blocked);
+    html! {
+        @if !first.is_empty() { (consequences(first)) }
+        @if !rest.is_empty() { details.more { summary { (rest.len()) " more" } (consequences(rest)) } }
+        @if !stage.prevented.is_empty() { p { "These planned actions are cancelled:" } (consequences(&stage.prevented)) }
+        @if is_possible { p.secondary { (text::time(&stage.time)) "." } }
+    }
+}
+
+fn consequences(all: &[Consequence]) -> Markup {
+    let rows = html! {
+        @for one in all {
+            tr {
+                th scope="row" { (one.verb) " " strong { (one.subject) } }
+                td {
+                    (one.details.replace("->", "→"))
+                    @if let Some(reason) = &one.reason { div.secondary { (reason) } }
+                }
+                td { (outage(one)) }
+            }
+        }
+    };
+    ui::table(&["Action", "Where and why", "Outage"], &rows)
+}
+
+fn outage(action: &Consequence) -> Markup {
+    match (action.blocked, action.down_ms, action.verb.as_str()) {
+        (true, ..) => State::Failed.label("cannot be done now"),
+        (_, Some(ms), _) => State::Warning.label(&format!("about {}", text::seconds(ms))),
+        (_, None, "Stop") => State::Warning.label("stays stopped"),
+        (_, None, "Move" | "Restart" | "Recover") => State::Warning.label("length unknown"),
+        _ => Markup::default(),
+    }
+}
+
+/// Renders the dialog for a button whose action cannot be planned.
+pub(super) fn refusal(context: &Context, title: String, failure: &Failure, back: &str) -> Page {
+    let content = html! {
+        div.notice.failed role="alert" { strong { (failure.kind.describe().1) } (ui::paragraphs(&failure.detail)) }
+        form.buttons.footer method="post" action="/plan" data-fetch {
+            (ui::token(context))
+            input type="hidden" name="action" value=(context.form.raw("action"));
+            input type="hidden" name="back" value=(back);
+            @if failure.is_forceable { button name="force" value="true" { "Override and show the plan…" } }
+            a.button href=(back) data-close="always" { "Close" }
+        }
+    };
+    Page::new(None, title, content).mode(Mode::Dialog)
+}

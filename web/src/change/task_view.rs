@@ -1,0 +1,38 @@
+//! The dialog that shows the progress and the result of a change.
+
+use maud::html;
+
+use crate::context::Context;
+use crate::failure::{Failure, Result};
+use crate::protocol::TaskState;
+use crate::reply::{Mode, Page, Reply};
+use crate::ui::{self, State};
+
+pub(super) fn show(context: &mut Context) -> Result<Reply> {
+    let missing =
+        || Failure::not_found("This task is no longer known. The history shows what it changed.");
+    let task = context.request.task.as_ref().ok_or_else(missing)?;
+    let is_running = task.state == TaskState::Running;
+    let content = html! {
+        div #outcome role="status" {
+            @match &task.error {
+                _ if is_running => p.outcome {
+                    (State::Changing.label("In progress"))
+                    @if let Some(waiting) = &task.waiting { span.secondary { " Waiting for: " (waiting) } }
+                },
+                None => p.outcome { (State::Well.label("Done")) },
+                Some(error) => div.notice.failed { strong { (error.kind.describe().1) } (ui::paragraphs(&error.detail)) },
+            }
+        }
+        @if !task.messages.is_empty() { ol.steps { @for message in &task.messages { li { (message) } } } }
+        div.buttons.footer {
+            a #close .button.primary[!is_running] href=(task.next) data-close=(if task.error.is_some() { "always" } else { "" }) {
+                @if is_running { "Continue in the background" } @else { "Close" }
+            }
+            @if is_running { noscript { a href=(context.request.target) { "Reload" } } }
+        }
+    };
+    Ok(Page::new(None, &task.title, content)
+        .mode(if is_running { Mode::RunningTask } else { Mode::Dialog })
+        .into())
+}

@@ -1,0 +1,144 @@
+//! The state of one request.
+
+use std::cell::RefCell;
+use std::io::Write as _;
+use std::rc::Rc;
+
+use admin::action::Action;
+use admin::status::{ClusterStatus, StatusRequest};
+use admin::{Host, Observer, Progress, Session, Source};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use crate::failure::{Failure, FailureKind, Result};
+use crate::protocol::{Frame, Login, Request};
+use crate::seal;
+use crate::values::Values;
+
+/// A request, with the session through which its handler reaches the cluster.
+#[derive(Debug)]
+pub(crate) struct Context {
+    pub(crate) request: Request,
+    pub(crate) body: Vec<u8>,
+    /// The parameters of the route's path, such as `id` in `/resources/{id}`.
+    pub(crate) path: Values,
+    pub(crate) query: Values,
+    /// The fields of a submitted form, without its files.
+    pub(crate) form: Values,
+    pub(crate) uploads: Vec<Upload>,
+    pub(crate) session: Session,
+    status: Option<Result<Rc<ClusterStatus>>>,
+    progress: ProgressSink,
+}
+
+/// A file of a submitted form.
+#[derive(Debug)]
+pub(crate) struct Upload {
+    pub(crate) field: String,
+    pub(crate) file_name: String,
+    pub(crate) bytes: Vec<u8>,
+}
+
+/// The receiver of the session's progress. It collects the messages, or is `None` once the request
+/// is a task, whose messages go to pcsd.
+#[derive(Clone, Debug)]
+struct ProgressSink(Rc<RefCell<Option<Vec<String>>>>);
+
+impl Observer for ProgressSink {
+    fn progress(&self, progress: Progress) {
+        match (&mut *self.0.borrow_mut(), progress) {
+            (Some(_), Progress::Waiting(_)) | (_, Progress::Applying) => {}
+            (Some(messages), progress) => messages.push(progress.to_string()),
+            (None, Progress::Waiting(pending)) => send(&Frame::Waiting(pending.to_string()), &[]),
+            (None, progress) => send(&Frame::Message(progress.to_string()), &[]),
+        }
+    }
+
+    fn wants_pending_actions(&self) -> bool {
+        self.0.borrow().is_none()
+    }
+}
+
+/// Writes a frame to pcsd. Errors are ignored, because a change must go on if pcsd has ended.
+pub(crate) fn send(frame: &Frame, body: &[u8]) {
+    let mut line = serde_json::to_vec(frame).unwrap_or_default();
+    line.push(b'\n');
+    let mut output = std::io::stdout().lock();
+    let _written =
+        output.write_all(&line).and_then(|()| output.write_all(body)).and_then(|()| output.flush());
+}
+
+impl Context {
+    pub(crate) fn new(request: Request, body: Vec<u8>, source: Source, host: Host) -> Self {
+        let progress = ProgressSink(Rc::new(RefCell::new(Some(Vec::new()))));
+        let query = request.target.split_once('?').map_or("", |(_, query)| query);
+        Self {
+            query: Values::parse(query.as_bytes()),
+            session: Session::new(source, host).with_observer(progress.clone()),
+            path: Values::default(),
+            form: Values::default(),
+            uploads: Vec::new(),
+            status: None,
+            request,
+            body,
+            progress,
+        }
+    }
+
+    /// Returns the status of the cluster, which is read once for each request.
+    pub(crate) fn status(&mut self) -> Result<Rc<ClusterStatus>> {
+        let read = || Ok(Rc::new(self.session.status(&StatusRequest::default())?));
+        self.status.get_or_insert_with(read).clone()
+    }
+
+    /// Returns `true` if this host has a corosync.conf.
+    pub(crate) fn has_cluster(&self) -> bool {
+        self.session.host().corosync_conf_path().exists()
+    }
+
+    /// Returns the reason why the user may not change the cluster, or `None` if the user may.
+    pub(crate) fn write_denial(&self) -> Option<&'static str> {
+        (!self.request.user.may_write).then_some("Your account may only read")
+    }
+
+    /// Returns the reason why the user may not take an action, or `None` if the user may try it.
+    pub(crate) fn denial(&self, action: &Action) -> Option<&'static str> {
+        let lacks_tokens = action.needs_superuser() && !self.request.user.is_superuser();
+        self.write_denial().or(lacks_tokens.then_some("Only hacluster may do this"))
+    }
+
+    /// Returns the warnings and steps that the session has reported since the last call.
+    pub(crate) fn take_messages(&self) -> Vec<String> {
+        self.progress.0.borrow_mut().as_mut().map(std::mem::take).unwrap_or_default()
+    }
+
+    /// Turns the request into a task, and runs `work`. `next` is the page that shows the result.
+    pub(crate) fn run_task(
+        &mut self,
+        title: String,
+        next: String,
+        work: impl FnOnce(&mut Session) -> Result<()>,
+    ) {
+        self.progress.0.replace(None);
+        send(&Frame::Started { title, next }, &[]);
+        send(&Frame::Finished(work(&mut self.session).err()), &[]);
+    }
+
+    /// Encrypts a value for a hidden field of this log-in.
+    pub(crate) fn seal<T: Serialize>(&self, value: &T) -> Result<String> {
+        seal::seal(&self.login()?.seal_key, value)
+            .ok_or_else(|| Failure::new(FailureKind::Internal, "The form cannot be encrypted."))
+    }
+
+    /// Decrypts a hidden field of the submitted form.
+    pub(crate) fn unseal<T: DeserializeOwned>(&self, field: &str) -> Result<T> {
+        let detail = "The form belongs to an earlier log-in. Open it again.";
+        seal::open(&self.login()?.seal_key, self.form.raw(field))
+            .ok_or_else(|| Failure::new(FailureKind::Malformed, detail))
+    }
+
+    pub(crate) fn login(&self) -> Result<&Login> {
+        let missing = || Failure::new(FailureKind::Unauthenticated, "This page needs a log-in.");
+        self.request.login.as_ref().ok_or_else(missing)
+    }
+}

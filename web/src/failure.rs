@@ -1,0 +1,124 @@
+//! The errors of requests, as the page and the API report them.
+
+use admin::action::FieldError;
+use model::ExitCode;
+use serde::{Deserialize, Serialize};
+
+pub(crate) type Result<T, E = Failure> = std::result::Result<T, E>;
+
+/// The reason why a request failed.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Failure {
+    pub kind: FailureKind,
+    /// The description for people.
+    pub detail: String,
+    /// The errors that belong to single values of the request.
+    pub fields: Vec<FieldError>,
+    /// `true` if the same request could succeed with `force`.
+    pub is_forceable: bool,
+}
+
+/// The kind of a [`Failure`]. Programs branch on it, never on the text.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum FailureKind {
+    /// The request cannot be parsed.
+    Malformed,
+    /// The request has no valid log-in or token.
+    Unauthenticated,
+    /// The user may not do this.
+    Forbidden,
+    NotFound,
+    MethodNotAllowed,
+    /// Another client changed the same elements at the same time.
+    Conflict,
+    /// The configuration has changed since the plan was made.
+    VersionMismatch,
+    TooLarge,
+    UnsupportedMediaType,
+    /// The request is not valid for this cluster.
+    Rejected,
+    /// The client has too many requests, streams or failed log-ins.
+    TooManyRequests,
+    /// The cluster is not running on this host.
+    NotRunning,
+    /// The cluster cannot commit changes at present.
+    NoQuorum,
+    /// The change may or may not have been made.
+    OutcomeUnknown,
+    /// The cluster did not finish in time.
+    Timeout,
+    Internal,
+}
+
+impl FailureKind {
+    /// Returns the HTTP status code and a heading.
+    pub fn describe(self) -> (u16, &'static str) {
+        match self {
+            Self::Malformed => (400, "The request cannot be read"),
+            Self::Unauthenticated => (401, "You are not logged in"),
+            Self::Forbidden => (403, "You may not do this"),
+            Self::NotFound => (404, "Not found"),
+            Self::MethodNotAllowed => (405, "This method is not allowed here"),
+            Self::Conflict => (409, "Another change came first"),
+            Self::VersionMismatch => (412, "The configuration has changed"),
+            Self::TooLarge => (413, "The request is too large"),
+            Self::UnsupportedMediaType => (415, "The content type is not supported"),
+            Self::Rejected => (422, "This cannot be done"),
+            Self::TooManyRequests => (429, "Too many requests"),
+            Self::Internal => (500, "An internal error occurred"),
+            Self::NotRunning => (503, "The cluster is not running on this host"),
+            Self::NoQuorum => (503, "The cluster cannot accept changes now"),
+            Self::OutcomeUnknown => (504, "The outcome is unknown"),
+            Self::Timeout => (504, "The cluster did not finish in time"),
+        }
+    }
+}
+
+impl Failure {
+    pub fn new(kind: FailureKind, detail: impl Into<String>) -> Self {
+        Self { kind, detail: detail.into(), fields: Vec::new(), is_forceable: false }
+    }
+
+    pub(crate) fn not_found(detail: impl Into<String>) -> Self {
+        Self::new(FailureKind::NotFound, detail)
+    }
+
+    /// Creates the error for one wrong field of a form or of a query.
+    pub(crate) fn field(field: &str, message: impl Into<String>) -> Self {
+        let message = message.into();
+        let fields =
+            vec![FieldError { field: field.to_owned(), value: None, message: message.clone() }];
+        Self { fields, ..Self::new(FailureKind::Rejected, message) }
+    }
+
+    /// Returns the error as `application/problem+json`.
+    pub fn to_json(&self) -> String {
+        let (status, title) = self.kind.describe();
+        let mut problem =
+            serde_json::json!({ "type": "about:blank", "status": status, "title": title });
+        if let (Some(all), serde_json::Value::Object(own)) =
+            (problem.as_object_mut(), serde_json::json!(self))
+        {
+            all.extend(own);
+        }
+        problem.to_string()
+    }
+}
+
+impl From<admin::Error> for Failure {
+    fn from(error: admin::Error) -> Self {
+        let kind = match (&error, error.exit_code()) {
+            (admin::Error::VersionMismatch { .. }, _) => FailureKind::VersionMismatch,
+            (_, ExitCode::Disconnect) => FailureKind::NotRunning,
+            (_, ExitCode::Old) => FailureKind::Conflict,
+            (_, ExitCode::Quorum | ExitCode::NoDc) => FailureKind::NoQuorum,
+            (_, ExitCode::Indeterminate) => FailureKind::OutcomeUnknown,
+            (_, ExitCode::Timeout) => FailureKind::Timeout,
+            (_, ExitCode::InsufficientPriv) => FailureKind::Forbidden,
+            _ => FailureKind::Rejected,
+        };
+        let (fields, is_forceable) = (error.field_errors(), error.is_forceable());
+        Self { kind, detail: error.plain_text(), fields, is_forceable }
+    }
+}

@@ -1,0 +1,235 @@
+//! Forms that end in the plan of a change.
+//!
+//! A [`Form`] describes its fields and turns their values into actions. This module renders it,
+//! shows each error at its field, keeps the input, and keeps secrets out of the page.
+
+mod field;
+
+use admin::action::{Action, Change, FieldError, Options};
+use maud::{Markup, html};
+use serde::{Deserialize, Serialize};
+
+pub(crate) use field::{Field, FieldKind, choices, labelled};
+
+use crate::change::Proposal;
+use crate::context::Context;
+use crate::failure::{Failure, Result};
+use crate::reply::{Mode, Page, Reply, Section};
+use crate::ui;
+use crate::values::Values;
+
+/// A form at `/forms/NAME`. The query of that address tells it what to work on.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Form {
+    pub(crate) name: &'static str,
+    pub(crate) view: fn(&mut Context) -> Result<FormView>,
+    pub(crate) submit: fn(&mut Context, &Input) -> Result<Submission>,
+}
+
+/// The content of a form.
+#[derive(Debug)]
+pub(crate) struct FormView {
+    pub(crate) section: Option<Section>,
+    pub(crate) title: String,
+    pub(crate) introduction: Markup,
+    pub(crate) groups: Vec<Group>,
+    /// The page to return to if the user cancels.
+    pub(crate) back: String,
+}
+
+/// Fields that belong together.
+#[derive(Debug, Default)]
+pub(crate) struct Group {
+    /// The heading, which may be empty unless the group is folded.
+    pub(crate) legend: String,
+    pub(crate) fields: Vec<Field>,
+    /// `true` if the fields are hidden until the user unfolds them, or until one has an error.
+    pub(crate) is_folded: bool,
+}
+
+/// The values of a submitted form.
+#[derive(Debug)]
+pub(crate) struct Input {
+    pub(crate) values: Values,
+    /// The values that the form showed at first.
+    initial: Values,
+}
+
+/// The actions that a submitted form asks for.
+#[derive(Debug)]
+pub(crate) struct Submission {
+    pub(crate) actions: Vec<Action>,
+    /// The page that shows the result.
+    pub(crate) next: String,
+}
+
+/// The state that a form carries in an encrypted field.
+#[derive(Debug, Default, Serialize, Deserialize)]
+struct FormState {
+    initial: Values,
+    /// The secrets that were typed before the form was shown again.
+    secrets: Values,
+}
+
+impl Input {
+    /// Returns the values that the user has edited, among the names that begin with `prefix`.
+    ///
+    /// Untouched fields are left out, so a form never undoes what another user changed meanwhile.
+    pub(crate) fn changes(&self, prefix: &str) -> Options {
+        self.values.changes(prefix, &self.initial)
+    }
+}
+
+impl Group {
+    pub(crate) fn open(legend: impl Into<String>, fields: Vec<Field>) -> Self {
+        Self { legend: legend.into(), fields, is_folded: false }
+    }
+
+    pub(crate) fn folded(legend: impl Into<String>, fields: Vec<Field>) -> Self {
+        Self { is_folded: true, ..Self::open(legend, fields) }
+    }
+}
+
+impl Form {
+    /// Renders the form with its initial values.
+    pub(crate) fn show(&self, context: &mut Context) -> Result<Reply> {
+        let view = (self.view)(context)?;
+        let mut state = FormState::default();
+        for field in view.fields().filter(|field| field.kind != FieldKind::Secret) {
+            field.values.iter().for_each(|value| state.initial.push(&field.name, value));
+        }
+        view.render(context, &state, None)
+    }
+
+    /// Shows the plan of a submitted form, or the form with its errors.
+    pub(crate) fn plan(&self, context: &mut Context) -> Result<Reply> {
+        let (mut state, mut view): (FormState, _) =
+            (context.unseal("_state")?, (self.view)(context)?);
+        let mut values = context.form.clone();
+        for field in view.groups.iter_mut().flat_map(|group| &mut group.fields) {
+            if field.kind == FieldKind::Secret {
+                match values.raw(&field.name).to_owned() {
+                    typed if typed.is_empty() => {
+                        values.set(&field.name, state.secrets.raw(&field.name))
+                    }
+                    typed => state.secrets.set(&field.name, typed),
+                }
+            }
+            field.values = values
+                .iter()
+                .filter(|(name, _)| *name == field.name)
+                .map(|(_, value)| value.to_owned())
+                .collect();
+        }
+        let input = Input { values, initial: state.initial.clone() };
+        let planned = (self.submit)(context, &input).and_then(|Submission { actions, next }| {
+            let change = Change { actions, force: input.values.flag("_force") };
+            Proposal::new(change, context.request.target.clone(), next).show(context)
+        });
+        match planned {
+            Ok(page) => Ok(page.into()),
+            Err(failure) => view.render(context, &state, Some(&failure)),
+        }
+    }
+}
+
+impl FormView {
+    /// Creates a form with one group of fields.
+    pub(crate) fn new(
+        section: Section,
+        title: impl Into<String>,
+        back: impl Into<String>,
+        fields: Vec<Field>,
+    ) -> Self {
+        let groups = vec![Group::open("", fields)];
+        Self {
+            section: Some(section),
+            title: title.into(),
+            introduction: Markup::default(),
+            groups,
+            back: back.into(),
+        }
+    }
+
+    pub(crate) fn introduction(self, text: &str) -> Self {
+        Self { introduction: ui::paragraphs(text), ..self }
+    }
+
+    pub(crate) fn group(mut self, group: Group) -> Self {
+        self.groups.push(group);
+        self
+    }
+
+    fn fields(&self) -> impl Iterator<Item = &Field> {
+        self.groups.iter().flat_map(|group| &group.fields)
+    }
+
+    /// Returns the field to which an error belongs. The wrong value decides between several
+    /// fields with a matching name.
+    fn field_of(&self, error: &FieldError) -> Option<&Field> {
+        let has_name = |field: &&Field| {
+            field.name == error.field || field.name.ends_with(&format!(".{}", error.field))
+        };
+        let has_value = |field: &&Field| {
+            error
+                .value
+                .as_ref()
+                .is_some_and(|value| field.values.iter().any(|own| own.trim() == value))
+        };
+        let named = || self.fields().filter(has_name);
+        named().find(has_value).or_else(|| named().next()).or_else(|| self.fields().find(has_value))
+    }
+
+    fn render(
+        &self,
+        context: &Context,
+        state: &FormState,
+        failure: Option<&Failure>,
+    ) -> Result<Reply> {
+        let errors = failure.iter().flat_map(|failure| &failure.fields);
+        let marked: Vec<(&Field, &str)> = errors
+            .filter_map(|error| Some((self.field_of(error)?, error.message.as_str())))
+            .collect();
+        let errors_of = |field: &Field| -> Vec<&str> {
+            marked
+                .iter()
+                .filter(|(other, _)| other.name == field.name)
+                .map(|(_, message)| *message)
+                .collect()
+        };
+        let has_files = self.fields().any(|field| field.kind == FieldKind::Files);
+        let is_forced = context.form.flag("_force");
+        let content = html! {
+            div.introduction { (self.introduction) }
+            form.fields method="post" action=(context.request.target) enctype=[has_files.then_some("multipart/form-data")] data-fetch {
+                (ui::token(context))
+                input type="hidden" name="_state" value=(context.seal(state)?);
+                @if let Some(failure) = failure {
+                    div.notice.failed role="alert" tabindex="-1" {
+                        strong { "Nothing was changed." }
+                        @if marked.is_empty() || marked.len() < failure.fields.len() { (ui::paragraphs(&failure.detail)) }
+                        @else { p { "Correct the marked " (if marked.len() == 1 { "field" } else { "fields" }) "." } }
+                    }
+                }
+                @for (number, group) in self.groups.iter().enumerate().filter(|(_, group)| !group.fields.is_empty()) {
+                    @let fields = html! { @for (at, field) in group.fields.iter().enumerate() {
+                        (field.render(&format!("field-{number}-{at}"), &errors_of(field)))
+                    } };
+                    @if group.is_folded {
+                        details.group open[group.fields.iter().any(|field| !errors_of(field).is_empty())] { summary { (group.legend) } (fields) }
+                    } @else if group.legend.is_empty() { div.group { (fields) } }
+                    @else { fieldset.group { legend { (group.legend) } (fields) } }
+                }
+                @if is_forced || failure.is_some_and(|failure| failure.is_forceable) {
+                    (Field::new("_force", "Override the errors that can be overridden, as --force does", FieldKind::Check)
+                        .value(is_forced.to_string()).render("force", &[]))
+                }
+                div.buttons.footer {
+                    button.primary disabled[context.write_denial().is_some()] title=[context.write_denial()] { "Show the plan…" }
+                    a.button href=(self.back) { "Cancel" }
+                }
+            }
+        };
+        Ok(Page::new(self.section, &self.title, content).mode(Mode::Static).into())
+    }
+}

@@ -1,0 +1,8 @@
+//! The pages of the section "nodes".
+
+use crate::form::Form;
+use crate::route::Route;
+
+pub(super) const ROUTES: &[Route] = &[];
+
+pub(super) const FORMS: &[Form] = &[];

@@ -1,0 +1,130 @@
+//! The first screen: the problems, what runs where, and the last events.
+
+use admin::explain::{ExplainRequest, ResourceReport};
+use admin::status::ClusterStatus;
+use maud::{Markup, html};
+use status::problem::Severity;
+
+use super::{history, placement, setup};
+use crate::context::Context;
+use crate::failure::{FailureKind, Result};
+use crate::reply::{Page, Reply, Section};
+use crate::ui::resources::{self, Instance};
+use crate::ui::{self, State, problems};
+
+/// The number of events at the end of the page.
+const EVENTS: usize = 5;
+
+pub(super) fn show(context: &mut Context) -> Result<Reply> {
+    let status = match context.status() {
+        Err(failure) if failure.kind == FailureKind::NotRunning => {
+            return setup::start_page(context);
+        }
+        result => result?,
+    };
+    let instances = resources::instances(&status.state.snapshot.status);
+    let inactive: Vec<&Instance<'_>> = instances.iter().filter(|one| one.is_inactive()).collect();
+    // A large cluster shows its stopped resources in the table, which needs no scheduler run.
+    let lists_inactive = !inactive.is_empty() && placement::fits_cards(&status.state, &instances);
+    let not_running = if lists_inactive {
+        not_running(context, &inactive)
+    } else {
+        html! {}
+    };
+    let events = history::recent(context, &[], EVENTS);
+    let content = html! {
+        div #problems { (headline(&status, &instances)) (problems::list(context, &status.problems)) }
+        @if instances.is_empty() { (first_steps(context)) }
+        (not_running)
+        (placement::render(context, &status.state, &instances))
+        (ui::section("events", "Last events", &html! { a href="/history" { "All events" } }, &events))
+    };
+    Ok(Page::new(Section::Overview, "Overview", content).into())
+}
+
+/// Renders the sentence that tells whether all is well.
+fn headline(status: &ClusterStatus, instances: &[Instance<'_>]) -> Markup {
+    let urgent = || status.problems.iter().filter(|one| one.severity > Severity::Notice);
+    let number =
+        |test: &dyn Fn(&Instance<'_>) -> bool| instances.iter().filter(|one| test(one)).count();
+    let down = number(&|one| one.is_inactive() && one.state != State::Stopped);
+    let changing = number(&|one| one.state == State::Changing);
+    let (state, verdict) = match (urgent().map(|one| one.severity).max(), urgent().count()) {
+        (Some(worst), 1) => (State::of_severity(worst), "1 problem needs attention".to_owned()),
+        (Some(worst), count) => {
+            (State::of_severity(worst), format!("{count} problems need attention"))
+        }
+        (None, _) if down == 1 => (State::Warning, "1 resource is not running".to_owned()),
+        (None, _) if down > 1 => (State::Warning, format!("{down} resources are not running")),
+        (None, _) if changing > 0 => {
+            (State::Changing, "The cluster is starting or stopping resources".to_owned())
+        }
+        (None, _) => (State::Well, "All is well".to_owned()),
+    };
+    let counts = [
+        (
+            number(&|one| {
+                !one.is_inactive()
+                    && ![State::Failed, State::Unknown, State::Changing].contains(&one.state)
+            }),
+            "running",
+        ),
+        (changing, "changing"),
+        (number(&|one| !one.is_inactive() && one.state == State::Failed), "failed"),
+        (number(&|one| one.state == State::Unknown), "unknown"),
+        (down, "stopped"),
+        (number(&|one| one.state == State::Stopped), "disabled"),
+    ];
+    let counts: Vec<String> = counts
+        .iter()
+        .filter(|(count, _)| *count > 0)
+        .map(|(count, word)| format!("{count} {word}"))
+        .collect();
+    html! {
+        p #headline .headline {
+            (state.label(&verdict))
+            @if !counts.is_empty() { " " span.secondary { "Resources: " (counts.join(", ")) } }
+        }
+    }
+}
+
+/// Renders the stopped resources, each with its cause and its remedy.
+fn not_running(context: &mut Context, inactive: &[&Instance<'_>]) -> Markup {
+    let request = ExplainRequest { without_runtime: true, ..ExplainRequest::default() };
+    // The list is still useful without the causes.
+    let reports =
+        context.session.explain(&request).map(|report| report.resources).unwrap_or_default();
+    let row = |one: &Instance<'_>| {
+        let report: Option<&ResourceReport> =
+            reports.iter().find(|report| report.base_id() == one.id());
+        html! {
+            tr id={ "stopped-" (one.id()) } {
+                th scope="row" { (ui::resource_link(one.id())) }
+                td { (one.state.label(one.word)) }
+                td.grow { @if let Some(report) = report { (report.verdict) } }
+                td.actions { @if let Some(remedy) = report.and_then(|report| report.remedies.first()) { (problems::remedy_button(context, remedy)) } }
+            }
+        }
+    };
+    let rows = html! { @for one in inactive { (row(one)) } };
+    ui::section(
+        "not-running",
+        "Not running",
+        &html! {},
+        &ui::table(&["Resource", "State", "Why", ""], &rows),
+    )
+}
+
+fn first_steps(context: &Context) -> Markup {
+    let buttons = html! {
+        @if context.write_denial().is_none() {
+            a.button href="/agents?fencing=true" { "Add a fence device…" }
+            a.button href="/agents" { "Add a resource…" }
+            (ui::form_button(context, "Add a load balancer", "balancer", &[]))
+        }
+    };
+    ui::empty(
+        "There are no resources yet. Begin with a fence device, which lets the cluster recover safely.",
+        &buttons,
+    )
+}

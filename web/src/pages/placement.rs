@@ -1,0 +1,129 @@
+//! The display of what runs where, for the present or for a past moment.
+
+use admin::action::Action;
+use admin::status::ClusterState;
+use maud::{Markup, html};
+use pengine::status::NodeStatus;
+use status::time::Time;
+
+use crate::context::Context;
+use crate::ui::resources::{self, Instance};
+use crate::ui::{self, State};
+use crate::url;
+
+/// The largest cluster that is shown as one card for each node.
+const CARD_NODES_MAX: usize = 6;
+const CARD_INSTANCES_MAX: usize = 100;
+
+/// Returns `true` if the cluster is small enough for cards.
+pub(super) fn fits_cards(state: &ClusterState, instances: &[Instance<'_>]) -> bool {
+    state.snapshot.status.nodes.len() <= CARD_NODES_MAX && instances.len() <= CARD_INSTANCES_MAX
+}
+
+/// Renders the nodes with their resources. Only the state of a running cluster gets buttons.
+pub(super) fn render(
+    context: &Context,
+    state: &ClusterState,
+    instances: &[Instance<'_>],
+) -> Markup {
+    let nodes = &state.snapshot.status.nodes;
+    let table = || {
+        ui::section(
+            "resources",
+            "Resources",
+            &html! {},
+            &resources::table(instances, context.query.text("q")),
+        )
+    };
+    if nodes.is_empty() {
+        // Access lists can hide the nodes and still show resources.
+        return table();
+    }
+    if fits_cards(state, instances) {
+        let cards =
+            html! { div.cards { @for node in nodes { (card(context, state, node, instances)) } } };
+        return ui::section("nodes", "Nodes", &html! {}, &cards);
+    }
+    let tiles = html! {
+        ul.tiles { @for node in nodes {
+            @let (node_state, word) = State::of_node(node, state.live.as_ref());
+            @let number = instances.iter().filter(|one| one.is_on(&node.name)).count();
+            li class=(node_state.class()) {
+                strong { (ui::node_link(&node.name)) }
+                div { (node_state.label(word)) span.secondary { @if node.dc { " · DC" } " · " (ui::count(number, "resource")) } }
+            }
+        } }
+    };
+    html! { (ui::section("nodes", "Nodes", &html! {}, &tiles)) (table()) }
+}
+
+fn card(
+    context: &Context,
+    state: &ClusterState,
+    node: &NodeStatus,
+    instances: &[Instance<'_>],
+) -> Markup {
+    let (node_state, word) = State::of_node(node, state.live.as_ref());
+    let here: Vec<&Instance<'_>> = instances.iter().filter(|one| one.is_on(&node.name)).collect();
+    let live_node =
+        state.live.iter().flat_map(|info| &info.nodes).find(|one| one.name == node.name);
+    let since = live_node
+        .and_then(|one| one.away)
+        .filter(|_| !node.online)
+        .map(|away| Time::from_unix_secs(away.since));
+    html! {
+        article id={ "node-" (node.id) } class={ "card " (node_state.class()) } {
+            div.heading {
+                h3 { (ui::node_link(&node.name)) @if node.dc { " " abbr.tag title="The node that decides for the cluster" { "DC" } } }
+                span { (node_state.label(word)) @if let Some(since) = since { span.secondary { " since " (ui::time(since)) } } }
+            }
+            ul.instances {
+                @for run in here.chunk_by(|a, b| a.group == b.group) {
+                    @if let Some(group) = run[0].group {
+                        li.group { a.secondary href=(url::resource(group)) { (group) } ul { @for one in run { (instance(state, one)) } } }
+                    } @else { @for one in run { (instance(state, one)) } }
+                }
+                @if here.is_empty() { li.secondary { "No resource runs here." } }
+            }
+            @if state.live.is_some() { div.buttons { (node_button(context, node)) } }
+        }
+    }
+}
+
+fn instance(state: &ClusterState, instance: &Instance<'_>) -> Markup {
+    html! {
+        li.instance {
+            span { (ui::resource_link(instance.id())) @if let Some(address) = address(state, instance) { " " code.secondary { (address) } } }
+            (instance.state.label(instance.word))
+        }
+    }
+}
+
+/// Returns the address that an instance of an IP address agent holds.
+fn address<'a>(state: &'a ClusterState, instance: &Instance<'_>) -> Option<&'a str> {
+    let is_address = instance.status.agent.rsplit(':').next()?.starts_with("IPaddr");
+    let element = pcs::resource::find(&state.cib, instance.id()).filter(|_| is_address)?;
+    status::effective::own(element, "instance_attributes", "ip")
+}
+
+/// Renders the button for the most likely next step with a node.
+fn node_button(context: &Context, status: &NodeStatus) -> Markup {
+    let node = status.name.clone();
+    match status {
+        NodeStatus { unclean: true, .. } => html! {
+            (ui::button(context, "Fence", &Action::NodeFence { node: node.clone(), off: false }))
+            (ui::button(context, "I made sure it is off", &Action::NodeConfirmOff { node }))
+        },
+        NodeStatus { pending: true, .. } => html! {},
+        NodeStatus { online: false, .. } => {
+            ui::button(context, "Start", &Action::ClusterStart { nodes: vec![node] })
+        }
+        NodeStatus { maintenance: true, .. } => {
+            ui::button(context, "End maintenance", &Action::NodeUnmaintenance { node })
+        }
+        NodeStatus { standby: true, .. } => {
+            ui::button(context, "End standby", &Action::NodeUnstandby { node })
+        }
+        _ => ui::button(context, "Standby", &Action::NodeStandby { node }),
+    }
+}

@@ -1,0 +1,102 @@
+//! Problems and their remedies.
+
+use admin::action::Action;
+use maud::{Markup, html};
+use status::problem::{Problem, Remedy, Severity};
+
+use super::State;
+use crate::context::Context;
+use crate::url;
+
+/// The number of problems that are shown before the rest is folded.
+const UNFOLDED_MAX: usize = 6;
+
+/// Renders problems in the given order.
+pub(crate) fn list<'a>(
+    context: &Context,
+    problems: impl IntoIterator<Item = &'a Problem>,
+) -> Markup {
+    let problems: Vec<&Problem> = problems.into_iter().collect();
+    let (first, rest) = problems.split_at(problems.len().min(UNFOLDED_MAX));
+    let items =
+        |part: &[&Problem]| html! { ul.problems { @for one in part { (item(context, one)) } } };
+    html! {
+        @if !first.is_empty() { (items(first)) }
+        @if !rest.is_empty() { details.more { summary { (rest.len()) " more" } (items(rest)) } }
+    }
+}
+
+fn item(context: &Context, problem: &Problem) -> Markup {
+    let state = State::of_severity(problem.severity);
+    let word = match problem.severity {
+        Severity::Critical => "Critical",
+        Severity::Warning => "Warning",
+        Severity::Notice => "Note",
+    };
+    let path = context.request.target.split('?').next().unwrap_or_default();
+    let details = url::subject(&problem.subject).filter(|address| address != path);
+    html! {
+        li class={ "problem " (state.class()) } {
+            (state.label(word))
+            div.text {
+                p data-announce[problem.severity > Severity::Notice] { (problem.message) }
+                @if let Some(remedy) = &problem.remedy { (advice(remedy)) }
+            }
+            div.buttons {
+                @if let Some(remedy) = &problem.remedy { (remedy_button(context, remedy)) }
+                @if let Some(address) = details { a href=(address) { "Details" } }
+            }
+        }
+    }
+}
+
+/// Renders alternative remedies, each with its advice and its button.
+pub(crate) fn remedies(context: &Context, remedies: &[Remedy]) -> Markup {
+    html! { @for one in remedies { div.remedy { (remedy_button(context, one)) (advice(one)) } } }
+}
+
+/// Renders the advice of a remedy. It includes the command if no button can run it.
+pub(crate) fn advice(remedy: &Remedy) -> Markup {
+    let needs_shell = !remedy.command.is_empty()
+        && Action::of_remedy(remedy).is_none()
+        && page_of(remedy).is_none();
+    html! {
+        p.advice {
+            (remedy.advice)
+            @if needs_shell {
+                @if let Some(node) = &remedy.node { " (on " (node) ")" }
+                ": " code { (remedy.command_line()) }
+            } @else { "." }
+        }
+    }
+}
+
+/// Renders the button of a remedy: the plan of its action, or the page that its command would show.
+pub(crate) fn remedy_button(context: &Context, remedy: &Remedy) -> Markup {
+    match (Action::of_remedy(remedy), page_of(remedy)) {
+        (Some(action), _) => super::button(context, &action.title(), &action),
+        (None, Some((label, address))) => html! { a.button href=(address) { (label) } },
+        (None, None) => Markup::default(),
+    }
+}
+
+/// Returns the label and the address of the page that replaces a remedy's read-only command.
+fn page_of(remedy: &Remedy) -> Option<(String, String)> {
+    let words: Vec<&str> = remedy.command.iter().map(String::as_str).collect();
+    let page = |label: &str, address: &str| (label.to_owned(), address.to_owned());
+    Some(match words.as_slice() {
+        ["pcs", "resource", "explain", id, ..] if !id.starts_with('-') => {
+            (format!("Explain {id}"), url::resource(id))
+        }
+        ["pcs", "stonith", "config", id] => (format!("Show {id}"), url::resource(id)),
+        ["pcs", "stonith", "list"] => page("Add a fence device…", "/agents?fencing=true"),
+        ["pcs", "stonith", "config" | "history" | "level", ..] => page("Show fencing", "/fencing"),
+        ["pcs", "cluster", "doctor"] => page("Check the cluster", "/cluster"),
+        ["pcs", "director", "status", ..] => page("Show the servers", "/balancers"),
+        ["pcs", "constraint", .., "config" | "--full"] => {
+            page("Show the constraints", "/cluster/constraints")
+        }
+        ["pcs", "alert", "config"] => page("Show the alerts", "/cluster/alerts"),
+        _ => return None,
+    })
+}

@@ -1,0 +1,74 @@
+//! The addresses of pages.
+
+use status::problem::Subject;
+
+/// Encodes text for one segment of a path.
+pub(crate) fn segment(text: &str) -> String {
+    form_urlencoded::byte_serialize(text.as_bytes()).collect::<String>().replace('+', "%20")
+}
+
+/// Appends a query to a path. Empty values are left out.
+pub(crate) fn with_query(path: &str, pairs: &[(&str, &str)]) -> String {
+    let mut query = form_urlencoded::Serializer::new(String::new());
+    query.extend_pairs(pairs.iter().filter(|(_, value)| !value.is_empty()));
+    match query.finish() {
+        query if query.is_empty() => path.to_owned(),
+        query => format!("{path}?{query}"),
+    }
+}
+
+/// Returns the address of a resource. The number of a clone instance is ignored.
+pub(crate) fn resource(id: &str) -> String {
+    format!("/resources/{}", segment(id.split(':').next().unwrap_or(id)))
+}
+
+pub(crate) fn node(name: &str) -> String {
+    format!("/nodes/{}", segment(name))
+}
+
+/// Returns the address of a form. The pairs tell the form what to work on.
+pub(crate) fn form(name: &str, pairs: &[(&str, &str)]) -> String {
+    with_query(&format!("/forms/{name}"), pairs)
+}
+
+/// Returns the address of the page that shows the subject of a problem.
+pub(crate) fn subject(subject: &Subject) -> Option<String> {
+    Some(match subject {
+        Subject::Cluster => return None,
+        Subject::Node(name) => node(name),
+        Subject::Resource(id) | Subject::FenceDevice(id) => resource(id),
+        Subject::Alert(_) => "/cluster/alerts".to_owned(),
+        Subject::Server(_) => "/balancers".to_owned(),
+    })
+}
+
+/// Returns `target` if it is a path on this host, and otherwise the address of the overview.
+pub(crate) fn local(target: &str) -> &str {
+    let is_plain = target.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'\\');
+    if is_plain && target.starts_with('/') && !target.starts_with("//") { target } else { "/" }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_return_address_cannot_name_another_host() {
+        assert_eq!(local("/nodes/a?x=1"), "/nodes/a?x=1");
+        for target in
+            ["//example.org", "/\\example.org", "https://example.org", "/\t/example.org", ""]
+        {
+            assert_eq!(local(target), "/", "{target}");
+        }
+    }
+
+    #[test]
+    fn names_are_encoded() {
+        assert_eq!(node("a b/c?"), "/nodes/a%20b%2Fc%3F");
+        assert_eq!(resource("db:1"), "/resources/db");
+        assert_eq!(
+            form("move", &[("resource", "a&b"), ("node", "")]),
+            "/forms/move?resource=a%26b"
+        );
+    }
+}
