@@ -119,6 +119,6 @@ fn requested_fencing(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs stonith update power pcmk_host_list=")?;
     world.run_ok(0, "pcs property set maintenance-mode=false && pcs cluster stop ser2")?;
     world.wait_online(0, 2)?;
-    expect(world, FENCE, &[fence, "the rest has no quorum"], &stale)?;
+    expect(world, FENCE, &[fence, "the rest has no quorum"], &stale[..2])?;
     world.expect_output(0, "pcs stonith fence ser3", &["fenced"]).map(drop)
 }

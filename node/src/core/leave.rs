@@ -24,7 +24,7 @@ use crmd::core::entry::RecordState;
 use crmd::core::interface::Duty;
 use crmd::core::{self as controller, Now};
 use membership::raft::{self, Rejection};
-use model::{NodeId, View};
+use model::{ExecutorCommand, ExecutorPolicy, NodeId, View};
 use status::problem::ProblemKind;
 
 use super::interface::Output;
@@ -270,6 +270,13 @@ impl NodeCore {
         let Some(tools) = self.leaving.finish() else { return };
         for id in tools {
             out.push(Output::Reply { id, outcome: Outcome::done() });
+        }
+        if in_order {
+            // Only unmanaged resources still run here. The executor must not stop them, even if it
+            // outlives this daemon by more than a token timeout.
+            let policy =
+                ExecutorPolicy { stop_without_daemon_ms: None, ..self.policy.executor_limits };
+            out.push(Output::Executor(ExecutorCommand::Policy(policy)));
         }
         out.push(Output::Leave { in_order });
     }

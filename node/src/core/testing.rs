@@ -47,6 +47,8 @@ pub(super) struct Host {
     /// `true` if the executor responds only to pings.
     pub(super) executor_ignores_commands: bool,
     pub(super) executor_kills: usize,
+    /// The last policy that the daemon sent to the executor.
+    pub(super) executor_policy: Option<model::ExecutorPolicy>,
     pub(super) port_is_closed: bool,
     pub(super) heartbeats_suspended: bool,
     /// `true` if the daemon has emitted `Output::SoleVoter`.
@@ -152,6 +154,7 @@ impl Cluster {
             executor_hangs: false,
             executor_ignores_commands: false,
             executor_kills: 0,
+            executor_policy: None,
             port_is_closed: false,
             heartbeats_suspended: false,
             is_sole_voter: false,
@@ -542,6 +545,9 @@ impl Cluster {
                 }
                 Output::SuspendHeartbeats(suspend) => self.host(id).heartbeats_suspended = suspend,
                 Output::Executor(command) => {
+                    if let model::ExecutorCommand::Policy(policy) = &command {
+                        self.host(id).executor_policy = Some(*policy);
+                    }
                     let boot = self.host(id).boot;
                     let reports = self.host(id).executor.command(now.wall, boot, command);
                     for report in reports {

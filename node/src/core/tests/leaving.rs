@@ -257,3 +257,17 @@ fn the_watchdog_stays_armed_when_a_node_without_quorum_leaves_a_resource_running
         }
     }
 }
+
+#[test]
+fn the_executor_stops_nothing_after_its_node_has_left_in_order() {
+    let mut cluster = Cluster::with(3, UNFENCED, &["a"]);
+    let node = NodeId(3);
+    let limit = |cluster: &mut Cluster| {
+        cluster.host(node).executor_policy.expect("a policy").stop_without_daemon_ms
+    };
+    assert!(limit(&mut cluster).is_some());
+    cluster.act(node, Action::Leave { all: false });
+    cluster.run(5_000);
+    assert!(cluster.host(node).left_in_order);
+    assert_eq!(limit(&mut cluster), None);
+}
