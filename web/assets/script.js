@@ -2,6 +2,7 @@
 'use strict';
 
 const STALE_MS = 10000;
+const RECONNECT_MS = 7000;
 const TASK_POLL_MS = 300;
 const $ = (selector, root = document) => root.querySelector(selector);
 const mode = page => $('main', page)?.dataset.mode;
@@ -68,6 +69,7 @@ function update(node, wanted) {
 let stream = null;
 let lastMessage = Date.now();
 let lastUpdate = Date.now();
+let lastConnect = Date.now();
 let isRefreshing = false;
 let isOutdated = false;
 
@@ -99,11 +101,14 @@ function connect() {
     lastMessage = Date.now();
     refresh();
   };
-  // The browser retries by itself unless the server has refused, as it does after a log-out.
-  stream.onerror = event => { if (event.target.readyState === EventSource.CLOSED) refresh(); };
+  // The browser retries by itself unless the server has refused. A request then shows whether the
+  // log-in has ended or there are too many streams, in which case the page is polled.
+  stream.onerror = async ({ target }) => {
+    if (target.readyState === EventSource.CLOSED && await reload('/').catch(() => null)) target.onmessage();
+  };
+  lastConnect = Date.now();
 }
 
-let lastConnect = Date.now();
 function checkAge() {
   if (!stream) return;
   const now = Date.now();
@@ -112,11 +117,8 @@ function checkAge() {
     const seconds = Math.round((now - lastUpdate) / 1000);
     $('#age').textContent = seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} min`;
     if (!document.body.classList.contains('is-stale')) announce($('#stale').textContent);
-    if (now - lastConnect > STALE_MS) {
-      lastConnect = now;
-      connect();
-    }
   }
+  if (now - Math.max(lastMessage, lastConnect) > RECONNECT_MS) connect();
   document.body.classList.toggle('is-stale', isStale);
 }
 
