@@ -50,6 +50,7 @@
 
 pub mod action;
 mod change;
+pub mod checkpoint;
 pub mod director;
 pub mod doctor;
 mod error;
@@ -61,6 +62,7 @@ mod host;
 pub mod hosts;
 pub mod import;
 mod left_running;
+pub mod masked_export;
 mod node_address;
 pub mod plan;
 pub mod progress;

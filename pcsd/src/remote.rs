@@ -204,6 +204,14 @@ impl Remote {
                 }
                 json(&all)
             }
+            Request::DirectorServers => {
+                let ids = form.get("resources").split_whitespace().filter(|id| !id.contains(':'));
+                let mut ids: Vec<String> = ids.map(str::to_owned).collect();
+                if let Some(restriction) = &admitted.restriction {
+                    restriction.retain_visible(&mut ids, String::as_str);
+                }
+                json(&blocking(move || admin::director::local_servers(&ids)).await?)
+            }
             Request::Status => json(&HostStatus::from(self.host_state().await?)),
             Request::ClusterStart => self.start().await,
             Request::ClusterStop => self.stop(form).await,

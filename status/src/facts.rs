@@ -54,9 +54,14 @@ pub fn descriptions(cib: &Element) -> BTreeMap<String, String> {
 /// Returns the sorted names of the nodes on which a resource is active. Includes lost nodes that
 /// are waiting to be fenced.
 pub fn active_nodes(cib: &Element, id: &str) -> Vec<String> {
+    nodes_of(&seen(cib).status, id).into_iter().collect()
+}
+
+/// Like [`active_nodes`], for a status that has already been read.
+pub fn nodes_of(status: &Status, id: &str) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
-    add_nodes(&seen(cib).status.resources, id, &mut found);
-    found.into_iter().collect()
+    add_nodes(&status.resources, id, &mut found);
+    found
 }
 
 fn add_nodes(resources: &[ResourceStatus], id: &str, found: &mut BTreeSet<String>) {

@@ -8,6 +8,9 @@ use director::service;
 /// An error in the settings of a load balancer. Its text is the message that `pcs` prints.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum DirectorError {
+    /// No load balancer has this ID. `known` lists the existing ones.
+    #[error("there is no director '{id}'{}", alternatives(known))]
+    Unknown { id: String, known: Vec<String> },
     #[error("Unknown option '{name}'; there are {} and nic, cidr_netmask", NAMES[1..].join(", "))]
     UnknownOption { name: String },
     #[error("option '{name}' is there twice")]
@@ -17,6 +20,13 @@ pub enum DirectorError {
     Settings { reason: String },
     #[error("{0}; use --force to override")]
     Conflict(AddressConflict),
+}
+
+fn alternatives(known: &[String]) -> String {
+    match known {
+        [] => "; create one with 'pcs director create'".to_owned(),
+        known => format!(", but: {}", known.join(", ")),
+    }
 }
 
 impl From<service::DirectorError> for DirectorError {

@@ -2,12 +2,21 @@
 
 pub(crate) mod conflicts;
 mod error;
+mod report;
 mod request;
+mod survey;
+mod status;
+mod traffic;
 
 use director::core::Settings;
 
+pub use director::has_nftables;
 pub use error::{AddressConflict, DirectorError};
+pub use report::{DirectorReport, DirectorStatus, ServerState, ServerStatus};
 pub use request::DirectorRequest;
+pub use survey::DirectorSurvey;
+pub use status::find;
+pub use traffic::local_servers;
 
 use crate::progress::ConfigWarning;
 use crate::{Progress, Result, Session};

@@ -11,6 +11,9 @@ pub enum HistoryError {
     Denied { directory: PathBuf },
     #[error("cannot read {}: {source}", directory.display())]
     Read { directory: PathBuf, source: io::Error },
+    /// The directory of the checkpoints cannot be listed.
+    #[error("unable to list '{}': {source}", directory.display())]
+    List { directory: PathBuf, source: io::Error },
     /// The name is neither in the configuration nor in any event.
     #[error(
         "there is no resource, node or server '{name}' in the configuration or in the history{}",

@@ -76,9 +76,21 @@ impl Session {
     /// The events of a resource include changes of its constraints, of its node and of the resources
     /// that it depends on.
     pub fn history(&mut self, request: &HistoryRequest) -> Result<History> {
+        self.inspect_history(request, |_| ())
+    }
+
+    /// Like [`Self::history`], but passes all stored events to `inspect` before it selects from
+    /// them.
+    pub fn inspect_history(
+        &mut self,
+        request: &HistoryRequest,
+        inspect: impl FnOnce(&[Entry]),
+    ) -> Result<History> {
         let events = self.read_events(|directory| event_files::read(directory, usize::MAX))?;
         if request.names.is_empty() {
-            return Ok(account(analyze(events, true, None), request));
+            let entries = analyze(events, true, None);
+            inspect(&entries);
+            return Ok(account(entries, request));
         }
         let document = self.last_configuration();
         let scope = Scope::new(&document, &request.names);
@@ -88,6 +100,7 @@ impl Session {
         for name in &request.names {
             scope::check_name(name, &document, &entries)?;
         }
+        inspect(&entries);
         Ok(account(scope.select(entries, request.is_full), request))
     }
 
@@ -127,6 +140,35 @@ impl Session {
             }
             bytes *= TAIL_GROWTH;
         }
+    }
+
+    /// Like [`Self::recent_history`], but returns only entries that concern one of `names`.
+    /// `document` must contain the resources among them, and their constraints.
+    ///
+    /// If the end of the event files has too few such entries, the files are searched for the names.
+    pub fn recent_history_of(
+        &self,
+        document: &Element,
+        names: &[String],
+        count: usize,
+    ) -> Result<Vec<Entry>> {
+        let request = HistoryRequest { limit: Some(count), ..HistoryRequest::default() };
+        let scope = Scope::new(document, names);
+        let select = |events, is_contiguous| {
+            let entries = analyze(events, is_contiguous, (names.len() == 1).then_some(&scope));
+            account(scope.select(entries, false), &request)
+        };
+        let read_tail = |bytes| self.read_events(|directory| event_files::tail(directory, bytes));
+        let (tail, words) = (read_tail(TAIL_BYTES * TAIL_GROWTH)?, scope.search_words());
+        let history = select(tail.events, true);
+        if tail.is_complete || history.omitted.older > 0 {
+            return Ok(history.entries);
+        }
+        if words.len() > SEARCHED_MAX {
+            return Ok(select(read_tail(u64::MAX)?.events, true).entries);
+        }
+        let found = self.read_events(|path| event_files::read_with_triggers(path, &words))?;
+        Ok(select(found, false).entries)
     }
 
     fn read_events<T>(&self, read: impl FnOnce(&Path) -> io::Result<T>) -> Result<T, HistoryError> {

@@ -158,10 +158,10 @@ fn gather_from_all_nodes(context: &mut Context, span: Span) -> Cli<Vec<u8>> {
 /// Collects the report files of this host.
 fn gather(context: &mut Context, span: Span) -> Vec<ArchiveEntry> {
     let paths = hosts::paths();
-    let running = checkpoint::running_document(context);
+    let running = context.session.running_document();
     let masking = client::agent_files::masking(&running);
     let (stored, inputs) = (paths.cib_dir().join("cib.xml"), inputs(span));
-    let documents = inputs.iter().map(|(_, path)| path.clone()).chain(checkpoint::files());
+    let documents = inputs.iter().map(|(_, path)| path.clone()).chain(checkpoint::files(context));
     let scrubber = known_secrets(&masking, &running, documents.chain([stored.clone()]));
     let masked =
         |path: &Path| cib_source::read(path).map(|document| masking.document(&document, &scrubber));

@@ -53,15 +53,7 @@ fn unknown_command(area: &str, word: &str, commands: &[&str]) -> Cli {
 }
 
 fn find(cib: &cib::Element, id: &str) -> Cli<Director> {
-    let mut all = library::directors(cib);
-    if let Some(position) = all.iter().position(|director| director.id == id) {
-        return Ok(all.swap_remove(position));
-    }
-    let names: Vec<&str> = all.iter().map(|director| director.id.as_str()).collect();
-    if names.is_empty() {
-        return fail(format!("there is no director '{id}'; create one with 'pcs director create'"));
-    }
-    fail(format!("there is no director '{id}', but: {}", names.join(", ")))
+    admin::director::find(cib, id).or_else(|error| fail(error.to_string()))
 }
 
 fn create(context: &mut Context, words: &[String]) -> Cli {

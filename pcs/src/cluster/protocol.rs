@@ -126,6 +126,9 @@ requests! {
     /// Returns run-time statistics, as a [`status::durations::Repetition`], for each recurring
     /// operation of the resource named in the field `resource`. Systole extension.
     Repetitions = "repetitions" needs Read;
+    /// Returns a map from each load balancer that runs on the host to its real servers, with their
+    /// connections. The field `resources` lists the IDs, separated by blanks. Systole extension.
+    DirectorServers = "director_servers" needs Read;
     /// Returns the host's time, its free disk space, and the agents from the field `agents` that
     /// are missing. Systole extension.
     HostFacts = "host_facts" needs Read;
@@ -203,6 +206,33 @@ pub struct HostFacts {
     /// The recurring operations that have come close to their timeouts.
     #[serde(default)]
     pub slow_operations: Vec<status::durations::RecurringOperation>,
+    /// The name of the host. Older versions send neither this field nor the following ones.
+    #[serde(default)]
+    pub host_name: Option<String>,
+    #[serde(default)]
+    pub addresses: Vec<HostAddress>,
+    /// `true` if the program `nft` is installed.
+    #[serde(default)]
+    pub has_nftables: Option<bool>,
+}
+
+/// An address of a network interface.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HostAddress {
+    pub ip: std::net::IpAddr,
+    pub netmask: std::net::IpAddr,
+}
+
+impl HostAddress {
+    /// Returns `true` if `ip` is in the network of this address.
+    pub fn covers(&self, ip: std::net::IpAddr) -> bool {
+        use std::net::IpAddr::{V4, V6};
+        match (self.ip, self.netmask, ip) {
+            (V4(own), V4(mask), V4(ip)) => own & mask == ip & mask,
+            (V6(own), V6(mask), V6(ip)) => own & mask == ip & mask,
+            _ => false,
+        }
+    }
 }
 
 /// A saved scheduler input, returned by [`Request::SchedulerInput`].

@@ -33,7 +33,9 @@ enum RequiredAccess {
 
 fn required_access(request: Request) -> Option<RequiredAccess> {
     match request {
-        Request::Repetitions | Request::HostFacts => Some(RequiredAccess::ReadSome),
+        Request::Repetitions | Request::DirectorServers | Request::HostFacts => {
+            Some(RequiredAccess::ReadSome)
+        }
         Request::Report | Request::SchedulerInput => Some(RequiredAccess::ReadAll),
         Request::OpenDisks | Request::SetSbdConfig | Request::SbdEnable | Request::SbdDisable => {
             Some(RequiredAccess::WriteAll)
