@@ -9,7 +9,7 @@ use crate::path::Path;
 use crate::secrets::Masking;
 use crate::tree::Element;
 
-pub use subjects::{subjects, summary};
+pub use subjects::{standby, subjects, summary};
 
 /// The elements that only group settings. A change inside one is described as a change of the
 /// enclosing resource or node.

@@ -1,7 +1,7 @@
 //! Finds the resources, nodes and other objects that a patchset changes, and summarizes the most
 //! common changes.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::CONTAINERS;
 use crate::path::Path;
@@ -76,6 +76,25 @@ pub fn subjects(before: &Element, patch: &Element) -> BTreeSet<String> {
         }
     }
     found
+}
+
+/// Returns the nodes whose attribute `standby` a patchset changes, each with the new value.
+pub fn standby(before: &Element, patch: &Element) -> BTreeMap<String, bool> {
+    let mut nodes = BTreeMap::new();
+    for Change { ancestors, old, new } in changes(before, patch) {
+        let node = ancestors.into_iter().chain(new.or(old)).find(|one| one.name() == "node");
+        let Some(name) = node.and_then(name_of) else { continue };
+        let value = |element: Option<&Element>| {
+            let pair = element?.descendants().find(|one| one.get("name") == Some("standby"))?;
+            Some(pair.get("value").is_some_and(model::is_true))
+        };
+        match (value(old), value(new)) {
+            (_, Some(is_on)) => nodes.insert(name.to_owned(), is_on),
+            (Some(_), None) => nodes.insert(name.to_owned(), false),
+            (None, None) => None,
+        };
+    }
+    nodes
 }
 
 /// Describes a patchset with one phrase, such as `put ser3 in standby`. Returns `None` unless all

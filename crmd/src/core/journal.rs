@@ -3,6 +3,8 @@
 
 mod text;
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use model::{BootId, ExecStatus, NodeName, ResourceId, WallTime};
@@ -142,6 +144,9 @@ pub enum JournalEvent {
         /// A summary such as `put ser3 in standby`, if the change is of a well-known kind.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         summary: Option<String>,
+        /// The nodes that the change has put in standby (`true`) or taken out of it (`false`).
+        #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+        standby: BTreeMap<String, bool>,
     },
     /// A node reported a warning.
     Warned { node: NodeName, text: String },

@@ -181,6 +181,7 @@ impl NodeCore {
                 more: 0,
                 subjects: Vec::new(),
                 summary: None,
+                standby: std::collections::BTreeMap::new(),
             }),
         };
         if let Some(what) = what {

@@ -41,6 +41,7 @@ pub fn describe_change(
         more,
         subjects: patch_words::subjects(before, patch).into_iter().collect(),
         summary: patch_words::summary(before, patch),
+        standby: patch_words::standby(before, patch),
     })
 }
 
