@@ -1,5 +1,6 @@
 //! The addresses of pages.
 
+use status::live::LiveNode;
 use status::problem::Subject;
 
 /// Encodes text for one segment of a path.
@@ -40,6 +41,21 @@ pub(crate) fn subject(subject: &Subject) -> Option<String> {
         Subject::Alert(_) => "/cluster/alerts".to_owned(),
         Subject::Server(_) => "/balancers".to_owned(),
     })
+}
+
+/// Returns the address of `path` on another node. `host` is the `Host` header of the request.
+pub(crate) fn on_node(host: &str, node: &LiveNode, path: &str) -> String {
+    let (typed_host, port) = match host.rsplit_once(':') {
+        Some((name, port)) if port.parse::<u16>().is_ok() => (name, format!(":{port}")),
+        _ => (host, String::new()),
+    };
+    // A browser that reached this node by its address may be unable to resolve the names of nodes.
+    let uses_addresses =
+        typed_host.starts_with('[') || typed_host.parse::<std::net::Ipv4Addr>().is_ok();
+    match node.addresses.first().filter(|_| uses_addresses).unwrap_or(&node.name) {
+        target if target.contains(':') => format!("https://[{target}]{port}{path}"),
+        target => format!("https://{target}{port}{path}"),
+    }
 }
 
 /// Returns `target` if it is a path on this host, and otherwise the address of the overview.

@@ -123,21 +123,12 @@ fn stale_notice(context: &Context, status: Option<&ClusterStatus>, host: &str) -
         .iter()
         .flat_map(|info| info.nodes.iter().filter(|one| one.id != info.local_id))
         .collect();
-    let (typed_host, port) = match context.request.host.rsplit_once(':') {
-        Some((name, port)) if port.parse::<u16>().is_ok() => (name, format!(":{port}")),
-        _ => (context.request.host.as_str(), String::new()),
-    };
-    // A browser that reached this node by its address may be unable to resolve the names of nodes.
-    let uses_addresses =
-        typed_host.starts_with('[') || typed_host.parse::<std::net::Ipv4Addr>().is_ok();
     html! {
         p #stale .notice.failed {
             strong { (host) " does not respond." } " This page is " span #age {} " old. "
             @if !others.is_empty() { "Open it on another node:" }
             @for node in others {
-                @let target = node.addresses.first().filter(|_| uses_addresses).unwrap_or(&node.name);
-                @let target = if target.contains(':') { format!("[{target}]") } else { target.clone() };
-                " " a href={ "https://" (target) (port) "/" } { (node.name) }
+                " " a href=(crate::url::on_node(&context.request.host, node, "/")) { (node.name) }
             }
         }
     }

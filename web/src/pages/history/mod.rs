@@ -1,17 +1,23 @@
-//! The pages of the section "history".
+//! The history of the cluster: events, a timeline, past moments and configuration changes.
+
+mod changes;
+mod events;
+mod frame;
+mod lanes;
+mod list;
+mod moment;
+mod timeline;
+
+pub(super) use events::recent;
 
 use crate::form::Form;
 use crate::route::Route;
 
-pub(super) const ROUTES: &[Route] = &[];
+pub(super) const ROUTES: &[Route] = &[
+    Route::get("/history", list::show),
+    Route::get("/history/moment", moment::show),
+    Route::get("/history/changes", changes::list),
+    Route::get("/history/changes/{number}", changes::difference),
+];
 
 pub(super) const FORMS: &[Form] = &[];
-
-/// Renders the newest events that concern the given names, or all if `names` is empty.
-pub(super) fn recent(
-    _context: &mut crate::context::Context,
-    _names: &[&str],
-    _count: usize,
-) -> maud::Markup {
-    maud::html! { "TODO" }
-}
