@@ -73,7 +73,11 @@ enum Helper {
     #[command(hide = true)]
     Pengine,
     #[command(hide = true, name = web::worker::ROLE)]
-    WebWorker,
+    WebWorker {
+        /// The user to switch to before the request is read
+        #[arg(long)]
+        user: Option<String>,
+    },
     #[command(hide = true)]
     AsUser {
         /// The users to try, separated by commas
@@ -153,7 +157,8 @@ impl Helper {
         match self {
             Self::OpRunner { directory } => lrmd::runner::main(directory),
             Self::FenceRunner { call_file } => node::fence_runner::main(&call_file),
-            Self::WebWorker => web::worker::main(),
+            Self::WebWorker { user: None } => web::worker::main(),
+            Self::WebWorker { user: Some(user) } => exec::as_user::call(&user, web::worker::main),
             Self::Pengine => finish(
                 node::scheduler::serve()
                     .map_err(|error| format!("the pipe of the scheduler broke: {error}")),

@@ -335,7 +335,7 @@ impl Live {
         let Self { runtime, client, caller, .. } = self;
         let event = async {
             let mut stream = client
-                .watch(WatchRequest { caller: Some(caller.clone()) })
+                .watch(WatchRequest { caller: Some(caller.clone()), state_changes: false })
                 .await
                 .map_err(failed)?
                 .into_inner();
@@ -350,7 +350,7 @@ impl Live {
         self.runtime.block_on(async {
             let mut stream = self
                 .client
-                .watch(WatchRequest { caller: Some(self.caller.clone()) })
+                .watch(WatchRequest { caller: Some(self.caller.clone()), state_changes: false })
                 .await
                 .map_err(failed)?
                 .into_inner();

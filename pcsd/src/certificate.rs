@@ -52,6 +52,12 @@ impl ServerCertificate {
         Arc::new(Self { current: RwLock::new(Arc::new(certificate)) })
     }
 
+    /// Returns the SHA-256 fingerprint in hexadecimal, as browsers show it.
+    pub(crate) fn fingerprint(&self) -> String {
+        let current = self.current.read().unwrap_or_else(PoisonError::into_inner);
+        current.cert.first().map(client::peers::fingerprint).unwrap_or_default()
+    }
+
     /// Replaces the certificate for new connections.
     pub(crate) fn replace(&self, certificate: CertifiedKey) {
         // Poisoning can be ignored, because the stored value is always complete.

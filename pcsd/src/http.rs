@@ -1,4 +1,5 @@
-//! pcsd's two listeners: HTTPS for remote hosts and a Unix socket for local processes.
+//! pcsd's listeners: HTTPS for remote hosts, a Unix socket for local processes, and optionally
+//! plain HTTP for the metrics.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -8,31 +9,29 @@ use std::path::Path;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use http_body_util::{BodyExt, Full, Limited};
-use hyper::body::{Body as _, Bytes, Incoming};
+use axum::body::Body;
+use hyper::body::Incoming;
 use hyper::header::{CONTENT_TYPE, COOKIE};
 use hyper::service::service_fn;
 use hyper::{Request, Response, StatusCode};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use socket2::{Domain, Protocol, Socket, Type};
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::{TcpListener, UnixListener};
+use tokio::net::{TcpListener, TcpStream, UnixListener};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio_rustls::TlsAcceptor;
 
+use crate::body::{self, BodyError, CLIENT_TIMEOUT};
 use crate::form::{Form, cookie};
 use crate::other_clients::Client;
 use crate::remote::{Origin, Remote, Reply};
 use crate::store::{self, StoreError};
 use crate::users::throttle::Source;
+use crate::web::{Web, redirect_to_https};
 
 /// The maximum size of a request's headers in bytes. Headers are read before the sender is
 /// authenticated.
 const HEADERS_MAX: usize = 32 << 10;
-
-/// The largest body that is read and discarded when a request is refused. If the body stays unread,
-/// the client may see a connection reset instead of the response.
-const DISCARDED_MAX: u64 = 64 << 10;
 
 /// The maximum number of open connections per listener. It allows several from every host of a
 /// large cluster.
@@ -58,9 +57,22 @@ impl Sources {
     }
 }
 
-/// The timeout for the TLS handshake and for reading a request, so that an idle client cannot hold
-/// a connection slot.
-const CLIENT_TIMEOUT: Duration = Duration::from_secs(10);
+/// The handlers of all requests.
+#[derive(Debug)]
+pub(crate) struct Handlers {
+    pub(crate) remote: Arc<Remote>,
+    pub(crate) web: Web,
+}
+
+/// The set of requests that a connection may make.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Scope {
+    All,
+    /// Only the metrics.
+    Metrics,
+    /// None, because the client speaks plain HTTP on the HTTPS port.
+    RedirectOnly,
+}
 
 /// Opens the TCP port. Listens on both IPv4 and IPv6 if the address is `::`.
 pub(crate) fn listen(address: SocketAddr) -> std::io::Result<TcpListener> {
@@ -102,8 +114,12 @@ pub(crate) fn listen_local(path: &Path) -> Result<UnixListener, StoreError> {
     open().map_err(|source| StoreError::Write { path: path.into(), source })
 }
 
-/// Serves HTTPS connections until the process exits.
-pub(crate) async fn serve(listener: TcpListener, tls: TlsAcceptor, remote: Arc<Remote>) {
+/// Serves TCP connections until the process exits. Without `tls`, serves only the metrics.
+pub(crate) async fn serve(
+    listener: TcpListener,
+    tls: Option<TlsAcceptor>,
+    handlers: Arc<Handlers>,
+) {
     let (slots, mut sources) = (Arc::new(Semaphore::new(CONNECTIONS_MAX)), Sources::default());
     while let Ok(slot) = Arc::clone(&slots).acquire_owned().await {
         let (stream, source) = match listener.accept().await {
@@ -114,11 +130,18 @@ pub(crate) async fn serve(listener: TcpListener, tls: TlsAcceptor, remote: Arc<R
             }
         };
         let Some(guard) = sources.admit(source) else { continue };
-        let (tls, remote) = (tls.clone(), Arc::clone(&remote));
+        let (tls, handlers, slot) = (tls.clone(), Arc::clone(&handlers), (slot, guard));
         tokio::spawn(async move {
             drop(stream.set_nodelay(true));
-            match tokio::time::timeout(CLIENT_TIMEOUT, tls.accept(stream)).await {
-                Ok(Ok(stream)) => connection(stream, source, remote, (slot, guard)).await,
+            let Some(tls) = tls else {
+                return connection(stream, source, Scope::Metrics, handlers, slot).await;
+            };
+            let deadline = tokio::time::Instant::now() + CLIENT_TIMEOUT;
+            if tokio::time::timeout_at(deadline, is_plain_http(&stream)).await == Ok(true) {
+                return connection(stream, source, Scope::RedirectOnly, handlers, slot).await;
+            }
+            match tokio::time::timeout_at(deadline, tls.accept(stream)).await {
+                Ok(Ok(stream)) => connection(stream, source, Scope::All, handlers, slot).await,
                 Ok(Err(error)) => tracing::debug!(%error, from = %source, "no TLS"),
                 Err(_) => tracing::debug!(from = %source, "TLS took too long"),
             }
@@ -126,8 +149,14 @@ pub(crate) async fn serve(listener: TcpListener, tls: TlsAcceptor, remote: Arc<R
     }
 }
 
+/// Returns `true` if the client begins with an HTTP method. TLS never begins with a letter.
+async fn is_plain_http(stream: &TcpStream) -> bool {
+    let mut first = [0];
+    stream.peek(&mut first).await.is_ok() && first[0].is_ascii_uppercase()
+}
+
 /// Serves Unix socket connections until the process exits.
-pub(crate) async fn serve_local(listener: UnixListener, remote: Arc<Remote>) {
+pub(crate) async fn serve_local(listener: UnixListener, handlers: Arc<Handlers>) {
     let (slots, mut sources) = (Arc::new(Semaphore::new(CONNECTIONS_MAX)), Sources::default());
     while let Ok(slot) = Arc::clone(&slots).acquire_owned().await {
         match listener.accept().await {
@@ -135,7 +164,8 @@ pub(crate) async fn serve_local(listener: UnixListener, remote: Arc<Remote>) {
                 let Ok(credentials) = stream.peer_cred() else { continue };
                 let source = Source::User(credentials.uid());
                 let Some(guard) = sources.admit(source) else { continue };
-                tokio::spawn(connection(stream, source, Arc::clone(&remote), (slot, guard)));
+                let handlers = Arc::clone(&handlers);
+                tokio::spawn(connection(stream, source, Scope::All, handlers, (slot, guard)));
             }
             Err(error) => pause_after(&error).await,
         }
@@ -152,14 +182,15 @@ async fn pause_after(error: &std::io::Error) {
 async fn connection<S>(
     stream: S,
     source: Source,
-    remote: Arc<Remote>,
+    scope: Scope,
+    handlers: Arc<Handlers>,
     slot: (OwnedSemaphorePermit, Arc<()>),
 ) where
     S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
 {
     let service = service_fn(move |request| {
-        let remote = Arc::clone(&remote);
-        async move { Ok::<_, Infallible>(respond(answer(request, source, &remote).await)) }
+        let handlers = Arc::clone(&handlers);
+        async move { Ok::<_, Infallible>(route(request, source, scope, &handlers).await) }
     });
     let served = hyper::server::conn::http1::Builder::new()
         .timer(TokioTimer::new())
@@ -173,11 +204,25 @@ async fn connection<S>(
     drop(slot);
 }
 
-async fn answer(request: Request<Incoming>, source: Source, remote: &Arc<Remote>) -> Reply {
-    let (head, mut body) = request.into_parts();
-    let Some(name) = head.uri.path().strip_prefix("/remote/") else {
-        return Reply { status: 404, body: "pcsd answers below /remote/".to_owned() };
-    };
+async fn route(
+    request: Request<Incoming>,
+    source: Source,
+    scope: Scope,
+    handlers: &Handlers,
+) -> Response<Body> {
+    let request = request.map(Body::new);
+    let name = request.uri().path().strip_prefix("/remote/").map(str::to_owned);
+    match (scope, name) {
+        (Scope::All, Some(name)) => respond(answer(request, &name, source, &handlers.remote).await),
+        (Scope::All, None) => handlers.web.respond(request, source).await,
+        (Scope::Metrics, _) => handlers.web.respond_with_metrics(request).await,
+        (Scope::RedirectOnly, _) => redirect_to_https(&request),
+    }
+}
+
+/// Handles the request `/remote/NAME`.
+async fn answer(request: Request<Body>, name: &str, source: Source, remote: &Arc<Remote>) -> Reply {
+    let (head, body) = request.into_parts();
     let cookie = |name: &str| {
         let mut headers =
             head.headers.get_all(COOKIE).iter().filter_map(|value| value.to_str().ok());
@@ -191,42 +236,26 @@ async fn answer(request: Request<Incoming>, source: Source, remote: &Arc<Remote>
     let admitted = match remote.admit(origin, name).await {
         Ok(admitted) => admitted,
         Err(refusal) => {
-            if body.size_hint().exact().is_some_and(|size| size <= DISCARDED_MAX) {
-                let discard = async { while let Some(Ok(_)) = body.frame().await {} };
-                let _slow = tokio::time::timeout(CLIENT_TIMEOUT, discard).await;
-            }
+            body::discard(body).await;
             return refusal;
         }
     };
-    let too_large = || Reply { status: 413, body: "the request is too large".to_owned() };
-    if body.size_hint().lower() > admitted.body_max() as u64 {
-        return too_large();
-    }
-    let read = tokio::time::timeout(CLIENT_TIMEOUT, read_body(body, admitted.body_max()));
-    let body = match read.await {
-        Ok(Some(body)) => body,
-        Ok(None) => return too_large(),
-        Err(_) => return Reply { status: 408, body: "the request took too long".to_owned() },
+    let body = match body::read(body, admitted.body_max(), CLIENT_TIMEOUT).await {
+        Ok(body) => body,
+        Err(BodyError::TooLarge(_)) => {
+            return Reply { status: 413, body: "the request is too large".to_owned() };
+        }
+        Err(BodyError::Incomplete) => {
+            return Reply { status: 408, body: "the request took too long".to_owned() };
+        }
     };
     let form = Form::parse(head.uri.query().unwrap_or(""), &body);
     remote.handle(admitted, Client::of(&head.headers), form).await
 }
 
-/// Reads a request body of at most `max` bytes. Each frame is copied and dropped, because holding
-/// even a tiny frame would keep a whole read buffer allocated.
-async fn read_body(body: Incoming, max: usize) -> Option<Vec<u8>> {
-    let (mut body, mut bytes) = (Limited::new(body, max), Vec::new());
-    while let Some(frame) = body.frame().await {
-        if let Some(data) = frame.ok()?.data_ref() {
-            bytes.extend_from_slice(data);
-        }
-    }
-    Some(bytes)
-}
-
-fn respond(reply: Reply) -> Response<Full<Bytes>> {
+fn respond(reply: Reply) -> Response<Body> {
     let kind = if reply.body.starts_with('{') { "application/json" } else { "text/plain" };
-    let mut response = Response::new(Full::new(Bytes::from(reply.body)));
+    let mut response = Response::new(Body::from(reply.body));
     *response.status_mut() =
         StatusCode::from_u16(reply.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
     let kind = hyper::header::HeaderValue::from_static(kind);

@@ -4,6 +4,7 @@
 //!
 //! pcsd runs whether or not a cluster exists. Its requests are defined in `pcs::cluster::protocol`.
 
+mod body;
 mod booth;
 mod certificate;
 mod disks;
@@ -26,6 +27,7 @@ mod store;
 mod supervisor;
 mod systemd;
 mod users;
+mod web;
 
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -35,8 +37,10 @@ use model::Paths;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio_rustls::TlsAcceptor;
 
+use crate::http::Handlers;
 use crate::remote::Remote;
 use crate::services::Services;
+use crate::web::Web;
 
 /// The time that work on other threads gets to finish when pcsd exits.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
@@ -75,7 +79,7 @@ pub struct Options {
 enum Helper {
     /// Checks a password with PAM, in a process of its own.
     #[command(hide = true, name = users::pam::HELPER_ARGUMENT)]
-    PamCheck { service: String },
+    PamCheck { service: String, address: Option<std::net::IpAddr> },
 }
 
 /// Runs the daemon until it receives SIGTERM or SIGINT.
@@ -83,9 +87,9 @@ enum Helper {
 pub fn main(options: &Options) -> ExitCode {
     exec::daemon::begin(c"pcsd");
     let paths = Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE));
-    if let Some(Helper::PamCheck { service }) = &options.helper {
+    if let Some(Helper::PamCheck { service, address }) = &options.helper {
         let _log = exec::log::start(&logging(&paths, false, None));
-        return users::pam::helper(service);
+        return users::pam::helper(service, *address);
     }
     let settings = settings::load(&paths);
     let debug = settings.as_ref().is_ok_and(|settings| settings.debug);
@@ -133,7 +137,7 @@ fn start(paths: Paths, settings: &settings::Settings) -> Result<(), StartError> 
         .enable_all()
         .build()
         .map_err(StartError::Runtime)?;
-    let ended = runtime.block_on(run(paths, settings, shown));
+    let ended = runtime.block_on(run(paths, host, settings, shown));
     // Wait only briefly for other threads, so that a hung user database lookup cannot block the
     // exit.
     runtime.shutdown_timeout(SHUTDOWN_TIMEOUT);
@@ -142,6 +146,7 @@ fn start(paths: Paths, settings: &settings::Settings) -> Result<(), StartError> 
 
 async fn run(
     paths: Paths,
+    host: String,
     settings: &settings::Settings,
     certificate: Arc<certificate::ServerCertificate>,
 ) -> Result<(), StartError> {
@@ -173,17 +178,31 @@ async fn run(
         exec::group_access::apply(&paths, &exec::pacemaker::Settings::from_env(&paths), true);
     }
     let services = Services::find(&paths)?;
+    let fingerprint = certificate.fingerprint();
     let remote = Arc::new(Remote::new(paths.clone(), services.clone(), certificate)?);
+    let web = Web::new(Arc::clone(&remote), host, settings.web);
+    let handlers = Arc::new(Handlers { remote, web });
     for listener in listeners {
-        tokio::spawn(http::serve(listener, tls.clone(), Arc::clone(&remote)));
+        tokio::spawn(http::serve(listener, Some(tls.clone()), Arc::clone(&handlers)));
     }
-    tokio::spawn(http::serve_local(local, remote));
+    for address in &settings.metrics {
+        // The cluster needs pcsd, so a port that another exporter holds must not prevent the start.
+        match http::listen(*address) {
+            Ok(listener) => drop(tokio::spawn(http::serve(listener, None, Arc::clone(&handlers)))),
+            Err(error) => tracing::error!(
+                "cannot serve the metrics on {address}: {error}; change PCSD_METRICS_PORT in \
+                 /etc/default/pcsd"
+            ),
+        }
+    }
+    tokio::spawn(http::serve_local(local, handlers));
     let addresses: Vec<String> = settings.listen.iter().map(ToString::to_string).collect();
     tracing::info!(
         "pcsd has started (version {}) and listens on {}",
         model::version::get(),
         addresses.join(", ")
     );
+    tracing::info!("the SHA-256 fingerprint of pcsd's certificate is {fingerprint}");
     exec::notify::ready("serving");
     let mut terminate = signal(SignalKind::terminate()).map_err(StartError::Runtime)?;
     let mut interrupt = signal(SignalKind::interrupt()).map_err(StartError::Runtime)?;

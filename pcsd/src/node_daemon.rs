@@ -8,10 +8,11 @@ use corosync_conf::Conf;
 use model::{ExitCode, NodeId, Paths};
 use pcs::cluster::protocol::{JoinState, QuorumState};
 use status::live::LiveInfo;
+use tonic::Streaming;
 use tonic::transport::Channel;
 use wire::tools::action::{Kind, Leave, Reload};
 use wire::tools::cluster_client::ClusterClient;
-use wire::tools::{Action, Caller, Change, InfoRequest, Outcome, QueryRequest};
+use wire::tools::{Action, Caller, Change, InfoRequest, Json, Outcome, QueryRequest, WatchRequest};
 
 use crate::error::RequestError;
 
@@ -81,6 +82,27 @@ pub(crate) async fn section(socket: &Path, name: &str) -> Result<Element, Reques
             .map_err(|error| RequestError::Host(error.to_string()))?;
         cib::parse(text).map_err(|error| RequestError::Host(error.to_string()))
     };
+    tokio::time::timeout(INFO_TIMEOUT, ask)
+        .await
+        .unwrap_or_else(|_| Err(RequestError::daemon_timeout()))
+}
+
+/// Subscribes to the journal events that `user` may see.
+pub(crate) async fn watch_events(
+    socket: &Path,
+    user: &str,
+) -> Result<Streaming<Json>, RequestError> {
+    watch(socket, WatchRequest { caller: caller(user), state_changes: false }).await
+}
+
+/// Subscribes to a stream that has a message after each change of the cluster's state. An older
+/// node daemon sends its journal events instead.
+pub(crate) async fn watch_state(socket: &Path) -> Result<Streaming<Json>, RequestError> {
+    watch(socket, WatchRequest { caller: caller(ROOT), state_changes: true }).await
+}
+
+async fn watch(socket: &Path, request: WatchRequest) -> Result<Streaming<Json>, RequestError> {
+    let ask = async { Ok(connect(socket).await?.watch(request).await?.into_inner()) };
     tokio::time::timeout(INFO_TIMEOUT, ask)
         .await
         .unwrap_or_else(|_| Err(RequestError::daemon_timeout()))

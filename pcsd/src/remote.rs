@@ -14,6 +14,7 @@ use pcs::cluster::protocol::{
 };
 use tokio::sync::Mutex;
 
+use crate::body::OPEN_BODY_MAX;
 use crate::certificate::ServerCertificate;
 use crate::error::RequestError;
 use crate::form::Form;
@@ -32,9 +33,8 @@ use crate::{
     booth, certificate, disks, executor, files, host_facts, node_daemon, report, sbd_state,
 };
 
-/// The body size limit in bytes for requests that need no permission. The higher limits below are
-/// for authorized requests, which can carry key files or a CIB of several megabytes.
-const OPEN_BODY_MAX: usize = 8 << 10;
+/// The body size limits in bytes for authorized requests, which can carry key files or a CIB of
+/// several megabytes.
 const READ_BODY_MAX: usize = 1 << 20;
 const BODY_MAX: usize = 64 << 20;
 
@@ -114,6 +114,23 @@ impl Remote {
         let (files, logins) = (Mutex::new(()), Arc::new(Logins::new()));
         let library = Library::new(paths.clone());
         Ok(Self { paths, services, library, tokens, certificate, files, logins })
+    }
+
+    pub(crate) fn paths(&self) -> &Paths {
+        &self.paths
+    }
+
+    /// Returns the user to whom a token was issued.
+    pub(crate) async fn user_of_token(&self, token: &str) -> Option<String> {
+        self.tokens.lock().await.user_of(token).unwrap_or_else(|error| {
+            tracing::error!("cannot read the tokens: {}", model::with_causes(&error));
+            None
+        })
+    }
+
+    /// Checks a password. All callers share one count of failed attempts.
+    pub(crate) async fn check_password(&self, source: Source, user: &str, password: &str) -> Login {
+        self.logins.check(&self.paths, source, user, password).await
     }
 
     /// Authenticates the sender of a request and checks the sender's permissions.
@@ -296,10 +313,7 @@ impl Remote {
     /// Authenticates the sender by token or by local uid. Returns `None` if authentication fails.
     async fn caller(&self, origin: &Origin) -> Option<Caller> {
         let named = match &origin.token {
-            Some(token) => self.tokens.lock().await.user_of(token).unwrap_or_else(|error| {
-                tracing::error!("cannot read the tokens: {}", model::with_causes(&error));
-                None
-            }),
+            Some(token) => self.user_of_token(token).await,
             None => None,
         };
         let user = match (named, origin.source) {
@@ -315,7 +329,7 @@ impl Remote {
     /// they are wrong.
     async fn issue_token(&self, source: Source, form: &Form) -> Reply {
         let user = form.get("username");
-        match self.logins.check(&self.paths, source, user, form.get("password")).await {
+        match self.check_password(source, user, form.get("password")).await {
             Login::Accepted => {}
             Login::Refused => return Reply { status: 200, body: String::new() },
             Login::Throttled(wait) => {
@@ -463,7 +477,10 @@ impl Remote {
         let _held = self.files.lock().await;
         certificate::save(&self.paths, certificate, key)?;
         self.certificate.replace(shown);
-        tracing::info!("pcsd now uses a new certificate");
+        tracing::info!(
+            "pcsd now uses a new certificate with the SHA-256 fingerprint {}",
+            self.certificate.fingerprint()
+        );
         Ok("Success".to_owned())
     }
 

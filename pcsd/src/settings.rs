@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
+use std::time::Duration;
 
 use model::Paths;
 use pcs::cluster::known_hosts::DEFAULT_PORT;
@@ -15,13 +16,36 @@ pub(crate) struct Settings {
     pub(crate) listen: Vec<SocketAddr>,
     /// `true` if debug logging, which includes requests, is enabled.
     pub(crate) debug: bool,
+    /// The addresses on which the metrics are served without TLS and without a token.
+    pub(crate) metrics: Vec<SocketAddr>,
+    pub(crate) web: WebSettings,
+}
+
+/// The settings of the web page.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct WebSettings {
+    /// `false` if only the API and the metrics are served.
+    pub(crate) has_page: bool,
+    /// The time without a user action after which a log-in ends.
+    pub(crate) session_lifetime: Duration,
+}
+
+impl Default for WebSettings {
+    fn default() -> Self {
+        Self { has_page: true, session_lifetime: Duration::from_secs(3600) }
+    }
 }
 
 impl Default for Settings {
     fn default() -> Self {
         // A socket bound to `[::]` accepts both IPv6 and IPv4.
         let any = IpAddr::V6(Ipv6Addr::UNSPECIFIED);
-        Self { listen: vec![SocketAddr::new(any, DEFAULT_PORT)], debug: false }
+        Self {
+            listen: vec![SocketAddr::new(any, DEFAULT_PORT)],
+            debug: false,
+            metrics: Vec::new(),
+            web: WebSettings::default(),
+        }
     }
 }
 
@@ -72,13 +96,23 @@ pub(crate) fn cluster_environment(paths: &Paths) -> Result<BTreeMap<String, Stri
 fn parse(text: &str) -> Result<Settings, (usize, String)> {
     let mut port = DEFAULT_PORT;
     let mut addresses: Vec<IpAddr> = Vec::new();
-    let mut debug = false;
+    let (mut debug, mut metrics_port, mut web) = (false, None, WebSettings::default());
     for (number, name, value) in exec::pacemaker::assignments(text) {
+        let parse_port = || {
+            let port = value.parse::<u16>().ok().filter(|port| *port != 0);
+            port.ok_or_else(|| (number, format!("{name} '{value}' is not a port, use 1..65535")))
+        };
         match name {
-            "PCSD_PORT" => {
-                port = value.parse().ok().filter(|port| *port != 0).ok_or_else(|| {
-                    (number, format!("PCSD_PORT '{value}' is not a port, use 1..65535"))
-                })?;
+            "PCSD_PORT" => port = parse_port()?,
+            "PCSD_METRICS_PORT" if value.is_empty() => metrics_port = None,
+            "PCSD_METRICS_PORT" => metrics_port = Some(parse_port()?),
+            "PCSD_DISABLE_GUI" => web.has_page = !model::is_true(value),
+            "PCSD_SESSION_LIFETIME" if !value.is_empty() => {
+                let seconds =
+                    value.parse().ok().filter(|seconds| *seconds != 0).ok_or_else(|| {
+                        (number, format!("{name} '{value}' is not a positive number of seconds"))
+                    })?;
+                web.session_lifetime = Duration::from_secs(seconds);
             }
             "PCSD_BIND_ADDR" => {
                 for address in value.split(',').map(str::trim).filter(|part| !part.is_empty()) {
@@ -95,8 +129,8 @@ fn parse(text: &str) -> Result<Settings, (usize, String)> {
     if addresses.is_empty() {
         addresses.push(IpAddr::V6(Ipv6Addr::UNSPECIFIED));
     }
-    let listen = addresses.into_iter().map(|address| SocketAddr::new(address, port)).collect();
-    Ok(Settings { listen, debug })
+    let on = |port| addresses.iter().map(|address| SocketAddr::new(*address, port)).collect();
+    Ok(Settings { listen: on(port), debug, metrics: metrics_port.map(on).unwrap_or_default(), web })
 }
 
 #[cfg(test)]
@@ -130,6 +164,16 @@ mod tests {
         let pairs: Vec<(&str, &str)> =
             pairs.iter().map(|(a, b)| (a.as_str(), b.as_str())).collect();
         assert_eq!(pairs, [("A", "3"), ("PCMK_node_start_state", "standby")]);
+    }
+
+    #[test]
+    fn the_web_settings_are_taken() {
+        let text = "PCSD_METRICS_PORT=9664\nPCSD_BIND_ADDR=::1\nPCSD_DISABLE_GUI=true\nPCSD_SESSION_LIFETIME=60";
+        let Settings { metrics, web, .. } = parse(text).unwrap();
+        assert_eq!(metrics, ["[::1]:9664".parse().unwrap()]);
+        assert_eq!(web, WebSettings { has_page: false, session_lifetime: Duration::from_secs(60) });
+        assert!(parse("PCSD_SESSION_LIFETIME=1h").is_err());
+        assert!(parse("PCSD_METRICS_PORT=0").is_err());
     }
 
     #[test]

@@ -36,6 +36,7 @@ pub mod scheduler;
 mod socket_acl;
 mod start;
 mod startup_tasks;
+mod state_changes;
 mod storage;
 mod ticks;
 mod tools;

@@ -28,7 +28,7 @@ use crate::core::host_facts::Incident;
 use crate::core::message::{self, ToolId, ToolRequest};
 use crate::wire::{action_from_wire, attribute_request, change_from_wire, outcome_to_wire};
 
-use super::socket_acl;
+use super::{socket_acl, state_changes};
 
 /// The `(node, name, value)` results of an attribute query, or its error.
 pub(crate) type FoundAttributes = Result<Vec<(String, String, String)>, message::Outcome>;
@@ -170,6 +170,13 @@ impl Drop for DisconnectGuard {
 
 fn ending<E>(_gone: E) -> Status {
     Status::unavailable("the node daemon of this node is ending")
+}
+
+/// Returns the live status as JSON, or `None` if the event loop has ended.
+async fn live_info(inputs: mpsc::Sender<ToolInput>) -> Option<String> {
+    let (reply, answer) = oneshot::channel();
+    inputs.send(ToolInput::Info(reply)).await.ok()?;
+    answer.await.ok()
 }
 
 impl Tools {
@@ -388,9 +395,7 @@ impl Cluster for Tools {
         let peer = LocalUser::of(request.extensions())?;
         let (caller, document) = self.resolve_caller(peer, request.into_inner().caller).await?;
         permit::may_see_status(&caller, &document)?;
-        let (reply, answer) = oneshot::channel();
-        self.inputs.send(ToolInput::Info(reply)).await.map_err(ending)?;
-        let mut text = answer.await.map_err(ending)?;
+        let mut text = live_info(self.inputs.clone()).await.ok_or_else(|| ending(()))?;
         if let Some(readable) = permit::readable(&caller, &document)? {
             let invalid = |error: serde_json::Error| Status::internal(error.to_string());
             let mut info = serde_json::from_str(&text).map_err(invalid)?;
@@ -407,12 +412,17 @@ impl Cluster for Tools {
         request: Request<WatchRequest>,
     ) -> Result<Response<Self::WatchStream>, Status> {
         let peer = LocalUser::of(request.extensions())?;
-        let (caller, document) =
-            self.resolve_caller(peer.clone(), request.into_inner().caller).await?;
+        let WatchRequest { caller, state_changes } = request.into_inner();
+        let (caller, document) = self.resolve_caller(peer.clone(), caller).await?;
         permit::may_see_status(&caller, &document)?;
         if !cib::acl::is_exempt(&caller.user) {
             let events = restricted::watch(peer, caller, document, &self.published);
             return Ok(Response::new(Box::pin(ReceiverStream::new(events))));
+        }
+        if state_changes {
+            let inputs = self.inputs.clone();
+            let changes = state_changes::watch(&self.published, move || live_info(inputs.clone()));
+            return Ok(Response::new(Box::pin(ReceiverStream::new(changes))));
         }
         let lines =
             tokio_stream::wrappers::BroadcastStream::new(self.published.journal.subscribe());

@@ -2,6 +2,8 @@
 
 use std::time::{Duration, Instant};
 
+use http_body_util::{BodyExt as _, Full};
+use hyper::body::Bytes;
 use hyper::client::conn::http1;
 use model::Paths;
 use pcs::cluster::protocol::{FileCode, FilesResponse, HostState};
@@ -13,7 +15,7 @@ use crate::supervisor::Supervisor;
 struct Host {
     _root: tempfile::TempDir,
     paths: Paths,
-    remote: Arc<Remote>,
+    handlers: Arc<Handlers>,
 }
 
 /// Returns a source address for an in-memory test connection.
@@ -30,7 +32,8 @@ impl Host {
         let services = Services::Supervised(supervisor, sbd);
         let certificate = crate::certificate::load(&paths, "n1").unwrap();
         let remote = Arc::new(Remote::new(paths.clone(), services, certificate).unwrap());
-        Self { _root: root, paths, remote }
+        let web = Web::new(Arc::clone(&remote), "n1".to_owned(), Default::default());
+        Self { _root: root, paths, handlers: Arc::new(Handlers { remote, web }) }
     }
 
     /// Sends a request as the local user `uid`, or as a network client with `token` if `uid` is
@@ -66,7 +69,8 @@ impl Host {
     async fn connect(&self, source: Source) -> tokio::io::DuplexStream {
         let (ours, theirs) = tokio::io::duplex(1 << 16);
         let place = Arc::new(Semaphore::new(1)).acquire_owned().await.unwrap();
-        tokio::spawn(connection(theirs, source, Arc::clone(&self.remote), (place, Arc::default())));
+        let handlers = Arc::clone(&self.handlers);
+        tokio::spawn(connection(theirs, source, Scope::All, handlers, (place, Arc::default())));
         ours
     }
 

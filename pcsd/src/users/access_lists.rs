@@ -1,11 +1,12 @@
 //! Applies the cluster's ACLs to the requests that pcsd carries out as root.
 
 use cib::Element;
-use cib::acl::{self, Permissions};
+use cib::acl::{self, Grant, Permissions};
 use model::Paths;
 use pcs::cluster::protocol::Request;
 
 use super::accounts;
+use super::permissions::Caller;
 use crate::error::RequestError;
 use crate::{node_daemon, store};
 
@@ -17,6 +18,43 @@ pub(crate) fn stored_configuration(paths: &Paths) -> Result<Option<Element>, Req
     parsed.map_err(|error| {
         RequestError::Host(format!("cannot read the access lists in '{}': {error}", path.display()))
     })
+}
+
+/// Returns `false` if ACLs are enabled and let the user write nothing at all.
+pub(crate) async fn grant_any_write(paths: &Paths, caller: &Caller) -> Result<bool, RequestError> {
+    if acl::is_exempt(&caller.user) {
+        return Ok(true);
+    }
+    let document = match live_access_lists(paths).await {
+        Some(document) => Some(document),
+        None => stored_configuration(paths)?,
+    };
+    Ok(document.is_none_or(|document| {
+        match Permissions::of(&document, &caller.user, &caller.groups) {
+            Permissions::All => true,
+            Permissions::Listed { rules, .. } => {
+                rules.iter().any(|(grant, _)| *grant == Grant::Write)
+            }
+        }
+    }))
+}
+
+/// Returns a CIB with only the sections that define ACLs, which is small even in a large cluster.
+/// Returns `None` if the node daemon is not running or has not loaded the configuration yet.
+async fn live_access_lists(paths: &Paths) -> Option<Element> {
+    let socket = paths.node_socket();
+    let properties = node_daemon::section(&socket, "crm_config").await.ok()?;
+    properties.children().next()?;
+    let mut configuration = Element::new("configuration");
+    configuration.push(properties);
+    let mut document = Element::new("cib");
+    document.push(configuration);
+    if acl::enabled(&document) {
+        document
+            .child_mut("configuration")?
+            .push(node_daemon::section(&socket, "acls").await.ok()?);
+    }
+    Some(document)
 }
 
 /// The CIB access required for a request that the node daemon does not check itself.

@@ -90,7 +90,7 @@ impl Logins {
         // The attempt runs in a task, so it counts even if the client hangs up.
         let attempt = tokio::spawn(async move {
             let _turn = turn;
-            if verify_credentials(&paths, &user, &password).await {
+            if verify_credentials(&paths, source, &user, &password).await {
                 return Login::Accepted;
             }
             drop(permit);
@@ -105,7 +105,7 @@ impl Logins {
 
 /// Checks a password, first against the one set with `pcs pcsd passwd` (for hacluster only) and
 /// then with PAM.
-async fn verify_credentials(paths: &Paths, user: &str, password: &str) -> bool {
+async fn verify_credentials(paths: &Paths, source: Source, user: &str, password: &str) -> bool {
     if user.is_empty() || password.is_empty() {
         return false;
     }
@@ -125,5 +125,5 @@ async fn verify_credentials(paths: &Paths, user: &str, password: &str) -> bool {
         user == SUPERUSER || accounts::groups_of(user).await.iter().any(|name| name == USERS_GROUP);
     // Call PAM even for users outside `USERS_GROUP`, so that an attacker cannot discover which
     // users are members.
-    pam::check(paths, user, password).await == Verdict::Yes && member
+    pam::check(paths, source, user, password).await == Verdict::Yes && member
 }

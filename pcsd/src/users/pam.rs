@@ -4,6 +4,7 @@
 
 use std::ffi::CString;
 use std::io::{Read, Write};
+use std::net::IpAddr;
 use std::process::{ExitCode, Stdio};
 use std::time::Duration;
 
@@ -12,6 +13,7 @@ use tokio::io::AsyncWriteExt;
 use tokio::process::Command;
 
 use super::pam_library::{self, Refusal};
+use super::throttle::Source;
 
 /// The subcommand of `systole pcsd` that runs the helper process for a PAM check.
 pub(crate) const HELPER_ARGUMENT: &str = "pam-check";
@@ -51,8 +53,8 @@ fn service(paths: &Paths) -> &'static str {
 }
 
 /// Checks a user name and password with PAM, in a helper process.
-pub(crate) async fn check(paths: &Paths, user: &str, password: &str) -> Verdict {
-    match tokio::time::timeout(TIMEOUT, run_helper(service(paths), user, password)).await {
+pub(crate) async fn check(paths: &Paths, source: Source, user: &str, password: &str) -> Verdict {
+    match tokio::time::timeout(TIMEOUT, run_helper(service(paths), source, user, password)).await {
         Ok(Ok(verdict)) => verdict,
         Ok(Err(error)) => {
             tracing::warn!("cannot run the PAM check: {error}");
@@ -65,9 +67,16 @@ pub(crate) async fn check(paths: &Paths, user: &str, password: &str) -> Verdict 
     }
 }
 
-async fn run_helper(service: &str, user: &str, password: &str) -> std::io::Result<Verdict> {
+async fn run_helper(
+    service: &str,
+    source: Source,
+    user: &str,
+    password: &str,
+) -> std::io::Result<Verdict> {
+    let address = matches!(source, Source::Address(_)).then(|| source.to_string());
     let mut child = Command::new(exec::own_program()?)
         .args(["pcsd", HELPER_ARGUMENT, service])
+        .args(address)
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .stderr(Stdio::inherit())
@@ -88,7 +97,7 @@ async fn run_helper(service: &str, user: &str, password: &str) -> std::io::Resul
 
 /// Runs the helper process. Reads a NUL-separated user name and password from stdin, and reports
 /// the result in its exit code.
-pub(crate) fn helper(service: &str) -> ExitCode {
+pub(crate) fn helper(service: &str, address: Option<IpAddr>) -> ExitCode {
     let mut input = Vec::new();
     if std::io::stdin().take(INPUT_MAX).read_to_end(&mut input).is_err() {
         return ExitCode::from(NO_PAM);
@@ -102,7 +111,8 @@ pub(crate) fn helper(service: &str) -> ExitCode {
     else {
         return ExitCode::from(REFUSED);
     };
-    match pam_library::check(&service, &user, &password) {
+    let address = address.and_then(|address| CString::new(address.to_string()).ok());
+    match pam_library::check(&service, &user, &password, address.as_deref()) {
         Ok(()) => match std::io::stdout().write_all(SUCCESS_OUTPUT) {
             Ok(()) => ExitCode::SUCCESS,
             Err(_) => ExitCode::from(NO_PAM),

@@ -15,6 +15,8 @@ const PROMPT_ECHO_OFF: c_int = 1;
 const PROMPT_ECHO_ON: c_int = 2;
 /// The PAM flag that rejects accounts without a password.
 const DISALLOW_NULL_AUTHTOK: c_int = 1;
+/// The item that holds the address of the client (`PAM_RHOST`).
+const REMOTE_HOST: c_int = 4;
 /// The maximum number of messages in one conversation call (`PAM_MAX_NUM_MSG`).
 const MESSAGES_MAX: c_int = 32;
 
@@ -45,12 +47,14 @@ type Start = unsafe extern "C" fn(
     *mut *mut c_void,
 ) -> c_int;
 type Step = unsafe extern "C" fn(*mut c_void, c_int) -> c_int;
+type SetItem = unsafe extern "C" fn(*mut c_void, c_int, *const c_void) -> c_int;
 type Describe = unsafe extern "C" fn(*mut c_void, c_int) -> *const c_char;
 
-/// The functions `pam_start`, `pam_authenticate`, `pam_acct_mgmt`, `pam_end` and `pam_strerror`, in
-/// that order.
+/// The functions `pam_start`, `pam_set_item`, `pam_authenticate`, `pam_acct_mgmt`, `pam_end` and
+/// `pam_strerror`, in that order.
 type Calls<'library> = (
     Symbol<'library, Start>,
+    Symbol<'library, SetItem>,
     Symbol<'library, Step>,
     Symbol<'library, Step>,
     Symbol<'library, Step>,
@@ -66,17 +70,24 @@ pub(super) enum Refusal {
     Refused(String),
 }
 
-/// Authenticates a user by password and checks that the account is valid.
-pub(super) fn check(service: &CStr, user: &CStr, password: &CString) -> Result<(), Refusal> {
+/// Authenticates a user by password and checks that the account is valid. `address` is the address
+/// of a remote client, which modules such as `pam_access` evaluate.
+pub(super) fn check(
+    service: &CStr,
+    user: &CStr,
+    password: &CString,
+    address: Option<&CStr>,
+) -> Result<(), Refusal> {
     let missing = |error: libloading::Error| Refusal::NoLibrary(error.to_string());
     // SAFETY: loading libpam runs its initialisers; it is the system's own library, trusted as
     // much as libc, and it stays loaded until this function returns.
     let library = unsafe { Library::new("libpam.so.0") }.map_err(missing)?;
     // SAFETY: the types are those of <security/pam_appl.h>, unchanged since Linux-PAM 0.x; the
     // symbols are not used after `library` is dropped.
-    let (start, authenticate, account, end, describe): Calls<'_> = unsafe {
+    let (start, set_item, authenticate, account, end, describe): Calls<'_> = unsafe {
         (
             library.get(b"pam_start\0").map_err(missing)?,
+            library.get(b"pam_set_item\0").map_err(missing)?,
             library.get(b"pam_authenticate\0").map_err(missing)?,
             library.get(b"pam_acct_mgmt\0").map_err(missing)?,
             library.get(b"pam_end\0").map_err(missing)?,
@@ -92,8 +103,15 @@ pub(super) fn check(service: &CStr, user: &CStr, password: &CString) -> Result<(
     if code != SUCCESS {
         return Err(Refusal::Refused(format!("pam_start failed with {code}")));
     }
-    // SAFETY: `handle` came from a successful `pam_start`.
-    code = unsafe { authenticate(handle, DISALLOW_NULL_AUTHTOK) };
+    if let Some(address) = address {
+        // SAFETY: `handle` came from a successful `pam_start`. This item is a C string, and PAM
+        // copies it.
+        code = unsafe { set_item(handle, REMOTE_HOST, address.as_ptr().cast()) };
+    }
+    if code == SUCCESS {
+        // SAFETY: `handle` came from a successful `pam_start`.
+        code = unsafe { authenticate(handle, DISALLOW_NULL_AUTHTOK) };
+    }
     if code == SUCCESS {
         // SAFETY: `handle` came from a successful `pam_start`.
         code = unsafe { account(handle, DISALLOW_NULL_AUTHTOK) };

@@ -315,6 +315,10 @@ pub struct InfoRequest {
 pub struct WatchRequest {
     #[prost(message, optional, tag = "1")]
     pub caller: ::core::option::Option<Caller>,
+    /// Requests an empty object after each change of the cluster's state, instead of the events. It
+    /// applies only to root and hacluster. Older versions ignore it.
+    #[prost(bool, tag = "2")]
+    pub state_changes: bool,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Json {

@@ -1,0 +1,1 @@
+//! Tests of the routes that pcsd handles without a worker.
