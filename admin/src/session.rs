@@ -186,7 +186,7 @@ impl Session {
     }
 
     /// Returns `true` if ACLs hid part of the CIB that was last read from the cluster.
-    pub(crate) fn is_filtered(&self) -> bool {
+    pub fn is_filtered(&self) -> bool {
         self.is_live() && self.connection.as_ref().is_some_and(Live::is_filtered)
     }
 

@@ -51,6 +51,17 @@ impl Values {
         self.optional(name).ok_or_else(|| Failure::field(name, "A value is required"))
     }
 
+    /// Returns the lines of a value that are not empty, without surrounding blanks.
+    pub(crate) fn lines(&self, name: &str) -> Vec<String> {
+        let lines = self.raw(name).lines().map(str::trim);
+        lines.filter(|line| !line.is_empty()).map(str::to_owned).collect()
+    }
+
+    /// Splits a required value at blanks and commas.
+    pub(crate) fn required_words(&self, name: &str) -> Result<Vec<String>> {
+        Ok(self.required(name)?.replace(',', " ").split_whitespace().map(str::to_owned).collect())
+    }
+
     /// Returns `true` if a check box is ticked.
     pub(crate) fn flag(&self, name: &str) -> bool {
         model::is_true(self.text(name))

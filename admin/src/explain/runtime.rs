@@ -177,6 +177,21 @@ impl ResourceReport {
     }
 }
 
+impl Host {
+    /// Returns the statistics of a resource's recurring operations on those of `nodes` that are
+    /// members and respond.
+    pub fn recurring_operations(
+        &self,
+        id: &str,
+        nodes: &[String],
+        info: &LiveInfo,
+    ) -> Vec<RecurringOperation> {
+        let members = info.nodes.iter().filter(|node| node.member).map(|node| &node.name);
+        let nodes: Vec<&String> = members.filter(|name| nodes.contains(name)).collect();
+        statistics(self, id, &nodes, info)
+    }
+}
+
 /// Fetches the statistics of recurring operations from the executors of `nodes`, through pcsd.
 /// The statistics are optional, so nodes that do not respond are skipped.
 fn statistics(

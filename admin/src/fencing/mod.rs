@@ -4,6 +4,7 @@
 //! and `pcs resource explain` all use it, so none of them promises a recovery that would wait for
 //! an impossible fencing.
 
+mod coverage;
 mod facts;
 mod forecast;
 mod remedy;
@@ -13,6 +14,7 @@ use status::facts::seen;
 use status::fencings::{self, Fencing, Outcome};
 use status::problem::Problem;
 
+pub use coverage::{FenceMethod, LossForecast, NodeCoverage};
 pub(crate) use facts::FenceFacts;
 pub(crate) use forecast::{Forecasts, members};
 

@@ -4,6 +4,7 @@
 //! shows each error at its field, keeps the input, and keeps secrets out of the page.
 
 mod field;
+pub(crate) mod pairs;
 
 use admin::action::{Action, Change, FieldError, Options};
 use maud::{Markup, html};
@@ -52,7 +53,7 @@ pub(crate) struct Group {
 pub(crate) struct Input {
     pub(crate) values: Values,
     /// The values that the form showed at first.
-    initial: Values,
+    pub(crate) initial: Values,
 }
 
 /// The actions that a submitted form asks for.

@@ -1,6 +1,8 @@
 //! The components that pages share. `assets/style.css` describes the classes for everything else.
 
+pub(crate) mod constraints;
 pub(crate) mod layout;
+pub(crate) mod notices;
 pub(crate) mod problems;
 pub(crate) mod resources;
 mod state;

@@ -1,8 +1,36 @@
-//! The pages of the section "cluster".
+//! The pages for the cluster as a whole: its check and the parts of its configuration.
+
+mod access;
+mod alerts;
+mod check;
+mod configuration;
+mod constraints;
+mod frame;
+mod properties;
+#[cfg(test)]
+mod tests;
 
 use crate::form::Form;
 use crate::route::Route;
 
-pub(super) const ROUTES: &[Route] = &[];
+pub(super) const ROUTES: &[Route] = &[
+    Route::get(frame::CHECK, check::show),
+    Route::get(frame::PROPERTIES, properties::show),
+    Route::get(frame::CONSTRAINTS, constraints::show),
+    Route::get(frame::ALERTS, alerts::show),
+    Route::get(frame::ACCESS, access::show),
+    Route::get(frame::CONFIGURATION, configuration::show),
+    Route::get(configuration::XML, configuration::download_xml),
+    Route::get(configuration::JSON, configuration::download_json),
+];
 
-pub(super) const FORMS: &[Form] = &[];
+pub(super) const FORMS: &[Form] = &[
+    properties::PROPERTIES_FORM,
+    properties::DEFAULTS_FORM,
+    constraints::TAG_FORM,
+    alerts::ALERT_FORM,
+    alerts::RECIPIENT_FORM,
+    access::ROLE_FORM,
+    access::ASSIGN_FORM,
+    configuration::APPLY_FORM,
+];

@@ -1,8 +1,144 @@
-//! The pages of the section "nodes".
+//! The page of one node.
 
+mod attributes;
+mod loss;
+mod membership;
+
+use admin::action::Action;
+use admin::status::{ClusterState, ClusterStatus};
+use maud::{Markup, html};
+use pengine::status::{NodeKind, NodeStatus};
+use status::problem::Subject;
+
+use super::history;
+use crate::context::Context;
+use crate::failure::{Failure, Result};
 use crate::form::Form;
+use crate::reply::{Page, Reply, Section};
 use crate::route::Route;
+use crate::ui::{self, State, problems, resources};
+use crate::url;
 
-pub(super) const ROUTES: &[Route] = &[];
+pub(super) const ROUTES: &[Route] =
+    &[Route::get("/nodes/{name}", show), Route::get("/nodes/{name}/loss", loss::show)];
 
-pub(super) const FORMS: &[Form] = &[];
+pub(super) const FORMS: &[Form] = &[attributes::ATTRIBUTES, attributes::UTILIZATION];
+
+/// The number of events at the end of the page.
+const EVENTS: usize = 6;
+
+/// The largest number of resources that is listed without a filter.
+const UNFILTERED_MAX: usize = 12;
+
+fn show(context: &mut Context) -> Result<Reply> {
+    let status = context.status()?;
+    let node = find(&status, context.path.raw("name"))?;
+    let subject = Subject::Node(node.name.clone());
+    let own_problems = status.problems.iter().filter(|one| one.subject == subject);
+    let values = attributes::render(context, node);
+    let events = history::recent(context, &[&node.name], EVENTS);
+    let loss = html! {
+        @if node.online && !node.unclean {
+            a.button href={ (url::node(&node.name)) "/loss" } { "What if this node is lost?" }
+        }
+    };
+    let content = html! {
+        div #problems { (problems::list(context, own_problems)) }
+        (ui::section("resources", "Resources", &loss, &resource_list(context, &status.state, node)))
+        div.columns { (membership::render(&status.state, node)) div { (values) } }
+        (ui::section("events", "Last events", &html! { a href="/history" { "All events" } }, &events))
+    };
+    let page = Page::new(Section::Overview, &node.name, content);
+    Ok(page.subtitle(subtitle(&status.state, node)).actions(buttons(context, node)).into())
+}
+
+fn find<'a>(status: &'a ClusterStatus, name: &str) -> Result<&'a NodeStatus> {
+    let node = status.state.snapshot.status.nodes.iter().find(|node| node.name == name);
+    node.ok_or_else(|| {
+        Failure::not_found(format!("There is no node {name}, or you may not see it."))
+    })
+}
+
+fn subtitle(state: &ClusterState, node: &NodeStatus) -> Markup {
+    let (node_state, word) = State::of_node(node, state.live.as_ref());
+    // The time is that of the last join or departure, so it does not date a standby.
+    let is_plain = !node.online || node_state == State::Well;
+    html! {
+        span {
+            (node_state.label(word))
+            @if let Some(since) = membership::since(state, node) {
+                span.secondary { @if is_plain { " since " } @else { ", online since " } (ui::time(since)) }
+            }
+        }
+        @if node.dc { abbr.tag title="The node that decides for the cluster" { "DC" } }
+    }
+}
+
+fn resource_list(context: &Context, state: &ClusterState, node: &NodeStatus) -> Markup {
+    let mut instances = resources::instances(&state.snapshot.status);
+    instances.retain(|one| one.is_on(&node.name));
+    if instances.len() > UNFILTERED_MAX {
+        return resources::table(&instances, context.query.text("q"));
+    }
+    if instances.is_empty() {
+        let text = match node {
+            NodeStatus { online: false, .. } => {
+                "No resource runs here, because the node is not online."
+            }
+            NodeStatus { standby: true, .. } => {
+                "No resource runs here. End the standby to allow resources again."
+            }
+            _ => "No resource runs here.",
+        };
+        return ui::empty(text, &html! {});
+    }
+    let rows = html! {
+        @for one in &instances {
+            @let parent = one.group.or(one.clone.map(|clone| clone.configured_id()));
+            tr {
+                th scope="row" { (ui::resource_link(one.id())) }
+                td { (one.state.label(one.word)) }
+                td data-label="in" { @if let Some(parent) = parent { (ui::resource_link(parent)) } }
+                td.secondary.wide-only { (one.status.agent) }
+            }
+        }
+    };
+    ui::table(&["Resource", "State", "Part of", "Agent"], &rows)
+}
+
+/// Renders the likely next steps as buttons, and the other actions as a menu.
+fn buttons(context: &Context, status: &NodeStatus) -> Markup {
+    let (node, nodes) = (|| status.name.clone(), || vec![status.name.clone()]);
+    let button = |label: &str, action: Action| ui::button(context, label, &action);
+    let (is_member, is_running) =
+        (status.kind == NodeKind::Member, status.online || status.pending);
+    let standby = match status.standby {
+        true => button("End standby", Action::NodeUnstandby { node: node() }),
+        false => button("Standby", Action::NodeStandby { node: node() }),
+    };
+    let maintenance = match status.maintenance {
+        true => button("End maintenance", Action::NodeUnmaintenance { node: node() }),
+        false => button("Maintenance", Action::NodeMaintenance { node: node() }),
+    };
+    let fence = button("Fence", Action::NodeFence { node: node(), off: false });
+    let confirm = button("I made sure it is off", Action::NodeConfirmOff { node: node() });
+    let start = html! {
+        @if is_member && !is_running { (button("Start", Action::ClusterStart { nodes: nodes() })) }
+    };
+    let (first, further) = match (status.unclean, is_running) {
+        (true, _) => (html! { (fence) (confirm) }, html! { (start) (standby) (maintenance) }),
+        (false, true) => (html! { (standby) (maintenance) }, fence),
+        (false, false) => (html! { (start) (standby) }, html! { (maintenance) (fence) (confirm) }),
+    };
+    let menu = html! {
+        @if is_member {
+            @if is_running { (button("Stop the cluster on this node", Action::ClusterStop { nodes: nodes() })) }
+            (button("Start at boot", Action::ClusterEnable { nodes: nodes() }))
+            (button("Do not start at boot", Action::ClusterDisable { nodes: nodes() }))
+        }
+        (further)
+        (button("Fence and leave off", Action::NodeFence { node: node(), off: true }))
+        @if is_member { (button("Remove from the cluster", Action::NodeRemove { node: node() })) }
+    };
+    html! { (first) (ui::menu("More", &menu)) }
+}

@@ -1,0 +1,43 @@
+//! The fields for editing a free list of names and values, such as the attributes of a node.
+
+use admin::action::Options;
+use model::secret;
+
+use super::{Field, FieldKind, Group, Input};
+use crate::failure::{Failure, FailureKind, Result};
+
+/// The prefix of the fields that hold values.
+pub(crate) const PREFIX: &str = "value.";
+
+/// Returns the field for an existing value. A value that contains a secret is not shown.
+pub(crate) fn field(name: &str, value: &str) -> Field {
+    let field = Field::text(format!("{PREFIX}{name}"), name);
+    match secret::mask(name, value, false) == value {
+        true => field.value(value),
+        false => Field { kind: FieldKind::Secret, ..field }
+            .placeholder("unchanged")
+            .help("To remove this secret, enter its name below with an empty value."),
+    }
+}
+
+/// Returns the fields for one further name and its value.
+pub(crate) fn addition(legend: &str, (name, value): (&str, &str)) -> Group {
+    let fields = vec![
+        Field::text("new_name", "Name").placeholder(name),
+        Field::text("new_value", "Value").placeholder(value),
+    ];
+    Group::open(legend, fields)
+}
+
+/// Returns the edited values and the added one. Fails if there is none.
+pub(crate) fn changes(input: &Input) -> Result<Options> {
+    let mut changes = input.changes(PREFIX);
+    let value = input.values.text("new_value");
+    if !value.is_empty() || input.values.optional("new_name").is_some() {
+        changes.insert(input.values.required("new_name")?, value.to_owned());
+    }
+    match changes.is_empty() {
+        true => Err(Failure::new(FailureKind::Rejected, "Edit or add a value first.")),
+        false => Ok(changes),
+    }
+}

@@ -1,0 +1,205 @@
+//! The access lists: roles, users and groups, with their forms.
+
+use admin::action::{AclPermission, Action};
+use maud::{Markup, html};
+use pcs::acl::{AclView, SubjectView};
+
+use super::frame::{self, ACCESS};
+use crate::context::Context;
+use crate::failure::{Failure, Result};
+use crate::form::{Field, FieldKind, Form, FormView, Group, Input, Submission, choices, labelled};
+use crate::reply::{Reply, Section};
+use crate::ui::{self, State};
+
+pub(super) const ROLE_FORM: Form = Form { name: "role", view: role_view, submit: submit_role };
+
+pub(super) const ASSIGN_FORM: Form =
+    Form { name: "assign-roles", view: assign_view, submit: submit_assignment };
+
+/// The XPath expression that selects the whole CIB.
+const EVERYTHING: &str = "/cib";
+
+/// The kinds of permission, each with the label of its field.
+const KINDS: [(&str, &str); 3] =
+    [("read", "May read"), ("write", "May change"), ("deny", "May not see")];
+
+pub(super) fn show(context: &mut Context) -> Result<Reply> {
+    let acls = pcs::acl::view(&context.session.configuration()?);
+    // Only enabled access lists can hide the property that enables them.
+    let is_on = acls.enabled || context.session.is_filtered();
+    let properties = [("enable-acl".to_owned(), (!is_on).to_string())].into();
+    let switch = ui::button(
+        context,
+        if is_on { "Switch off" } else { "Switch on" },
+        &Action::ClusterProperties { properties },
+    );
+    let state = html! {
+        p {
+            @if is_on {
+                (State::Well.label("on"))
+                span.secondary { " A user may do only what a role allows. root and hacluster may do everything." }
+            } @else {
+                (State::Stopped.label("off"))
+                span.secondary { " Roles have no effect, so they limit no user who can log in." }
+            }
+        }
+    };
+    let add_role = ui::form_button(context, "Add a role", ROLE_FORM.name, &[]);
+    let assign = html! {
+        @if !acls.roles.is_empty() { (ui::form_button(context, "Add a user or group", ASSIGN_FORM.name, &[])) }
+    };
+    let content = html! {
+        (ui::section("access", "Access lists", &switch, &state))
+        (ui::section("roles", "Roles", &add_role, &roles(context, &acls)))
+        (ui::section("users", "Users and groups", &assign, &subjects(context, &acls)))
+    };
+    Ok(frame::page(context, ACCESS, &content).into())
+}
+
+fn roles(context: &Context, acls: &AclView) -> Markup {
+    if acls.roles.is_empty() {
+        return ui::empty(
+            "There are no roles. Add a role first, and then give it to a user or a group.",
+            &html! {},
+        );
+    }
+    let rows = html! {
+        @for role in &acls.roles {
+            tr {
+                th scope="row" { (role.id) @if let Some(text) = &role.description { div.secondary { (text) } } }
+                td.grow {
+                    @for one in &role.permissions {
+                        @let label = KINDS.iter().find(|(kind, _)| *kind == one.kind).map_or(&*one.kind, |(_, label)| label);
+                        div { (label) " " @if one.target == EVERYTHING { "everything" } @else { code { (one.target) } } }
+                    }
+                    @if role.permissions.is_empty() { span.secondary { "None" } }
+                }
+                td.actions { (ui::button(context, "Delete", &Action::AclRoleDelete { role: role.id.clone() })) }
+            }
+        }
+    };
+    ui::table(&["Role", "Permissions", ""], &rows)
+}
+
+fn kind(is_group: bool) -> &'static str {
+    if is_group { "group" } else { "user" }
+}
+
+fn subjects(context: &Context, acls: &AclView) -> Markup {
+    if acls.users.is_empty() && acls.groups.is_empty() {
+        return html! { p.secondary { "No user or group has a role." } };
+    }
+    let row = |subject: &SubjectView, is_group: bool| {
+        let query = [("name", subject.id.as_str()), ("kind", kind(is_group))];
+        html! {
+            tr {
+                th scope="row" { (subject.id) " " span.tag { (kind(is_group)) } }
+                td.grow { (subject.roles.join(", ")) }
+                td.actions {
+                    (ui::form_button(context, "Edit", ASSIGN_FORM.name, &query))
+                    (ui::button(context, "Remove", &Action::AclRemove { name: subject.id.clone(), is_group }))
+                }
+            }
+        }
+    };
+    let rows = html! { @for one in &acls.users { (row(one, false)) } @for one in &acls.groups { (row(one, true)) } };
+    ui::table(&["Name", "Roles", ""], &rows)
+}
+
+fn role_view(_: &mut Context) -> Result<FormView> {
+    let bases = labelled(&[
+        ("read", "May read everything"),
+        ("write", "May change everything"),
+        ("none", "Only the parts below"),
+    ]);
+    let fields = vec![
+        Field::text("role", "Name").required(),
+        Field::new("base", "The whole cluster", FieldKind::Radio(bases)).value("read"),
+    ];
+    let help = "One on each line: the id of a resource or of another element, or an XPath expression that begins with /.";
+    let mut parts = Vec::from(KINDS.map(|(kind, label)| Field::new(kind, label, FieldKind::Lines)));
+    help.clone_into(&mut parts[0].help);
+    Ok(FormView::new(Section::Cluster, "Add a role", ACCESS, fields)
+        .introduction(
+            "The right to change a resource or an alert is the right to run programs on the nodes.",
+        )
+        .group(Group::open("Single parts", parts)))
+}
+
+fn submit_role(_: &mut Context, input: &Input) -> Result<Submission> {
+    let role = input.values.required("role")?;
+    let mut permissions = Vec::new();
+    for (kind, _) in KINDS {
+        let whole = (input.values.text("base") == kind).then(|| EVERYTHING.to_owned());
+        let scopes = whole.into_iter().chain(input.values.lines(kind));
+        permissions.extend(scopes.map(|scope| AclPermission { access: kind.to_owned(), scope }));
+    }
+    if permissions.is_empty() {
+        return Err(Failure::field("read", "Name at least one part"));
+    }
+    Ok(Submission {
+        actions: vec![Action::AclRoleCreate { role, permissions }],
+        next: ACCESS.to_owned(),
+    })
+}
+
+/// Returns the roles that a user or a group has now.
+fn current_roles(acls: &AclView, name: &str, is_group: bool) -> Vec<String> {
+    let subjects = if is_group { &acls.groups } else { &acls.users };
+    subjects.iter().find(|one| one.id == name).map(|one| one.roles.clone()).unwrap_or_default()
+}
+
+/// Builds the form for a new user or group, or for the one that the query names.
+fn assign_view(context: &mut Context) -> Result<FormView> {
+    let acls = pcs::acl::view(&context.session.configuration()?);
+    let roles = Field::new(
+        "roles",
+        "Roles",
+        FieldKind::Checks(choices(acls.roles.iter().map(|role| &role.id))),
+    );
+    if let Some(name) = context.query.optional("name") {
+        let values = current_roles(&acls, &name, context.query.text("kind") == kind(true));
+        return Ok(FormView::new(
+            Section::Cluster,
+            format!("Roles of {name}"),
+            ACCESS,
+            vec![Field { values, ..roles }],
+        ));
+    }
+    let fields = vec![
+        Field::text("name", "Name")
+            .help("The account must exist on the nodes, in the group haclient.")
+            .required(),
+        Field::new(
+            "kind",
+            "Kind",
+            FieldKind::Radio(labelled(&[("user", "User"), ("group", "Group")])),
+        )
+        .value("user"),
+        roles,
+    ];
+    Ok(FormView::new(Section::Cluster, "Add a user or group", ACCESS, fields))
+}
+
+fn submit_assignment(context: &mut Context, input: &Input) -> Result<Submission> {
+    let is_edit = context.query.optional("name").is_some();
+    let subject = if is_edit { &context.query } else { &input.values };
+    let (name, is_group) = (subject.required("name")?, subject.text("kind") == kind(true));
+    let mut roles = input.values.list("roles");
+    if roles.is_empty() {
+        return Err(Failure::field("roles", "Choose at least one role"));
+    }
+    let current =
+        current_roles(&pcs::acl::view(&context.session.configuration()?), &name, is_group);
+    let mut actions = Vec::new();
+    if is_edit && current.iter().any(|role| !roles.contains(role)) {
+        actions.push(Action::AclRemove { name: name.clone(), is_group });
+    } else {
+        roles.retain(|role| !current.contains(role));
+    }
+    if roles.is_empty() {
+        return Err(Failure::field("roles", format!("{name} already has these roles")));
+    }
+    actions.push(Action::AclAssign { name, is_group, roles });
+    Ok(Submission { actions, next: ACCESS.to_owned() })
+}

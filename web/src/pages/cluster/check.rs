@@ -1,0 +1,81 @@
+//! The findings of `pcs cluster doctor`, and the list of nodes.
+
+use std::time::Duration;
+
+use admin::doctor::{DoctorReport, DoctorRequest};
+use admin::status::ClusterState;
+use maud::{Markup, html};
+use pengine::status::NodeStatus;
+
+use super::frame;
+use crate::context::Context;
+use crate::failure::Result;
+use crate::reply::{Mode, Reply};
+use crate::ui::{self, State, notices, problems};
+
+/// The time for which the page waits for a host. A lost host delays it by this much.
+const HOST_TIMEOUT: Duration = Duration::from_secs(3);
+
+pub(super) fn show(context: &mut Context) -> Result<Reply> {
+    let status = match context.status() {
+        Ok(status) => status,
+        Err(_) if !context.has_cluster() => return Ok(Reply::Redirect("/".to_owned())),
+        Err(failure) => {
+            return Ok(frame::page(context, frame::CHECK, &notices::unreadable(&failure)).into());
+        }
+    };
+    let findings = match context.session.doctor(&DoctorRequest { host_timeout: HOST_TIMEOUT }) {
+        Ok(report) => findings(context, &report),
+        Err(error) => notices::unreadable(&error.into()),
+    };
+    let again = html! {
+        span.secondary { "Checked at " (ui::time(status.state.time)) }
+        a.button href=(frame::CHECK) { "Check again" }
+    };
+    let add = ui::form_button(context, "Add a node", "add-node", &[]);
+    let content = html! {
+        (ui::section("findings", "Will the cluster survive the next failure?", &again, &findings))
+        (ui::section("nodes", "Nodes", &add, &nodes(&status.state)))
+    };
+    Ok(frame::page(context, frame::CHECK, &content).mode(Mode::Static).into())
+}
+
+fn findings(context: &Context, report: &DoctorReport) -> Markup {
+    let worst =
+        report.problems.iter().map(|one| one.severity).max().filter(|_| !report.is_healthy());
+    let state = worst.map_or(State::Well, State::of_severity);
+    html! {
+        p.headline {
+            (state.label(&report.summary()))
+            span.secondary { "The check covers quorum, fencing, hosts, timeouts and the loss of each node." }
+        }
+        (problems::list(context, &report.problems))
+    }
+}
+
+fn nodes(state: &ClusterState) -> Markup {
+    let row = |node: &NodeStatus| {
+        let (node_state, word) = State::of_node(node, state.live.as_ref());
+        let member = state
+            .live
+            .iter()
+            .flat_map(|info| &info.membership.nodes)
+            .find(|one| one.name == node.name);
+        html! {
+            tr {
+                th scope="row" { (ui::node_link(&node.name)) @if node.dc { " " span.tag { "DC" } } }
+                td { (node_state.label(word)) }
+                td { @for link in member.iter().flat_map(|one| &one.links) { code { (link.address) } " " } }
+                td data-label="votes" { (member.map_or(0, |one| one.votes)) }
+                td data-label="resources" { (node.running.len()) }
+            }
+        }
+    };
+    match state.snapshot.status.nodes.as_slice() {
+        [] => ui::empty("You may not see the nodes.", &html! {}),
+        all => ui::table(
+            &["Node", "State", "Addresses", "Votes", "Resources"],
+            &html! { @for node in all { (row(node)) } },
+        ),
+    }
+}

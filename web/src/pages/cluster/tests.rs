@@ -1,0 +1,127 @@
+//! Renders the pages of nodes, fencing and the cluster from a CIB file.
+
+use admin::action::Action;
+use admin::{Host, Source};
+
+use crate::context::{Context, Upload};
+use crate::form::{Form, Input};
+use crate::protocol::{Login, Request, User};
+use crate::reply::Reply;
+use crate::router;
+use crate::values::Values;
+
+const SECRET: &str = "hunter2hunter2";
+
+/// A cluster in which `n3` has no fence device, and `pinned` can run only on `n1`.
+const CIB: &str = include_str!("tests.xml");
+
+fn with_context<T>(target: &str, work: impl FnOnce(&mut Context) -> T) -> T {
+    let directory = tempfile::tempdir().unwrap();
+    let file = directory.path().join("cib.xml");
+    std::fs::write(&file, CIB).unwrap();
+    let request = Request {
+        method: "GET".to_owned(),
+        target: target.to_owned(),
+        host: "n1".to_owned(),
+        content_type: None,
+        if_match: None,
+        user: User { name: "hacluster".to_owned(), may_write: true },
+        login: Some(Login { form_token: "token".to_owned(), seal_key: [7; 32] }),
+        task: None,
+    };
+    let host =
+        Host { paths: model::Paths::under(Some(directory.path().into())), ..Host::new("test") };
+    work(&mut Context::new(request, Vec::new(), Source::File(file), host))
+}
+
+fn get(target: &str) -> String {
+    match with_context(target, router::respond) {
+        Reply::Page(page) => {
+            assert!(page.section.is_some(), "{target}: {}", page.content.0);
+            page.content.into_string()
+        }
+        Reply::Raw { body, .. } => String::from_utf8(body).unwrap(),
+        other => unreachable!("{target}: {other:?}"),
+    }
+}
+
+/// Returns the table row that contains `text`.
+fn row<'a>(page: &'a str, text: &str) -> &'a str {
+    page.split("<tr").skip(1).find(|row| row.contains(text)).unwrap_or(page)
+}
+
+fn submit(form: Form, target: &str, body: &str, file: Option<Vec<u8>>) -> Vec<Action> {
+    with_context(target, |context| {
+        let upload =
+            |bytes| Upload { field: "file".to_owned(), file_name: "a.xml".to_owned(), bytes };
+        context.uploads.extend(file.map(upload));
+        let input = Input { values: Values::parse(body.as_bytes()), initial: Values::default() };
+        (form.submit)(context, &input).unwrap().actions
+    })
+}
+
+#[test]
+fn no_page_form_or_download_contains_a_secret() {
+    let forms = super::FORMS.iter().map(|form| format!("/forms/{}?alert=chat", form.name));
+    let pages = super::ROUTES.iter().map(|route| route.path).chain([
+        "/fencing",
+        "/nodes/n1",
+        "/nodes/n1/loss",
+        "/forms/node-attributes?node=n1",
+        "/forms/node-utilization?node=n1",
+        "/forms/fence-level",
+        "/forms/sbd",
+    ]);
+    for target in pages.map(str::to_owned).chain(forms) {
+        let page = get(&target);
+        assert!(!page.contains(SECRET) && !page.contains("<script>"), "{target}: {page}");
+    }
+    assert!(get("/cluster/alerts").contains("chat.example.org"));
+}
+
+#[test]
+fn the_fencing_page_names_the_node_without_a_device() {
+    let page = get("/fencing");
+    assert!(page.contains("1 node cannot be fenced"), "{page}");
+    assert!(row(&page, "/nodes/n1").contains("/resources/power"), "{page}");
+    assert!(row(&page, "/nodes/n3").contains("cannot be fenced"), "{page}");
+}
+
+#[test]
+fn the_loss_of_a_node_lists_what_moves_and_what_stays_down() {
+    let page = get("/nodes/n1/loss");
+    assert!(page.contains("1 resource would stay down"), "{page}");
+    assert!(row(&page, "/resources/pinned").contains("stays down"), "{page}");
+    assert!(row(&page, "/resources/web").contains(">moves<"), "{page}");
+    let page = get("/nodes/n3/loss");
+    assert!(row(&page, "/resources/db").contains("stays down"), "{page}");
+}
+
+#[test]
+fn the_filter_selects_constraints() {
+    assert!(get("/cluster/constraints?q=PINNED+n3").contains("1 of 2"));
+}
+
+#[test]
+fn an_uploaded_export_is_decoded() {
+    let text = "<cib description=\"é\"/>";
+    let bytes = format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let actions = submit(super::configuration::APPLY_FORM, "/forms/apply", "", Some(bytes));
+    assert_eq!(actions, [Action::ClusterApply { configuration: text.to_owned() }]);
+}
+
+#[test]
+fn a_user_is_recreated_only_to_lose_a_role() {
+    let edit =
+        |body| submit(super::access::ASSIGN_FORM, "/forms/assign-roles?name=anna", body, None);
+    let assign = Action::AclAssign {
+        name: "anna".to_owned(),
+        is_group: false,
+        roles: vec!["writer".to_owned()],
+    };
+    assert_eq!(edit("roles=reader&roles=writer"), std::slice::from_ref(&assign));
+    assert_eq!(
+        edit("roles=writer"),
+        [Action::AclRemove { name: "anna".to_owned(), is_group: false }, assign]
+    );
+}
