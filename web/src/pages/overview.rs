@@ -35,8 +35,8 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
     let content = html! {
         div #problems { (headline(&status, &instances)) (problems::list(context, &status.problems)) }
         @if instances.is_empty() { (first_steps(context)) }
-        (not_running)
         (placement::render(context, &status.state, &instances))
+        (not_running)
         (ui::section("events", "Last events", &html! { a href="/history" { "All events" } }, &events))
     };
     Ok(Page::new(Section::Overview, "Overview", content).into())

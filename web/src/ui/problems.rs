@@ -2,7 +2,7 @@
 
 use admin::action::Action;
 use maud::{Markup, html};
-use status::problem::{Problem, Remedy, Severity};
+use status::problem::{Problem, ProblemKind, Remedy, Severity};
 
 use super::State;
 use crate::context::Context;
@@ -44,8 +44,32 @@ fn item(context: &Context, problem: &Problem) -> Markup {
             }
             div.buttons {
                 @if let Some(remedy) = &problem.remedy { (remedy_button(context, remedy)) }
+                (setup_button(context, problem.kind))
                 @if let Some(address) = details { a href=(address) { "Details" } }
             }
+        }
+    }
+}
+
+/// Renders the button for a problem whose remedy needs input, so that it has no command.
+fn setup_button(context: &Context, kind: ProblemKind) -> Markup {
+    match kind {
+        _ if context.write_denial().is_some() => html! {},
+        ProblemKind::NoFenceDevice
+        | ProblemKind::FencingDisabled
+        | ProblemKind::NodeUnfenceable => {
+            html! { a.button href="/agents?fencing=true" { "Add a fence device…" } }
+        }
+        ProblemKind::NoRedundancy => super::form_button(context, "Add a node", "add-node", &[]),
+        _ => html! {},
+    }
+}
+
+/// Renders a text in which backticks enclose commands.
+fn with_code(text: &str) -> Markup {
+    html! {
+        @for (at, part) in text.split('`').enumerate() {
+            @if at % 2 == 1 { code { (part) } } @else { (part) }
         }
     }
 }
@@ -62,7 +86,7 @@ pub(crate) fn advice(remedy: &Remedy) -> Markup {
         && page_of(remedy).is_none();
     html! {
         p.advice {
-            (remedy.advice)
+            (with_code(&remedy.advice))
             @if needs_shell {
                 @if let Some(node) = &remedy.node { " (on " (node) ")" }
                 ": " code { (remedy.command_line()) }
@@ -89,7 +113,7 @@ fn page_of(remedy: &Remedy) -> Option<(String, String)> {
             (format!("Explain {id}"), url::resource(id))
         }
         ["pcs", "stonith", "config", id] => (format!("Show {id}"), url::resource(id)),
-        ["pcs", "stonith", "list"] => page("Add a fence device…", "/agents?fencing=true"),
+        ["pcs", "stonith", "list"] => page("Show the fence agents", "/agents?fencing=true"),
         ["pcs", "stonith", "config" | "history" | "level", ..] => page("Show fencing", "/fencing"),
         ["pcs", "cluster", "doctor"] => page("Check the cluster", "/cluster"),
         ["pcs", "director", "status", ..] => page("Show the servers", "/balancers"),
