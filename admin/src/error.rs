@@ -4,14 +4,16 @@ use std::io;
 use std::path::PathBuf;
 
 use client::cib_source::SourceError;
-use client::hosts::{reason, start_advice};
+use client::hosts::{ReadKnownHostsError, reason, start_advice};
 use client::live::LiveError;
+use client::peers::PcsdError;
 use model::ExitCode;
 use pcs::text::quoted;
 use pcs::{Failed, Report};
 use status::start_failure::StartFailure;
 
 use crate::ConfigVersion;
+use crate::action::ActionError;
 use crate::director::DirectorError;
 use crate::explain::error::ExplainError;
 use crate::hosts::HostsError;
@@ -99,6 +101,11 @@ pub enum Error {
     NothingToPlan,
     #[error("the plan cannot be simulated: {0}")]
     Simulation(crmd::core::graph::GraphError),
+    /// The cluster or an agent refused a request, or failed to carry it out.
+    #[error("{message}")]
+    Refused { message: String, code: ExitCode },
+    #[error(transparent)]
+    Action(#[from] ActionError),
     #[error(transparent)]
     History(#[from] crate::history::HistoryError),
     #[error(transparent)]
@@ -132,6 +139,17 @@ impl Error {
                 ExitCode::Old
             }
             Self::Timeout => ExitCode::Timeout,
+            Self::Refused { code, .. } | Self::Action(ActionError { code, .. }) => *code,
+            Self::Hosts(HostsError::Read { source, .. })
+                if source.kind() == io::ErrorKind::PermissionDenied =>
+            {
+                ExitCode::InsufficientPriv
+            }
+            Self::Hosts(
+                HostsError::KnownHosts(ReadKnownHostsError::Denied { .. })
+                | HostsError::Local(PcsdError::Forbidden(_))
+                | HostsError::LocalAction { error: PcsdError::Forbidden(_), .. },
+            ) => ExitCode::InsufficientPriv,
             _ => ExitCode::Error,
         }
     }

@@ -51,6 +51,7 @@
 pub mod action;
 mod change;
 pub mod checkpoint;
+pub mod desired;
 pub mod director;
 pub mod doctor;
 mod error;
@@ -70,6 +71,7 @@ pub mod resource;
 mod sbd_mode;
 mod session;
 pub mod status;
+pub mod syntax;
 mod version;
 mod votes;
 mod wait;

@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::path::{Path, PathBuf};
+use std::rc::Rc;
 
 use cib::Element;
 use client::cib_source::{self, Cluster, SourceError};
@@ -33,7 +34,7 @@ pub enum Source {
 pub struct Session {
     source: Source,
     host: Host,
-    observer: Box<dyn Observer>,
+    observer: Rc<dyn Observer>,
     is_forced: bool,
     connection: Option<Live>,
     /// The configuration as last read. It may be stale, which is safe because each change states
@@ -55,7 +56,7 @@ impl Session {
         Self {
             source,
             host,
-            observer: Box::new(|_: Progress| ()),
+            observer: Rc::new(|_: Progress| ()),
             is_forced: false,
             connection: None,
             configuration: None,
@@ -65,7 +66,7 @@ impl Session {
     }
 
     pub fn with_observer(self, observer: impl Observer + 'static) -> Self {
-        Self { observer: Box::new(observer), ..self }
+        Self { observer: Rc::new(observer), ..self }
     }
 
     /// Sets whether changes override the cluster's safety checks, as `--force` does.
@@ -292,6 +293,20 @@ impl Session {
 
     pub(crate) fn observer(&self) -> &dyn Observer {
         &*self.observer
+    }
+
+    pub(crate) fn shared_observer(&self) -> Rc<dyn Observer> {
+        Rc::clone(&self.observer)
+    }
+
+    pub(crate) fn set_observer(&mut self, observer: Rc<dyn Observer>) {
+        self.observer = observer;
+    }
+
+    /// Changes the setting of [`Self::with_force`], also for the open connection.
+    pub(crate) fn set_force(&mut self, is_forced: bool) {
+        self.is_forced = is_forced;
+        self.connection = self.connection.take().map(|open| open.with_force(is_forced));
     }
 
     pub(crate) fn invalidate_cache(&mut self) {

@@ -61,17 +61,11 @@ pub(crate) fn apply(context: &mut Context, words: &[String]) -> Cli {
     if wait.is_some() && context.has("-f") {
         return fail("Cannot use '-f' together with '--wait'");
     }
-    let wanted = context.upgraded(read(&file)?)?;
-    let ((before, after), ()) = context.attempt(|env| desired::apply(env, &wanted))?;
-    let patch = cib::patch::diff_unversioned(&before, &after);
-    if patch.children().next().is_none() {
-        // Report that there is nothing to do. The current and desired CIBs differ at most in
-        // details such as comments.
-        context.push(&before, &before)?;
+    let wanted = read(&file)?;
+    let Some((before, after)) = context.call(|session| session.apply_configuration(wanted))? else {
         context.print("Nothing to do: the configuration is as desired");
         return Ok(());
-    }
-    context.push(&before, &after)?;
+    };
     context.print("Applied:");
     let changes = plan::differences(&before, &after, &client::agent_files::masking(&after));
     context.print_lines(&plan_text::configuration(&changes));
@@ -85,13 +79,5 @@ fn is_json(file: &str) -> bool {
 fn read(file: &str) -> Cli<Element> {
     let path = Path::new(file);
     let text = cib_source::read_text(path).or_else(|error| fail(error.chain()))?;
-    let element = if text.trim_start().starts_with(['{', '[']) {
-        let value: serde_json::Value = serde_json::from_str(&text)
-            .or_else(|error| fail(format!("`{file}` is no valid JSON: {error}")))?;
-        desired::from_json(&value)
-            .or_else(|error| fail(format!("`{file}` is no desired configuration: {error}")))?
-    } else {
-        cib::parse(&text).or_else(|error| fail(format!("`{file}` is no valid XML: {error}")))?
-    };
-    Ok(element)
+    admin::desired::parse(&text).or_else(|error| fail(format!("`{file}` {error}")))
 }

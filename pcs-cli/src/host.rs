@@ -39,7 +39,8 @@ fn parse(words: &[String]) -> Cli<BTreeMap<String, Vec<Destination>>> {
     for word in words {
         match (word.split_once('='), &current) {
             (Some(("addr", address)), Some(name)) => {
-                let destination = destination(address)?;
+                let destination =
+                    admin::syntax::destination(address).or_else(|error| fail(error.to_string()))?;
                 hosts.entry(name.clone()).or_default().push(destination);
             }
             (Some((option, _)), Some(name)) => {
@@ -62,30 +63,6 @@ fn parse(words: &[String]) -> Cli<BTreeMap<String, Vec<Destination>>> {
         }
     }
     Ok(hosts)
-}
-
-/// Parses `ADDRESS`, `ADDRESS:PORT` or `[ADDRESS]:PORT`.
-fn destination(text: &str) -> Cli<Destination> {
-    let wrong = |port: &str| format!("Invalid port number '{port}', use 1..65535");
-    let port = |port: &str| match port.parse::<u16>() {
-        Ok(number) if number > 0 => Ok(number),
-        _ => fail(wrong(port)),
-    };
-    if let Some((address, rest)) = text.strip_prefix('[').and_then(|text| text.split_once(']')) {
-        let port = match rest.strip_prefix(':') {
-            Some(number) => port(number)?,
-            None => DEFAULT_PORT,
-        };
-        return Ok(Destination { addr: address.to_owned(), port });
-    }
-    // Text with more than one colon is an IPv6 address without a port.
-    match text.split_once(':') {
-        Some((address, number)) if !number.contains(':') => {
-            Ok(Destination { addr: address.to_owned(), port: port(number)? })
-        }
-        _ if text.is_empty() => fail("Empty address set for a host, an address cannot be empty"),
-        _ => Ok(Destination { addr: text.to_owned(), port: DEFAULT_PORT }),
-    }
 }
 
 /// Authenticates to hosts with a user name and password, and stores their tokens.

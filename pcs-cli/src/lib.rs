@@ -24,7 +24,6 @@ mod json;
 mod local_auth;
 pub mod manual;
 mod node;
-mod node_address;
 mod output;
 mod pcsd;
 mod property;

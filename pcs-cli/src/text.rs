@@ -1,5 +1,7 @@
 //! Indentation, and quoting for the shell.
 
+pub(crate) use admin::syntax::quote;
+
 /// Indents lines by one level.
 pub(crate) fn indent(lines: Vec<String>) -> Vec<String> {
     lines.into_iter().map(|line| if line.is_empty() { line } else { format!("  {line}") }).collect()
@@ -11,16 +13,6 @@ pub(crate) fn shown(name: &str, value: &str) -> String {
         format!("{name}=\"{value}\"")
     } else {
         format!("{name}={value}")
-    }
-}
-
-/// Quotes a word for the shell, if necessary.
-pub(crate) fn quote(text: &str) -> String {
-    let plain = |c: char| c.is_ascii_alphanumeric() || "@%+=:,./-_".contains(c);
-    if !text.is_empty() && text.chars().all(plain) {
-        text.to_owned()
-    } else {
-        format!("'{}'", text.replace('\'', "'\"'\"'"))
     }
 }
 

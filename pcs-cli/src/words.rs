@@ -55,34 +55,11 @@ pub(crate) fn without_empty(words: &[String]) -> Vec<String> {
     words.iter().filter(|word| !word.is_empty()).cloned().collect()
 }
 
-/// Renamed options, as `(old name, new name)`.
-const RENAMED: [(&str, &str); 1] = [("masters", "promoted-max")];
-
 /// Normalizes the case of `role` and `on-fail` values. Also replaces deprecated role and option
 /// names with the current ones, and prints a warning about them.
 pub(crate) fn modernise(pairs: &mut Pairs) {
-    let named = |pairs: &Pairs, name: &str| pairs.iter().any(|(known, _)| known == name);
-    for (old, today) in RENAMED {
-        if named(pairs, old) && !named(pairs, today) {
-            print_error(&format!(
-                "Deprecation Warning: the option '{old}' is called '{today}' now"
-            ));
-            for (name, _) in pairs.iter_mut().filter(|(name, _)| name == old) {
-                today.clone_into(name);
-            }
-        }
-    }
-    for (_, value) in pairs.iter_mut().filter(|(name, _)| name == "on-fail") {
-        *value = value.to_lowercase();
-    }
-    for (_, value) in pairs.iter_mut().filter(|(name, _)| name == "role") {
-        let (today, is_old) = pcs::constraint::role(value);
-        if is_old {
-            print_error(&format!(
-                "Deprecation Warning: the role '{value}' is called '{today}' now"
-            ));
-        }
-        *value = today;
+    for warning in admin::syntax::modernise(pairs) {
+        print_error(&format!("Deprecation Warning: {warning}"));
     }
 }
 

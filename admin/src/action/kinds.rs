@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// Names with their values. In an update, an empty value removes the name.
@@ -11,7 +12,7 @@ pub type Options = BTreeMap<String, String>;
 ///
 /// A fence device is a resource whose agent begins with `stonith:`. The type has no `Debug` output
 /// of its fields, because they can contain passwords.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "action", deny_unknown_fields)]
 pub enum Action {
     /// Moves all resources off a node.
@@ -91,6 +92,9 @@ pub enum Action {
     #[serde(rename = "cluster.import")]
     ClusterImport {
         files: Vec<ImportFile>,
+        /// The name of the node for each IP address, if the files have only addresses.
+        #[serde(default)]
+        addresses: Options,
         /// The password of `hacluster`, if the import has to set up the cluster.
         password: Option<String>,
     },
@@ -331,7 +335,7 @@ pub enum Action {
 }
 
 /// An operation of a resource.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Operation {
     /// The agent's action, such as `monitor`.
@@ -342,7 +346,7 @@ pub struct Operation {
 }
 
 /// One set of a constraint.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ResourceSet {
     pub resources: Vec<String>,
@@ -352,7 +356,7 @@ pub struct ResourceSet {
 }
 
 /// The text of a file to import.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ImportFile {
     /// The file's name, for messages and for recognising its format. No file is opened.
@@ -363,7 +367,7 @@ pub struct ImportFile {
 }
 
 /// One permission of a role.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AclPermission {
     /// `read`, `write` or `deny`.

@@ -1,18 +1,45 @@
 //! Changes as data, for callers without a command line. A change can be planned, shown as `pcs`
 //! commands, and applied.
+//!
+//! A new action needs a class, a title, a command and an arm in the function that performs its
+//! class. An action with a danger or without a simulation also needs a sentence in `effects`.
 
+mod apply;
+mod classes;
+mod clauses;
+mod command_line;
+mod commands;
+mod culprits;
+mod edit;
+mod effects;
+mod error;
+mod errors;
+mod hosts;
 mod kinds;
+mod lookup;
+mod operate;
+mod plan;
+mod remedies;
+mod secrets;
+mod settle;
+mod titles;
+mod values;
 
+use std::rc::Rc;
+
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use status::problem::Remedy;
 
+pub use error::{ActionError, FieldError};
 pub use kinds::{AclPermission, Action, ImportFile, Operation, Options, ResourceSet};
 
+use self::plan::Planner;
+use self::secrets::{Filter, Secrets};
 use crate::plan::Plan;
 use crate::{Error, Result, Session};
 
 /// A list of actions that are planned and applied together.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Change {
     pub actions: Vec<Action>,
@@ -22,7 +49,7 @@ pub struct Change {
 }
 
 /// The effects that a change would have.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct ChangePlan {
     /// The equivalent commands for a shell, with secrets masked.
     pub commands: Vec<String>,
@@ -32,84 +59,82 @@ pub struct ChangePlan {
     pub effects: Vec<String>,
 }
 
-/// An error that belongs to one value of a request.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FieldError {
-    /// The name of the action's field, or of the option or parameter.
-    pub field: String,
-    /// The wrong value, unless it is missing or secret.
-    pub value: Option<String>,
-    pub message: String,
-}
-
-// TODO: everything below is a placeholder that only lets the web crate compile.
 impl Change {
     /// Returns a heading, such as "Put ser2 in standby".
     pub fn title(&self) -> String {
-        self.actions.iter().map(Action::title).collect::<Vec<_>>().join(", ")
+        titles::of_all(&self.actions)
     }
 
     /// Returns the name that a person should type before a dangerous change is applied.
     pub fn confirmation(&self) -> Option<&str> {
-        None
+        self.actions.iter().find_map(Action::confirmation)
     }
 
     /// Returns `true` if applying the change waits for the cluster or for other hosts.
     pub fn is_long(&self) -> bool {
-        false
-    }
-}
-
-impl Action {
-    /// Returns a short imperative, such as "Enable web".
-    pub fn title(&self) -> String {
-        "Change".to_owned()
-    }
-
-    /// Returns the action that carries out a remedy, if there is one.
-    pub fn of_remedy(_remedy: &Remedy) -> Option<Self> {
-        None
-    }
-
-    /// Returns `true` if the action uses the tokens for other hosts, which only root can read.
-    pub fn needs_superuser(&self) -> bool {
-        false
-    }
-}
-
-impl Error {
-    /// Returns the parts of the error that belong to single values of the request.
-    pub fn field_errors(&self) -> Vec<FieldError> {
-        Vec::new()
-    }
-
-    /// Returns `true` if the same request could succeed with [`Change::force`].
-    pub fn is_forceable(&self) -> bool {
-        false
-    }
-
-    /// Returns the error for a reader without a command line: no `Error:` and no `--force`.
-    pub fn plain_text(&self) -> String {
-        self.to_string()
+        self.actions.iter().any(Action::is_long)
     }
 }
 
 impl Session {
     /// Returns what a change would do. Nothing is changed.
-    pub fn plan_change(&mut self, _change: &Change) -> Result<ChangePlan> {
-        Err(Error::NothingToPlan)
+    ///
+    /// The agents of new and changed resources validate their parameters, and the hosts that the
+    /// change needs are asked for their state.
+    pub fn plan_change(&mut self, change: &Change) -> Result<ChangePlan> {
+        let mut planner = Planner::default();
+        let mut plan = self.plan(|session| {
+            session.within(change, |session, secrets| {
+                planner = Planner::new(change.force, secrets.private.clone());
+                planner.run(session, &change.actions)
+            })
+        })?;
+        plan.nothing_to_do &= planner.effects.is_empty();
+        Ok(ChangePlan { commands: planner.commands, plan, effects: planner.effects })
     }
 
-    /// Applies a change.
-    pub fn apply_change(&mut self, _change: &Change) -> Result {
-        Err(Error::NothingToPlan)
+    /// Applies a change, and stops at its first error.
+    ///
+    /// Consecutive actions that only edit the configuration are committed together, or not at all.
+    /// The version of [`Self::require_version`] is that of the configuration before the change.
+    pub fn apply_change(&mut self, change: &Change) -> Result {
+        self.within(change, |session, _| {
+            session.apply_actions(&change.actions, change.force).map_err(Error::after_sending)
+        })
     }
-}
 
-impl Session {
-    /// Waits until the cluster has acted on an applied change. Returns at once, with a warning, if
+    /// Waits until the cluster has acted on an applied change. Returns early, with a warning, if
     /// the cluster cannot act, and without one if the change has stopped the cluster on this node.
-    pub fn settle(&mut self, _change: &Change) -> Result {
+    ///
+    /// # Errors
+    /// Returns [`Error::Timeout`] if the cluster is still busy after ten minutes.
+    pub fn settle(&mut self, change: &Change) -> Result {
+        if self.is_live() && change.actions.iter().any(Action::can_cause_transition) {
+            self.await_idle()?;
+        }
         Ok(())
+    }
+
+    /// Checks a change, and runs `work` with the change's force. Masks the change's secrets in the
+    /// warnings and in the error.
+    fn within(
+        &mut self,
+        change: &Change,
+        work: impl FnOnce(&mut Self, &Secrets) -> Result,
+    ) -> Result {
+        if change.actions.is_empty() {
+            return Err(ActionError::field("actions", "A change needs at least one action.").into());
+        }
+        apply::check_names(&change.actions)?;
+        self.check_required_version()?;
+        let secrets = Secrets::of(self, &change.actions);
+        let (inner, was_forced) = (self.shared_observer(), self.is_forced());
+        let (scrubber, is_plan) = (secrets.scrubber.clone(), self.is_dry_run());
+        self.set_observer(Rc::new(Filter { inner: Rc::clone(&inner), scrubber, is_plan }));
+        self.set_force(was_forced || change.force);
+        let result = work(self, &secrets);
+        self.set_force(was_forced);
+        self.set_observer(inner);
+        result.map_err(|error| error.scrubbed(&secrets.scrubber))
     }
 }

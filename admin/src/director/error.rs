@@ -20,6 +20,10 @@ pub enum DirectorError {
     Settings { reason: String },
     #[error("{0}; use --force to override")]
     Conflict(AddressConflict),
+    #[error("director '{id}' has no server '{server}', but: {}", known.join(", "))]
+    UnknownServer { id: String, server: String, known: Vec<String> },
+    #[error("director '{id}' would have no server left; 'pcs director delete {id}' deletes it")]
+    LastServer { id: String },
 }
 
 fn alternatives(known: &[String]) -> String {

@@ -4,6 +4,7 @@ pub(crate) mod conflicts;
 mod error;
 mod report;
 mod request;
+mod servers;
 mod survey;
 mod status;
 mod traffic;

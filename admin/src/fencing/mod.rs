@@ -8,6 +8,7 @@ mod coverage;
 mod facts;
 mod forecast;
 mod remedy;
+mod requests;
 
 use cib::Element;
 use status::facts::seen;

@@ -24,7 +24,7 @@ impl Session {
     }
 
     /// Fails if stopping the `leaving` nodes would cost the other nodes their quorum.
-    pub(super) fn require_quorum_without(&self, leaving: &[String]) -> Result<(), HostsError> {
+    pub(crate) fn require_quorum_without(&self, leaving: &[String]) -> Result<(), HostsError> {
         let Ok(conf) = self.host().corosync_conf() else { return Ok(()) };
         let mut peers = peers(&self.host().known_hosts()?, &node_names(&conf)).unwrap_or_default();
         // Any node can report the quorum state, but prefer those that stay.

@@ -71,7 +71,7 @@ impl Session {
 
     /// Runs a validation from the `pcs` crate that needs no CIB. Warnings are passed to the
     /// session's progress observer.
-    pub(super) fn validate<T>(
+    pub(crate) fn validate<T>(
         &self,
         run: impl FnOnce(&mut Vec<Report>) -> Outcome<T>,
     ) -> Result<T> {

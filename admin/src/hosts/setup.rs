@@ -4,12 +4,13 @@ use std::collections::BTreeSet;
 use std::net::ToSocketAddrs as _;
 use std::time::Duration;
 
-use corosync_conf::Document;
+use corosync_conf::{Conf, Document};
+use pcs::cluster::config;
 use pcs::cluster::known_hosts::{DEFAULT_PORT, KnownHosts};
-use pcs::cluster::protocol::FileKind;
+use pcs::cluster::protocol::{FileKind, Request};
 use pcs::cluster::setup::{NewNode, Setup, corosync_conf};
 
-use super::{HostAction, HostProgress, HostsError, new_key, new_uuid, peers};
+use super::{Fields, HostAction, HostProgress, HostsError, new_key, new_uuid, node_names, peers};
 use crate::plan::{FileChanges, HostStep};
 use crate::{Result, Session};
 
@@ -82,7 +83,28 @@ impl Session {
         Ok(conf)
     }
 
-    fn new_conf(&self, request: &SetupRequest, known: &KnownHosts) -> Result<Document> {
+    /// Returns `true` if this host and all `nodes` have the corosync.conf of a cluster with this
+    /// name and exactly these nodes, so that a repeated setup has nothing to write.
+    pub(crate) fn has_cluster(&self, name: &str, nodes: &[String]) -> bool {
+        let is_same = |conf: &Conf| {
+            config::view(&conf.document).cluster_name == name
+                && BTreeSet::from_iter(&node_names(conf)) == BTreeSet::from_iter(nodes)
+        };
+        let host = self.host();
+        if !self.is_live() || !host.corosync_conf().is_ok_and(|conf| is_same(&conf)) {
+            return false;
+        }
+        let responses = host.cluster_peers().and_then(|peers| {
+            host.request_all(&peers, Request::GetCorosyncConf, &Fields::new(), host.timeout())
+        });
+        let has_same = |text: String| {
+            corosync_conf::load(text.as_bytes(), "corosync.conf").is_ok_and(|conf| is_same(&conf))
+        };
+        responses.is_ok_and(|all| all.into_values().all(|response| response.is_ok_and(has_same)))
+    }
+
+    /// Validates the request, and returns the corosync.conf of the new cluster.
+    pub(crate) fn new_conf(&self, request: &SetupRequest, known: &KnownHosts) -> Result<Document> {
         let mut setup = request.setup.clone();
         setup.nodes.iter_mut().for_each(|node| self.complete_address(node, known));
         if setup.uuid.is_none() && !request.without_uuid {

@@ -39,7 +39,7 @@ use cib::Element;
 use import::{Facts, Plan};
 
 pub use error::{AgentFinding, ImportError, StepError};
-pub use import::remarks_text;
+pub use import::{Remark, RemarkKind, decode, remarks_text};
 pub use input::ImportInput;
 pub use outcome::{Applied, ImportOutcome, Refusal};
 pub use progress::ImportProgress;
@@ -124,6 +124,17 @@ impl Session {
         trial.warnings.into_iter().for_each(|warning| self.warn(warning));
         self.commit(&before, &trial.document)?;
         Ok(ImportOutcome { plan, refusals, applied: Some(applied) })
+    }
+
+    /// Makes the checks of an import that would create the cluster, and returns its steps.
+    pub(crate) fn check_import_of_new_cluster(&mut self, request: &ImportRequest) -> Result<Plan> {
+        let outer = self.replace_dry_run(None);
+        let outcome = self.import(&ImportRequest { apply: false, ..request.clone() });
+        self.replace_dry_run(outer);
+        let ImportOutcome { plan, refusals, .. } = outcome?;
+        check_refusals(&selection::new_cluster(&plan), &plan, &refusals, request.force)?;
+        self.host_steps(&plan, request.password.is_some())?;
+        Ok(plan)
     }
 
     /// Returns what the importer needs to know besides the files: the facts given with the input,

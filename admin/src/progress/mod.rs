@@ -90,6 +90,8 @@ pub enum Progress {
     /// A warning or a remark about a valid request.
     Report(Report),
     Configuration(ConfigWarning),
+    /// A step, result or warning of an [`Action`](crate::action::Action), without secrets.
+    Action(String),
     Import(ImportProgress),
     /// A progress message or warning of an operation on hosts.
     Hosts(HostProgress),
@@ -134,6 +136,7 @@ impl fmt::Display for Progress {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Report(report) => f.write_str(&report.text()),
+            Self::Action(text) => f.write_str(text),
             Self::Hosts(progress) => progress.fmt(f),
             Self::Configuration(warning) => write!(f, "Warning: {warning}"),
             Self::Import(progress) => progress.fmt(f),

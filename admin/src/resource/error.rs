@@ -43,6 +43,11 @@ pub enum ResourceError {
     )]
     StillActive { ids: Vec<String> },
 
+    #[error("Resource '{id}' does not exist")]
+    CleanupUnknown { id: String, similar: Option<String> },
+    #[error("there is no fence device '{id}'")]
+    UnknownDevice { id: String },
+
     #[error("Error performing operation: Resource '{id}' does not exist")]
     RestartUnknown { id: String, similar: Option<String> },
     #[error(
@@ -71,9 +76,9 @@ impl ResourceError {
     /// Returns existing ids that resemble the unknown ones in the request.
     pub fn similar_ids(&self) -> &[String] {
         match self {
-            Self::MoveUnknown { similar, .. } | Self::RestartUnknown { similar, .. } => {
-                similar.as_slice()
-            }
+            Self::MoveUnknown { similar, .. }
+            | Self::CleanupUnknown { similar, .. }
+            | Self::RestartUnknown { similar, .. } => similar.as_slice(),
             Self::DeleteUnknown { similar, .. } => similar,
             _ => &[],
         }

@@ -1,5 +1,6 @@
 //! Operations on resources that consist of several changes and waits.
 
+mod cleanup;
 mod delete;
 mod error;
 mod kind;
@@ -8,9 +9,11 @@ mod moves;
 mod relocate;
 mod restart;
 
-use pcs::resource::create;
+use pcs::nvset::Pairs;
+use pcs::resource::{create, update};
 use status::facts;
 
+pub use cleanup::CleanupRequest;
 pub use delete::DeleteRequest;
 pub use error::ResourceError;
 pub use kind::Kind;
@@ -18,12 +21,35 @@ pub use location::Location;
 pub use moves::{MoveOutcome, MoveRequest};
 pub use restart::{RestartRequest, RestartScope, RestartTimeout};
 
-use crate::{Result, Session};
+use crate::progress::ConfigWarning;
+use crate::{Progress, Result, Session};
 
 impl Session {
     /// Adds a resource to the configuration. Does not wait for its start.
     pub fn create_resource(&mut self, request: &create::Request) -> Result {
         self.change(|env| create::create(env, request))
+    }
+
+    /// Changes the parameters, meta attributes or operations of a resource.
+    pub fn update_resource(&mut self, request: &update::Request) -> Result {
+        self.check_director_update(&request.id, &request.parameters, request.force)?;
+        self.change(|env| update::update(env, request))?;
+        self.warn_of_node_address(&request.id, &request.parameters)
+    }
+
+    /// Warns if `parameters` give an IP address resource the address of a node.
+    pub fn warn_of_node_address(&mut self, id: &str, parameters: &Pairs) -> Result {
+        // Return early without an `ip` parameter, so that most resources avoid a second read of the
+        // configuration.
+        if pcs::nvset::get(parameters, "ip").is_none() {
+            return Ok(());
+        }
+        let cib = self.configuration()?;
+        if let Some(warning) = ConfigWarning::node_address(&self.host().paths, &cib, id, parameters)
+        {
+            self.warn(Progress::Configuration(warning));
+        }
+        Ok(())
     }
 
     /// Returns the nodes on which a resource is active, or `None` if `id` is not a resource.

@@ -4,7 +4,6 @@ pub(crate) mod cib;
 pub(crate) mod config;
 mod doctor;
 pub(crate) mod nodes;
-pub(crate) mod plan;
 pub(crate) mod remote;
 pub(crate) mod report;
 pub(crate) mod setup;

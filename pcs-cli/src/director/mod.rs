@@ -4,14 +4,12 @@ mod servers;
 mod status;
 
 use admin::director::DirectorRequest;
-use director::core::{NAMES, Settings, split};
-use director::service::DirectorError;
+use director::core::{NAMES, split};
 use pcs::director::{self as library, Director};
 
 use crate::context::{Cli, Context, Failure, fail};
 use crate::json;
 use crate::text::{quote, word};
-use crate::words::Pairs;
 
 /// The subcommands of `pcs director`.
 const COMMANDS: [&str; 8] =
@@ -31,11 +29,8 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
         "delete" | "remove" => {
             context.supports(&["-f", "--force"])?;
             let [id] = rest else { return Err(usage("delete")) };
-            let cib = context.configuration()?;
-            let parts = library::parts(&cib, &find(&cib, id)?);
             let force = context.force();
-            context.stop_before_delete(&parts)?;
-            context.change(|env| library::remove(env, &parts, force))
+            context.call(|session| session.delete_director(id, force))
         }
         _ => unknown_command("director", command, &COMMANDS),
     }
@@ -75,12 +70,6 @@ fn create(context: &mut Context, words: &[String]) -> Cli {
     context.wait_until_done(wait)
 }
 
-fn read(checked: Result<Settings, DirectorError>) -> Cli<Settings> {
-    checked.or_else(|refusal| match refusal {
-        DirectorError::Parameters(why) | DirectorError::Failure(why) => fail(why),
-    })
-}
-
 fn config(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["-f", "--output-format"])?;
     let format = context.output_format(&["cmd", "json", "text"])?;
@@ -116,28 +105,4 @@ fn select_directors(context: &mut Context, words: &[String]) -> Cli<Vec<Director
         [] => Ok(library::directors(&cib)),
         words => words.iter().map(|id| find(&cib, id)).collect(),
     }
-}
-
-/// Checks for address conflicts if the resource is a load balancer (director) and the update
-/// changes its addresses.
-pub(crate) fn check_update(context: &mut Context, id: &str, parameters: &Pairs) -> Cli {
-    let is_address =
-        |(name, _): &(String, String)| ["virtual", "server", "protocol"].contains(&name.as_str());
-    if !parameters.iter().any(is_address) {
-        return Ok(());
-    }
-    let cib = context.configuration()?;
-    let mut all = library::directors(&cib).into_iter();
-    let Some(mut director) = all.find(|director| director.id == id) else { return Ok(()) };
-    director.parameters.extend(parameters.iter().cloned());
-    // Skip the check if the parameters are invalid. The agent's own validation reports that.
-    match Settings::parse(&director.parameters) {
-        Ok(settings) => check_conflicts(context, id, &settings),
-        Err(_) => Ok(()),
-    }
-}
-
-fn check_conflicts(context: &mut Context, id: &str, settings: &Settings) -> Cli {
-    let force = context.force();
-    context.call(|session| session.check_director(id, settings, force))
 }

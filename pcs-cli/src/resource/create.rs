@@ -5,7 +5,6 @@ use pcs::resource::create::{self, Request, Target};
 use pcs::resource::group::InsertPosition;
 
 use crate::context::{Cli, Context, Failure, fail};
-use crate::node_address;
 use crate::words::{self, Sections};
 
 /// The command-line options that both `resource create` and `stonith create` accept.
@@ -30,7 +29,7 @@ pub(crate) fn resource(context: &mut Context, words: &[String]) -> Cli {
     parse(context, rest, future, &mut request)?;
     let wait = wait(context, &request, false)?;
     context.change(|env| create::create(env, &request))?;
-    node_address::warn_if_node_address(context, id, &request.parameters)?;
+    context.call(|session| session.warn_of_node_address(id, &request.parameters))?;
     if context.is_live()
         && let Some(warning) = ConfigWarning::no_systemd(id, agent)
     {

@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use model::ExitCode;
+use admin::resource::CleanupRequest;
 use status::failures::{self, FailCount};
-use wire::tools::action::{Kind, Target};
 
 use crate::context::{Cli, Context, Failure, fail, print_error};
 use crate::words;
@@ -154,32 +153,16 @@ pub(crate) fn cleanup(context: &mut Context, words: &[String], refresh: bool) ->
     context.supports(&["--strict", "--full", "--node", "--plan"])?;
     let words = parse(context, words)?;
     let interval = interval_ms(&words)?;
-    if let Some(id) = &words.resource {
-        let cib = context.configuration()?;
-        let exists = pcs::resource::find(&cib, id).is_some();
-        if !exists && (context.is_plan() || !context.call(|session| session.has_history(id))?) {
-            context.hint_text(&pcs::resource::near(&cib, id).into_iter().collect::<Vec<_>>());
-            return fail(format!("Resource '{id}' does not exist"));
-        }
-    }
-    if context.is_plan() {
-        let (resource, node) = (words.resource.as_deref(), words.node.as_deref());
-        return crate::cluster::plan::forget(context, resource, node, refresh);
-    }
-    let target = Target {
-        resource: words.resource.clone().unwrap_or_default(),
-        node: words.node.clone().unwrap_or_default(),
-        operation: words.operation.clone().unwrap_or_default(),
+    let request = CleanupRequest {
+        resource: words.resource.clone(),
+        node: words.node.clone(),
+        operation: words.operation,
         interval_ms: interval,
+        refresh,
     };
-    let kind = if refresh { Kind::Refresh(target) } else { Kind::Cleanup(target) };
-    let outcome = match context.live()?.act(kind) {
-        Ok(outcome) => outcome,
-        Err(error) => return fail(error.to_string()),
-    };
-    if ExitCode::from_code(outcome.code) != ExitCode::Ok {
-        let what = if refresh { "refresh" } else { "clean up" };
-        return fail(format!("Unable to {what} resource: {}", outcome.message));
+    context.call(|session| session.clean_up(&request))?;
+    if context.is_plan() {
+        return Ok(());
     }
     let what = words.resource.map_or_else(|| "all resources".to_owned(), |id| id.clone());
     let node = words.node.map_or_else(|| "all nodes".to_owned(), |node| node.clone());

@@ -19,6 +19,7 @@ use std::collections::BTreeMap;
 
 use admin::resource::{DeleteRequest, Kind};
 use cib::Element;
+use pcs::agent_view::{self, AgentSummary};
 use pcs::resource::config::Resources;
 use pcs::resource::group::{self, InsertPosition};
 use pcs::resource::{self, enable, update};
@@ -26,7 +27,6 @@ use pcs::resource::{self, enable, update};
 use crate::agent_text;
 use crate::context::{Cli, Context, Failure, fail};
 use crate::json;
-use crate::node_address;
 use crate::words;
 use kind::require_kind;
 
@@ -106,34 +106,10 @@ fn list(context: &mut Context, words: &[String]) -> Cli {
     };
     let with_description = !context.has("--nodesc");
     let found = context.without_cib(|env| {
-        let mut names = Vec::new();
-        for standard in env.agents.standards() {
-            if standard == "stonith" {
-                continue;
-            }
-            let places: Vec<String> = if standard == "ocf" {
-                env.agents.providers().iter().map(|provider| format!("ocf:{provider}")).collect()
-            } else {
-                vec![standard]
-            };
-            for place in places {
-                let kinds = env.agents.agents(&place);
-                names.extend(kinds.into_iter().map(|kind| format!("{place}:{kind}")));
-            }
-        }
-        Ok(agent_summaries(env, names, filter.as_deref(), with_description))
+        let names = agent_view::resource_agent_names(env.agents);
+        Ok(agent_view::summaries(env.agents, names, filter.as_deref(), with_description))
     })?;
     print_agents(context, &found, filter.is_some(), "resource")
-}
-
-/// An available agent and its description.
-#[derive(Clone, Debug, serde::Serialize)]
-pub(crate) struct AgentSummary {
-    /// The agent name in the form that commands accept.
-    pub(crate) name: String,
-    /// The one-line description, or `None` if the agent has none or `--nodesc` is given.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) description: Option<String>,
 }
 
 /// Prints a list of agents. Fails if the list is empty.
@@ -159,32 +135,6 @@ pub(crate) fn print_agents(
     Ok(())
 }
 
-/// Returns the agents in `names` that match `filter`, optionally with their descriptions.
-pub(crate) fn agent_summaries(
-    env: &pcs::Environment<'_>,
-    names: Vec<String>,
-    filter: Option<&str>,
-    with_description: bool,
-) -> Vec<AgentSummary> {
-    let mut found = Vec::new();
-    for full in names {
-        let Some(name) = pcs::agent::AgentName::parse(&full) else { continue };
-        if filter.is_some_and(|filter| !full.to_lowercase().contains(filter)) {
-            continue;
-        }
-        let shown = if name.is_stonith() { name.kind.clone() } else { full };
-        // An agent without metadata is unusable, so it is not listed.
-        let description = if with_description {
-            let Ok(metadata) = env.agents.metadata(&name) else { continue };
-            metadata.shortdesc.map(|text| text.replace('\n', " "))
-        } else {
-            None
-        };
-        found.push(AgentSummary { name: shown, description });
-    }
-    found
-}
-
 /// Runs `describe` for a resource agent or a fence agent.
 pub(crate) fn describe(context: &mut Context, words: &[String], stonith: bool) -> Cli {
     context.supports(&["--full", "--output-format"])?;
@@ -208,7 +158,7 @@ pub(crate) fn describe(context: &mut Context, words: &[String], stonith: bool) -
         env.checked()?;
         let Some(metadata) = found else { return Ok(Vec::new()) };
         Ok(if json {
-            vec![crate::json::pretty(&agent_text::agent_json(&agent, &metadata))]
+            vec![crate::json::pretty(&pcs::agent_view::AgentView::new(&agent, &metadata))]
         } else {
             let (operations, changed) = pcs::operations::defaults(&metadata, agent.is_stonith());
             for (from, to) in changed {
@@ -519,9 +469,7 @@ pub(crate) fn update_resource(context: &mut Context, words: &[String], stonith: 
         agent_validation: context.has("--agent-validation"),
         force: context.force(),
     };
-    crate::director::check_update(context, id, &request.parameters)?;
-    context.change(|env| update::update(env, &request))?;
-    node_address::warn_if_node_address(context, id, &request.parameters)?;
+    context.call(|session| session.update_resource(&request))?;
     context.wait_and_locate(wait, id)
 }
 

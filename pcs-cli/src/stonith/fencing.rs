@@ -2,26 +2,20 @@
 
 use std::io::IsTerminal as _;
 
-use model::ExitCode;
-use wire::tools::action::{ConfirmOff, Fence, ForgetFencings, Kind};
+use admin::plan::FenceAction;
 
 use crate::context::{Cli, Context, Failure, fail};
 use crate::hosts;
 
 /// Runs `pcs stonith fence`.
 pub(super) fn fence(context: &mut Context, words: &[String]) -> Cli {
-    context.supports(&["--off"])?;
+    context.supports(if context.is_plan() { &["--off", "--plan", "-f"] } else { &["--off"] })?;
     let [node] = words else { return Err(Failure::Usage { area: "stonith", command: "fence" }) };
-    let action = if context.has("--off") { "off" } else { "reboot" };
-    let request = Fence {
-        target: node.clone(),
-        action: action.to_owned(),
-        timeout_ms: 0,
-        delay_ms: Some(0),
-        tolerance_ms: 0,
-    };
-    act(context, Kind::Fence(request), &format!("unable to fence '{node}'"))?;
-    hosts::progress(&format!("Node: {node} fenced"));
+    let action = if context.has("--off") { FenceAction::Off } else { FenceAction::Reboot };
+    context.call(|session| session.fence(node, action))?;
+    if !context.is_plan() {
+        hosts::progress(&format!("Node: {node} fenced"));
+    }
     Ok(())
 }
 
@@ -44,8 +38,7 @@ pub(super) fn confirm(context: &mut Context, words: &[String]) -> Cli {
             return Ok(());
         }
     }
-    let confirmed = Kind::ConfirmOff(ConfirmOff { target: node.clone() });
-    act(context, confirmed, &format!("unable to confirm fencing of node '{node}'"))?;
+    context.call(|session| session.confirm_off(node))?;
     hosts::progress(&format!("Node: {node} confirmed fenced"));
     Ok(())
 }
@@ -62,9 +55,7 @@ pub(super) fn history(context: &mut Context, words: &[String]) -> Cli {
         _ => return Err(Failure::Usage { area: "stonith", command: "history " }),
     };
     if is_cleanup {
-        let target = node.unwrap_or_default().to_owned();
-        let forget = Kind::ForgetFencings(ForgetFencings { target });
-        act(context, forget, "unable to cleanup fencing history")?;
+        context.call(|session| session.forget_fencings(node))?;
         context.print(&format!("cleaning up fencing-history for node {}", node.unwrap_or("*")));
         return Ok(());
     }
@@ -79,12 +70,4 @@ pub(super) fn history(context: &mut Context, words: &[String]) -> Cli {
     }
     context.print_lines(&admin::fencing::history_lines(&all));
     Ok(())
-}
-
-fn act(context: &mut Context, kind: Kind, failure: &str) -> Cli {
-    let outcome = context.live()?.act(kind).or_else(|error| fail(format!("{failure}: {error}")))?;
-    match ExitCode::from_code(outcome.code) {
-        ExitCode::Ok => Ok(()),
-        _ => fail(format!("{failure}: {}", outcome.message)),
-    }
 }

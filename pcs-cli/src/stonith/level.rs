@@ -31,22 +31,8 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     }
 }
 
-/// Parses the target of a fencing level: `node1`, `%node1`, `node%node1`, `regexp%db.*` or
-/// `attrib%rack=r1`.
 fn target(text: &str) -> Cli<Target> {
-    match text.split_once('%') {
-        None => Ok(Target::Node(text.to_owned())),
-        Some(("node" | "", name)) => Ok(Target::Node(name.to_owned())),
-        Some(("regexp", pattern)) => Ok(Target::Pattern(pattern.to_owned())),
-        Some(("attrib", attribute)) => match attribute.split_once('=') {
-            Some(("", _)) => fail(format!("missing key in '{attribute}' option")),
-            Some((name, value)) => Ok(Target::Attribute(name.to_owned(), value.to_owned())),
-            None => fail(format!("missing value of '{attribute}' option")),
-        },
-        Some((kind, _)) => {
-            fail(format!("'{kind}' is not an allowed type for '{text}', use attrib, node, regexp"))
-        }
-    }
+    admin::syntax::level_target(text).or_else(|error| fail(error.to_string()))
 }
 
 fn add(context: &mut Context, words: &[String]) -> Cli {

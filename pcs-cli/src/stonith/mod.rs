@@ -40,10 +40,6 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
             }
         }
         "description" => resource::description(context, rest, AREA),
-        "fence" if context.is_plan() => {
-            context.supports(&["--off", "--plan", "-f"])?;
-            crate::cluster::plan::fence(context, rest)
-        }
         "sbd" if !rest.first().is_some_and(|word| SBD_COMMANDS.contains(&word.as_str())) => {
             Err(Failure::Usage {
                 area: AREA,
@@ -72,15 +68,10 @@ fn list(context: &mut Context, words: &[String]) -> Cli {
     };
     let with_description = !context.has("--nodesc");
     let found = context.without_cib(|env| {
-        let names = env
-            .agents
-            .agents("stonith")
-            .into_iter()
-            .map(|kind| format!("stonith:{kind}"))
-            .collect();
-        Ok(resource::agent_summaries(env, names, None, with_description))
+        let names = pcs::agent_view::fence_agent_names(env.agents);
+        Ok(pcs::agent_view::summaries(env.agents, names, None, with_description))
     })?;
-    let found: Vec<resource::AgentSummary> = found
+    let found: Vec<_> = found
         .into_iter()
         .filter(|agent| {
             let name = agent.name.to_lowercase();

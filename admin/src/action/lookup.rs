@@ -1,0 +1,39 @@
+//! The facts of the configuration that decide which commands carry out an action.
+
+use cib::Element;
+use pcs::resource;
+
+use super::kinds::Operation;
+
+/// The prefix of the agent of a fence device.
+pub(super) const FENCE_STANDARD: &str = "stonith:";
+
+pub(super) fn is_fence_device(cib: &Element, id: &str) -> bool {
+    resource::find(cib, id).is_some_and(resource::is_stonith)
+}
+
+/// Returns `true` if the access lists have an entry for this user or group.
+pub(super) fn has_acl_entry(cib: &Element, name: &str, is_group: bool) -> bool {
+    let view = pcs::acl::view(cib);
+    if is_group { view.groups } else { view.users }.iter().any(|entry| entry.id == name)
+}
+
+/// Returns the option `id` of `operation` if `pcs resource update` would replace another operation
+/// than that. The command always replaces the first operation with the same name and role.
+pub(super) fn shadowed_operation<'a>(
+    cib: &Element,
+    resource: &str,
+    operation: &'a Operation,
+) -> Option<&'a str> {
+    let id = operation.options.get("id")?.as_str();
+    let all = || {
+        let list = resource::find(cib, resource).and_then(|found| found.child("operations"));
+        list.into_iter().flat_map(|list| list.children_named("op"))
+    };
+    let role = |text: Option<&str>| text.map(|text| pcs::constraint::role(text).0);
+    let wanted = role(operation.options.get("role").map(String::as_str));
+    let first = all()
+        .find(|one| one.get("name") == Some(&operation.name) && role(one.get("role")) == wanted);
+    let is_first = first.and_then(Element::id) == Some(id);
+    (!is_first && all().any(|one| one.id() == Some(id))).then_some(id)
+}

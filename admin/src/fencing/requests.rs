@@ -1,0 +1,82 @@
+//! An operator's requests to the fencer, and the test of a fence device.
+
+use exec::secrets::Secrets;
+use model::ExitCode;
+use pengine::FenceDevice;
+use wire::tools::action::{ConfirmOff, Fence, ForgetFencings, Kind};
+
+use crate::plan::{FenceAction, simulate_lost};
+use crate::resource::ResourceError;
+use crate::{Error, Result, Session};
+
+impl Session {
+    /// Fences a node without a delay, and waits for the result.
+    pub fn fence(&mut self, node: &str, action: FenceAction) -> Result {
+        if self.is_dry_run() {
+            return self.simulate_fencing(node, action);
+        }
+        let request = Fence {
+            target: node.to_owned(),
+            action: if action == FenceAction::Off { "off" } else { "reboot" }.to_owned(),
+            timeout_ms: 0,
+            delay_ms: Some(0),
+            tolerance_ms: 0,
+        };
+        self.ask_fencer(Kind::Fence(request), &format!("unable to fence '{node}'"))
+    }
+
+    /// Declares that a node is off, so that the cluster recovers its resources without fencing it.
+    pub fn confirm_off(&mut self, node: &str) -> Result {
+        if self.is_dry_run() {
+            let mut after = self.cib()?;
+            simulate_lost(&mut after, &[node.to_owned()], |_| true)?;
+            return self.simulate_event(|cib| *cib = after);
+        }
+        let request = Kind::ConfirmOff(ConfirmOff { target: node.to_owned() });
+        self.ask_fencer(request, &format!("unable to confirm fencing of node '{node}'"))
+    }
+
+    /// Clears the completed fencings of one node, or of all nodes, from the history.
+    pub fn forget_fencings(&mut self, node: Option<&str>) -> Result {
+        let request = ForgetFencings { target: node.unwrap_or_default().to_owned() };
+        self.ask_fencer(Kind::ForgetFencings(request), "unable to cleanup fencing history")
+    }
+
+    /// Runs the `monitor` action of a fence device on this host. A dry run only looks the device up.
+    pub fn test_fence_device(&mut self, id: &str) -> Result {
+        let device = self.fence_device(id)?;
+        if self.is_dry_run() {
+            return Ok(());
+        }
+        let secrets = Secrets::below(self.host().paths.secrets_dir());
+        match crate::hosts::run(stonithd::agent::monitor(&device, &secrets))? {
+            Ok(_) => Ok(()),
+            Err(error) => Err(Error::Refused {
+                message: format!("the test of the fence device {id} failed: {error}"),
+                code: ExitCode::Error,
+            }),
+        }
+    }
+
+    /// Returns a fence device with its rules evaluated for this node.
+    fn fence_device(&mut self, id: &str) -> Result<FenceDevice> {
+        let cib = crate::plan::upgrade(self.cib()?)?;
+        let node = if self.is_live() { self.local_node()? } else { String::new() };
+        let devices = pengine::fence_devices(&cib, status::clock::scheduler().0);
+        match devices.iter().find(|device| device.id == id) {
+            Some(device) => Ok(device.on(&node).into_owned()),
+            None => Err(ResourceError::UnknownDevice { id: id.to_owned() }.into()),
+        }
+    }
+
+    fn ask_fencer(&mut self, request: Kind, failure: &str) -> Result {
+        let (code, reason) = match self.cluster()?.act(request) {
+            Ok(outcome) => (ExitCode::from_code(outcome.code), outcome.message),
+            Err(error) => (error.code(), error.to_string()),
+        };
+        if code == ExitCode::Ok {
+            return Ok(());
+        }
+        Err(Error::Refused { message: format!("{failure}: {reason}"), code })
+    }
+}

@@ -1,0 +1,57 @@
+//! Forgets the failures or the whole operation history of resources.
+
+use model::ExitCode;
+use wire::tools::action::{Kind, Target};
+
+use super::ResourceError;
+use crate::{Error, Result, Session};
+
+/// A request to forget operations. A field that is `None` selects everything.
+#[derive(Clone, Debug, Default)]
+pub struct CleanupRequest {
+    pub resource: Option<String>,
+    pub node: Option<String>,
+    pub operation: Option<String>,
+    pub interval_ms: Option<u64>,
+    /// `true` to forget successful operations too, so that the resource is probed again.
+    pub refresh: bool,
+}
+
+impl Session {
+    /// Forgets failures, as `pcs resource cleanup` does, or histories, as `refresh` does.
+    pub fn clean_up(&mut self, request: &CleanupRequest) -> Result {
+        let (resource, node) = (request.resource.as_deref(), request.node.as_deref());
+        if let Some(id) = resource {
+            let cib = self.configuration()?;
+            let exists = pcs::resource::find(&cib, id).is_some();
+            // A resource that has been deleted can still have failures.
+            if !(exists || (self.is_live() && self.has_history(id)?)) {
+                let similar = pcs::resource::near(&cib, id);
+                return Err(ResourceError::CleanupUnknown { id: id.to_owned(), similar }.into());
+            }
+        }
+        if self.is_dry_run() {
+            return self
+                .simulate_event(|cib| pcs::history::forget(cib, resource, node, !request.refresh));
+        }
+        let target = Target {
+            resource: resource.unwrap_or_default().to_owned(),
+            node: node.unwrap_or_default().to_owned(),
+            operation: request.operation.clone().unwrap_or_default(),
+            interval_ms: request.interval_ms,
+        };
+        let (kind, verb) = if request.refresh {
+            (Kind::Refresh(target), "refresh")
+        } else {
+            (Kind::Cleanup(target), "clean up")
+        };
+        let outcome = self.cluster()?.act(kind)?;
+        match ExitCode::from_code(outcome.code) {
+            ExitCode::Ok => Ok(()),
+            code => {
+                let message = format!("Unable to {verb} resource: {}", outcome.message);
+                Err(Error::Refused { message, code })
+            }
+        }
+    }
+}
