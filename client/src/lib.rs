@@ -1,6 +1,7 @@
 //! Shared code for command-line tools: access to the CIB, other hosts, agents and the terminal.
 
 pub mod agent_files;
+pub mod agent_summary;
 pub mod agents;
 pub mod cib_source;
 pub mod hosts;

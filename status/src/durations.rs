@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use model::Interval;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::clock;
@@ -12,8 +13,13 @@ use crate::events::Event;
 /// The percentage of its timeout above which an operation is reported as close to timing out.
 const CLOSE_PERCENT: u64 = 70;
 
+/// Returns `true` if an operation took so long that it should get a longer timeout.
+pub fn is_close_to_timeout(duration_ms: u64, timeout_ms: u64) -> bool {
+    duration_ms.saturating_mul(100) > timeout_ms.saturating_mul(CLOSE_PERCENT)
+}
+
 /// A recurring operation of a resource on a node.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct RecurringOperation {
     /// The resource ID, possibly with an instance number.
     pub resource: String,
@@ -58,7 +64,7 @@ impl RecurringOperation {
             let limit = Interval(self.timeout_ms);
             lines.push(format!("  {result}Usually {usual}, longest {longest}; time limit {limit}"));
         }
-        if self.longest_ms.saturating_mul(100) > self.timeout_ms.saturating_mul(CLOSE_PERCENT) {
+        if is_close_to_timeout(self.longest_ms, self.timeout_ms) {
             lines.push("  That is close to its limit: give it a longer timeout".to_owned());
         }
         lines
@@ -66,7 +72,7 @@ impl RecurringOperation {
 }
 
 /// Duration statistics for the successful runs of an operation.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Durations {
     /// The action, such as `start` or `stop`.
     pub action: String,
@@ -157,7 +163,8 @@ mod tests {
 
     #[test]
     fn the_typical_duration_counts_only_successful_runs() {
-        #[derive(Serialize)]
+        #[derive(Serialize, JsonSchema)]
+        #[schemars(rename = "TimedOperation")]
         struct Operation {
             kind: &'static str,
             resource: &'static str,

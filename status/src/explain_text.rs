@@ -114,13 +114,14 @@ pub fn why_unavailable(unavailable: &[Unavailable]) -> Option<String> {
     (!parts.is_empty()).then(|| parts.join(" and "))
 }
 
-pub(crate) fn signed(score: Score) -> String {
+/// Formats a score with its sign, such as `+100`.
+pub fn signed(score: Score) -> String {
     if score > Score::ZERO { format!("+{score}") } else { score.to_string() }
 }
 
 /// Describes the cause of a score contribution, with the command that removes it if there is one.
 fn cause_and_remedy(one: &Cause, explanation: &Explanation) -> String {
-    let text = cause(one);
+    let text = cause_for(one, explanation);
     match one {
         Cause::Location { constraint, .. }
             if ConstraintOrigin::of(constraint) == ConstraintOrigin::Ban =>
@@ -135,9 +136,14 @@ fn cause_and_remedy(one: &Cause, explanation: &Explanation) -> String {
             format!("{text} (from 'pcs resource move'; 'pcs resource clear' takes it back)")
         }
         Cause::FailCount { .. } => format!("{text} ('pcs resource cleanup' forgets)"),
-        Cause::BuiltIn { name: BuiltIn::MustStop } => stop_reason(explanation).unwrap_or(text),
         _ => text,
     }
+}
+
+/// Like [`cause`], but also names the reason why the explained resource must be stopped.
+pub fn cause_for(one: &Cause, explanation: &Explanation) -> String {
+    let must_stop = *one == Cause::BuiltIn { name: BuiltIn::MustStop };
+    must_stop.then(|| stop_reason(explanation)).flatten().unwrap_or_else(|| cause(one))
 }
 
 /// Returns the reason why a resource must be stopped, if it is known.
@@ -249,7 +255,8 @@ fn held_by<'a>(explanation: &'a Explanation, home: &str) -> Option<&'a str> {
     holders.all(|holder| holder == Some(first)).then_some(first)
 }
 
-fn choice_reason(explanation: &Explanation) -> Option<String> {
+/// Names the chosen node and the reason why it beat the next best one.
+pub fn choice_reason(explanation: &Explanation) -> Option<String> {
     let winner = explanation.winner.as_ref()?;
     let node = &winner.node;
     let Some((other, score)) = &winner.runner_up else {
@@ -430,7 +437,8 @@ fn promotion_reason(promotion: &Promotion) -> String {
     format!("its promotion score is {}{why}", promotion.score)
 }
 
-fn action_line(action: &PlannedAction) -> String {
+/// Describes a planned action with its reason.
+pub fn action_line(action: &PlannedAction) -> String {
     let mut line = format!("{} ({})", action.verb, action.details);
     if let Some(why) = &action.reason {
         line.push_str(&format!(", because: {why}"));

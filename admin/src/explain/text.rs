@@ -74,6 +74,19 @@ impl ExplainReport {
     }
 }
 
+impl LastChange {
+    /// Returns the words that stand between "It was" and the node, such as `started on`.
+    pub fn participle(&self) -> &'static str {
+        match self.operation.as_str() {
+            "stop" => "stopped on",
+            "promote" => "promoted on",
+            "demote" => "demoted on",
+            "migrate_from" => "migrated to",
+            _ => "started on",
+        }
+    }
+}
+
 fn local(time: Time) -> String {
     clock::local(time.unix_ms())
 }
@@ -82,13 +95,7 @@ fn local(time: Time) -> String {
 /// cause is unknown, because the line would then only repeat the event history.
 fn last_change(change: &LastChange) -> Option<String> {
     let cause = change.cause.as_ref()?;
-    let done = match change.operation.as_str() {
-        "stop" => "stopped on",
-        "promote" => "promoted on",
-        "demote" => "demoted on",
-        "migrate_from" => "migrated to",
-        _ => "started on",
-    };
+    let done = change.participle();
     let (node, time, cause_time) = (&change.node, local(change.time), local(cause.time));
     let at = if cause_time == time { String::new() } else { format!(" at {cause_time}") };
     Some(format!("  It was {done} {node} at {time}, because {}{at}", cause.text))

@@ -1,0 +1,138 @@
+//! Fields for the parameters of agents and for meta attributes.
+
+use admin::action::Options;
+use model::secret::is_secret_name;
+use pcs::metadata::Parameter;
+
+use crate::failure::{Failure, Result};
+use crate::form::{Field, FieldKind, Input, choices};
+
+/// The length above which an agent's long description gives way to its short one.
+const HELP_MAX: usize = 320;
+
+/// The optional parameters that are needed so often that they are not folded, in display order.
+const COMMON: &[&str] = &[
+    "ip",
+    "cidr_netmask",
+    "nic",
+    "configfile",
+    "config",
+    "statusurl",
+    "datadir",
+    "pgdata",
+    "host_list",
+    "options",
+];
+const COMMON_FOR_FENCING: &[&str] = &["ip", "username", "password", "lanplus", "devices"];
+
+/// The options with which the cluster selects and delays a fence device, with their help.
+pub(super) const FENCE_TARGETS: [(&str, &str); 3] = [
+    ("pcmk_host_list", "The nodes that this device can switch off, separated by blanks."),
+    (
+        "pcmk_host_map",
+        "Use this instead if the device knows the nodes by other names or by outlet numbers, \
+         such as node1:1;node2:2.",
+    ),
+    (
+        "pcmk_delay_base",
+        "A delay before fencing, such as 5s. In a cluster of two nodes, a delay for one node \
+         keeps both from fencing each other at once.",
+    ),
+];
+
+/// Returns the position of a parameter among the commonly needed ones.
+pub(super) fn common_rank(name: &str, is_fencing: bool) -> Option<usize> {
+    let common = if is_fencing { COMMON_FOR_FENCING } else { COMMON };
+    common.iter().position(|one| *one == name)
+}
+
+/// Returns `false` for a parameter that has been replaced, or that the cluster sets itself.
+pub(super) fn is_offered(parameter: &Parameter) -> bool {
+    let is_obsolete =
+        !parameter.deprecated_by.is_empty() || (parameter.deprecated && !parameter.required);
+    !is_obsolete && !parameter.generated
+}
+
+/// Returns an empty field for a parameter. Its name is the parameter's name after `prefix`.
+pub(in crate::pages) fn field(prefix: &str, parameter: &Parameter, is_private: bool) -> Field {
+    let default = parameter.default.as_deref().unwrap_or_default();
+    let select = |values: Vec<(String, String)>| {
+        let unset =
+            if default.is_empty() { "not set".to_owned() } else { format!("default ({default})") };
+        FieldKind::Select([(String::new(), unset)].into_iter().chain(values).collect())
+    };
+    let kind = match parameter.kind.as_str() {
+        "boolean" if !is_private => select(choices(["true", "false"])),
+        _ if is_private || is_secret_name(&parameter.name) => FieldKind::Secret,
+        _ if !parameter.choices.is_empty() => select(choices(&parameter.choices)),
+        _ => FieldKind::Text,
+    };
+    let placeholder = if kind == FieldKind::Secret { "" } else { default };
+    let name = &parameter.name;
+    Field::new(format!("{prefix}{name}"), name, kind).help(help(parameter)).placeholder(placeholder)
+}
+
+fn help(parameter: &Parameter) -> String {
+    if let Some((_, help)) = FENCE_TARGETS.iter().find(|(name, _)| *name == parameter.name) {
+        return (*help).to_owned();
+    }
+    let one_line = |text: &String| text.split_whitespace().collect::<Vec<_>>().join(" ");
+    let long = parameter.longdesc.as_ref().map(one_line).unwrap_or_default();
+    if !long.is_empty() && long.len() <= HELP_MAX {
+        return long;
+    }
+    let sentences = long.match_indices(". ").map(|(at, _)| at).take_while(|at| *at < HELP_MAX);
+    let beginning = sentences.last().map(|end| long[..=end].to_owned());
+    beginning.or_else(|| parameter.shortdesc.as_ref().map(one_line)).unwrap_or(long)
+}
+
+/// Returns a parameter for which no agent provides metadata.
+pub(super) fn described(name: &str, kind: &str, default: &str, help: &str) -> Parameter {
+    Parameter {
+        name: name.to_owned(),
+        kind: kind.to_owned(),
+        default: Some(default.to_owned()),
+        longdesc: Some(help.to_owned()),
+        ..Parameter::default()
+    }
+}
+
+/// Returns the meta attributes that only clones have.
+pub(super) fn clone_options() -> Vec<Parameter> {
+    [
+        ("clone-max", "integer", "one for each node", "The number of instances."),
+        ("clone-node-max", "integer", "1", "The largest number of instances on one node."),
+        ("promoted-max", "integer", "1", "The number of promoted instances of a promotable clone."),
+        (
+            "interleave",
+            "boolean",
+            "false",
+            "If true, an instance waits only for the instance of another clone on its own node.",
+        ),
+        (
+            "notify",
+            "boolean",
+            "false",
+            "If true, each instance is told when another starts or stops.",
+        ),
+    ]
+    .map(|(name, kind, default, help)| described(name, kind, default, help))
+    .into()
+}
+
+/// Returns a field for names that have no field of their own.
+pub(super) fn others(name: &str, label: &str) -> Field {
+    Field::new(name, label, FieldKind::Lines).help("Write one NAME=VALUE on each line.")
+}
+
+/// Parses the text of a field from [`others`].
+pub(super) fn parse_others(input: &Input, field: &str) -> Result<Options> {
+    let lines = input.values.text(field).lines().filter(|line| !line.trim().is_empty());
+    let parse = |line: &str| {
+        let error = |message| Failure::field(field, message);
+        let (name, value) =
+            line.split_once('=').ok_or_else(|| error("Each line must be NAME=VALUE."))?;
+        Ok((name.trim().to_owned(), value.trim().to_owned()))
+    };
+    lines.map(parse).collect()
+}

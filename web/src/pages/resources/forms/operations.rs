@@ -1,0 +1,119 @@
+//! The form that edits, adds and deletes the operations of a resource.
+
+use admin::action::{Action, Operation, Options};
+use cib::Element;
+use pcs::agent::AgentName;
+use pcs::metadata::AgentSource as _;
+
+use super::target::{Target, submission};
+use crate::context::Context;
+use crate::failure::{Failure, Result};
+use crate::form::{Field, FieldKind, Form, FormView, Group, Input, Submission, labelled};
+use crate::pages::resources::operations::{configured, interval_ms};
+
+pub(super) const FORM: Form = Form { name: "operations", view, submit };
+
+/// Returns the prefix of an operation's fields.
+fn prefix(operation: &Element) -> String {
+    format!("op[{}].", operation.id().unwrap_or_default())
+}
+
+fn title(operation: &Element) -> String {
+    let mut title = operation.get("name").unwrap_or_default().to_owned();
+    let interval = operation.get("interval").filter(|_| interval_ms(operation) > 0);
+    title.extend(interval.map(|interval| format!(" every {interval}")));
+    title.extend(operation.get("role").map(|role| format!(" when {}", role.to_lowercase())));
+    title
+}
+
+fn view(context: &mut Context) -> Result<FormView> {
+    let target = Target::read_primitive(context)?;
+    let mut form = target.form(format!("Operations of {}", target.id), Vec::new()).introduction(
+        "Write times such as 10s or 2min. An operation that exceeds its timeout has failed.",
+    );
+    let (mut timeouts, mut all) = (Vec::new(), Vec::new());
+    for operation in configured(&target.element) {
+        let field = |option: &str, label: &str| {
+            Field::text(prefix(operation) + option, label)
+                .value(operation.get(option).unwrap_or_default())
+        };
+        let timeout = |label: &str| field("timeout", label).placeholder("the cluster's default");
+        if interval_ms(operation) > 0 {
+            let fields = vec![field("interval", "Interval").required(), timeout("Timeout")];
+            form = form.group(Group::open(title(operation), fields));
+        } else {
+            timeouts.push(timeout(&title(operation)));
+        }
+        all.push((operation.id().unwrap_or_default().to_owned(), title(operation)));
+    }
+    let agent = AgentName::of(&pcs::resource::expanded(&target.cib, &target.element));
+    let metadata = context.session.host().agents.metadata(&agent).unwrap_or_default();
+    let (advised, _) = pcs::operations::defaults(&metadata, agent.is_stonith());
+    let mut names: Vec<String> = advised
+        .iter()
+        .filter_map(|pairs| pcs::nvset::get(pairs, "name"))
+        .map(str::to_owned)
+        .collect();
+    names.sort();
+    names.dedup();
+    let roles = [
+        ("", "any"),
+        ("Promoted", "promoted"),
+        ("Unpromoted", "unpromoted"),
+        ("Stopped", "stopped"),
+    ];
+    let new = vec![
+        Field::new("new.name", "Action", FieldKind::Suggestions(names))
+            .help("Such as monitor, start or stop."),
+        Field::text("new.interval", "Interval of the new operation")
+            .help("Only a monitor needs one."),
+        Field::text("new.timeout", "Timeout of the new operation"),
+        Field::new("new.role", "Role", FieldKind::Select(labelled(&roles))),
+    ];
+    let add = Group { is_folded: !all.is_empty(), ..Group::open("Add an operation", new) };
+    let delete = (!all.is_empty())
+        .then(|| Field::new("delete", "Operations to delete", FieldKind::Checks(all)));
+    Ok(form
+        .group(Group::open("Timeouts", timeouts))
+        .group(add)
+        .group(Group::folded("Delete operations", Vec::from_iter(delete))))
+}
+
+fn submit(context: &mut Context, input: &Input) -> Result<Submission> {
+    let Target { id: resource, element, .. } = Target::read_primitive(context)?;
+    let deleted = input.values.list("delete");
+    let mut actions: Vec<Action> =
+        deleted.iter().map(|id| Action::OperationDelete { id: id.clone() }).collect();
+    for old in configured(&element).filter(|one| deleted.iter().all(|id| one.id() != Some(id))) {
+        let changes = input.changes(&prefix(old));
+        if !changes.is_empty() {
+            actions.push(Action::OperationUpdate {
+                resource: resource.clone(),
+                operation: updated(old, changes),
+            });
+        }
+    }
+    let mut options = input.values.options("new.");
+    match options.remove("name") {
+        Some(name) => {
+            actions.push(Action::OperationAdd {
+                resource: resource.clone(),
+                operation: Operation { name, options },
+            });
+        }
+        None if options.is_empty() => {}
+        None => return Err(Failure::field("new.name", "The new operation needs an action.")),
+    }
+    submission(&resource, actions)
+}
+
+/// Returns an operation with all its options, because an update replaces the whole operation.
+fn updated(old: &Element, changes: Options) -> Operation {
+    let level = pcs::nvset::value(old, "instance_attributes", "OCF_CHECK_LEVEL");
+    let present = old.attributes().chain(level.map(|level| ("OCF_CHECK_LEVEL", level)));
+    let mut options: Options =
+        present.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
+    options.extend(changes.into_iter().map(|(name, value)| (name, value.trim().to_owned())));
+    options.retain(|_, value| !value.is_empty());
+    Operation { name: options.remove("name").unwrap_or_default(), options }
+}

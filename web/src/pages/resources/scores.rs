@@ -1,0 +1,130 @@
+//! The scores of a resource on each node, with their reasons.
+
+use admin::explain::{ConstraintReport, ResourceReport};
+use maud::{Markup, html};
+use pengine::explain::{Cause, Contribution, NodeScoreBreakdown};
+use status::explain_text::{action_line, cause_for, choice_reason, signed, why_unavailable};
+
+use super::view::View;
+use crate::ui::{self, State, constraints};
+
+/// The largest number of a clone's instances whose scores are shown.
+const INSTANCES_MAX: usize = 32;
+
+/// Renders the section "Why there?".
+pub(super) fn render(view: &View<'_>, selectors: &Markup) -> Markup {
+    let Some(lead) = view.lead() else { return Markup::default() };
+    let all = &view.report.resources;
+    let is_placed = all.iter().any(|one| one.explanation.target.is_some());
+    let content = html! {
+        @if view.multiplier().is_some() {
+            @for one in all.iter().take(INSTANCES_MAX) {
+                details.more {
+                    summary {
+                        "Scores of " (one.explanation.resource)
+                        @if let Some(node) = &one.explanation.target { ", placed on " (node) }
+                    }
+                    (of_instance(view, one))
+                }
+            }
+            @if all.len() > INSTANCES_MAX {
+                p.secondary { "The scores of " (all.len() - INSTANCES_MAX) " more instances are left out." }
+            }
+        } @else {
+            @if lead.base_id() != view.id {
+                p.secondary { "These are the scores of the member " (ui::resource_link(lead.base_id())) "." }
+            }
+            (of_instance(view, lead))
+        }
+    };
+    ui::section("why", if is_placed { "Why there?" } else { "Why nowhere?" }, selectors, &content)
+}
+
+fn of_instance(view: &View<'_>, report: &ResourceReport) -> Markup {
+    let explanation = &report.explanation;
+    let rows = html! {
+        @for node in &explanation.nodes { (node_row(view, report, node)) }
+        @if let Some(promotion) = &explanation.promotion {
+            tr {
+                th scope="row" { "Promotion" }
+                td.number data-label="score" { (promotion.score) }
+                td {}
+                td.grow { (reasons(view, report, &promotion.contributions)) }
+            }
+        }
+    };
+    html! {
+        @if explanation.nodes.is_empty() { p.secondary { "No node is visible." } }
+        @else { (ui::table(&["Node", "Score", "Result", "Reasons"], &rows)) }
+        @if let Some(reason) = choice_reason(explanation) { p { "The cluster chose " (reason) "." } }
+        @for action in &explanation.actions { p { "To be done: " (action_line(action)) "." } }
+        @for constraint in &report.constraints { (inactive_rule(constraint)) }
+    }
+}
+
+fn node_row(view: &View<'_>, report: &ResourceReport, node: &NodeScoreBreakdown) -> Markup {
+    let is_chosen = report.explanation.target.as_ref() == Some(&node.node);
+    let unavailable = why_unavailable(&node.unavailable);
+    html! {
+        tr {
+            th scope="row" { (ui::node_link(&node.node)) }
+            td.number data-label="score" { @if let Some(score) = node.score { (score) } }
+            td {
+                @if is_chosen { (State::Well.label("chosen")) }
+                @else if node.eligible() { span.secondary { "possible" } }
+                @else { (State::Stopped.label("excluded")) }
+            }
+            td.grow {
+                @if let Some(why) = &unavailable { div { "The node " (why) "." } }
+                @else if node.score.is_none() { "The node cannot run it." }
+                @else if node.contributions.is_empty() { span.secondary { "Nothing speaks for or against it." } }
+                (reasons(view, report, &node.contributions))
+            }
+        }
+    }
+}
+
+fn reasons(view: &View<'_>, report: &ResourceReport, contributions: &[Contribution]) -> Markup {
+    let reason = |Contribution { cause, score }: &Contribution| {
+        let id = match cause {
+            Cause::Location { constraint, .. } | Cause::Colocation { constraint, .. } => {
+                Some(constraint)
+            }
+            _ => None,
+        };
+        let constraint = report.constraints.iter().find(|one| Some(&one.id) == id);
+        html! {
+            div.reason {
+                span.nowrap { (signed(*score)) }
+                span {
+                    (cause_for(cause, &report.explanation))
+                    @if let Some(constraint) = constraint { (author(constraint)) }
+                }
+                @if let Some(id) = id { (view.buttons(|context| constraints::delete_button(context, id))) }
+            }
+        }
+    };
+    html! { @for one in contributions { (reason(one)) } }
+}
+
+fn author(constraint: &ConstraintReport) -> Markup {
+    html! {
+        @if let (Some(user), Some(time)) = (&constraint.user, constraint.change_time) {
+            span.secondary { ", set by " (user) " at " (ui::time(time)) }
+        }
+    }
+}
+
+/// Renders a rule that gives no score at present, and so is missing from the table.
+fn inactive_rule(constraint: &ConstraintReport) -> Markup {
+    html! {
+        @if let (Some(rule), Some(score)) = (&constraint.rule, &constraint.score) {
+            p.secondary {
+                "The rule " code { (rule) } " of " (constraint.id) ", with the score " (score) ", "
+                @if let Some(time) = constraint.next_change_time { "takes effect at " (ui::time(time)) }
+                @else { "applies to no node" }
+                "."
+            }
+        }
+    }
+}

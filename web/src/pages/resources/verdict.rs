@@ -1,0 +1,129 @@
+//! The top of a resource's page: its state in a sentence, its remedies, problems and members.
+
+use std::collections::BTreeMap;
+
+use admin::explain::{LastChange, ResourceReport};
+use maud::{Markup, html};
+use status::clone_verdict::CloneSummary;
+use status::problem::{Problem, Remedy, Subject};
+use status::root_cause::RootCause;
+
+use super::view::View;
+use crate::ui::{self, State, problems};
+
+/// Renders the verdict, followed by those of the cluster's problems that concern the resource.
+pub(super) fn render(view: &View<'_>, all_problems: &[Problem]) -> Markup {
+    let (report, own_ids) = (view.report, view.own_ids());
+    let is_own = |problem: &&Problem| {
+        matches!(&problem.subject, Subject::Resource(id) | Subject::FenceDevice(id)
+            if own_ids.contains(id.split(':').next().unwrap_or(id)))
+    };
+    let mut found: Vec<&Problem> = all_problems.iter().filter(is_own).collect();
+    for problem in report.problems.iter().chain(report.waiting.iter().map(|wait| &wait.problem)) {
+        if found.iter().all(|known| known.message != problem.message) {
+            found.push(problem);
+        }
+    }
+    html! {
+        div #verdict .verdict {
+            @if let Some(clone) = &report.clone { (of_clone(view, clone)) }
+            @else if let Some(lead) = view.lead() { (of_instance(view, lead)) }
+            @if let Some(description) = view.element.get("description") { p.secondary { (description) } }
+            @if report.is_filtered {
+                p.secondary { "Access lists hide part of the configuration from you, so the cluster may decide otherwise." }
+            }
+        }
+        div #problems {
+            @if let Some(context) = view.context { (problems::list(context, found)) }
+            @else { @for problem in found {
+                p class={ "notice " (State::of_severity(problem.severity).class()) } { (problem.message) }
+            } }
+        }
+    }
+}
+
+fn remedies(view: &View<'_>, remedies: &[Remedy]) -> Markup {
+    view.buttons(|context| problems::remedies(context, remedies))
+}
+
+fn of_instance(view: &View<'_>, report: &ResourceReport) -> Markup {
+    html! {
+        p.lead { (report.verdict) }
+        @if let Some(change) = &report.last_change { (last_change(change)) }
+        @if !report.depends_on.is_empty() {
+            p {
+                @for (at, id) in report.depends_on.iter().enumerate() {
+                    (if at == 0 { "It needs " } else { ", which needs " }) (ui::resource_link(id))
+                }
+                "."
+            }
+        }
+        (remedies(view, &report.remedies))
+    }
+}
+
+fn last_change(change: &LastChange) -> Markup {
+    html! {
+        p {
+            "It was " (change.participle()) " " (ui::node_link(&change.node)) " at " (ui::time(change.time))
+            @if let Some(cause) = &change.cause {
+                ", because " (cause.text)
+                @if cause.time.unix_secs() != change.time.unix_secs() { " at " (ui::time(cause.time)) }
+            }
+            "."
+        }
+    }
+}
+
+fn of_clone(view: &View<'_>, clone: &CloneSummary) -> Markup {
+    let is_failing = |one: &&ResourceReport| {
+        one.explanation.target.is_some()
+            && matches!(one.cause, RootCause::Failure | RootCause::RestartLoop { .. })
+    };
+    // If no instance runs, one verdict names the first cause, and the nodes would only repeat it.
+    if let Some(lead) = view.lead().filter(|_| clone.nodes.is_empty()) {
+        return of_instance(view, lead);
+    }
+    let is_settled = view.report.resources.iter().all(|one| one.explanation.actions.is_empty());
+    html! {
+        p.lead { (clone.id) (if is_settled { " runs on " } else { " is to run on " }) (clone.nodes.join(", ")) "." }
+        @if let Some(promotion) = &clone.promotion { p { (promotion.text) } (remedies(view, &promotion.remedies)) }
+        @for missing in &clone.without_instance {
+            p { (ui::node_link(&missing.node)) " has no instance: " (missing.reason) "." }
+            (remedies(view, &missing.remedies))
+        }
+        @for one in view.report.resources.iter().filter(is_failing) {
+            p { (one.verdict) }
+            (remedies(view, &one.remedies))
+        }
+    }
+}
+
+/// Renders the members of a group, or the instances of a clone or bundle.
+pub(super) fn members(view: &View<'_>) -> Markup {
+    let heading = match view.multiplier() {
+        Some(_) => "Instances",
+        None if view.element.name() == "group" => "Members",
+        None => return Markup::default(),
+    };
+    let reports = view.report.resources.iter();
+    let verdicts: BTreeMap<_, _> = reports
+        .map(|one| ((one.base_id(), one.explanation.active_on.first()), &one.verdict))
+        .collect();
+    let rows = html! {
+        @for one in &view.instances {
+            tr {
+                th scope="row" { (ui::resource_link(one.id())) }
+                td { (one.state.label(one.word)) }
+                td.nowrap data-label="on" { @for node in &one.status.nodes { (ui::node_link(node)) " " } }
+                td.grow { @if let Some(verdict) = verdicts.get(&(one.id(), one.status.nodes.first())) { (verdict) } }
+            }
+        }
+    };
+    ui::section(
+        "members",
+        heading,
+        &html! {},
+        &ui::table(&["Resource", "State", "Node", "Why"], &rows),
+    )
+}
