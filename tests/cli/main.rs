@@ -6,6 +6,7 @@
 mod home;
 mod installing;
 
+mod actions;
 mod agent_authors;
 mod agent_metadata;
 mod agent_tools;

@@ -1,0 +1,342 @@
+//! Tests the typed actions of the `admin` library on CIB files, against their `pcs` commands.
+
+use std::os::unix::fs::PermissionsExt as _;
+use std::process::Command;
+
+use admin::action::{Action, Change, ChangePlan};
+use admin::{Error, Host, Session, Source};
+use serde_json::{Value, json};
+
+use crate::home::TestDir;
+
+/// The variable that tells a test that it runs in the child process of [`with_agents`].
+const CHILD: &str = "SYSTOLE_ACTIONS_TEST";
+
+/// An agent whose metadata marks `pin` as secret, and which repeats it when it refuses it.
+const VAULT: &str = r#"#!/bin/sh
+case $1 in
+meta-data) echo '<resource-agent name="Vault"><parameters>
+<parameter name="pin" private="1"><content type="string"/></parameter>
+<parameter name="url"><content type="string"/></parameter></parameters><actions/></resource-agent>' ;;
+validate-all) case $OCF_RESKEY_pin in bad*) echo "pin $OCF_RESKEY_pin is wrong" >&2; exit 6 ;; esac ;;
+esac
+"#;
+
+/// Returns a test directory with all agents that the tests use.
+fn home() -> TestDir {
+    let home = TestDir::new();
+    // The library would look for a built-in agent in the running program, which is the test.
+    let director =
+        format!("#!/bin/sh\nexec {} agent ocf:systole:director \"$1\"\n", crate::program::path());
+    let address = home.read("ocf/resource.d/test/Address");
+    for (name, text) in
+        [("test/Vault", VAULT), ("systole/director", &director), ("heartbeat/IPaddr2", &address)]
+    {
+        let path = format!("ocf/resource.d/{name}");
+        home.write(&path, text);
+        std::fs::set_permissions(home.path(&path), std::fs::Permissions::from_mode(0o755))
+            .expect("a mode");
+    }
+    home
+}
+
+/// Runs the calling test in a child process, because only `OCF_ROOT` can select the agents.
+fn with_agents(test: impl FnOnce()) {
+    if std::env::var_os(CHILD).is_some() {
+        return test();
+    }
+    let agents = home();
+    let output = Command::new(std::env::current_exe().expect("the test program"))
+        .args(["--exact", std::thread::current().name().expect("the name of the test")])
+        .env(CHILD, "1")
+        .env("OCF_ROOT", agents.path("ocf"))
+        .output()
+        .expect("a child process");
+    let text = String::from_utf8_lossy(&output.stdout);
+    assert!(output.status.success() && text.contains("1 passed"), "{text}");
+}
+
+fn session(home: &TestDir) -> Session {
+    Session::new(Source::File(home.path("cib.xml")), host(home))
+}
+
+/// Describes a host whose files and sockets are all below the test directory.
+fn host(home: &TestDir) -> Host {
+    let paths = model::Paths::under(Some(home.path("root").into()));
+    let endpoint = client::live::Endpoint::new(paths.node_socket(), "test");
+    Host { paths, endpoint, ..Host::new("test") }
+}
+
+/// Builds a change from one action or a list. `"force": true` in an action forces the change.
+fn change(actions: Value) -> Change {
+    let mut all = actions.as_array().cloned().unwrap_or_else(|| vec![actions]);
+    let force =
+        all.iter_mut().any(|one| one.as_object_mut().expect("an object").remove("force").is_some());
+    Change { actions: serde_json::from_value(all.into()).expect("actions"), force }
+}
+
+fn plan(home: &TestDir, actions: Value) -> Result<ChangePlan, Error> {
+    session(home).plan_change(&change(actions))
+}
+
+fn apply(home: &TestDir, actions: Value) -> Result<(), Error> {
+    session(home).apply_change(&change(actions))
+}
+
+fn configuration(home: &TestDir) -> String {
+    cib::parse(&home.document())
+        .expect("XML")
+        .child("configuration")
+        .expect("a configuration")
+        .to_xml()
+}
+
+fn address(id: &str, ip: &str) -> Value {
+    json!({"action": "resource.create", "resource": id, "agent": "ocf:test:Address", "parameters": {"ip": ip}})
+}
+
+/// Returns one JSON action a line. Each builds on the configuration that the earlier ones leave.
+fn samples() -> impl Iterator<Item = Value> {
+    include_str!("actions.jsonl").lines().map(|line| serde_json::from_str(line).expect(line))
+}
+
+#[test]
+fn an_action_and_its_commands_give_the_same_configuration() {
+    with_agents(|| {
+        let (by_action, by_shell) = (home(), home());
+        for sample in samples() {
+            let before = configuration(&by_action);
+            let commands = match plan(&by_action, sample.clone()) {
+                Ok(plan) => plan.commands.join(" && "),
+                Err(error) => panic!("{sample}: {error}"),
+            };
+            assert_eq!(configuration(&by_action), before, "{sample}");
+            apply(&by_action, sample.clone()).unwrap();
+            assert_ne!(configuration(&by_action), before, "{sample}");
+            by_shell
+                .write("configuration.xml", sample["configuration"].as_str().unwrap_or_default());
+            let output = by_shell.shell(&format!("{commands} && echo succeeded"));
+            assert!(output.contains("succeeded"), "{commands}: {output}");
+            assert_eq!(configuration(&by_action), configuration(&by_shell), "{commands}");
+        }
+    });
+}
+
+#[test]
+fn edits_are_one_change_of_the_required_version() {
+    with_agents(|| {
+        let home = home();
+        let (before, first) = (home.document(), address("a", "10.0.0.1"));
+        assert!(apply(&home, json!([])).is_err());
+        assert!(
+            apply(&home, json!([first, {"action": "resource.enable", "resource": "b"}])).is_err()
+        );
+        assert_eq!(home.document(), before);
+
+        let both = change(json!([first, address("b", "10.0.0.2")]));
+        let version = session(&home).plan_change(&both).unwrap().plan.version;
+        let apply_at_version = |change: &Change| {
+            let mut session = session(&home);
+            session.require_version(version);
+            session.apply_change(change)
+        };
+        apply_at_version(&both).unwrap();
+        assert!(home.document().contains(r#" epoch="2""#));
+        let outdated = apply_at_version(&change(address("c", "10.0.0.3")));
+        assert!(matches!(outdated, Err(Error::VersionMismatch { .. })));
+    });
+}
+
+#[test]
+fn an_error_names_its_field() {
+    with_agents(|| {
+        let home = home();
+        apply(&home, address("a", "10.0.0.1")).unwrap();
+        let director = |address: &str, server: &str| json!({"action": "director.create", "director": "d", "addresses": [address], "servers": [server]});
+        let location = |node: &str, score: &str| json!({"action": "constraint.location", "resource": "a", "node": node, "score": score});
+        for (action, field, is_forceable) in [
+            (address("b", "1.2.3.x"), "ip", true),
+            (address("a", "10.0.0.2"), "resource", false),
+            (address("--force", "10.0.0.2"), "resource", false),
+            (
+                json!({"action": "resource.update", "resource": "a", "parameters": {"ip": "x.y"}}),
+                "ip",
+                true,
+            ),
+            (
+                json!({"action": "resource.update", "resource": "a", "parameters": {"no": "1"}}),
+                "no",
+                true,
+            ),
+            (
+                json!({"action": "resource.update", "resource": "a", "parameters": {"-f": "1"}}),
+                "-f",
+                false,
+            ),
+            (
+                json!({"action": "resource.update", "resource": "a", "parameters": {"nic": "******"}}),
+                "nic",
+                false,
+            ),
+            (
+                json!({"action": "resource.update_operation", "resource": "a", "operation": {"name": "meta", "options": {"a": "1"}}}),
+                "operation",
+                false,
+            ),
+            (
+                json!({"action": "constraint.colocation", "resource": "a", "with": "gone"}),
+                "with",
+                false,
+            ),
+            (json!({"action": "constraint.order", "first": "set", "then": "a"}), "first", false),
+            (json!({"action": "node.standby", "node": "ser9"}), "node", false),
+            (json!({"action": "host.authenticate", "host": "a;b", "password": "x"}), "host", false),
+            (json!({"action": "cluster.apply", "configuration": "<cib"}), "configuration", false),
+            (location("ser1", "much"), "score", false),
+            (director("10.0.0.999:80", "10.0.0.11"), "addresses", false),
+            (director("10.0.0.100:80", "10.0.0.999"), "servers", false),
+            (director("10.0.0.100:80", "10.0.0.100"), "addresses", true),
+        ] {
+            let error = plan(&home, action.clone()).unwrap_err();
+            let fields: Vec<String> =
+                error.field_errors().into_iter().map(|one| one.field).collect();
+            assert_eq!(
+                (fields, error.is_forceable()),
+                (vec![field.to_owned()], is_forceable),
+                "{action}: {error}"
+            );
+            let text = error.plain_text();
+            assert!(!text.contains("use --force") && !text.contains("Error:"), "{text}");
+        }
+    });
+}
+
+#[test]
+fn a_secret_is_never_shown_and_its_mask_keeps_it() {
+    with_agents(|| {
+        let home = home();
+        let vault = |pin: &str| {
+            let parameters = json!({"pin": pin, "url": "db://me:hunter22@db"});
+            json!({"action": "resource.create", "resource": "v", "agent": "ocf:test:Vault", "parameters": parameters})
+        };
+        let shown = serde_json::to_string(&plan(&home, vault("open-sesame")).unwrap()).unwrap();
+        assert!(
+            shown.contains("pin='******'")
+                && !shown.contains("sesame")
+                && !shown.contains("hunter")
+        );
+        let error = plan(&home, vault("bad-sesame")).unwrap_err();
+        assert!(!format!("{error} {error:?}").contains("sesame"), "{error:?}");
+        assert_eq!(error.field_errors()[0].field, "pin");
+
+        apply(&home, vault("open-sesame")).unwrap();
+        let before = configuration(&home);
+        let parameters = json!({"pin": "******", "url": "db://me:******@db"});
+        apply(
+            &home,
+            json!({"action": "resource.update", "resource": "v", "parameters": parameters}),
+        )
+        .unwrap();
+        let export = session(&home).masked_export().unwrap().to_xml();
+        assert!(!export.contains("sesame"));
+        apply(&home, json!({"action": "cluster.apply", "configuration": export})).unwrap();
+        assert_eq!(configuration(&home), before);
+    });
+}
+
+#[test]
+fn an_import_reads_no_included_file() {
+    with_agents(|| {
+        let home = home();
+        home.write(
+            "more.conf",
+            "virtual_server 10.9.9.9 80 {\n real_server 10.9.9.1 80 {\n }\n}\n",
+        );
+        let text = format!("global_defs {{\n}}\ninclude {}\n", home.path("more.conf").display());
+        let import = json!({"action": "cluster.import", "files": [{"name": "keepalived.conf", "text": text}], "force": true});
+        let result = format!("{:?}", apply(&home, import));
+        assert!(!result.contains("10.9.9") && !home.document().contains("10.9.9"), "{result}");
+    });
+}
+
+#[test]
+fn a_setup_is_planned_on_a_host_without_a_cluster() {
+    with_agents(|| {
+        let home = home();
+        let plan = |server: &str| {
+            Session::new(Source::Cluster, host(&home)).plan_change(&change(json!([
+                {"action": "host.authenticate", "host": "lb1", "address": "192.0.2.1", "password": "sesame"},
+                {"action": "host.authenticate", "host": "lb2", "address": "192.0.2.2", "password": "sesame"},
+                {"action": "cluster.setup", "name": "shop", "nodes": ["lb1", "lb2"]},
+                {"action": "cluster.properties", "properties": {"stonith-enabled": "false"}},
+                {"action": "director.create", "director": "web", "addresses": ["192.0.2.9:80"], "servers": [server], "force": true},
+            ])))
+        };
+        let good = plan("192.0.2.11").unwrap();
+        assert!(good.plan.version.is_none() && !good.plan.nothing_to_do && good.effects.len() >= 5);
+        assert_eq!(good.commands[0], "pcs host auth lb1 addr=192.0.2.1 -u hacluster");
+        assert_eq!(plan("192.0.2.999").unwrap_err().field_errors()[0].field, "servers");
+    });
+}
+
+#[test]
+fn the_command_of_a_remedy_survives_the_round_trip() {
+    with_agents(|| {
+        let home = home();
+        let device = json!({"action": "resource.create", "resource": "power", "agent": "stonith:fence_nosuch", "force": true});
+        apply(&home, json!([address("a", "10.0.0.1"), device])).unwrap();
+        let action =
+            |line: &str| Action::of_remedy(&status::problem::Remedy::run("", line.split(' ')));
+        for line in [
+            "pcs node unstandby ser1",
+            "pcs node unmaintenance ser1",
+            "pcs node attribute ser1 health=green",
+            "pcs node utilization ser1 cpu=4",
+            "pcs property set maintenance-mode=false",
+            "pcs cluster start ser1 ser2",
+            "pcs cluster start --all",
+            "pcs cluster enable ser1",
+            "pcs stonith fence ser2",
+            "pcs stonith confirm ser2",
+            "pcs stonith history cleanup ser2",
+            "pcs stonith enable power",
+            "pcs stonith cleanup power",
+            "pcs stonith meta power is-managed=true",
+            "stonith_admin --query power",
+            "pcs resource enable a",
+            "pcs resource disable a",
+            "pcs resource manage a",
+            "pcs resource clear a",
+            "pcs resource cleanup",
+            "pcs resource cleanup a",
+            "pcs resource meta a migration-threshold=3",
+            "pcs resource update a nic=eth0",
+            "pcs resource update a op stop interval=0s timeout=9s",
+            "pcs resource op add a reload interval=0s",
+            "pcs resource move-with-constraint a ser1",
+        ] {
+            let force = line.contains("reload");
+            let change = Change { actions: vec![action(line).expect(line)], force };
+            let plan = session(&home).plan_change(&change).expect(line);
+            assert_eq!(
+                plan.commands.join(";").trim_end_matches(" --wait").trim_end_matches(" --force"),
+                line
+            );
+        }
+        for line in [
+            "pcs resource explain a",
+            "pcs resource manage a --monitor",
+            "pcs cluster enable",
+            "pcs cluster doctor",
+            "pcs host auth ser1",
+            "pcs stonith level config",
+            "pcs stonith history show ser1",
+            "crm_standby --node=ser1 --lifetime=reboot --delete",
+        ] {
+            assert_eq!(action(line), None, "{line}");
+        }
+        let elsewhere =
+            status::problem::Remedy::run("", ["stonith_admin", "--query", "power"]).on_node("ser2");
+        assert_eq!(Action::of_remedy(&elsewhere), None);
+    });
+}
