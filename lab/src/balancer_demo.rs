@@ -9,11 +9,16 @@ use crate::cluster::{Cluster, ClusterPlan, PASSWORD};
 use crate::console::{out, pause};
 use crate::enter::find_program;
 use crate::error::LabError;
+use crate::power::PowerSwitch;
 use crate::web_client::{RequestStats, WebClient, fetch_page};
+use crate::{demo_content, demo_keep};
 
 /// The virtual address to which the client connects.
 const ADDRESS: SocketAddr =
     SocketAddr::new(std::net::IpAddr::V4(Ipv4Addr::new(172, 25, 0, 100)), 80);
+
+/// The number of cluster nodes. The hosts after them are the web servers.
+pub(crate) const DIRECTORS: u8 = 2;
 
 /// The timeout of each step, after which the demo fails.
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -28,6 +33,7 @@ pub(crate) fn run(
     directory: &Path,
     token_ms: Option<u64>,
     keep: bool,
+    web_port: Option<u16>,
 ) -> Result<bool, LabError> {
     let missing = PROGRAMS.iter().filter(|(program, _)| find_program(program).is_none());
     let missing: Vec<_> = missing.collect();
@@ -41,12 +47,11 @@ pub(crate) fn run(
         "Booting two directors (ser1, ser2), two web servers (ser3, ser4) and a client on one bridge ...",
     );
     let plan = ClusterPlan { nodes: 4, links: 1, token_ms, own_agents: false };
+    let _power = keep.then(|| PowerSwitch::install(directory, |_| ())).transpose()?;
     let mut cluster = Cluster::boot(plan, program, directory)?;
     let token = token_ms.map(|ms| format!(" totem token={ms}")).unwrap_or_default();
-    for (host, name) in [(2, "ser3"), (3, "ser4")] {
-        cluster.must(host, &format!("mkdir -p /tmp/www && echo {name} > /tmp/www/index.html"))?;
-        serve(&cluster, host)?;
-    }
+    serve(&cluster, 2)?;
+    serve(&cluster, 3)?;
     for line in [
         format!("pcs host auth ser1 ser2 -u hacluster -p {PASSWORD}"),
         format!("pcs cluster setup balancer ser1 ser2{token}"),
@@ -123,12 +128,30 @@ pub(crate) fn run(
     ));
     if keep && is_good {
         drop(client);
-        crate::demo::keep(&mut cluster)?;
+        keep_running(&mut cluster, home, web_port)?;
     }
     Ok(is_good)
 }
 
+/// Boots the lost director, adds fencing and more resources, and keeps the hosts running until the
+/// demo is interrupted.
+fn keep_running(cluster: &mut Cluster, lost: usize, port: Option<u16>) -> Result<(), LabError> {
+    out("\nBooting the lost director, and adding more to look at ...");
+    cluster.reboot(lost)?;
+    cluster.must(lost, "pcs cluster enable --all && pcs cluster start --wait")?;
+    cluster.must(lost, "pcs stonith create power fence_lab")?;
+    cluster.must(lost, "pcs property set stonith-enabled=true")?;
+    demo_content::start_clients(ADDRESS);
+    demo_content::add_resources(cluster)?;
+    demo_keep::run(cluster, DIRECTORS, port, |cluster, host| {
+        if host < usize::from(DIRECTORS) { Ok(()) } else { serve(cluster, host) }
+    })
+}
+
+/// Starts a web server whose page is the name of its host.
 fn serve(cluster: &Cluster, host: usize) -> Result<(), LabError> {
+    let name = cluster.lab.hosts()[host].name();
+    cluster.must(host, &format!("mkdir -p /tmp/www && echo {name} > /tmp/www/index.html"))?;
     let line = "cd /tmp/www && (setsid python3 -m http.server 80 >/dev/null 2>&1 </dev/null & \
                 echo $! > /run/www.pid)";
     cluster.must(host, line)?;

@@ -1,6 +1,7 @@
 //! Helpers shared by the lab's commands: printing, sleeping and entering a lab.
 
 use std::ffi::OsString;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -46,6 +47,17 @@ pub fn run_in_lab(
     keep_failed: bool,
     inside: impl FnOnce() -> Result<bool, LabError>,
 ) -> ExitCode {
+    run_in_lab_with(arguments, keep_failed, |_| (), inside)
+}
+
+/// Like [`run_in_lab`], but also calls `outside` with the lab's directory, in the process that
+/// waits for the lab.
+pub(crate) fn run_in_lab_with(
+    arguments: &[OsString],
+    keep_failed: bool,
+    outside: impl FnOnce(&Path),
+    inside: impl FnOnce() -> Result<bool, LabError>,
+) -> ExitCode {
     let exit_code = |is_good| if is_good { ExitCode::SUCCESS } else { ExitCode::FAILURE };
     if enter::is_inside() {
         return inside().map_or_else(|error| report_error(&model::with_causes(&error)), exit_code);
@@ -53,7 +65,8 @@ pub fn run_in_lab(
     if let Err(error) = enter::check() {
         return report_error(&error.to_string());
     }
-    match std::env::current_exe().and_then(|own| enter::run_inside(&own, arguments, keep_failed)) {
+    let run = |own: PathBuf| enter::run_inside_with(&own, arguments, keep_failed, outside);
+    match std::env::current_exe().and_then(run) {
         Ok(status) => exit_code(status.success()),
         Err(error) => report_error(&format!("cannot make the lab: {error}")),
     }

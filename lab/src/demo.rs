@@ -6,12 +6,13 @@ use std::process::{ExitCode, Stdio};
 use std::time::{Duration, Instant};
 
 use crate::cluster::{Cluster, ClusterPlan, CommandOutput, PASSWORD};
-use crate::console::{out, own_arguments, pause, run_in_lab};
+use crate::console::{out, own_arguments, pause, report_error, run_in_lab, run_in_lab_with};
 use crate::demo_events::Watchers;
-use crate::enter;
+use crate::demo_tunnel::Entrance;
 use crate::error::{LabError, io_error};
 use crate::power::PowerSwitch;
 use crate::probe::{Outage, Prober};
+use crate::{balancer_demo, demo_content, demo_keep, enter};
 
 /// The floating address that the client probes.
 const ADDRESS: Ipv4Addr = Ipv4Addr::new(172, 25, 0, 100);
@@ -19,17 +20,6 @@ const ADDRESS: Ipv4Addr = Ipv4Addr::new(172, 25, 0, 100);
 /// The timeout of each step, after which the demo fails. It is generous because a busy machine is
 /// slow.
 const TIMEOUT: Duration = Duration::from_secs(120);
-
-/// A script that runs a command on a lab host. The host's init process has a different id outside
-/// the lab, so the script finds it by host name and lab directory.
-const ENTER_SCRIPT: &str = r#"#!/bin/sh
-# on HOST [COMMAND]: runs a command on a host of the demo, or a shell
-host=$1
-shift
-process=$(pgrep -f "^/.* lab-init $host @LAB@/") || { echo "there is no host '$host', or it has no power" >&2; exit 1; }
-[ $# -gt 0 ] || set -- bash
-exec nsenter -t "$process" @USER@-m -u -i -n -p env HOME=/root "PATH=@LAB@/bin:$PATH" "$@"
-"#;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 enum Fault {
@@ -52,17 +42,30 @@ pub struct Options {
     /// The fault to inject on the host that holds the address
     #[arg(long, value_enum, default_value_t = Fault::Crash)]
     fault: Fault,
-    /// Leave the cluster up at the end and say how to get in
+    /// Leave the cluster up at the end, and print the address of its web page
     #[arg(long)]
     keep: bool,
     /// Show a load balancer instead: a web server ends and comes back, then a director is lost
     #[arg(long)]
     balancer: bool,
+    /// The loopback port on which the process outside the lab accepts browsers
+    #[arg(long, hide = true)]
+    web_port: Option<u16>,
 }
 
 /// Runs the demo: `systole demo`.
 pub fn main(options: &Options) -> ExitCode {
-    run_in_lab(&own_arguments(), false, || inside(options))
+    let mut arguments = own_arguments();
+    if !options.keep || enter::is_inside() {
+        return run_in_lab(&arguments, false, || inside(options));
+    }
+    let nodes = if options.balancer { balancer_demo::DIRECTORS } else { options.nodes };
+    let entrance = match Entrance::bind(nodes) {
+        Ok(entrance) => entrance,
+        Err(error) => return report_error(&format!("cannot listen on loopback: {error}")),
+    };
+    arguments.push(format!("--web-port={}", entrance.port).into());
+    run_in_lab_with(&arguments, false, |lab| entrance.serve(lab), || inside(options))
 }
 
 fn inside(options: &Options) -> Result<bool, LabError> {
@@ -83,7 +86,7 @@ fn inside(options: &Options) -> Result<bool, LabError> {
         ),
     }
     if options.balancer {
-        return crate::balancer_demo::run(&program, &directory, token_ms, options.keep);
+        return balancer_demo::run(&program, &directory, token_ms, options.keep, options.web_port);
     }
     out(&format!("Booting {} hosts and a client on one bridge ...", options.nodes));
     let plan = ClusterPlan { nodes: options.nodes, links: 1, token_ms, own_agents: false };
@@ -93,7 +96,7 @@ fn inside(options: &Options) -> Result<bool, LabError> {
     tutorial(&mut show, token_ms)?;
     let good = fault(&mut show, options, &program)?;
     if options.keep && good {
-        keep(&mut show.cluster)?;
+        keep(&mut show.cluster, options)?;
     }
     Ok(good)
 }
@@ -310,45 +313,16 @@ fn summary(outage: Option<Outage>, old_dc: &str, new_dc: &str, from: &str, to: &
     out(&format!("  ClusterIP moved                from {from} to {to}"));
 }
 
-/// Prints how to enter the hosts, and keeps them running until the demo is interrupted. A host that
-/// loses power is booted again.
-pub(crate) fn keep(cluster: &mut Cluster) -> Result<(), LabError> {
-    use std::os::unix::fs::PermissionsExt as _;
-    let lab = cluster.lab.directory().to_owned();
-    let user = if enter::is_inside_as_root() { "" } else { "-U --preserve-credentials " };
-    let script = ENTER_SCRIPT.replace("@LAB@", &lab.display().to_string()).replace("@USER@", user);
-    let on = lab.join("on");
-    std::fs::write(&on, script).map_err(io_error("write the script that enters hosts"))?;
-    std::fs::set_permissions(&on, std::fs::Permissions::from_mode(0o755))
-        .map_err(io_error("make the script that enters hosts executable"))?;
-    let on = on.display();
-    out(&format!(
-        "\nThe cluster stays up. From another terminal,\n  {on} ser1              gives you a shell on a host\n  \
-         {on} ser1 pcs status   runs one command there"
-    ));
-    out("The same without that script:");
-    let directory = lab.display();
-    for host in cluster.lab.hosts().iter().filter(|host| host.is_up()) {
-        // The init process has a different id outside the lab, so it is found by host name and lab
-        // directory.
-        let name = host.name();
-        out(&format!(
-            "  {name}: nsenter -t $(pgrep -f '^/.* lab-init {name} {directory}/') {user}-m -u -i -n -p env HOME=/root \
-             PATH={directory}/bin:$PATH bash"
-        ));
+/// Adds more resources to the cluster, and keeps it running until the demo is interrupted.
+fn keep(cluster: &mut Cluster, options: &Options) -> Result<(), LabError> {
+    out("\nAdding more to look at: a database, a load balancer, constraints and a failure ...");
+    if !can_run_anything() {
+        cluster.must(0, "pcs resource create web ocf:pacemaker:Dummy")?;
+        cluster.must(0, "pcs resource group add webgroup ClusterIP web")?;
     }
-    out("A host that loses its power boots again. Press Ctrl-C to end it all.");
-    loop {
-        pause(Duration::from_secs(1));
-        for number in 0..cluster.lab.hosts().len() {
-            if !cluster.lab.hosts()[number].is_up() {
-                let name = cluster.lab.hosts()[number].name().to_owned();
-                pause(Duration::from_secs(2));
-                cluster.reboot(number)?;
-                out(&format!("{name} had lost its power and has booted again."));
-            }
-        }
-    }
+    let _servers = demo_content::add_balancer(cluster)?;
+    demo_content::add_resources(cluster)?;
+    demo_keep::run(cluster, options.nodes, options.web_port, |_, _| Ok(()))
 }
 
 /// Exits the demo on Ctrl-C. The hosts terminate with it, and the outer process removes their

@@ -106,12 +106,23 @@ pub fn run_inside(
     arguments: &[OsString],
     keep_failed: bool,
 ) -> std::io::Result<ExitStatus> {
+    run_inside_with(program, arguments, keep_failed, |_| ())
+}
+
+/// Like [`run_inside`], but calls `started` with the directory of the hosts' disks once the program
+/// has started. Threads that `started` spawns do not receive SIGINT or SIGTERM.
+pub(crate) fn run_inside_with(
+    program: &Path,
+    arguments: &[OsString],
+    keep_failed: bool,
+    started: impl FnOnce(&Path),
+) -> std::io::Result<ExitStatus> {
     let number = std::time::SystemTime::now()
         .duration_since(std::time::UNIX_EPOCH)
         .map_or(0, |since| since.as_nanos());
     let directory = std::env::temp_dir().join(format!("systole-lab-{number:x}"));
     std::fs::create_dir_all(&directory)?;
-    let status = run_in(program, arguments, &directory);
+    let status = run_in(program, arguments, &directory, started);
     if !keep_failed || status.as_ref().is_ok_and(ExitStatus::success) {
         open_work_directories(&directory);
         std::fs::remove_dir_all(&directory)?;
@@ -133,7 +144,12 @@ fn open_work_directories(directory: &Path) {
     }
 }
 
-fn run_in(program: &Path, arguments: &[OsString], directory: &Path) -> std::io::Result<ExitStatus> {
+fn run_in(
+    program: &Path,
+    arguments: &[OsString],
+    directory: &Path,
+    started: impl FnOnce(&Path),
+) -> std::io::Result<ExitStatus> {
     let mut command = unshare(program, arguments);
     command.env(DIRECTORY, directory);
     command.env(INSIDE, if is_root() { "root" } else { "user" });
@@ -144,6 +160,7 @@ fn run_in(program: &Path, arguments: &[OsString], directory: &Path) -> std::io::
     let mut child = command.process_group(0).spawn()?;
     let group = nix::unistd::Pid::from_raw(i32::try_from(child.id()).unwrap_or(0));
     let forward = forward_signals(group)?;
+    started(directory);
     let status = child.wait();
     drop(forward);
     status

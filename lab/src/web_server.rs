@@ -13,6 +13,9 @@ const LISTEN_BACKLOG: i32 = 4096;
 /// The read timeout. It is short because clients send their request immediately.
 const READ_TIMEOUT: Duration = Duration::from_millis(100);
 
+/// The read timeout for clients that keep their connections open.
+const IDLE_CLIENT_TIMEOUT: Duration = Duration::from_secs(30);
+
 /// A server that responds to every request with the same page. After it is dropped, connections are
 /// refused.
 #[derive(Debug)]
@@ -24,6 +27,25 @@ pub struct WebServer {
 impl WebServer {
     /// Starts serving `page` on `address`.
     pub fn start(address: SocketAddrV4, page: &str) -> io::Result<Self> {
+        Self::start_with(address, page, |client, answer| {
+            // Ignore errors, because a health check connects without sending a request.
+            let _gone = serve(client, answer, READ_TIMEOUT);
+        })
+    }
+
+    /// Like [`Self::start`], but serves each client in its own thread and waits longer for it.
+    pub(crate) fn start_concurrent(address: SocketAddrV4, page: &str) -> io::Result<Self> {
+        Self::start_with(address, page, |client, answer| {
+            let answer = answer.to_owned();
+            std::thread::spawn(move || serve(client, &answer, IDLE_CLIENT_TIMEOUT));
+        })
+    }
+
+    fn start_with(
+        address: SocketAddrV4,
+        page: &str,
+        handle: fn(TcpStream, &str),
+    ) -> io::Result<Self> {
         let socket = Socket::new(Domain::IPV4, Type::STREAM, None)?;
         socket.set_reuse_address(true)?;
         socket.bind(&address.into())?;
@@ -32,16 +54,15 @@ impl WebServer {
         let answer = format!("HTTP/1.0 200 OK\r\nContent-Length: {}\r\n\r\n{page}", page.len());
         let thread = std::thread::spawn(move || {
             while let Ok((client, _)) = listener.accept() {
-                // Ignore errors, because a health check connects without sending a request.
-                let _gone = serve(client, &answer);
+                handle(client, &answer);
             }
         });
         Ok(Self { socket, thread: Some(thread) })
     }
 }
 
-fn serve(mut client: TcpStream, answer: &str) -> io::Result<()> {
-    client.set_read_timeout(Some(READ_TIMEOUT))?;
+fn serve(mut client: TcpStream, answer: &str, timeout: Duration) -> io::Result<()> {
+    client.set_read_timeout(Some(timeout))?;
     if client.read(&mut [0; 1024])? > 0 {
         client.write_all(answer.as_bytes())?;
     }

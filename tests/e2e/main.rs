@@ -15,6 +15,7 @@ mod access;
 mod alerts;
 mod answers;
 mod answers_page;
+mod api;
 mod bad_input;
 mod balancer;
 mod clients;
@@ -23,6 +24,7 @@ mod commands;
 mod crashes;
 mod daemons;
 mod database;
+mod demo;
 mod doctor;
 mod document_steps;
 mod explanations;
@@ -33,11 +35,13 @@ mod fields;
 mod half_alive;
 mod history;
 mod hosts_steps;
+mod https;
 mod imported;
 mod isolation;
 mod keepalived;
 mod large;
 mod maintenance;
+mod metrics;
 mod migration;
 mod on_disk;
 mod own_agents;
@@ -53,6 +57,8 @@ mod steps;
 mod stopping;
 mod tutorial;
 mod watchdog;
+mod web;
+mod web_access;
 mod world;
 
 use std::ffi::OsString;
@@ -68,6 +74,9 @@ use world::TestResult;
 /// crash-and-reboot round.
 const TEST_TIME_MAX: Duration = Duration::from_secs(420);
 const ROUND_TIME_MAX: Duration = Duration::from_secs(20);
+
+/// The replacement of `TEST_TIME_MAX` for a scenario that makes some hundred screenshots.
+const SCREENSHOTS_TIME_MAX: Duration = Duration::from_secs(1800);
 
 /// The command-line option with which this program calls itself to run one test inside new Linux
 /// namespaces.
@@ -91,6 +100,7 @@ fn stories() -> Vec<TestCase> {
         daemons::TESTS,
         clones::TESTS,
         database::TESTS,
+        demo::TESTS,
         crashes::TESTS,
         failures::TESTS,
         doctor::TESTS,
@@ -100,7 +110,10 @@ fn stories() -> Vec<TestCase> {
         half_alive::TESTS,
         quorum::TESTS,
         access::TESTS,
+        web_access::TESTS,
         alerts::TESTS,
+        api::TESTS,
+        metrics::TESTS,
         answers::TESTS,
         explanations::TESTS,
         answers_page::TESTS,
@@ -122,6 +135,8 @@ fn stories() -> Vec<TestCase> {
         bad_input::TESTS,
         stopping::TESTS,
         on_disk::TESTS,
+        web::TESTS,
+        web::screenshot_tests(),
     ];
     let all = modules.into_iter().flatten();
     all.map(|&(name, function)| TestCase { name, function }).collect()
@@ -164,10 +179,13 @@ fn main() -> ExitCode {
                 database::missing(name)
                     .or_else(|| clients::missing(name))
                     .or_else(|| alerts::missing(name))
+                    .or_else(|| api::missing(name))
+                    .or_else(|| metrics::missing(name))
                     .or_else(|| imported::missing(name))
                     .or_else(|| keepalived::missing(name))
                     .or_else(|| own_agents::missing(name))
                     .or_else(|| migration::missing(name))
+                    .or_else(|| web::missing(name))
             };
             let missing = missing.clone().or_else(needed);
             Trial::ignorable_test(name, move || match missing {
@@ -224,10 +242,9 @@ fn inside(name: &str) -> ExitCode {
         return ExitCode::FAILURE;
     };
     let rounds = u32::try_from(crashes::round_count()).unwrap_or(u32::MAX);
-    world::start_test_timeout(
-        TEST_TIME_MAX.saturating_add(ROUND_TIME_MAX.saturating_mul(rounds)),
-        report,
-    );
+    let makes_screenshots = web::screenshot_tests().iter().any(|(other, _)| *other == name);
+    let time = if makes_screenshots { SCREENSHOTS_TIME_MAX } else { TEST_TIME_MAX };
+    world::start_test_timeout(time.saturating_add(ROUND_TIME_MAX.saturating_mul(rounds)), report);
     match (story.function)() {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {

@@ -92,7 +92,7 @@ pub(crate) fn run(cluster: &Cluster, options: &Options, table: &mut Table) -> Re
 }
 
 /// Starts the cluster with `count` running resources, each with a location constraint.
-fn serve_many(cluster: &Cluster, count: u32, monitors_s: u32) -> Result<(), LabError> {
+pub(super) fn serve_many(cluster: &Cluster, count: u32, monitors_s: u32) -> Result<(), LabError> {
     cluster.start_all()?;
     cluster.must(0, "pcs property set stonith-enabled=false")?;
     let host = &cluster.lab.hosts()[0];

@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use super::keepalived;
 use super::options::{Holder, Options};
 use super::steps::{ADDRESS, TIMEOUT, failed, lose_power, probe, serve_address, until_idle};
+use super::tab::open_tabs;
 use super::table::Table;
 use crate::cluster::Cluster;
 use crate::console::{note, pause};
@@ -26,7 +27,11 @@ pub(super) fn failover(
         let holder = choose_holder(cluster, options.holder, observer, holder, dc)?;
         observer = (holder + 1) % count;
         let is_dc = cluster.dc(observer)? == Some(holder);
+        let tabs = open_tabs(cluster, options.tabs, holder)?;
         let outage = lose_power(cluster, ADDRESS, holder, Duration::from_millis(300))?;
+        for tab in tabs {
+            table.row("reloads_per_tab").add(tab.take_reloads()?.into());
+        }
         table.row("outage_ms").add_ms(outage);
         let kind = if is_dc { "outage_dc_ms" } else { "outage_not_dc_ms" };
         table.row(kind).add_ms(outage);
@@ -40,7 +45,7 @@ pub(super) fn failover(
         until_idle(cluster, observer)?;
     }
     for _ in 0..options.runs {
-        standby(cluster, observer, table)?;
+        standby(cluster, observer, options, table)?;
     }
     match options.keepalived_interval {
         Some(interval) if keepalived::is_installed() => {
@@ -106,8 +111,14 @@ fn choose_holder(
 }
 
 /// Measures the outage caused by `pcs node standby` on the node that holds the address.
-fn standby(cluster: &Cluster, observer: usize, table: &mut Table) -> Result<(), LabError> {
+fn standby(
+    cluster: &Cluster,
+    observer: usize,
+    options: &Options,
+    table: &mut Table,
+) -> Result<(), LabError> {
     let holder = home(cluster, observer)?;
+    let _tabs = open_tabs(cluster, options.tabs, holder)?;
     let name = cluster.lab.hosts()[holder].name().to_owned();
     let prober = probe(ADDRESS)?;
     prober

@@ -9,7 +9,9 @@ mod keepalived;
 mod monitors;
 mod options;
 mod steps;
+mod tab;
 mod table;
+mod web;
 
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
@@ -85,6 +87,7 @@ fn measure(mut cluster: Cluster, options: &Options) -> Result<(), LabError> {
         Benchmark::Monitors => monitors::run(&cluster, options, &mut table)?,
         Benchmark::Journal => journal::run(&cluster, options, &mut table)?,
         Benchmark::Balancer => balancer::run(&mut cluster, options, &mut table)?,
+        Benchmark::Web => web::run(&cluster, options, &mut table)?,
         Benchmark::Scale => scale(&cluster, options, &mut table)?,
     }
     table.print(options);

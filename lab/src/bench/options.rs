@@ -30,10 +30,13 @@ pub struct Arguments {
     /// failover: also measure an installed keepalived that advertises every MS milliseconds
     #[arg(long, value_name = "MS", value_parser = value_parser!(u64).range(10..=40_000))]
     keepalived: Option<u64>,
-    /// scale, monitors, balancer: how many resources; commands: how many more run meanwhile
+    /// failover: keep N tabs with the overview open on the surviving nodes, up to 32
+    #[arg(long, value_name = "N", default_value_t = 0, value_parser = value_parser!(u8).range(..=32))]
+    tabs: u8,
+    /// scale, monitors, balancer, web: how many resources; commands: how many more run meanwhile
     #[arg(long, value_name = "N")]
     resources: Option<u32>,
-    /// scale, commands, monitors: the monitor interval of those resources
+    /// scale, commands, monitors, web: the monitor interval of those resources
     #[arg(long, value_name = "SECONDS", default_value_t = 30)]
     monitors: u32,
     /// Print one JSON object instead of a table
@@ -59,6 +62,8 @@ pub(crate) enum Benchmark {
     Journal,
     /// Checks of 2,000 real servers, loss of a server and of a director; beside keepalived if it is installed
     Balancer,
+    /// Time of the overview page beside `pcs status`, and the delay until it shows a change
+    Web,
 }
 
 impl std::fmt::Display for Benchmark {
@@ -108,6 +113,8 @@ pub(crate) struct Options {
     /// The `advert_int` that keepalived uses when the `failover` benchmark compares Systole with
     /// it.
     pub(crate) keepalived_interval: Option<Duration>,
+    /// The number of open pages during the `failover` benchmark.
+    pub(crate) tabs: u8,
     pub(crate) resources: Option<u32>,
     pub(crate) monitors_s: u32,
     pub(crate) json: bool,
@@ -127,6 +134,7 @@ impl From<&Arguments> for Options {
             holder: given.holder,
             fencing: given.fencing,
             keepalived_interval: given.keepalived.map(Duration::from_millis),
+            tabs: given.tabs,
             resources: given.resources,
             monitors_s: given.monitors,
             json: given.json,

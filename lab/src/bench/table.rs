@@ -74,6 +74,9 @@ impl Table {
             let agents = if options.own_agents { "own" } else { "installed" };
             object.insert("agents".to_owned(), json!(agents));
             object.insert("fencing".to_owned(), json!(options.fencing));
+            if options.tabs > 0 {
+                object.insert("tabs".to_owned(), json!(options.tabs));
+            }
             return out(&Value::Object(object).to_string());
         }
         let token = options
