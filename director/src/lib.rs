@@ -11,5 +11,10 @@ mod kernel;
 mod nftables;
 pub mod service;
 
-pub use checks::{HttpRequest, replies};
+pub use checks::{HttpRequest, check_once, replies};
 pub use ipvs::{SyncError, Synchronisation};
+
+/// Returns `true` if the program `nft` is installed on this host.
+pub fn has_nftables() -> bool {
+    nftables::check_installed().is_ok()
+}

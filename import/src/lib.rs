@@ -39,6 +39,11 @@ use text::Line;
 pub const FILE_NAMES: [&str; 6] =
     ["ha.cf", "haresources", "authkeys", "ldirectord.cf", "keepalived.conf", "lvs.cf"];
 
+/// Decodes a file in UTF-8, UTF-16 or Latin-1. The flag is `false` if Latin-1 had to be assumed.
+pub fn decode(bytes: &[u8]) -> (String, bool) {
+    text::decode(bytes)
+}
+
 /// Returns the lines of a file, or `None` if it exceeds the input limits.
 fn lines_within_limits(source: &Source) -> Option<Vec<Line>> {
     limits::check_text(&text::decode(&source.bytes).0, &mut { limits::LINES_MAX }).ok()?;

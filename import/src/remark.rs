@@ -60,7 +60,8 @@ impl RemarkKind {
         }
     }
 
-    fn title(self) -> &'static str {
+    /// Returns the heading of the remarks of this kind, which ends with a colon.
+    pub fn title(self) -> &'static str {
         match self {
             Self::NotUnderstood => "Not understood:",
             Self::Todo => "To do by hand:",

@@ -27,6 +27,9 @@ pub(crate) fn collect(paths: &Paths, agents: &str) -> HostFacts {
         sbd: crate::sbd_state::facts(paths),
         key_digest: key_digest(paths),
         slow_operations: Vec::new(),
+        host_name: nix::unistd::gethostname().ok().and_then(|name| name.into_string().ok()),
+        addresses: admin::hosts::local_addresses(),
+        has_nftables: Some(admin::director::has_nftables()),
     }
 }
 

@@ -1,5 +1,6 @@
 //! The addresses of pages.
 
+use pcs::cluster::known_hosts::DEFAULT_PORT;
 use status::live::LiveNode;
 use status::problem::Subject;
 
@@ -45,14 +46,30 @@ pub(crate) fn subject(subject: &Subject) -> Option<String> {
 
 /// Returns the address of `path` on another node. `host` is the `Host` header of the request.
 pub(crate) fn on_node(host: &str, node: &LiveNode, path: &str) -> String {
+    on_host(host, node.id, &node.name, node.addresses.first().map(String::as_str), path)
+}
+
+/// Like [`on_node`], for a node that is given by its ID, its name and its first address.
+pub(crate) fn on_host(
+    host: &str,
+    id: u32,
+    name: &str,
+    address: Option<&str>,
+    path: &str,
+) -> String {
     let (typed_host, port) = match host.rsplit_once(':') {
         Some((name, port)) if port.parse::<u16>().is_ok() => (name, format!(":{port}")),
         _ => (host, String::new()),
     };
+    // A loopback address with another port than pcsd's is a tunnel. The demo has one for each node,
+    // at the loopback address that ends with the node's ID.
+    if typed_host.starts_with("127.0.0.") && port != format!(":{DEFAULT_PORT}") && id < 255 {
+        return format!("https://127.0.0.{id}{port}{path}");
+    }
     // A browser that reached this node by its address may be unable to resolve the names of nodes.
     let uses_addresses =
         typed_host.starts_with('[') || typed_host.parse::<std::net::Ipv4Addr>().is_ok();
-    match node.addresses.first().filter(|_| uses_addresses).unwrap_or(&node.name) {
+    match address.filter(|_| uses_addresses).unwrap_or(name) {
         target if target.contains(':') => format!("https://[{target}]{port}{path}"),
         target => format!("https://{target}{port}{path}"),
     }
@@ -76,6 +93,14 @@ mod tests {
         {
             assert_eq!(local(target), "/", "{target}");
         }
+    }
+
+    #[test]
+    fn another_node_is_reached_in_the_way_that_this_one_was() {
+        let link = |host| on_host(host, 2, "b", Some("192.0.2.2"), "/");
+        assert_eq!(link("a:2224"), "https://b:2224/");
+        assert_eq!(link("127.0.0.1:2224"), "https://192.0.2.2:2224/");
+        assert_eq!(link("127.0.0.1:40000"), "https://127.0.0.2:40000/");
     }
 
     #[test]

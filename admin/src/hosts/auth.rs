@@ -15,7 +15,7 @@ use crate::{Result, Session};
 
 /// The timeout for authentication. It is long because the password check may query a directory
 /// service, and a rejection is deliberately delayed.
-const AUTH_TIMEOUT: Duration = Duration::from_secs(35);
+pub(super) const AUTH_TIMEOUT: Duration = Duration::from_secs(35);
 
 /// A request to log in to hosts with a password and obtain a token from each.
 #[derive(Clone, Default)]

@@ -22,6 +22,7 @@ mod restore;
 mod sbd;
 mod services;
 mod setup;
+mod survey;
 
 pub use access::{LOCAL_TIMEOUT, REQUEST_TIMEOUT, Responses, peers, run, to_json};
 pub use auth::AuthRequest;
@@ -43,3 +44,4 @@ pub use restore::RestoreRequest;
 pub use sbd::EnableSbdRequest;
 pub use services::{StartRequest, StopRequest};
 pub use setup::SetupRequest;
+pub use survey::{HostSurvey, local_addresses, resolve_host, source_address};

@@ -2,6 +2,7 @@
 
 mod connecting;
 mod http;
+mod once;
 mod pages;
 mod programs;
 pub mod replies;
@@ -17,6 +18,7 @@ use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
 pub use self::http::HttpRequest;
+pub use self::once::check_once;
 use regex::bytes::Regex;
 
 use self::result::{CheckResult, timeout_message};

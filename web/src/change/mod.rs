@@ -4,7 +4,7 @@ mod plan_view;
 mod task_view;
 
 use admin::ConfigVersion;
-use admin::action::{Action, Change};
+use admin::action::{Action, Change, ChangePlan};
 use serde::{Deserialize, Serialize};
 
 use crate::context::Context;
@@ -31,6 +31,21 @@ pub(crate) struct Proposal {
     next: String,
 }
 
+/// The plan of a [`Proposal`].
+#[derive(Debug)]
+pub(crate) struct Preview {
+    pub(crate) plan: ChangePlan,
+    pub(crate) warnings: Vec<String>,
+    /// The value that `/apply` expects in the field `proposal`.
+    pub(crate) sealed: String,
+}
+
+impl maud::Render for Preview {
+    fn render(&self) -> maud::Markup {
+        plan_view::describe(&self.plan, &self.warnings)
+    }
+}
+
 impl Proposal {
     pub(crate) fn new(change: Change, back: String, next: String) -> Self {
         Self { change, version: None, back, next }
@@ -41,15 +56,20 @@ impl Proposal {
         self.show_with(context, None)
     }
 
+    /// Plans the change for a page that has its own form and buttons.
+    pub(crate) fn preview(&mut self, context: &mut Context) -> Result<Preview> {
+        check_rights(context, &self.change)?;
+        let plan = context.session.plan_change(&self.change)?;
+        self.version = plan.plan.version.map(|version| version.to_string());
+        Ok(Preview { plan, warnings: context.take_messages(), sealed: context.seal(self)? })
+    }
+
     fn show_with(
         mut self,
         context: &mut Context,
         notice: Option<plan_view::Notice>,
     ) -> Result<Page> {
-        check_rights(context, &self.change)?;
-        let plan = context.session.plan_change(&self.change)?;
-        self.version = plan.plan.version.map(|version| version.to_string());
-        let (warnings, sealed) = (context.take_messages(), context.seal(&self)?);
+        let Preview { plan, warnings, sealed } = self.preview(context)?;
         let view = plan_view::PlanView {
             change: &self.change,
             plan: &plan,

@@ -35,34 +35,14 @@ pub(super) struct PlanView<'a> {
 
 impl PlanView<'_> {
     pub(super) fn render(&self, context: &Context) -> Page {
-        let ChangePlan { commands, plan, effects } = self.plan;
-        let is_empty = plan.nothing_to_do && effects.is_empty();
-        let warnings =
-            self.warnings.iter().chain(plan.steps.iter().flat_map(|step| &step.warnings));
-        let changes: Vec<String> =
-            plan.steps.iter().flat_map(|step| text::configuration(&step.configuration)).collect();
+        let is_empty = is_empty(self.plan);
         let content = html! {
             @if self.notice == Some(Notice::Outdated) {
                 p.notice.warning role="alert" {
                     strong { "The configuration has changed in the meantime." } " Nothing was applied. This is the new plan."
                 }
             }
-            @for warning in warnings { p.notice.warning { (warning) } }
-            h2 { "What will happen" }
-            @if is_empty { p { "Nothing. The cluster is already as you ask." } }
-            @if !effects.is_empty() { ul.effects { @for effect in effects { li { (effect) } } } }
-            @for step in plan.steps.iter().filter(|step| !step.is_quiet()) { (stage(step)) }
-            @if !is_empty && !plan.steps.is_empty() && plan.steps.iter().all(Stage::is_quiet) {
-                p { (State::Well.label("No outage.")) " Nothing starts, stops or moves." }
-            }
-            @if !changes.is_empty() {
-                details.more {
-                    summary { "Changes to the configuration" }
-                    pre { @for line in &changes { (line.trim_start()) "\n" } }
-                }
-            }
-            h2 { "The same in a shell" }
-            (ui::commands(commands))
+            (describe(self.plan, &self.warnings))
             form method="post" action="/apply" data-fetch {
                 (ui::token(context))
                 input type="hidden" name="proposal" value=(self.sealed);
@@ -86,6 +66,38 @@ impl PlanView<'_> {
                 @if is_wrong { p.error #wrong-name { "The name does not match. Nothing was applied." } }
             }
         }
+    }
+}
+
+fn is_empty(ChangePlan { plan, effects, .. }: &ChangePlan) -> bool {
+    plan.nothing_to_do && effects.is_empty()
+}
+
+/// Renders the warnings, the consequences and the commands of a plan.
+pub(super) fn describe(change_plan: &ChangePlan, warnings: &[String]) -> Markup {
+    let ChangePlan { commands, plan, effects } = change_plan;
+    let is_empty = is_empty(change_plan);
+    let warnings =
+        warnings.iter().chain(plan.steps.iter().flat_map(|step| &step.warnings));
+    let changes: Vec<String> =
+        plan.steps.iter().flat_map(|step| text::configuration(&step.configuration)).collect();
+    html! {
+        @for warning in warnings { p.notice.warning { (warning) } }
+        h2 { "What will happen" }
+        @if is_empty { p { "Nothing. The cluster is already as you ask." } }
+        @if !effects.is_empty() { ul.effects { @for effect in effects { li { (effect) } } } }
+        @for step in plan.steps.iter().filter(|step| !step.is_quiet()) { (stage(step)) }
+        @if !is_empty && !plan.steps.is_empty() && plan.steps.iter().all(Stage::is_quiet) {
+            p { (State::Well.label("No outage.")) " Nothing starts, stops or moves." }
+        }
+        @if !changes.is_empty() {
+            details.more {
+                summary { "Changes to the configuration" }
+                pre { @for line in &changes { (line.trim_start()) "\n" } }
+            }
+        }
+        h2 { "The same in a shell" }
+        (ui::commands(commands))
     }
 }
 

@@ -181,12 +181,8 @@ impl FormView {
         named().find(has_value).or_else(|| named().next()).or_else(|| self.fields().find(has_value))
     }
 
-    fn render(
-        &self,
-        context: &Context,
-        state: &FormState,
-        failure: Option<&Failure>,
-    ) -> Result<Reply> {
+    /// Renders the fields, with each error of `failure` at its field.
+    pub(crate) fn render_fields(&self, failure: Option<&Failure>) -> Markup {
         let errors = failure.iter().flat_map(|failure| &failure.fields);
         let marked: Vec<(&Field, &str)> = errors
             .filter_map(|error| Some((self.field_of(error)?, error.message.as_str())))
@@ -198,6 +194,32 @@ impl FormView {
                 .map(|(_, message)| *message)
                 .collect()
         };
+        html! {
+            @if let Some(failure) = failure {
+                div.notice.failed role="alert" tabindex="-1" {
+                    strong { "Nothing was changed." }
+                    @if marked.is_empty() || marked.len() < failure.fields.len() { (ui::paragraphs(&failure.detail)) }
+                    @else { p { "Correct the marked " (if marked.len() == 1 { "field" } else { "fields" }) "." } }
+                }
+            }
+            @for (number, group) in self.groups.iter().enumerate().filter(|(_, group)| !group.fields.is_empty()) {
+                @let fields = html! { @for (at, field) in group.fields.iter().enumerate() {
+                    (field.render(&format!("field-{number}-{at}"), &errors_of(field)))
+                } };
+                @if group.is_folded {
+                    details.group open[group.fields.iter().any(|field| !errors_of(field).is_empty())] { summary { (group.legend) } (fields) }
+                } @else if group.legend.is_empty() { div.group { (fields) } }
+                @else { fieldset.group { legend { (group.legend) } (fields) } }
+            }
+        }
+    }
+
+    fn render(
+        &self,
+        context: &Context,
+        state: &FormState,
+        failure: Option<&Failure>,
+    ) -> Result<Reply> {
         let has_files = self.fields().any(|field| field.kind == FieldKind::Files);
         let is_forced = context.form.flag("_force");
         let content = html! {
@@ -205,22 +227,7 @@ impl FormView {
             form.fields method="post" action=(context.request.target) enctype=[has_files.then_some("multipart/form-data")] data-fetch {
                 (ui::token(context))
                 input type="hidden" name="_state" value=(context.seal(state)?);
-                @if let Some(failure) = failure {
-                    div.notice.failed role="alert" tabindex="-1" {
-                        strong { "Nothing was changed." }
-                        @if marked.is_empty() || marked.len() < failure.fields.len() { (ui::paragraphs(&failure.detail)) }
-                        @else { p { "Correct the marked " (if marked.len() == 1 { "field" } else { "fields" }) "." } }
-                    }
-                }
-                @for (number, group) in self.groups.iter().enumerate().filter(|(_, group)| !group.fields.is_empty()) {
-                    @let fields = html! { @for (at, field) in group.fields.iter().enumerate() {
-                        (field.render(&format!("field-{number}-{at}"), &errors_of(field)))
-                    } };
-                    @if group.is_folded {
-                        details.group open[group.fields.iter().any(|field| !errors_of(field).is_empty())] { summary { (group.legend) } (fields) }
-                    } @else if group.legend.is_empty() { div.group { (fields) } }
-                    @else { fieldset.group { legend { (group.legend) } (fields) } }
-                }
+                (self.render_fields(failure))
                 @if is_forced || failure.is_some_and(|failure| failure.is_forceable) {
                     (Field::new("_force", "Override the errors that can be overridden, as --force does", FieldKind::Check)
                         .value(is_forced.to_string()).render("force", &[]))

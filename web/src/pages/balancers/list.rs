@@ -62,15 +62,27 @@ fn section(
                     (ui::menu("More", &more))
                 }
             }
-            (summary(director, instance))
-            @if let Some(error) = &director.error {
-                p.notice.failed { strong { "Its settings are wrong: " } (error) }
-            }
-            @for warning in &director.warnings { p.notice.warning { strong { "Warning: " } (warning) } }
-            @if !director.servers.is_empty() { (servers(context, director)) }
-            (traffic_note(context, director, live))
-            (direct_routing(director))
+            (brief(context, director, instance, live))
         }
+    }
+}
+
+/// Renders the state and the servers of a load balancer, without a heading.
+pub(in crate::pages) fn brief(
+    context: &Context,
+    director: &DirectorStatus,
+    instance: Option<&Instance<'_>>,
+    live: Option<&LiveInfo>,
+) -> Markup {
+    html! {
+        (summary(director, instance))
+        @if let Some(error) = &director.error {
+            p.notice.failed { strong { "Its settings are wrong: " } (error) }
+        }
+        @for warning in &director.warnings { p.notice.warning { strong { "Warning: " } (warning) } }
+        @if !director.servers.is_empty() { (servers(context, director)) }
+        (traffic_note(context, director, live))
+        (direct_routing(director))
     }
 }
 
@@ -117,7 +129,7 @@ fn servers(context: &Context, director: &DirectorStatus) -> Markup {
                 th.nowrap scope="row" { code { (server.server) } }
                 td { (state_label(server)) }
                 td data-label="since" { @if let Some(since) = since { (since) } }
-                td.reason { @if let Some(why) = &server.why { (why) } }
+                td.check { @if let Some(why) = &server.why { (why) } }
                 td.number data-label="weight" { (server.weight) }
                 @if has_counts {
                     td.number data-label="connections" {
@@ -135,7 +147,8 @@ fn servers(context: &Context, director: &DirectorStatus) -> Markup {
             }
         }
     };
-    ui::table(&headings, &html! { @for server in &director.servers { (row(server)) } })
+    let rows = html! { @for server in &director.servers { (row(server)) } };
+    html! { div.servers { (ui::table(&headings, &rows)) } }
 }
 
 fn state_label(server: &ServerStatus) -> Markup {

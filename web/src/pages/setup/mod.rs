@@ -1,15 +1,25 @@
-//! The pages of the section "setup".
+//! The pages of a host without a running cluster, the guided setups, and the addition of nodes.
+
+mod balancer;
+mod findings;
+mod forms;
+mod import;
+mod machines;
+mod start;
+mod steps;
+mod trial;
+
+pub(super) use start::start_page;
 
 use crate::form::Form;
 use crate::route::Route;
 
-pub(super) const ROUTES: &[Route] = &[];
+pub(super) const ROUTES: &[Route] = &[
+    Route::get(steps::BALANCER_PATH, balancer::show),
+    Route::post(steps::BALANCER_PATH, balancer::submit),
+    Route::get("/setup/balancer/{id}", trial::show),
+    Route::get(steps::IMPORT_PATH, import::show),
+    Route::post(steps::IMPORT_PATH, import::submit),
+];
 
-pub(super) const FORMS: &[Form] = &[];
-
-/// Renders the overview of a host on which no cluster runs.
-pub(super) fn start_page(
-    _context: &mut crate::context::Context,
-) -> crate::failure::Result<crate::reply::Reply> {
-    Err(crate::failure::Failure::not_found("TODO"))
-}
+pub(super) const FORMS: &[Form] = &[forms::CLUSTER, forms::ADD_NODE];
