@@ -127,6 +127,9 @@ fn balance(world: &mut World) -> TestResult {
     world.run_ok(other, "pcs director drain web 172.25.0.4")?;
     wait_for_servers(world, &["ser3"])?;
     world.until_output(home, "pcs director status", &["172.25.0.4  drained"])?;
+    // Another node gets the connections from the director's pcsd.
+    let counts = "pcs director status --output-format=json";
+    world.until_absent(other, counts, r#""connections": null"#)?;
     world.run_ok(other, "pcs director enable web 172.25.0.4")?;
     wait_for_servers(world, &["ser3", "ser4"])?;
     let seen = client.stats(began);

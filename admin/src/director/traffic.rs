@@ -1,6 +1,7 @@
 //! Asks running load balancers for their servers, on this host and on others.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::mpsc;
 use std::time::Duration;
 
 use director::service::{self, RequestOutcome, Server};
@@ -31,7 +32,11 @@ pub fn local_servers(ids: &[String]) -> Servers {
 /// that the user cannot read.
 pub(super) fn fetch(host: &Host, info: &LiveInfo, nodes: &BTreeMap<&str, &str>) -> Servers {
     let here = nodes.iter().filter(|(_, node)| **node == info.local_node);
-    let mut found = local_servers(&here.map(|(id, _)| (*id).to_owned()).collect::<Vec<_>>());
+    let here: Vec<String> = here.map(|(id, _)| (*id).to_owned()).collect();
+    // The socket of a load balancer has a long timeout, so a thread waits for it.
+    let (sender, receiver) = mpsc::channel();
+    std::thread::spawn(move || sender.send(local_servers(&here)));
+    let mut found = receiver.recv_timeout(REQUEST_TIMEOUT).unwrap_or_default();
     let missing: Vec<&str> = nodes.keys().copied().filter(|id| !found.contains_key(*id)).collect();
     let mut asked: BTreeSet<&str> = missing.iter().map(|id| nodes[id]).collect();
     let fields = vec![("resources", missing.join(" "))];

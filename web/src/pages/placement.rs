@@ -91,9 +91,13 @@ fn card(
 }
 
 fn instance(state: &ClusterState, instance: &Instance<'_>) -> Markup {
+    // A past state links to the explanation of that time.
+    let time = jiff::Timestamp::from_second(state.time.unix_secs()).unwrap_or_default();
+    let at = if state.live.is_none() { time.to_string() } else { String::new() };
+    let target = url::with_query(&url::resource(instance.id()), &[("at", &at)]);
     html! {
         li.instance {
-            span { (ui::resource_link(instance.id())) @if let Some(address) = address(state, instance) { " " code.secondary { (address) } } }
+            span { a href=(target) { (instance.id()) } @if let Some(address) = address(state, instance) { " " code.secondary { (address) } } }
             (instance.state.label(instance.word))
         }
     }

@@ -95,7 +95,7 @@ pub(crate) fn table(instances: &[Instance<'_>], filter: &str) -> Markup {
         }
     };
     html! {
-        form.filter role="search" aria-label="Resources" data-filter {
+        form #resource-filter .filter role="search" aria-label="Resources" data-filter {
             input type="search" name="q" value=(filter) aria-label="Filter resources"
                 placeholder="Filter by name, state, node or agent";
             span.secondary role="status" { (rows.len()) " of " (instances.len()) }

@@ -90,8 +90,7 @@ pub(super) fn difference(context: &mut Context) -> Result<Reply> {
     let command = format!("pcs config checkpoint diff {} {}", name(number), name(next));
     let content = html! {
         p.introduction {
-            "The change removed the lines that begin with a minus, and added those with a plus. "
-            "Secrets are masked."
+            "A minus marks a removed line, and a plus an added one. Secrets are masked."
         }
         @if lines.is_empty() {
             (ui::empty("The two versions have the same configuration.", &html! {}))

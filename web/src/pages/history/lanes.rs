@@ -122,6 +122,8 @@ impl<'a> Effect<'a> {
             "start" | "migrate_from" => None,
             "demote" => Some(Promoted),
             "monitor" | "stop" | "promote" | "migrate_to" => Some(Running),
+            // A failure can also be reported from outside, as by `crm_resource --fail`.
+            "asyncmon" => Some(Running),
             _ => return None,
         };
         let is_answer = *status == ExecStatus::Done && (is_probe || *expected);

@@ -160,9 +160,10 @@ fn event_list(filter: &Filter, History { entries, omitted }: &History) -> Markup
         @if !entries.is_empty() {
             (events::table(entries, None))
         } @else if is_filtered {
-            (ui::empty("No event matches the filter.", &html! { a.button href="/history" { "Show all events" } }))
+            @let all = html! { a.button href="/history" { "Show all events" } };
+            (ui::empty("No event matches the filter.", &all))
         } @else {
-            (ui::empty("Nothing has happened yet. Starts, failures and changes will be listed here.", &html! {}))
+            (ui::empty("Nothing has happened yet. Failures and changes will be listed here.", &html! {}))
         }
         @if omitted.details > 0 {
             p.help {

@@ -1,9 +1,11 @@
 //! The page that shows a past moment: its events, the state of the cluster, and the decision.
 
+use std::collections::BTreeMap;
+
 use admin::explain::{ExplainError, ExplainInput, ExplainReport, ExplainRequest, ResourceReport};
-use admin::history::{Entry, HistoryRequest};
+use admin::history::{Cause, Entry, HistoryRequest};
 use admin::status::ClusterState;
-use crmd::core::journal::JournalEvent;
+use crmd::core::journal::{JournalEvent, base_id};
 use maud::{Markup, html};
 use status::clock;
 use status::seen::ClusterSnapshot;
@@ -35,6 +37,8 @@ struct Decisions {
     /// The nearest other decisions that had actions.
     earlier: Option<Time>,
     later: Option<Time>,
+    /// The cause of each resource's first operation after the decision of the moment.
+    causes: BTreeMap<String, Cause>,
 }
 
 impl Decisions {
@@ -56,8 +60,20 @@ impl Decisions {
         let shown =
             response.or_else(|| times().rfind(|time| *time <= at)).unwrap_or(at).unix_secs();
         let active = || plans().filter(|(_, has_actions)| *has_actions).map(|(time, _)| time);
+        let mut causes = BTreeMap::new();
+        for entry in entries.iter().filter(|entry| entry.time.unix_secs() >= shown) {
+            if let Some(resource) = entry.event.as_ref().and_then(JournalEvent::resource)
+                && let Some(cause) =
+                    entry.cause.as_ref().filter(|one| one.time.unix_secs() <= shown)
+            {
+                causes
+                    .entry(base_id(resource.as_str()).to_owned())
+                    .or_insert_with(|| cause.clone());
+            }
+        }
         Self {
             response,
+            causes,
             earlier: active().rfind(|time| time.unix_secs() < shown),
             later: active().find(|time| time.unix_secs() > shown),
         }
@@ -81,16 +97,20 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
     let decision_time = decisions.response.unwrap_or(at);
     let request = ExplainRequest { input: ExplainInput::At(decision_time), ..Default::default() };
     let (decision, state) = match context.session.explain(&request) {
-        Ok(report) => (decision(&report, &context.take_messages()), past_state(context, report)),
+        Ok(report) => {
+            let decision = decision(&report, &decisions.causes, &context.take_messages());
+            (decision, past_state(context, report))
+        }
         Err(error) => (ui::empty(&missing_decision(context, &error), &html! {}), html! {}),
     };
+    let all_events = html! { a href="/history" { "All events" } };
     let content = html! {
         p.notice.stopped {
             strong { "This page shows the past." } " It does not update, and nothing can be changed here. "
             a href="/" { "Back to the present" }
         }
         (ui::section("decision", "What the cluster decided", &html! {}, &decision))
-        (ui::section("events", "Events around this time", &html! { a href="/history" { "All events" } }, &events))
+        (ui::section("events", "Events around this time", &all_events, &events))
         (state)
     };
     let steps = html! {
@@ -123,7 +143,11 @@ fn missing_decision(context: &Context, error: &admin::Error) -> String {
 }
 
 /// Renders the actions that the cluster planned, and the resources that it left stopped.
-fn decision(report: &ExplainReport, warnings: &[String]) -> Markup {
+fn decision(
+    report: &ExplainReport,
+    causes: &BTreeMap<String, Cause>,
+    warnings: &[String],
+) -> Markup {
     let Some(decision) = &report.decision else { return html! {} };
     let (mut listed, idle): (Vec<&ResourceReport>, Vec<_>) =
         report.resources.iter().partition(|one| !one.explanation.actions.is_empty());
@@ -133,6 +157,8 @@ fn decision(report: &ExplainReport, warnings: &[String]) -> Markup {
         idle.iter().filter(|one| one.explanation.active_on.is_empty() && !is_instance(one)),
     );
     let at = query_time(decision.time);
+    // The saved decision can be older than the last plan, whose causes then do not apply.
+    let end = Time::from_unix_ms(decision.time.unix_ms() + RESPONSE_MS);
     let rows = html! {
         @for action in &report.fencing {
             tr {
@@ -154,7 +180,7 @@ fn decision(report: &ExplainReport, warnings: &[String]) -> Markup {
                     }
                     @if one.explanation.actions.is_empty() { "Leave stopped" }
                 }
-                td.grow { (one.verdict) }
+                td.grow { (reasons(one, causes.get(one.base_id()).filter(|cause| cause.time <= end))) }
             }
         }
     };
@@ -172,6 +198,19 @@ fn decision(report: &ExplainReport, warnings: &[String]) -> Markup {
     }
 }
 
+/// Renders the event that caused a resource's actions, and the scheduler's reasons for them.
+fn reasons(resource: &ResourceReport, cause: Option<&Cause>) -> Markup {
+    let actions = &resource.explanation.actions;
+    html! {
+        @if let Some(cause) = cause.filter(|_| !actions.is_empty()) {
+            "Because " (cause.text)
+            @for reason in actions.iter().filter_map(|action| action.reason.as_ref()) {
+                div.secondary { (reason) }
+            }
+        } @else { (resource.verdict) }
+    }
+}
+
 /// Renders the state from which the cluster decided.
 fn past_state(context: &Context, report: ExplainReport) -> Markup {
     let (Some(cib), Some(decision)) = (report.cib, report.decision) else { return html! {} };
@@ -179,7 +218,13 @@ fn past_state(context: &Context, report: ExplainReport) -> Markup {
     let snapshot =
         ClusterSnapshot::of(&cib, model::WallTime::from_secs(time.unix_secs()), &options);
     let state = ClusterState { time, cib, is_whole: true, snapshot, live: None };
-    placement::render(context, &state, &resources::instances(&state.snapshot.status))
+    let instances = resources::instances(&state.snapshot.status);
+    html! {
+        (placement::render(context, &state, &instances))
+        @if state.snapshot.status.nodes.is_empty() || !placement::fits_cards(&state, &instances) {
+            input type="hidden" form="resource-filter" name="at" value=(context.query.text("at"));
+        }
+    }
 }
 
 #[cfg(test)]
@@ -200,9 +245,8 @@ mod tests {
         });
         let time = |ms| Some(Time::from_unix_ms(ms));
         let around = |ms| Decisions::around(&entries, Time::from_unix_ms(ms));
-        let expected =
-            Decisions { response: time(10_020), earlier: time(1_000), later: time(30_000) };
-        assert_eq!(around(9_950), expected);
+        let Decisions { response, earlier, later, .. } = around(9_950);
+        assert_eq!([response, earlier, later], [10_020, 1_000, 30_000].map(time));
         assert_eq!(around(9_000), Decisions { later: time(10_020), ..Decisions::default() });
     }
 }

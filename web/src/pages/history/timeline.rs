@@ -55,6 +55,13 @@ const STEPS: [i64; 18] = [
 const DAY: i64 = 86_400;
 const TICKS_MAX: i64 = 8;
 
+const LEGEND: [(State, &str); 4] = [
+    (State::Well, "running"),
+    (State::Failed, "failed or lost"),
+    (State::Warning, "fenced, or on a lost node"),
+    (State::Stopped, "standby or offline"),
+];
+
 /// The range of time that a timeline shows.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Window {
@@ -155,6 +162,9 @@ pub(super) fn render(
             }
             (axis(&ticks))
         }
+        p.help.summary {
+            @for (state, words) in LEGEND { (state.label(words)) " " }
+        }
         p.help {
             "From " (ui::time(window.from)) " to " (ui::time(window.to)) ". "
             "A gap means that the resource was stopped. Each bar opens the moment at which it began."
@@ -211,7 +221,7 @@ fn describe_placement(placement: &Placement) -> Option<(State, String)> {
         Activity::Running => (State::Well, node.clone()),
         Activity::Promoted => (State::Well, format!("{node} (promoted)")),
         Activity::Failed => (State::Failed, format!("failed on {node}")),
-        Activity::Lost => (State::Unknown, format!("last seen on {node}")),
+        Activity::Lost => (State::Warning, format!("last seen on {node}")),
     };
     let mut parts: Vec<(State, String)> = placement.iter().map(describe).collect();
     parts.sort_by_key(|(state, _)| *state);
@@ -257,13 +267,14 @@ fn track(name: &str, window: Window, ticks: &[(i64, String)], segments: Vec<Segm
         let title = format!("{name}: {label}, from {} to {}", local(start), local(end));
         // A long label may be cut, as long as its beginning is readable.
         let characters = i64::try_from(label.chars().count().min(16)).unwrap_or(0) + 2;
+        let fits_phone = width >= characters * CHARACTER_NARROW;
         html! {
-            a class=(state.class()) href=(moment_url(start)) aria-label=(title) {
+            a class=(state.class()) href=(moment_url(start)) {
                 title { (title) }
                 rect x=(percent(x)) y="3" width=(percent(width)) height="22" rx="3" {}
                 @if width >= characters * CHARACTER_WIDE {
                     svg x=(percent(x)) width=(percent(width)) aria-hidden="true" {
-                        text.wide-only[width < characters * CHARACTER_NARROW] x="6" y="18" { (label) }
+                        text.wide-only[!fits_phone] x="10" y="18" { (label) }
                     }
                 }
             }
@@ -272,6 +283,7 @@ fn track(name: &str, window: Window, ticks: &[(i64, String)], segments: Vec<Segm
     html! {
         svg role="group" aria-label={ "Timeline of " (name) } {
             @for (x, _) in ticks { line x1=(percent(*x)) x2=(percent(*x)) y2="100%" {} }
+            @if segments.is_empty() { text.secondary x="10" y="18" { "stopped" } }
             @for placed in layout(window, segments) { (bar(placed)) }
         }
     }
@@ -282,7 +294,7 @@ fn axis(ticks: &[(i64, String)]) -> Markup {
         svg.axis aria-hidden="true" {
             @for (at, (x, label)) in ticks.iter().enumerate() {
                 @let anchor = match *x { ..600 => "start", 9_400.. => "end", _ => "middle" };
-                text.wide-only[at % 2 == 1] x=(percent(*x)) y="18" text-anchor=(anchor) { (label) }
+                text.wide-only[at % 2 == 1 && ticks.len() > 4] x=(percent(*x)) y="18" text-anchor=(anchor) { (label) }
             }
         }
     }

@@ -36,8 +36,16 @@ fn lost(node: &str) -> Value {
 }
 
 fn standby(node: &str, is_on: bool) -> Value {
+    let document = |has_standby: bool| {
+        let pair = if has_standby { r#"<nvpair id="p" name="standby" value="on"/>"# } else { "" };
+        let set = format!(r#"<instance_attributes id="s">{pair}</instance_attributes>"#);
+        let nodes = format!(r#"<nodes><node id="1" uname="{node}">{set}</node></nodes>"#);
+        cib::parse(&format!("<cib><configuration>{nodes}</configuration></cib>")).unwrap()
+    };
+    let (before, after) = (document(!is_on), document(is_on));
+    let standby = cib::patch_words::standby(&before, &cib::patch::diff(&before, &after));
     json!({"kind": "changed", "user": "anna", "client": "a/pcs", "changes": [], "more": 0,
-        "standby": {node: is_on}})
+        "standby": standby})
 }
 
 fn running(id: &str, node: &str) -> Present {
