@@ -137,9 +137,10 @@ impl Endpoint {
         self.user.as_deref()
     }
 
-    /// Returns `true` if this process runs as root and does not act on behalf of another user.
+    /// Returns `true` if this process runs as root, and acts on behalf of no user other than root
+    /// or hacluster.
     pub fn is_root(&self) -> bool {
-        nix::unistd::geteuid().is_root() && self.user().is_none_or(|user| user == "root")
+        nix::unistd::geteuid().is_root() && self.user().is_none_or(cib::acl::is_exempt)
     }
 
     /// Connects to the node daemon.

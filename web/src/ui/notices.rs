@@ -16,7 +16,9 @@ pub(crate) fn unreadable(failure: &Failure) -> Markup {
 pub(crate) fn partial_view(context: &Context) -> Markup {
     html! {
         @if context.session.is_filtered() {
-            p.notice.stopped { "Access lists hide part of the configuration from you, so this page may be incomplete." }
+            p.notice.stopped {
+                "Access lists hide part of the configuration from you, so this page may be incomplete."
+            }
         }
     }
 }

@@ -34,19 +34,19 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
         &Action::ClusterProperties { properties },
     );
     let state = html! {
-        p {
-            @if is_on {
-                (State::Well.label("on"))
-                span.secondary { " A user may do only what a role allows. root and hacluster may do everything." }
-            } @else {
-                (State::Stopped.label("off"))
-                span.secondary { " Roles have no effect, so they limit no user who can log in." }
-            }
+        @if is_on {
+            p { (State::Well.label("on")) }
+            p.secondary { "A user may do only what a role allows. root and hacluster may do everything." }
+        } @else {
+            p { (State::Stopped.label("off")) }
+            p.secondary { "Roles have no effect until you switch the access lists on." }
         }
     };
     let add_role = ui::form_button(context, "Add a role", ROLE_FORM.name, &[]);
     let assign = html! {
-        @if !acls.roles.is_empty() { (ui::form_button(context, "Add a user or group", ASSIGN_FORM.name, &[])) }
+        @if !acls.roles.is_empty() {
+            (ui::form_button(context, "Add a user or group", ASSIGN_FORM.name, &[]))
+        }
     };
     let content = html! {
         (ui::section("access", "Access lists", &switch, &state))
@@ -66,15 +66,22 @@ fn roles(context: &Context, acls: &AclView) -> Markup {
     let rows = html! {
         @for role in &acls.roles {
             tr {
-                th scope="row" { (role.id) @if let Some(text) = &role.description { div.secondary { (text) } } }
+                th scope="row" {
+                    (role.id) @if let Some(text) = &role.description { div.secondary { (text) } }
+                }
                 td.grow {
                     @for one in &role.permissions {
-                        @let label = KINDS.iter().find(|(kind, _)| *kind == one.kind).map_or(&*one.kind, |(_, label)| label);
-                        div { (label) " " @if one.target == EVERYTHING { "everything" } @else { code { (one.target) } } }
+                        @let known = KINDS.iter().find(|(kind, _)| *kind == one.kind);
+                        div {
+                            (known.map_or(&*one.kind, |(_, label)| label)) " "
+                            @if one.target == EVERYTHING { "everything" } @else { code { (one.target) } }
+                        }
                     }
                     @if role.permissions.is_empty() { span.secondary { "None" } }
                 }
-                td.actions { (ui::button(context, "Delete", &Action::AclRoleDelete { role: role.id.clone() })) }
+                td.actions {
+                    (ui::button(context, "Delete", &Action::AclRoleDelete { role: role.id.clone() }))
+                }
             }
         }
     };
@@ -90,6 +97,7 @@ fn subjects(context: &Context, acls: &AclView) -> Markup {
         return html! { p.secondary { "No user or group has a role." } };
     }
     let row = |subject: &SubjectView, is_group: bool| {
+        let remove = Action::AclRemove { name: subject.id.clone(), is_group };
         let query = [("name", subject.id.as_str()), ("kind", kind(is_group))];
         html! {
             tr {
@@ -97,12 +105,14 @@ fn subjects(context: &Context, acls: &AclView) -> Markup {
                 td.grow { (subject.roles.join(", ")) }
                 td.actions {
                     (ui::form_button(context, "Edit", ASSIGN_FORM.name, &query))
-                    (ui::button(context, "Remove", &Action::AclRemove { name: subject.id.clone(), is_group }))
+                    (ui::button(context, "Remove", &remove))
                 }
             }
         }
     };
-    let rows = html! { @for one in &acls.users { (row(one, false)) } @for one in &acls.groups { (row(one, true)) } };
+    let rows = html! {
+        @for one in &acls.users { (row(one, false)) } @for one in &acls.groups { (row(one, true)) }
+    };
     ui::table(&["Name", "Roles", ""], &rows)
 }
 
@@ -116,7 +126,8 @@ fn role_view(_: &mut Context) -> Result<FormView> {
         Field::text("role", "Name").required(),
         Field::new("base", "The whole cluster", FieldKind::Radio(bases)).value("read"),
     ];
-    let help = "One on each line: the id of a resource or of another element, or an XPath expression that begins with /.";
+    let help = "One on each line: the id of a resource or of another element, or an XPath \
+                expression that begins with /.";
     let mut parts = Vec::from(KINDS.map(|(kind, label)| Field::new(kind, label, FieldKind::Lines)));
     help.clone_into(&mut parts[0].help);
     Ok(FormView::new(Section::Cluster, "Add a role", ACCESS, fields)

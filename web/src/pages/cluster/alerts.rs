@@ -48,7 +48,7 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
     let list = html! {
         (problems::list(context, failures.iter().copied()))
         @if alerts.is_empty() {
-            (ui::empty("Nobody is told when a node is lost or a resource fails. Add an alert to change that.", &kinds))
+            (ui::empty("Add an alert to be told when a node is lost or a resource fails.", &kinds))
         }
         div.alerts { @for alert in &alerts { (card(context, alert, &failures)) } }
     };
@@ -59,6 +59,8 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
 
 fn card(context: &Context, alert: &Alert, failures: &[&Problem]) -> Markup {
     let has_failed = failures.iter().any(|one| one.subject == Subject::Alert(alert.id.clone()));
+    let add =
+        ui::form_button(context, "Add a recipient", RECIPIENT_FORM.name, &[("alert", &alert.id)]);
     let is_built_in = [MAIL, WEBHOOK, FILE].contains(&alert.path.as_str());
     let options =
         alert.instance_attributes.iter().chain(&alert.meta_attributes).flat_map(|set| &set.nvpairs);
@@ -69,10 +71,12 @@ fn card(context: &Context, alert: &Alert, failures: &[&Problem]) -> Markup {
                     h3 { (alert.id) }
                     code.secondary { (alert.path) }
                     @if has_failed { (State::Failed.label("failed")) }
-                    @else if is_built_in && alert.recipients.is_empty() { (State::Warning.label("has no recipient")) }
+                    @else if is_built_in && alert.recipients.is_empty() {
+                        (State::Warning.label("has no recipient"))
+                    }
                 }
                 div.buttons {
-                    (ui::form_button(context, "Add a recipient", RECIPIENT_FORM.name, &[("alert", &alert.id)]))
+                    (add)
                     (ui::button(context, "Delete", &Action::AlertDelete { alert: alert.id.clone() }))
                 }
             }
@@ -89,7 +93,8 @@ fn card(context: &Context, alert: &Alert, failures: &[&Problem]) -> Markup {
                                 " " span.secondary { (pair.name) "=" (pair.value) }
                             }
                         }
-                        (ui::button(context, "Remove", &Action::RecipientDelete { id: recipient.id.clone() }))
+                        @let remove = Action::RecipientDelete { id: recipient.id.clone() };
+                        (ui::button(context, "Remove", &remove))
                     }
                 }
             }

@@ -27,21 +27,29 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
     };
     let export = html! {
         p.secondary {
-            "The file is that of " code { "pcs export" } ", with " code { (MASK) } " in place of each secret. "
+            "The file is that of " code { "pcs export" } ", "
+            "with " code { (MASK) } " in place of each secret. "
             "For a backup that includes the secrets, run that command on a node."
         }
-        @if xml.len() <= SHOWN_BYTES_MAX { details.more { summary { "Show the XML" } (ui::commands(&[xml])) } }
+        @if xml.len() <= SHOWN_BYTES_MAX {
+            details.more { summary { "Show the XML" } (ui::commands(&[xml])) }
+        }
     };
     let apply = html! {
-        p.secondary { "Replace the configuration by an export that you have edited or saved. You see the plan first." }
+        p.secondary {
+            "Replace the configuration by an export that you have edited or saved. You see the plan first."
+        }
     };
     let import = html! {
-        p.secondary { "Convert the files of Heartbeat, keepalived, ldirectord, Piranha or crmsh, and add the result." }
+        p.secondary {
+            "Convert the files of Heartbeat, keepalived, ldirectord, Piranha or crmsh, and add the result."
+        }
     };
+    let button = |label: &str, form: &str| ui::form_button(context, label, form, &[]);
     let content = html! {
         (ui::section("export", "Export", &downloads, &export))
-        (ui::section("apply", "Apply", &ui::form_button(context, "Apply an export", APPLY_FORM.name, &[]), &apply))
-        (ui::section("import", "Import", &ui::form_button(context, "Import old files", "import", &[]), &import))
+        (ui::section("apply", "Apply", &button("Apply an export", APPLY_FORM.name), &apply))
+        (ui::section("import", "Import", &button("Import old files", "import"), &import))
     };
     Ok(frame::page(context, CONFIGURATION, &content).mode(Mode::Static).into())
 }
@@ -75,7 +83,8 @@ fn view(_: &mut Context) -> Result<FormView> {
     ];
     Ok(FormView::new(Section::Cluster, "Apply an export", CONFIGURATION, fields).introduction(&format!(
         "Each section in the export replaces that section of the configuration, so a resource that \
-         is missing from it is stopped and deleted.\nA secret that is still masked as {MASK} keeps its value."
+         is missing from it is stopped and deleted.\n\
+         A secret that is still masked as {MASK} keeps its value."
     )))
 }
 

@@ -28,8 +28,9 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
         (add("Order: start one after another", "order"))
         (add("Sets of resources", "set"))
     };
+    let menu = ui::menu("Add a constraint", &kinds);
     let content = html! {
-        (ui::section("constraints", "Constraints", &ui::menu("Add a constraint", &kinds), &constraints(context, &cib)))
+        (ui::section("constraints", "Constraints", &menu, &constraints(context, &cib)))
         (ui::section("tags", "Tags", &add("Add a tag", TAG_FORM.name), &tags(context, &cib)))
     };
     Ok(frame::page(context, CONSTRAINTS, &content).into())
@@ -53,7 +54,8 @@ fn constraints(context: &Context, cib: &Element) -> Markup {
             input type="search" name="q" value=(filter) aria-label="Filter constraints"
                 placeholder="Filter by resource, node, kind or id";
             span.secondary role="status" {
-                (number) " of " (all().count()) @if number > ROWS_MAX { "; the first " (ROWS_MAX) " are shown" }
+                (number) " of " (all().count())
+                @if number > ROWS_MAX { "; the first " (ROWS_MAX) " are shown" }
             }
         }
         @if found.is_empty() { p.empty { "No constraint matches the filter." } }
@@ -72,9 +74,15 @@ fn mentions(element: &Element, word: &str) -> bool {
 fn tags(context: &Context, cib: &Element) -> Markup {
     let tags = pcs::tag::tags(cib);
     if tags.is_empty() {
-        return html! { p.secondary { "There are no tags. A tag lets one constraint or command name several resources." } };
+        return html! {
+            p.secondary { "There are no tags. A tag lets one constraint or command name several resources." }
+        };
     }
-    let links = |ids: &[String]| html! { @for (at, id) in ids.iter().enumerate() { @if at > 0 { ", " } (ui::resource_link(id)) } };
+    let links = |ids: &[String]| {
+        html! {
+            @for (at, id) in ids.iter().enumerate() { @if at > 0 { ", " } (ui::resource_link(id)) }
+        }
+    };
     let rows = html! {
         @for tag in &tags {
             @let (first, rest) = tag.idref_list.split_at(tag.idref_list.len().min(MEMBERS_MAX));

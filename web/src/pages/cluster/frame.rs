@@ -32,7 +32,9 @@ pub(super) fn page(context: &mut Context, path: &str, content: &Markup) -> Page 
         .or_else(|| context.session.host().corosync_conf().ok()?.totem.cluster_name);
     let content = html! {
         nav.tabs aria-label="Cluster" {
-            @for (label, address) in TABS { a href=(address) aria-current=[(address == path).then_some("page")] { (label) } }
+            @for (label, address) in TABS {
+                a href=(address) aria-current=[(address == path).then_some("page")] { (label) }
+            }
         }
         (notices::partial_view(context))
         (content)

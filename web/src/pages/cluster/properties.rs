@@ -12,7 +12,8 @@ use pcs::property::{self, GENERATED};
 use super::frame::{self, PROPERTIES};
 use crate::context::Context;
 use crate::failure::Result;
-use crate::form::{Field, FieldKind, Form, FormView, Group, Submission, choices, pairs};
+use crate::form::{Field, Form, FormView, Group, Submission, pairs};
+use crate::pages::resources::forms::fields;
 use crate::reply::{Reply, Section};
 use crate::ui;
 
@@ -68,7 +69,9 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
     let properties = html! {
         (table(&sets, &known, |name| !is_generated(name))
             .unwrap_or_else(|| ui::empty("All properties have their default values.", &html! {})))
-        @if let Some(table) = table(&sets, &known, is_generated) { details.more { summary { "Set by the cluster" } (table) } }
+        @if let Some(table) = table(&sets, &known, is_generated) {
+            details.more { summary { "Set by the cluster" } (table) }
+        }
     };
     let known = pcs::builtin::options(OptionClass::Primitive);
     let resources = table(&defaults(&cib, Kind::Resources), &known, |_| true).unwrap_or_else(|| {
@@ -95,17 +98,23 @@ fn table(sets: &[SetView], known: &[Parameter], is_shown: fn(&str) -> bool) -> O
             tr {
                 th scope="row" { (pair.name) }
                 td { strong { (secret::mask(&pair.name, &pair.value, false)) } }
-                td.secondary data-label="default" { (parameter.and_then(|one| one.default.as_deref()).unwrap_or_default()) }
+                td.secondary data-label="default" {
+                    (parameter.and_then(|one| one.default.as_deref()).unwrap_or_default())
+                }
                 td.grow.secondary {
                     (parameter.and_then(|one| one.shortdesc.as_deref()).unwrap_or_default())
-                    @if set.rule.is_some() { div { "Applies only where the rule of the set " (set.id) " holds" } }
+                    @if set.rule.is_some() {
+                        div { "Applies only where the rule of the set " (set.id) " holds" }
+                    }
                     @else if sets.len() > 1 { div { "In the set " (set.id) } }
                 }
             }
         }
     };
     let rows = html! {
-        @for set in sets { @for pair in set.nvpairs.iter().filter(|pair| is_shown(&pair.name)) { (row(set, pair)) } }
+        @for set in sets {
+            @for pair in set.nvpairs.iter().filter(|pair| is_shown(&pair.name)) { (row(set, pair)) }
+        }
     };
     (!rows.0.is_empty()).then(|| ui::table(&["Name", "Value", "Default", "Meaning"], &rows))
 }
@@ -121,38 +130,21 @@ fn view(title: &str, sets: &[SetView], class: OptionClass, common: &[&str]) -> F
     known.sort_by_key(|one| (rank(one).unwrap_or(usize::MAX), one.name.clone()));
     let (first, rest): (Vec<_>, Vec<_>) =
         known.iter().partition(|one| rank(one).is_some() || value(&one.name).is_some());
-    let fields = |all: Vec<&Parameter>| -> Vec<Field> {
-        all.into_iter().map(|one| field(one, value(&one.name).unwrap_or_default())).collect()
+    let to_fields = |all: Vec<&Parameter>| -> Vec<Field> {
+        let field = |one: &Parameter| {
+            fields::field(pairs::PREFIX, one, false).value(value(&one.name).unwrap_or_default())
+        };
+        all.into_iter().map(field).collect()
     };
     let custom = values
         .iter()
         .filter(|pair| !is_generated(&pair.name) && known.iter().all(|one| one.name != pair.name));
-    let mut first = fields(first);
+    let mut first = to_fields(first);
     first.extend(custom.map(|pair| pairs::field(&pair.name, &pair.value)));
     FormView::new(Section::Cluster, title, PROPERTIES, first)
         .introduction(
             "An empty field stands for the default. Only the fields that you edit are changed.",
         )
-        .group(Group::folded("All other settings", fields(rest)))
+        .group(Group::folded("All other settings", to_fields(rest)))
         .group(Group { is_folded: true, ..pairs::addition("A name that is not listed", ("", "")) })
-}
-
-fn field(parameter: &Parameter, value: &str) -> Field {
-    let default = parameter.default.as_deref().unwrap_or_default();
-    let values = match parameter.kind.as_str() {
-        "boolean" => choices(["true", "false"]),
-        _ => choices(&parameter.choices),
-    };
-    let field = pairs::field(&parameter.name, value).placeholder(default);
-    let field =
-        field.help(parameter.shortdesc.as_ref().map(|text| format!("{text}.")).unwrap_or_default());
-    if values.is_empty() {
-        return field;
-    }
-    let unset =
-        if default.is_empty() { "not set".to_owned() } else { format!("default ({default})") };
-    Field {
-        kind: FieldKind::Select([(String::new(), unset)].into_iter().chain(values).collect()),
-        ..field
-    }
 }

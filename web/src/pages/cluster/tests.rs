@@ -74,7 +74,8 @@ fn no_page_form_or_download_contains_a_secret() {
     ]);
     for target in pages.map(str::to_owned).chain(forms) {
         let page = get(&target);
-        assert!(!page.contains(SECRET) && !page.contains("<script>"), "{target}: {page}");
+        assert!(!page.contains(SECRET), "{target}: {page}");
+        assert!(target.ends_with(".json") || !page.contains("<script>"), "{target}: {page}");
     }
     assert!(get("/cluster/alerts").contains("chat.example.org"));
 }

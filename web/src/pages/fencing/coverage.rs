@@ -1,5 +1,6 @@
 //! The table that shows which devices fence each node.
 
+use admin::action::Action;
 use admin::fencing::{FenceMethod, NodeCoverage};
 use admin::status::ClusterState;
 use maud::{Markup, html};
@@ -36,31 +37,45 @@ pub(super) fn render(
     nodes: &[NodeCoverage],
     is_check: bool,
 ) -> Markup {
+    let lost = cluster.nodes_to_fence();
+    // Without a check, the note below the table explains every device that is not verified.
+    let has_remark = |one: &NodeCoverage| {
+        one.problem.as_ref().is_some_and(|problem| is_check || problem.severity > Severity::Notice)
+    };
+    let has_remarks = !lost.is_empty() || nodes.iter().any(has_remark);
     let row = |one: &NodeCoverage| {
-        let (state, word) = state(one);
-        let remedy = one.problem.as_ref().and_then(|problem| problem.remedy.as_ref());
-        // Without a check, the remedy for an unverified device is the button above the table.
-        let remedy = remedy.filter(|_| is_check || state != State::Unknown);
+        let is_lost = lost.contains(&one.node.as_str());
+        let (state, word) =
+            if is_lost { (State::Failed, "waits to be fenced") } else { state(one) };
         html! {
             tr {
                 th scope="row" { (ui::node_link(&one.node)) }
                 td { (state.label(word)) }
                 td data-label="by" { (method(one)) }
-                td.grow {
-                    @if let Some(problem) = &one.problem { p { (problem.message) } }
-                    @if let Some(remedy) = remedy { (problems::remedies(context, std::slice::from_ref(remedy))) }
+                @if has_remarks {
+                    td.grow {
+                        @if let Some(problem) = one.problem.as_ref().filter(|_| has_remark(one)) {
+                            p { (problem.message) }
+                            @if !is_lost { (problems::remedies(context, problem.remedy.as_slice())) }
+                        }
+                        @if is_lost { (lost_buttons(context, &one.node)) }
+                    }
                 }
             }
         }
     };
+    let headings = &["Node", "Fencing", "By", "Remarks"][..if has_remarks { 4 } else { 3 }];
     let may_check = context.request.user.is_superuser();
     let content = html! {
-        (ui::table(&["Node", "Fencing", "By", "Remarks"], &html! { @for one in nodes { (row(one)) } }))
+        (ui::table(headings, &html! { @for one in nodes { (row(one)) } }))
         p.help {
             @if is_check && may_check {
                 "The devices were asked at " (ui::time(cluster.time)) ". No node was fenced. "
                 a href="/fencing" { "Back to the live view" }
-            } @else { "This follows from the configuration and from past failures. The devices were not asked." }
+            } @else {
+                "This follows from the configuration and from past failures. "
+                "Ask the devices to verify it; that fences no node."
+            }
         }
     };
     let button = html! {
@@ -68,4 +83,15 @@ pub(super) fn render(
         @else { button disabled title="Only hacluster may do this" { "Ask the devices" } }
     };
     ui::section("coverage", "Nodes", &button, &content)
+}
+
+fn lost_buttons(context: &Context, node: &str) -> Markup {
+    let fence = Action::NodeFence { node: node.to_owned(), off: false };
+    let confirm = Action::NodeConfirmOff { node: node.to_owned() };
+    html! {
+        div.remedy {
+            (ui::button(context, "Fence", &fence))
+            (ui::button(context, "I made sure it is off", &confirm))
+        }
+    }
 }

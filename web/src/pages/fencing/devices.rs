@@ -27,7 +27,9 @@ pub(super) fn links(ids: &[String]) -> Markup {
 
 pub(super) fn add_button(context: &Context) -> Markup {
     html! {
-        @if let Some(denial) = context.write_denial() { button disabled title=(denial) { "Add a fence device…" } }
+        @if let Some(denial) = context.write_denial() {
+            button disabled title=(denial) { "Add a fence device…" }
+        }
         @else { a.button href="/agents?fencing=true" { "Add a fence device…" } }
     }
 }
@@ -47,7 +49,11 @@ pub(super) fn render(
         html! {
             tr {
                 th scope="row" { (ui::resource_link(one.id())) }
-                td { (one.state.label(one.word)) @for node in &one.status.nodes { " on " (ui::node_link(node)) } }
+                td {
+                    (one.state.label(one.word)) @for node in &one.status.nodes {
+                        " on " (ui::node_link(node))
+                    }
+                }
                 td.secondary { (one.status.agent.trim_start_matches("stonith:")) }
                 td data-label="monitor" { (monitor(context, state, one, asks_nodes)) }
                 td.actions { (ui::button(context, "Test", &test)) }

@@ -25,7 +25,9 @@ pub(super) fn render(context: &Context, state: &ClusterState) -> Markup {
         @if !rest.is_empty() { details.more { summary { (rest.len()) " more" } (table(rest)) } }
     };
     let clear = html! {
-        @if !all.is_empty() { (ui::button(context, "Clear the history", &Action::FenceHistoryCleanup { node: None })) }
+        @if !all.is_empty() {
+            (ui::button(context, "Clear the history", &Action::FenceHistoryCleanup { node: None }))
+        }
     };
     ui::section("fencings", "History", &clear, &content)
 }
@@ -49,7 +51,9 @@ fn row(fencing: &Fencing) -> Markup {
             td data-label="requested by" { (fencing.user.as_deref().unwrap_or(unnamed)) }
             td.grow {
                 @if let Some(cause) = &fencing.cause { div { "Cause: " (cause) } }
-                @if !fencing.reason.is_empty() { div.secondary[fencing.outcome == Outcome::Done] { (fencing.reason) } }
+                @if !fencing.reason.is_empty() {
+                    div.secondary[fencing.outcome == Outcome::Done] { (fencing.reason) }
+                }
                 @if fencing.outcome != Outcome::Done && !fencing.devices.is_empty() {
                     div.secondary { "Devices: " (super::devices::links(&fencing.devices)) }
                 }

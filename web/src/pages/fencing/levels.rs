@@ -34,17 +34,18 @@ pub(super) fn render(context: &Context, cib: &Element) -> Markup {
     let rows = html! {
         @for (target, index, ids) in &levels {
             @let level = u32::try_from(*index).unwrap_or(u32::MAX);
+            @let delete = Action::FenceLevelDelete { level, target: target.clone() };
             tr {
                 th scope="row" { (target) }
                 td data-label="level" { (level) }
                 td { (devices::links(ids)) }
-                td.actions { (ui::button(context, "Delete", &Action::FenceLevelDelete { level, target: target.clone() })) }
+                td.actions { (ui::button(context, "Delete", &delete)) }
             }
         }
     };
     let content = html! {
         @if levels.is_empty() {
-            p.secondary { "There are none. Use levels if a node has a fallback device, or needs two devices at once." }
+            p.secondary { "There are none. Levels give a node a fallback device, or two at once." }
         } @else { (ui::table(&["Node", "Level", "Devices", ""], &rows)) }
     };
     let add = html! {

@@ -29,13 +29,14 @@ fn show(context: &mut Context) -> Result<Reply> {
     let (state, cib) = (&status.state, context.session.configuration()?);
     let is_on = state.snapshot.summary.fencing;
     let nodes = context.session.fence_coverage(state, is_check)?;
+    let lists_nodes = pcs::resource::config::can_fence(&cib) || !state.nodes_to_fence().is_empty();
     let content = html! {
         div #problems {
-            @if let Some(nodes) = &nodes { (headline(is_on, nodes)) }
+            @if let Some(nodes) = &nodes { (headline(is_on, &state.nodes_to_fence(), nodes)) }
             (notices::partial_view(context))
             (problems::list(context, status.problems.iter().filter(|one| concerns_fencing(one))))
         }
-        @if let Some(nodes) = nodes.as_ref().filter(|_| pcs::resource::config::can_fence(&cib)) {
+        @if let Some(nodes) = nodes.as_ref().filter(|_| lists_nodes) {
             (coverage::render(context, state, nodes, is_check))
         }
         (devices::render(context, state, &cib, is_check))
@@ -46,7 +47,8 @@ fn show(context: &mut Context) -> Result<Reply> {
         (devices::add_button(context))
         // Access lists can hide the property, so its value is then unknown.
         @if nodes.is_some() {
-            @if is_on { (ui::menu("More", &switch(context, &cib, false))) } @else { (switch(context, &cib, true)) }
+            @if is_on { (ui::menu("More", &switch(context, &cib, false))) }
+            @else { (switch(context, &cib, true)) }
         }
     };
     let mode = if is_check { Mode::Static } else { Mode::Live };
@@ -54,7 +56,7 @@ fn show(context: &mut Context) -> Result<Reply> {
 }
 
 /// Renders the sentence that tells whether the cluster can recover from the loss of any node.
-fn headline(is_on: bool, nodes: &[NodeCoverage]) -> Markup {
+fn headline(is_on: bool, lost: &[&str], nodes: &[NodeCoverage]) -> Markup {
     let number = |state: State| nodes.iter().filter(|one| coverage::state(one).0 == state).count();
     let (impossible, doubtful) = (number(State::Failed), number(State::Warning));
     let (state, verdict, detail) = match (is_on, impossible, doubtful) {
@@ -62,6 +64,11 @@ fn headline(is_on: bool, nodes: &[NodeCoverage]) -> Markup {
             State::Warning,
             "Fencing is off".to_owned(),
             "If the nodes lose each other, a resource can run twice.",
+        ),
+        _ if !lost.is_empty() => (
+            State::Failed,
+            format!("Waiting for the fencing of {}", lost.join(", ")),
+            "Resources are recovered when the fencing succeeds, or when you confirm the node off.",
         ),
         (true, 1.., _) => (
             State::Failed,

@@ -26,22 +26,27 @@ pub(super) fn render(
         || pcs::property::value(cib, "have-watchdog").is_some_and(model::is_true);
     let is_enabled = is_check.then(|| context.session.host().is_sbd_enabled().ok()).flatten();
     let is_in_use = is_enabled.unwrap_or(is_active);
-    let content = html! {
-        p {
-            @match (is_active, is_in_use) {
-                (true, true) => (State::Well.label("active")),
-                (true, false) => { (State::Changing.label("disabled")) " It stays active until the cluster is restarted." },
-                (false, true) => { (State::Changing.label("enabled")) " It becomes active when the cluster is restarted." },
-                (false, false) => {
-                    (State::Stopped.label("not active"))
-                    span.secondary { " With sbd, a node that hangs or loses quorum is reset by its own watchdog." }
-                },
-            }
+    let (sbd_state, word, note) = match (is_active, is_in_use) {
+        (true, true) => (State::Well, "active", "A node that hangs is reset by its own watchdog."),
+        (true, false) => {
+            (State::Changing, "disabled", "It stays active until the cluster is restarted.")
         }
+        (false, true) => {
+            (State::Changing, "enabled", "It becomes active when the cluster is restarted.")
+        }
+        (false, false) => (
+            State::Stopped,
+            "not active",
+            "With sbd, a node that hangs is reset by its own watchdog.",
+        ),
+    };
+    let timeout = pcs::property::value(cib, "stonith-watchdog-timeout");
+    let content = html! {
+        p { (sbd_state.label(word)) }
+        p.secondary { (note) }
         @if is_active {
             dl.facts {
-                dt { "Counts as off after" }
-                dd { (pcs::property::value(cib, "stonith-watchdog-timeout").unwrap_or("not set (stonith-watchdog-timeout)")) }
+                dt { "stonith-watchdog-timeout" } dd { (timeout.unwrap_or("not set")) }
                 @if !guarded.is_empty() { dt { "Watchdog armed on" } dd { (guarded.join(", ")) } }
             }
         }
@@ -57,7 +62,9 @@ pub(super) fn render(
 
 fn view(_: &mut Context) -> Result<FormView> {
     let fields = vec![
-        Field::text("watchdog", "Watchdog device").placeholder("/dev/watchdog").help("It must exist on every node."),
+        Field::text("watchdog", "Watchdog device")
+.placeholder("/dev/watchdog")
+.help("It must exist on every node."),
         Field::new("devices", "Shared disks", FieldKind::Lines).placeholder("/dev/disk/by-id/…").help(
             "Up to three, one on each line, prepared with 'pcs stonith sbd device setup'. Without a \
              disk, a node resets itself when it loses quorum.",

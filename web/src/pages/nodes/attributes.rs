@@ -17,7 +17,8 @@ use crate::url;
 pub(super) const ATTRIBUTES: Form = Form {
     name: "node-attributes",
     view: |context| {
-        let text = "Rules in constraints can select nodes by their attributes. An empty value removes the attribute.";
+        let text = "Rules in constraints can select nodes by their attributes. An empty value \
+                    removes the attribute.";
         Ok(view(context, "Attributes", "instance_attributes", ("rack", "2"))?.introduction(text))
     },
     submit: |context, input| {
@@ -63,15 +64,21 @@ pub(super) fn render(context: &mut Context, node: &NodeStatus) -> Markup {
     let mut transient = node.attributes.clone();
     transient.retain(|name, value| !name.starts_with('#') && permanent.get(name) != Some(value));
     let attributes = html! {
-        @if permanent.is_empty() { p.secondary { "None is set. Rules can select nodes by their attributes." } }
+        @if permanent.is_empty() {
+            p.secondary { "None is set. Rules can select nodes by their attributes." }
+        }
         @else { (list(&permanent)) }
         @if !transient.is_empty() {
-            details.more { summary { (transient.len()) " set by the cluster and its agents" } (list(&transient)) }
+            details.more {
+                summary { (transient.len()) " set by the cluster and its agents" } (list(&transient))
+            }
         }
     };
     let capacity = configured(&cib, &node.name, "utilization");
     let utilization = html! {
-        @if capacity.is_empty() { p.secondary { "None is set. A capacity limits the resources on this node." } }
+        @if capacity.is_empty() {
+            p.secondary { "None is set. A capacity limits the resources on this node." }
+        }
         @else { (list(&capacity)) }
     };
     let edit = |form: Form| ui::form_button(context, "Edit", form.name, &[("node", &node.name)]);

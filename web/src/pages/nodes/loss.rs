@@ -29,9 +29,11 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
     let node = &super::find(&status, context.path.raw("name"))?.name;
     let forecast = context.session.forecast_node_loss(&status.state, node)?;
     let content = html! {
-        p.introduction { "This is a simulation as of " (ui::time(status.state.time)) ". Nothing is changed." }
+        p.introduction {
+            "This is a simulation as of " (ui::time(status.state.time)) ". Nothing is changed."
+        }
         @if forecast.report.is_filtered {
-            (ui::empty("There is no forecast, because access lists hide part of the configuration from you.", &html! {}))
+            p.empty { "There is no forecast, because access lists hide part of the configuration." }
         } @else { (render(context, &status.state, node, &forecast)?) }
     };
     let back = html! { a.button href=(url::node(node)) { "Back to " (node) } };
@@ -53,6 +55,9 @@ fn render(
         (false, _) => State::Failed.label("The cluster loses quorum"),
         (_, 0) if is_blocked => State::Failed.label("The cluster cannot recover by itself"),
         (_, 0) if affected.is_empty() => State::Well.label("No resource is affected"),
+        (_, 0) if report.problems.iter().any(|one| one.severity == Severity::Warning) => {
+            State::Warning.label("The cluster recovers only if the fencing succeeds")
+        }
         (_, 0) => State::Well.label("The cluster recovers by itself"),
         (_, down) => {
             State::Failed.label(&format!("{} would stay down", ui::count(down, "resource")))
@@ -64,25 +69,33 @@ fn render(
             tr {
                 th scope="row" { (ui::resource_link(one.base_id())) }
                 td { (label(*effect, one, node)) }
-                td.grow { (one.verdict) }
+                td.grow {
+                    @match effect {
+                        Effect::StaysDown => (one.verdict),
+                        Effect::LosesInstance => "It keeps running on other nodes.",
+                        Effect::Recovers => {},
+                    }
+                }
             }
         }
     };
-    let table = ui::table(&["Resource", "Effect", "Why"], &rows);
+    let table = ui::table(&["Resource", "Effect", "Remarks"], &rows);
     Ok(html! {
         p.headline { (headline) }
         (problems::list(context, &report.problems))
-        dl.facts {
+        dl.facts.forecast {
             dt { "Quorum" }
             dd {
                 @if *keeps_quorum { (State::Well.label("kept")) } @else { (State::Failed.label("lost")) }
-                span.secondary { " with " (votes) " of " (expected_votes) " votes; it needs " (needed_votes) }
+                span.secondary {
+                    " with " (votes) " of " (expected_votes) " votes; it needs " (needed_votes)
+                }
             }
             dt { "Fencing" }
             dd {
                 @if !state.snapshot.summary.fencing {
                     (State::Warning.label("off"))
-                    span.secondary { " If " (node) " still runs, its resources can run twice." }
+                    span.secondary { ", so resources can run twice if " (node) " is still running" }
                 } @else if is_blocked || !keeps_quorum {
                     "Do not count on it. You may have to confirm that " (node) " is off."
                 } @else if let Some(one) = all.iter().find(|one| one.node == node) {

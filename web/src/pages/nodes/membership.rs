@@ -36,12 +36,20 @@ pub(super) fn render(state: &ClusterState, node: &NodeStatus) -> Markup {
             dt { "ID" } dd { (node.id) }
             @if let Some(container) = &node.container {
                 dt { "Runs in" }
-                dd { (ui::resource_link(container)) @if let Some(host) = &node.host { " on " (ui::node_link(host)) } }
+                dd {
+                    (ui::resource_link(container)) @if let Some(host) = &node.host {
+                        " on " (ui::node_link(host))
+                    }
+                }
             }
             @if let Some((info, member)) = member {
                 @let quorum = &info.membership.quorum;
                 dt { "Votes" }
-                dd { (member.votes) " of " (quorum.expected) span.secondary { "; quorum needs " (quorum.needed) } }
+                dd {
+                    (member.votes) " of " (quorum.expected) span.secondary {
+                        "; quorum needs " (quorum.needed)
+                    }
+                }
                 dt { "Heartbeats" } dd { (contact(member, node, &info.local_node)) }
                 @for link in &member.links {
                     dt { "Link " (link.link) }

@@ -132,7 +132,9 @@ fn buttons(context: &Context, status: &NodeStatus) -> Markup {
     };
     let menu = html! {
         @if is_member {
-            @if is_running { (button("Stop the cluster on this node", Action::ClusterStop { nodes: nodes() })) }
+            @if is_running {
+                (button("Stop the cluster on this node", Action::ClusterStop { nodes: nodes() }))
+            }
             (button("Start at boot", Action::ClusterEnable { nodes: nodes() }))
             (button("Do not start at boot", Action::ClusterDisable { nodes: nodes() }))
         }
