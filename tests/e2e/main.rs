@@ -12,6 +12,7 @@
 mod absence;
 mod absent_steps;
 mod access;
+mod actions;
 mod alerts;
 mod answers;
 mod answers_page;
@@ -113,6 +114,7 @@ fn stories() -> Vec<TestCase> {
         web_access::TESTS,
         alerts::TESTS,
         api::TESTS,
+        actions::TESTS,
         metrics::TESTS,
         answers::TESTS,
         explanations::TESTS,
@@ -178,6 +180,7 @@ fn main() -> ExitCode {
             let needed = || {
                 database::missing(name)
                     .or_else(|| clients::missing(name))
+                    .or_else(|| demo::missing(name))
                     .or_else(|| alerts::missing(name))
                     .or_else(|| api::missing(name))
                     .or_else(|| metrics::missing(name))

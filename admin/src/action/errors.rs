@@ -234,7 +234,10 @@ fn report_text(report: &Report) -> String {
         Message::AgentValidation { output, .. } if output.is_empty() => {
             "The agent refuses these settings.".to_owned()
         }
-        Message::AgentValidation { output, .. } => format!("The agent says: {}", output.join("\n")),
+        Message::AgentValidation { output, .. } => {
+            let lines: Vec<&str> = output.iter().map(|line| without_log_prefix(line)).collect();
+            format!("The agent says: {}", lines.join("\n"))
+        }
         // These messages begin with a name, which must keep its case.
         Message::ConstrainTheWhole { .. }
         | Message::AlreadyClone { .. }
@@ -242,6 +245,12 @@ fn report_text(report: &Report) -> String {
         | Message::AlertValueInvalid { .. } => text,
         _ => capitalised(&text),
     }
+}
+
+/// Removes the time and the marks that the OCF shell functions put before an agent's message.
+fn without_log_prefix(line: &str) -> &str {
+    let marks = ["ocf-exit-reason:", "ERROR: "];
+    marks.iter().find_map(|mark| line.split_once(mark)).map_or(line, |(_, message)| message)
 }
 
 fn without_options(text: &str) -> String {
