@@ -1,0 +1,127 @@
+//! Tests of the web page in a headless Chromium. Each scenario is a series of tasks that a user
+//! does on a real cluster.
+
+mod audit;
+mod balancing;
+mod browser;
+mod changes;
+mod diagnosis;
+mod driver;
+mod failures;
+mod screenshots;
+mod security;
+mod setup;
+mod shop;
+mod usability;
+
+use browser::Browser;
+
+use crate::world::{TestError, TestResult, World, ensure};
+
+/// Something that a user does in the browser, with its name.
+type Task = (&'static str, fn(&mut World, &mut Browser) -> TestResult);
+
+macro_rules! tasks {
+    ($($task:path),+ $(,)?) => { &[$((stringify!($task), $task)),+] };
+}
+
+pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
+    ("in_a_browser_a_balanced_pair_is_set_up_and_operated", || {
+        let tasks: &[Task] =
+            tasks![balancing::set_up_a_balanced_pair, balancing::drain_and_lose_a_server];
+        World::with_hosts(4, 1, |world| perform(world, tasks))
+    }),
+    ("in_a_browser_a_setup_is_repeated_a_node_is_added_and_a_file_is_imported", || {
+        let tasks: &[Task] =
+            tasks![setup::repeat_a_failed_setup, setup::add_a_node, setup::import_an_old_file];
+        World::with_hosts(3, 1, |world| perform(world, tasks))
+    }),
+    ("in_a_browser_a_cluster_is_understood_and_changed", || {
+        in_a_shop(
+            3,
+            tasks![
+                diagnosis::see_what_runs_where,
+                diagnosis::repair_the_first_cause,
+                changes::put_a_node_in_standby,
+                changes::create_an_address_and_a_service,
+                diagnosis::find_out_why_a_resource_moved,
+            ],
+        )
+    }),
+    ("in_a_browser_keyboards_and_phones_work_and_lost_nodes_are_shown", || {
+        in_a_shop(
+            3,
+            tasks![
+                usability::work_by_keyboard_and_on_a_phone,
+                failures::watch_nodes_lose_power,
+                failures::confirm_a_node_off,
+            ],
+        )
+    }),
+    ("in_a_browser_a_pair_keeps_secrets_and_its_survivor_is_usable", || {
+        in_a_shop(
+            2,
+            tasks![
+                security::add_a_fence_device_with_a_password,
+                security::work_as_a_restricted_user,
+                failures::confirm_a_node_off,
+                usability::load_a_thousand_resources,
+            ],
+        )
+    }),
+];
+
+/// Returns the scenarios that make screenshots, or none if no screenshots were requested.
+pub(crate) fn screenshot_tests() -> &'static [(&'static str, fn() -> TestResult)] {
+    if screenshots::directory().is_some() { screenshots::TESTS } else { &[] }
+}
+
+/// Returns a missing prerequisite of a test, and how to install it.
+pub(crate) fn missing(test: &str) -> Option<String> {
+    if !TESTS.iter().chain(screenshots::TESTS).any(|(name, _)| *name == test) {
+        return None;
+    }
+    let programs =
+        [("chromium", "chromium"), ("chromedriver", "chromium-driver"), ("nft", "nftables")];
+    let absent = programs.iter().find(|(program, _)| lab::enter::find_program(program).is_none());
+    if let Some((program, package)) = absent {
+        return Some(format!("`{program}` is not installed; on Debian: apt-get install {package}"));
+    }
+    audit::axe_path().is_none().then(|| {
+        "SYSTOLE_AXE does not name the file axe.min.js; to get it: npm install axe-core".to_owned()
+    })
+}
+
+fn in_a_shop(nodes: u8, tasks: &[Task]) -> TestResult {
+    World::with_fencing(nodes, |world| {
+        shop::create(world)?;
+        perform(world, tasks)
+    })
+}
+
+/// Performs tasks in one browser. A task that cannot be finished ends the scenario. Faults that
+/// the checks of the screens find are collected, and reported at the end.
+fn perform(world: &mut World, tasks: &[Task]) -> TestResult {
+    let mut browser = Browser::start()?;
+    let mut failures = Vec::new();
+    for (name, task) in tasks {
+        let result = browser.visit(world, 0).and_then(|()| task(world, &mut browser));
+        if let Err(TestError(faults)) = browser.audit.verdict() {
+            failures.push(format!("the screens of {name} have faults:\n{faults}"));
+        }
+        if let Err(TestError(error)) = result {
+            failures.push(format!("{}\n{name} failed: {error}", describe_screen(&browser)));
+            break;
+        }
+    }
+    ensure(failures.is_empty(), || failures.join("\n\n"))
+}
+
+/// Saves a screenshot for the report of a failure, and returns the text of the page.
+fn describe_screen(browser: &Browser) -> String {
+    let path = lab::enter::directory().join("failure.png");
+    match browser.save_screenshot(&path).and_then(|()| browser.text()) {
+        Ok(text) => format!("--- the page, also in {}\n{text:.4000}", path.display()),
+        Err(TestError(error)) => format!("--- the page cannot be read: {error}"),
+    }
+}
