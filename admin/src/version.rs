@@ -4,12 +4,14 @@ use std::fmt;
 use std::str::FromStr;
 
 use cib::Element;
+use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 
 /// The version of a configuration, written as `ADMIN_EPOCH.EPOCH`.
 ///
 /// Every change of the configuration increases it. Changes of the status section do not.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, JsonSchema)]
+#[schemars(with = "String")]
 pub struct ConfigVersion {
     pub admin_epoch: u64,
     pub epoch: u64,

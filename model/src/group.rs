@@ -2,13 +2,25 @@
 
 use std::fmt;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{BootId, Incarnation, NodeId};
 
 /// A link's number: the N of `ringN_addr`.
 #[derive(
-    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
+    Clone,
+    Copy,
+    Debug,
+    Default,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Serialize,
+    Deserialize,
+    JsonSchema,
 )]
 pub struct LinkId(pub u8);
 
@@ -19,7 +31,7 @@ impl fmt::Display for LinkId {
 }
 
 /// The cluster membership as seen by this node.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct GroupStatus {
     /// The `cluster_name` from corosync.conf.
     pub cluster_name: String,
@@ -46,7 +58,8 @@ pub struct GroupStatus {
 }
 
 /// The membership status of one node.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "MemberStatus")]
 pub struct NodeStatus {
     pub id: NodeId,
     pub name: String,
@@ -73,7 +86,7 @@ pub struct NodeStatus {
 }
 
 /// The state of heartbeat traffic between the local node and another node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum ContactState {
     /// The node is the local node.
     Local,
@@ -88,7 +101,7 @@ pub enum ContactState {
 }
 
 /// One link of a node.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct LinkStatus {
     pub link: LinkId,
     /// The node's address on this link, or its host name until the name is resolved.
@@ -110,7 +123,7 @@ impl GroupStatus {
 }
 
 /// The quorum state of a membership view, with the vote counts and options that determine it.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Quorum {
     pub quorate: bool,
     /// The number of expected votes.

@@ -3,6 +3,7 @@
 
 use std::ops::AddAssign;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The prefix of the node attributes that hold the states of a load balancer's back-end servers.
@@ -20,8 +21,9 @@ pub fn firewall_attribute(director: &str) -> String {
 }
 
 /// The reported health of a load balancer's back-end server.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
+#[schemars(rename = "CheckState")]
 pub enum State {
     Up,
     Down,
@@ -30,7 +32,7 @@ pub enum State {
 }
 
 /// Traffic rates, averaged over the last few seconds.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Rates {
     /// New connections per second.
     pub connections: u64,
@@ -47,7 +49,7 @@ impl AddAssign for Rates {
 }
 
 /// The status of a back-end server, as reported by its load balancer.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Server {
     /// The server's address, with the port if one is configured.
     pub name: String,

@@ -3,6 +3,7 @@
 
 use std::ops::{Add, Sub};
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// A monotonic time in milliseconds. Values are comparable only within one process or simulation.
@@ -36,7 +37,18 @@ impl Sub<u64> for Monotonic {
 
 /// Milliseconds since the Unix epoch. The clock can jump, so it must not be used for deadlines.
 #[derive(
-    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
+    Clone,
+    Copy,
+    Debug,
+    Default,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Serialize,
+    Deserialize,
+    JsonSchema,
 )]
 pub struct WallTime(pub i64);
 

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{BootId, Incarnation, NodeId, NodeName};
 
 /// A node in a membership view.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Member {
     pub id: NodeId,
     pub name: NodeName,
@@ -18,7 +19,7 @@ pub struct Member {
 }
 
 /// An agreed, numbered set of nodes that all receive each other's heartbeats.
-#[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize, JsonSchema)]
 pub struct View {
     /// The view number, higher than that of any earlier view of any member. It corresponds to
     /// corosync's ring sequence.

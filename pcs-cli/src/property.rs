@@ -215,8 +215,7 @@ fn describe(context: &mut Context, words: &[String]) -> Cli {
     }
     let mut options = context.without_cib(|env| Ok(env.agents.options(OptionClass::Cluster)))?;
     if format == "json" {
-        let metadata: Vec<serde_json::Value> =
-            options.iter().map(crate::agent_text::parameter_json).collect();
+        let metadata: Vec<_> = options.iter().map(pcs::agent_view::ParameterView::new).collect();
         let all = serde_json::json!({
             "properties_metadata": metadata,
             "readonly_properties": READ_ONLY,

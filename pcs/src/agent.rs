@@ -3,7 +3,7 @@
 use std::fmt;
 
 /// The full name of an agent.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, schemars::JsonSchema)]
 pub struct AgentName {
     /// The standard, such as `ocf`, `lsb`, `systemd`, `service` or `stonith`.
     pub standard: String,

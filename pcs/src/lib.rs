@@ -7,6 +7,7 @@
 pub mod acl;
 pub mod agent;
 mod agent_lookup;
+pub mod agent_view;
 pub mod alert;
 pub mod booth;
 pub mod builtin;

@@ -1,6 +1,7 @@
 //! Sets of name-value pairs: instance and meta attributes, utilization, properties.
 
 use cib::Element;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::ids;
@@ -15,7 +16,7 @@ pub fn get<'a>(pairs: &'a [(String, String)], name: &str) -> Option<&'a str> {
 }
 
 /// A serializable view of an `nvpair`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct PairView {
     pub id: String,
     pub name: String,
@@ -23,7 +24,8 @@ pub struct PairView {
 }
 
 /// A serializable view of a set of name-value pairs.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[schemars(rename = "AttributeSet")]
 pub struct SetView {
     pub id: String,
     /// Other attributes of the set, such as `score`.

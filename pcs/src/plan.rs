@@ -7,12 +7,13 @@ use cib::secrets::Masking;
 use model::WallTime;
 use pengine::PlannedAction;
 use pengine::explain::{ExplainScope, Explained, Explanation, explain_into};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::plan_time::{self, Timing};
 
 /// The kind of change to a configuration element.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum ChangeKind {
     Created,
@@ -22,7 +23,7 @@ pub enum ChangeKind {
 }
 
 /// A change to one configuration element.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct ElementChange {
     /// The kind of change.
     pub fate: ChangeKind,
@@ -38,7 +39,7 @@ pub struct ElementChange {
 }
 
 /// An action that the cluster would take.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Consequence {
     /// The action, such as `Start`, `Stop`, `Move`, `Promote` or `Fence (reboot)`.
     pub verb: String,
@@ -62,7 +63,7 @@ impl Consequence {
 
 /// The predicted effect of one step of a command: a CIB change, and the cluster's actions until it
 /// is idle again.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct Stage {
     /// The changes to the configuration.
     pub configuration: Vec<ElementChange>,

@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 /// The estimated duration of a transition.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Timing {
     /// The length of the critical path in milliseconds.
     pub ms: u64,

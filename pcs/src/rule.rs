@@ -3,6 +3,7 @@
 use cib::Element;
 use cib::rule_text::{self, one_word};
 use model::calendar::Moment;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::ids;
@@ -13,7 +14,7 @@ pub use crate::rule_parse::{RuleError, parse};
 const EXPIRED: &str = "EXPIRED";
 
 /// A serializable view of a rule or one of its expressions.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct RuleView {
     pub id: String,
     /// `RULE`, `EXPRESSION`, `DATE_EXPRESSION`, `OP_EXPRESSION` or `RSC_EXPRESSION`.
@@ -24,6 +25,7 @@ pub struct RuleView {
     pub in_effect: &'static str,
     /// The XML attributes, in display order.
     #[serde(serialize_with = "as_map")]
+    #[schemars(with = "std::collections::BTreeMap<String, String>")]
     pub options: Vec<(String, String)>,
     /// The date specification of a date expression.
     pub date_spec: Option<DatePart>,
@@ -36,11 +38,12 @@ pub struct RuleView {
 }
 
 /// A date specification or a duration.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct DatePart {
     pub id: String,
     /// The fields, such as `hours` and `weekdays`, in document order.
     #[serde(serialize_with = "as_map")]
+    #[schemars(with = "std::collections::BTreeMap<String, String>")]
     pub options: Vec<(String, String)>,
 }
 

@@ -7,6 +7,7 @@ use model::Score;
 use pengine::explain::{
     BuiltIn, Cause, Explanation, InactionReason, NodeScoreBreakdown, Promotion,
 };
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::effective::effective;
@@ -19,7 +20,7 @@ use crate::remedies::{self, is_failure};
 use crate::root_cause::remedy_lines;
 
 /// The placement of the instances of an anonymous clone.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct CloneSummary {
     pub id: String,
     /// The nodes on which the scheduler has placed an instance.
@@ -30,7 +31,7 @@ pub struct CloneSummary {
 }
 
 /// A node that has no instance of a clone.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct MissingInstance {
     pub node: String,
     pub reason: String,
@@ -38,7 +39,7 @@ pub struct MissingInstance {
 }
 
 /// A summary of which instances of a clone the scheduler chose to promote.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct PromotionSummary {
     /// The nodes whose instances the scheduler has chosen for the promoted role.
     pub promoted: Vec<String>,

@@ -1,6 +1,7 @@
 //! Cluster events, which every node stores as one line of JSON each.
 
 use model::{NodeId, WallTime};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
@@ -18,7 +19,7 @@ pub struct Event {
 }
 
 /// The node that recorded an event, and its view of the cluster at that time.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 pub struct Observer {
     pub node: String,
     /// The members that the node saw. Empty if `is_whole`, to keep the usual event small.
@@ -30,7 +31,7 @@ pub struct Observer {
 }
 
 /// The time and manner of a node's departure from the cluster.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Departure {
     /// The time of the departure, in seconds since the epoch.
     pub since: i64,

@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 
 use cib::Element;
 use pengine::status::{FailedOperation, Status};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 /// One operation that failed.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct FailedAction {
     pub resource: String,
     pub operation: String,
@@ -73,7 +74,7 @@ fn states(cib: &Element) -> impl Iterator<Item = &Element> {
 }
 
 /// The fail count of an operation on a node.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct FailCount {
     pub node: String,
     pub resource: String,

@@ -3,6 +3,7 @@
 use cib::Element;
 use model::Interval;
 use pengine::status::NodeStatus;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::problem::Remedy;
@@ -10,8 +11,9 @@ use crate::summary_text::time;
 use crate::time::Time;
 
 /// The state of a fencing.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
+#[schemars(rename = "FencingOutcome")]
 pub enum Outcome {
     /// The fencing is in progress or waits for an operator.
     #[default]
@@ -22,7 +24,7 @@ pub enum Outcome {
 }
 
 /// An entry in the fencing history.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Fencing {
     /// The name of the node to fence.
     pub target: String,
@@ -63,7 +65,7 @@ pub struct Fencing {
 }
 
 /// The runtime state of the fencer that affects how nodes can be fenced.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct FencerInfo {
     /// The nodes that have guaranteed that their watchdogs reset them.
     pub self_fencing: Vec<String>,
@@ -71,7 +73,7 @@ pub struct FencerInfo {
 }
 
 /// A device that is skipped for a node, because its last reported success proved false.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct DistrustedDevice {
     pub device: String,
     pub node: String,
@@ -129,7 +131,7 @@ impl Fencing {
 }
 
 /// The reason why a failed fencing no longer blocks recovery.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Resolution {
     /// The target is a cluster member and no longer needs to be fenced.

@@ -8,6 +8,7 @@ use cib::Element;
 use model::{ExecStatus, Interval, OcfCode, Score};
 use pengine::explain::{Explanation, NodeScoreBreakdown};
 use pengine::status::Status;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::effective::{OPERATION_TIMEOUT, effective, timeout_of, with_template};
@@ -28,7 +29,7 @@ pub fn failure_nodes(subject: &Explanation) -> impl Iterator<Item = &str> {
 }
 
 /// The recorded failures of a resource on one node.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct NodeFailures {
     /// The resource's id, without an instance number.
     pub resource: String,
@@ -110,7 +111,17 @@ impl fmt::Display for NodeFailures {
 pub fn limit_ms(document: &Element, id: &str, name: &str, interval_ms: u64) -> u64 {
     let base = id.split(':').next().unwrap_or(id);
     let Some(resource) = document.find_id(base) else { return millis(OPERATION_TIMEOUT) };
-    let resource = with_template(document, resource);
+    primitive_limit_ms(document, resource, name, interval_ms)
+}
+
+/// Like [`limit_ms`], for a primitive that the caller has already found.
+pub fn primitive_limit_ms(
+    document: &Element,
+    primitive: &Element,
+    name: &str,
+    interval_ms: u64,
+) -> u64 {
+    let resource = with_template(document, primitive);
     let is_meant = |operation: &Element| {
         let interval = operation.get("interval").and_then(|text| text.parse().ok());
         operation.get("name") == Some(name) && interval.map_or(0, |Interval(ms)| ms) == interval_ms
@@ -123,7 +134,7 @@ fn millis(duration: Duration) -> u64 {
 }
 
 /// The latest recorded result of one of a resource's operations on a node.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct LastOperation {
     pub node: String,
     /// The action, such as `start`.

@@ -2,6 +2,7 @@
 
 use cib::Element;
 use model::{Interval, WallTime};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::clock;
@@ -78,7 +79,7 @@ pub(crate) fn join_names(names: &[&str]) -> String {
 }
 
 /// A running operation that changes a resource's state.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct PendingOperation {
     /// The action, such as `start`.
     pub operation: String,

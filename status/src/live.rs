@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use model::group::GroupStatus;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::events::Departure;
@@ -14,7 +15,7 @@ use crate::problem::{Problem, ProblemKind, Severity, Subject};
 use crate::time::Time;
 
 /// The runtime state of the cluster, as seen by one node.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct LiveInfo {
     /// `cluster_name` of corosync.conf.
     pub cluster_name: String,
@@ -132,7 +133,7 @@ fn untyped(text: &str) -> Problem {
 }
 
 /// A condition that the controller is waiting for before it can proceed.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Wait {
     /// The condition. Its `time` is the beginning of the wait.
     #[serde(flatten)]
@@ -171,7 +172,7 @@ impl Wait {
 }
 
 /// One node of corosync.conf.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct LiveNode {
     pub id: u32,
     pub name: String,
@@ -192,7 +193,7 @@ pub struct LiveNode {
 }
 
 /// The replicated log, as one node sees it.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct LiveLog {
     /// The name of the raft leader.
     pub leader: Option<String>,
@@ -211,7 +212,7 @@ pub struct LiveLog {
 }
 
 /// The reason why the replicated log cannot commit.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ObstacleKind {
     /// The cluster has never run, and waits for all its nodes.

@@ -1,6 +1,7 @@
 //! The root cause of a resource's state, as data.
 
 use pengine::explain::Prerequisite;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::problem::Remedy;
@@ -17,7 +18,7 @@ pub struct Verdict {
 }
 
 /// The kind of a [`Verdict`]. Programs branch on it, never on the text.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum RootCause {
     /// The resource runs on its best node, and no location constraint favours that node.
@@ -102,7 +103,7 @@ pub enum RootCause {
 }
 
 /// The reason why no instance of a clone is promoted.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum PromotionObstacle {
     /// The agent has set no promotion score, or a negative one.

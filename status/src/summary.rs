@@ -1,12 +1,13 @@
 //! The cluster summary: the DC, quorum, and the numbers of nodes and resources.
 
 use cib::Element;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::time::Time;
 
 /// A summary of the cluster as a whole.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Summary {
     /// The messaging layer.
     pub stack: Option<String>,
@@ -75,7 +76,8 @@ impl Summary {
 }
 
 /// The time and origin of the last change to the CIB.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
+#[schemars(rename = "LastConfigurationChange")]
 pub struct LastChange {
     /// The time of the change, as text.
     pub at: Option<String>,

@@ -1,11 +1,13 @@
 //! The format of times in JSON.
 
 use jiff::Timestamp;
+use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 /// A point in time. In JSON, it is written in RFC 3339 format, in UTC with milliseconds:
 /// `2026-12-26T02:31:10.250Z`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, JsonSchema)]
+#[schemars(with = "String", extend("format" = "date-time"))]
 pub struct Time {
     unix_ms: i64,
 }

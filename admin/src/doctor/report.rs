@@ -1,19 +1,21 @@
 //! The result of `pcs cluster doctor`, as text and as JSON.
 
+use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 use status::time::Time;
 
 /// The result of [`Session::doctor`](crate::Session::doctor). It is serialized to JSON as a list of
 /// findings.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, JsonSchema)]
+#[schemars(with = "Vec<Finding<'static>>")]
 pub struct DoctorReport {
     /// The problems, most severe first.
     pub problems: Vec<Problem>,
 }
 
 /// A problem in the form in which `pcs cluster doctor` prints it.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct Finding<'a> {
     pub text: &'a str,
     /// The suggested fix as one line. The JSON output of earlier versions had only this field and

@@ -1,10 +1,11 @@
 //! The origin of a saved scheduler input.
 
+use schemars::JsonSchema;
 use serde::Serialize;
 use status::time::Time;
 
 /// A saved run of the scheduler.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Decision {
     /// The node that ran the scheduler.
     pub node: String,

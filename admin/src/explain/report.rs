@@ -5,6 +5,7 @@ use std::cell::LazyCell;
 use cib::Element;
 use pengine::explain::{Cause, Explanation};
 use pengine::{ActionCause, PlannedAction};
+use schemars::JsonSchema;
 use serde::Serialize;
 use status::clock;
 use status::clone_verdict::CloneSummary;
@@ -23,7 +24,7 @@ use crate::history::{self, Entry};
 
 /// The explanation of one resource or of all resources. It is printed with [`Self::lines`] or
 /// serialized as JSON.
-#[derive(Clone, Debug, Default, Serialize)]
+#[derive(Clone, Debug, Default, Serialize, JsonSchema)]
 pub struct ExplainReport {
     /// The resource that was requested, or `None` for all.
     pub id: Option<String>,
@@ -51,14 +52,14 @@ pub struct ExplainReport {
 }
 
 /// The nodes that the user asked to treat as up or down, regardless of their real state.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Simulated {
     pub nodes_up: Vec<String>,
     pub nodes_down: Vec<String>,
 }
 
 /// The explanation of one primitive or clone instance.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct ResourceReport {
     /// A sentence or two on the resource's state and the reason for it.
     pub verdict: String,
@@ -87,7 +88,7 @@ pub struct ResourceReport {
 }
 
 /// A successful operation that changed a resource's state.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct LastChange {
     /// The action, such as `start`.
     pub operation: String,
@@ -98,7 +99,7 @@ pub struct LastChange {
 
 /// A constraint that contributes to a resource's scores, or that would contribute if its rule were
 /// in effect.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct ConstraintReport {
     pub id: String,
     /// The constraint's rule in the syntax of `pcs`, if it has one.
@@ -115,7 +116,7 @@ pub struct ConstraintReport {
 }
 
 /// The statistics and the last result of a recurring operation.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Recurring {
     #[serde(flatten)]
     pub statistics: RecurringOperation,

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use crmd::core::journal::{JournalEvent, list_within};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize, Serializer};
 use serde_json::{Map, Value, json};
 use status::clock;
@@ -24,7 +25,8 @@ pub(super) struct EventId {
 }
 
 /// An event, together with information derived from other events, such as its cause.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, JsonSchema)]
+#[schemars(with = "EntryFields", rename = "Event")]
 pub struct Entry {
     pub time: Time,
     /// The event, or `None` if this version does not know its kind.
@@ -46,7 +48,8 @@ pub struct Entry {
 }
 
 /// The reason why the cluster ran an operation.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[schemars(rename = "EventCause")]
 pub struct Cause {
     /// A clause that follows "because", such as "root put ser3 in standby".
     pub text: String,
@@ -60,14 +63,14 @@ pub struct Cause {
 }
 
 /// A series of equal events.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Repetition {
     pub count: usize,
     pub first_time: Time,
 }
 
 /// One part of a split cluster.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Side {
     pub nodes: Vec<String>,
     pub has_quorum: bool,
@@ -83,6 +86,23 @@ struct Header {
     time: i64,
     text: String,
     observer: Option<Observer>,
+}
+
+/// The JSON fields of every event. Each kind of event adds fields of its own.
+#[derive(JsonSchema)]
+#[expect(dead_code, reason = "the type only describes the JSON of `Entry`")]
+struct EntryFields {
+    kind: String,
+    /// The time in milliseconds since 1970.
+    time: i64,
+    event_time: Time,
+    text: String,
+    #[schemars(skip_serializing_if = "Option::is_none")]
+    cause: Option<Cause>,
+    #[schemars(skip_serializing_if = "Option::is_none")]
+    repetition: Option<Repetition>,
+    #[schemars(skip_serializing_if = "Option::is_none")]
+    side: Option<Side>,
 }
 
 impl Entry {

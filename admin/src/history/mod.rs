@@ -18,6 +18,7 @@ use std::path::Path;
 
 use cib::Element;
 use crmd::core::journal::JournalEvent;
+use serde_json::{Value, json};
 use status::event_files;
 use status::events::Event;
 use status::time::Time;
@@ -27,6 +28,9 @@ pub use error::HistoryError;
 
 use crate::{Result, Session};
 use scope::Scope;
+
+/// The number of recent events that are shown unless a beginning or the full history is requested.
+pub const DEFAULT_EVENT_COUNT: usize = 50;
 
 /// The number of most recent entries that [`Session::resource_history`] includes.
 const RESOURCE_ENTRIES: usize = 6;
@@ -68,6 +72,38 @@ pub struct Omitted {
     pub details: usize,
     /// The number of older entries that were dropped because of the request's limit.
     pub older: usize,
+}
+
+impl History {
+    /// Returns the events as JSON. If some are left out, the first element has the kind `omitted`
+    /// and counts them.
+    pub fn to_json(&self) -> Vec<Value> {
+        let Self { entries, omitted } = self;
+        let time = entries.first().map_or(Time::from_unix_ms(0), |entry| entry.time);
+        let note = omitted.text().map(|text| {
+            json!({
+                "kind": "omitted", "by": 0, "number": 0, "time": time.unix_ms(), "event_time": time,
+                "text": text, "older": omitted.older, "details": omitted.details,
+            })
+        });
+        note.into_iter().chain(entries.iter().map(|entry| json!(entry))).collect()
+    }
+}
+
+impl Omitted {
+    /// Describes the events that are left out, with the options of `pcs` that show them.
+    pub fn text(self) -> Option<String> {
+        let Self { details, older } = self;
+        let older = match older {
+            0 => None,
+            1 => Some("1 older entry (--from=TIME)".to_owned()),
+            count => Some(format!("{count} older entries (--from=TIME)")),
+        };
+        let details =
+            (details > 0).then(|| format!("{details} plans, probes and repetitions (--full)"));
+        let parts: Vec<String> = older.into_iter().chain(details).collect();
+        (!parts.is_empty()).then(|| format!("Not shown: {}", parts.join(", ")))
+    }
 }
 
 impl Session {

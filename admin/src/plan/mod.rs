@@ -13,6 +13,7 @@ use std::fmt;
 
 use cib::Element;
 use pcs::plan::Stage;
+use schemars::JsonSchema;
 use serde::Serialize;
 use status::problem::Problem;
 
@@ -26,7 +27,7 @@ pub use requested_fencing::FenceAction;
 use crate::{ConfigVersion, Error, Result, Session};
 
 /// The effects that an operation would have.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct Plan {
     /// `true` if no step would change the configuration or make the cluster act.
     pub nothing_to_do: bool,
@@ -37,6 +38,7 @@ pub struct Plan {
     pub steps: Vec<Stage>,
     /// The steps on hosts, such as writing corosync.conf.
     #[serde(skip_serializing_if = "Vec::is_empty", serialize_with = "host_step::serialize")]
+    #[schemars(with = "Vec<String>")]
     pub hosts: Vec<HostStep>,
     /// The problems that would prevent a fencing, quorum, a start or a shutdown. Their messages
     /// also appear in the warnings of the steps.

@@ -1,15 +1,96 @@
 //! The JSON view of the status. docs/json.md lists its fields.
 
+use pengine::status::{NodeStatus, ResourceStatus, TicketStatus};
+use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 use status::exit_codes::exit_status;
-use status::failures::{self, FailedAction};
+use status::failures::{self, FailCount, FailedAction};
 use status::fencings::{Fencing, Outcome, Resolution};
-use status::live::LiveInfo;
+use status::live::{LiveInfo, LiveNode};
+use status::problem::Problem;
+use status::summary::Summary;
 use status::summary_text;
 use status::time::Time;
 
-use super::value::{ClusterState, ClusterStatus};
+use super::value::{ClusterState, ClusterStatus, Service};
+
+/// The state and the problems of a cluster.
+#[derive(Debug, Serialize, JsonSchema)]
+#[schemars(rename = "ClusterStatus")]
+pub struct StatusView<'a> {
+    cluster_name: &'a str,
+    time: Time,
+    problems: &'a [Problem],
+    warnings: &'a [String],
+    status: StateView<'a>,
+    failed_actions: Vec<FailedActionView>,
+    failcounts: Vec<FailCountView>,
+    fencings: Vec<FencingView<'a>>,
+    tickets: Vec<TicketView<'a>>,
+    services: &'a [Service],
+    live: Option<LiveView<'a>>,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+struct StateView<'a> {
+    summary: &'a Summary,
+    nodes: &'a [NodeStatus],
+    resources: &'a [ResourceStatus],
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+struct FailedActionView {
+    #[serde(flatten)]
+    action: FailedAction,
+    time: Option<Time>,
+    start_time: Option<Time>,
+    result_text: &'static str,
+    status_text: &'static str,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+struct FailCountView {
+    #[serde(flatten)]
+    count: FailCount,
+    last_time: Option<Time>,
+    threshold: Option<i64>,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+struct FencingView<'a> {
+    #[serde(flatten)]
+    fencing: &'a Fencing,
+    start_time: Time,
+    end_time: Option<Time>,
+    resolution: Option<Resolution>,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+struct TicketView<'a> {
+    #[serde(flatten)]
+    ticket: &'a TicketStatus,
+    granted_time: Option<Time>,
+}
+
+/// The membership, and the conditions for which the controller is waiting.
+#[derive(Debug, Serialize, JsonSchema)]
+struct LiveView<'a> {
+    #[serde(flatten)]
+    info: &'a LiveInfo,
+    nodes: Vec<MemberView<'a>>,
+}
+
+/// A node in corosync.conf.
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct MemberView<'a> {
+    #[serde(flatten)]
+    node: &'a LiveNode,
+    votes: Option<u32>,
+    /// `true` for the node that responds.
+    local: bool,
+    away_time: Option<Time>,
+}
 
 impl Serialize for ClusterStatus {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
@@ -17,26 +98,26 @@ impl Serialize for ClusterStatus {
         let status = &state.snapshot.status;
         let tickets = status.tickets.iter();
         let tickets =
-            tickets.map(|one| extended(one, json!({ "granted_time": time(one.last_granted) })));
-        let fencings = state.snapshot.fencings.iter().map(|one| fencing(one, state));
-        let all = json!({
-            "cluster_name": self.cluster_name,
-            "time": state.time,
-            "problems": self.problems,
-            "warnings": self.warnings,
-            "status": {
-                "summary": state.snapshot.summary,
-                "nodes": status.nodes,
-                "resources": status.resources,
+            tickets.map(|ticket| TicketView { ticket, granted_time: time(ticket.last_granted) });
+        let view = StatusView {
+            cluster_name: &self.cluster_name,
+            time: state.time,
+            problems: &self.problems,
+            warnings: &self.warnings,
+            status: StateView {
+                summary: &state.snapshot.summary,
+                nodes: &status.nodes,
+                resources: &status.resources,
             },
-            "failed_actions": failed_actions(state),
-            "failcounts": fail_counts(state),
-            "fencings": fencings.collect::<Value>(),
-            "tickets": tickets.collect::<Value>(),
-            "services": self.services,
-            "live": state.live.as_ref().map(live),
-        });
-        all.serialize(serializer)
+            failed_actions: failed_actions(state),
+            failcounts: fail_counts(state),
+            fencings: state.snapshot.fencings.iter().map(|one| fencing(one, state)).collect(),
+            tickets: tickets.collect(),
+            services: &self.services,
+            live: state.live.as_ref().map(live),
+        };
+        // Go through `Value`, in which a view's field replaces a flattened field of the same name.
+        json!(view).serialize(serializer)
     }
 }
 
@@ -56,13 +137,16 @@ impl ClusterStatus {
 
 /// Returns the JSON of the nodes in corosync.conf.
 pub fn members_json(info: &LiveInfo) -> Value {
-    let nodes = info.nodes.iter().map(|node| {
-        let more = json!({
-            "votes": info.membership.node(node.id).map(|heard| heard.votes),
-            "local": node.id == info.local_id,
-            "away_time": time(node.away.map(|away| away.since)),
-        });
-        extended(node, more)
+    json!(members(info))
+}
+
+/// Returns the nodes in corosync.conf.
+pub fn members(info: &LiveInfo) -> Vec<MemberView<'_>> {
+    let nodes = info.nodes.iter().map(|node| MemberView {
+        node,
+        votes: info.membership.node(node.id).map(|heard| heard.votes),
+        local: node.id == info.local_id,
+        away_time: time(node.away.map(|away| away.since)),
     });
     nodes.collect()
 }
@@ -71,52 +155,42 @@ fn time(seconds: Option<i64>) -> Option<Time> {
     seconds.map(Time::from_unix_secs)
 }
 
-/// Serializes `value` to a JSON object and adds the fields of `more` to it.
-fn extended(value: impl Serialize, more: Value) -> Value {
-    let mut value = json!(value);
-    if let (Some(fields), Value::Object(more)) = (value.as_object_mut(), more) {
-        fields.extend(more);
-    }
-    value
+fn live(info: &LiveInfo) -> LiveView<'_> {
+    LiveView { info, nodes: members(info) }
 }
 
-fn live(info: &LiveInfo) -> Value {
-    extended(info, json!({ "nodes": members_json(info) }))
-}
-
-fn failed_actions(state: &ClusterState) -> Value {
+fn failed_actions(state: &ClusterState) -> Vec<FailedActionView> {
     let status = &state.snapshot.status;
     let actions = status.failed_operations.iter().map(|operation| {
         let action = FailedAction::of(operation);
-        let more = json!({
-            "time": time(failures::failure_time(status, operation)),
-            "start_time": time(action.at),
-            "result_text": exit_status(action.result).1,
-            "status_text": summary_text::status_text(&action),
-        });
-        extended(action, more)
+        FailedActionView {
+            time: time(failures::failure_time(status, operation)),
+            start_time: time(action.at),
+            result_text: exit_status(action.result).1,
+            status_text: summary_text::status_text(&action),
+            action,
+        }
     });
     actions.collect()
 }
 
-fn fail_counts(state: &ClusterState) -> Value {
+fn fail_counts(state: &ClusterState) -> Vec<FailCountView> {
     let counts = failures::fail_counts(&state.cib).into_iter().map(|count| {
         let mut totals = state.snapshot.status.fail_counts.iter();
         let total = totals.find(|one| one.node == count.node && one.resource == count.resource);
-        let more =
-            json!({ "last_time": time(count.last), "threshold": total.map(|one| one.threshold) });
-        extended(count, more)
+        let threshold = total.map(|one| one.threshold);
+        FailCountView { last_time: time(count.last), threshold, count }
     });
     counts.collect()
 }
 
-fn fencing(fencing: &Fencing, state: &ClusterState) -> Value {
+fn fencing<'a>(fencing: &'a Fencing, state: &ClusterState) -> FencingView<'a> {
     let snapshot = &state.snapshot;
     let resolution = Resolution::of(fencing, &snapshot.fencings, &snapshot.status.nodes);
-    let more = json!({
-        "start_time": Time::from_unix_secs(fencing.began),
-        "end_time": time(fencing.ended),
-        "resolution": resolution.filter(|_| fencing.outcome == Outcome::Failed),
-    });
-    extended(fencing, more)
+    FencingView {
+        fencing,
+        start_time: Time::from_unix_secs(fencing.began),
+        end_time: time(fencing.ended),
+        resolution: resolution.filter(|_| fencing.outcome == Outcome::Failed),
+    }
 }

@@ -19,7 +19,7 @@ use status::seen::ClusterSnapshot;
 use status::time::Time;
 use status::{clock, facts, last_known, summary};
 
-pub use json::members_json;
+pub use json::{MemberView, StatusView, members, members_json};
 pub use query::{Condition, Quantifier, StateQuery};
 pub use resources::{ResourceFilter, ResourceList};
 pub use text::Layout;

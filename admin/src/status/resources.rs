@@ -2,6 +2,7 @@
 
 use pcs::stonith::level::Levels;
 use pengine::status::{ResourceKind, ResourceStatus};
+use schemars::JsonSchema;
 use serde::Serialize;
 use status::scope::Scope;
 use status::status_text;
@@ -21,7 +22,7 @@ pub struct ResourceFilter {
 }
 
 /// The top-level resources that match a [`ResourceFilter`].
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct ResourceList<'a> {
     pub resources: Vec<&'a ResourceStatus>,
     /// The fencing levels, if the filter selects all fence devices.

@@ -1,6 +1,7 @@
 //! The values that describe the status of a cluster.
 
 use cib::Element;
+use schemars::JsonSchema;
 use serde::Serialize;
 use status::live::LiveInfo;
 use status::problem::Problem;
@@ -44,7 +45,7 @@ pub struct ClusterStatus {
 }
 
 /// The state of a service on this host.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Service {
     pub name: String,
     pub active: bool,

@@ -1,15 +1,11 @@
 //! `pcs status history`: prints past cluster events.
 
-use admin::history::{Entry, History, HistoryRequest, Omitted};
-use serde_json::json;
+use admin::history::{DEFAULT_EVENT_COUNT, Entry, History, HistoryRequest, Omitted};
 use status::clock;
 use status::time::Time;
 
 use crate::context::{Cli, Context, Failure, fail};
 use crate::time_option::parse_time;
-
-/// The number of recent events shown unless `--from` or `--full` is given.
-const DEFAULT_EVENT_COUNT: usize = 50;
 
 /// The line length above which `pcs status history --full` continues an event on the next line.
 const LINE_CHARS_MAX: usize = 240;
@@ -42,34 +38,14 @@ pub(super) fn run(context: &mut Context, names: &[String]) -> Cli {
     for entry in &history.entries {
         context.print(&if is_full { wrap(entry) } else { entry.to_string() });
     }
-    context.print_lines(&Vec::from_iter(omitted_text(history.omitted)));
+    context.print_lines(&Vec::from_iter(history.omitted.text()));
     Ok(())
 }
 
-/// Formats events as a JSON array with one element per line. If some events are left out, the first
-/// element has the kind `omitted` and counts them.
-fn json_array(History { entries, omitted }: &History) -> String {
-    let time = entries.first().map_or(Time::from_unix_ms(0), |entry| entry.time);
-    let note = omitted_text(*omitted).map(|text| {
-        json!({
-            "kind": "omitted", "by": 0, "number": 0, "time": time.unix_ms(), "event_time": time,
-            "text": text, "older": omitted.older, "details": omitted.details,
-        })
-    });
-    let elements = note.into_iter().chain(entries.iter().map(|entry| json!(entry)));
-    format!("[{}]", elements.map(|element| element.to_string()).collect::<Vec<_>>().join(",\n "))
-}
-
-fn omitted_text(Omitted { details, older }: Omitted) -> Option<String> {
-    let older = match older {
-        0 => None,
-        1 => Some("1 older entry (--from=TIME)".to_owned()),
-        count => Some(format!("{count} older entries (--from=TIME)")),
-    };
-    let details =
-        (details > 0).then(|| format!("{details} plans, probes and repetitions (--full)"));
-    let parts: Vec<String> = older.into_iter().chain(details).collect();
-    (!parts.is_empty()).then(|| format!("Not shown: {}", parts.join(", ")))
+/// Formats events as a JSON array with one element per line.
+fn json_array(history: &History) -> String {
+    let elements: Vec<String> = history.to_json().iter().map(ToString::to_string).collect();
+    format!("[{}]", elements.join(",\n "))
 }
 
 /// Wraps the text of a long history entry, breaking lines after commas and semicolons.

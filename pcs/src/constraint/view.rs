@@ -2,13 +2,14 @@
 
 use cib::Element;
 use model::calendar::Moment;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::options;
 use crate::rule::RuleView;
 
 /// All constraints, grouped by kind.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Constraints {
     pub location: Vec<Location>,
     pub location_set: Vec<LocationSet>,
@@ -21,7 +22,7 @@ pub struct Constraints {
 }
 
 /// A location constraint for a resource or a resource pattern.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Location {
     pub resource_id: Option<String>,
     /// A regular expression for resource ids, used instead of `resource_id`.
@@ -31,14 +32,14 @@ pub struct Location {
 }
 
 /// A location constraint with resource sets.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct LocationSet {
     pub resource_sets: Vec<SetView>,
     pub attributes: LocationAttributes,
 }
 
 /// The attributes common to all location constraints.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct LocationAttributes {
     pub constraint_id: String,
     pub score: Option<String>,
@@ -50,7 +51,7 @@ pub struct LocationAttributes {
 }
 
 /// A colocation constraint between two resources.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Colocation {
     /// The dependent resource.
     pub resource_id: String,
@@ -66,14 +67,14 @@ pub struct Colocation {
 }
 
 /// A colocation constraint with resource sets.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct ColocationSet {
     pub resource_sets: Vec<SetView>,
     pub attributes: ColocationAttributes,
 }
 
 /// The attributes common to all colocation constraints.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct ColocationAttributes {
     pub constraint_id: String,
     pub score: Option<String>,
@@ -85,7 +86,7 @@ pub struct ColocationAttributes {
 }
 
 /// An order constraint between two resources.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Order {
     pub first_resource_id: String,
     pub then_resource_id: String,
@@ -97,14 +98,14 @@ pub struct Order {
 }
 
 /// An order constraint with resource sets.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct OrderSet {
     pub resource_sets: Vec<SetView>,
     pub attributes: OrderAttributes,
 }
 
 /// The attributes common to all order constraints.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct OrderAttributes {
     pub constraint_id: String,
     /// `true` if the reverse order applies to the opposite actions.
@@ -118,7 +119,7 @@ pub struct OrderAttributes {
 }
 
 /// A ticket constraint for one resource.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Ticket {
     pub resource_id: String,
     pub role: Option<String>,
@@ -126,14 +127,14 @@ pub struct Ticket {
 }
 
 /// A ticket constraint with resource sets.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct TicketSet {
     pub resource_sets: Vec<SetView>,
     pub attributes: TicketAttributes,
 }
 
 /// The attributes common to all ticket constraints.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct TicketAttributes {
     pub constraint_id: String,
     pub ticket: String,
@@ -142,7 +143,8 @@ pub struct TicketAttributes {
 }
 
 /// A resource set in a constraint.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[schemars(rename = "ConstraintSet")]
 pub struct SetView {
     pub set_id: String,
     /// `true` if the constraint also applies between the members of the set, in their order.

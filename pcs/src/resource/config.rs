@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{expanded, is_clone, is_stonith, members};
@@ -10,7 +11,7 @@ use crate::agent::AgentName;
 use crate::nvset::{PairView, SetView};
 
 /// The resources of a CIB, or a subset of them.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Resources {
     /// All primitives, including those in groups, clones and bundles.
     pub primitives: Vec<PrimitiveView>,
@@ -23,7 +24,7 @@ pub struct Resources {
     pub secrets: BTreeMap<(String, String), String>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct PrimitiveView {
     pub id: String,
     pub agent_name: AgentName,
@@ -35,7 +36,7 @@ pub struct PrimitiveView {
 }
 
 /// An operation of a resource.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct OperationView {
     pub id: String,
     pub name: String,
@@ -56,7 +57,7 @@ pub struct OperationView {
     pub instance_attributes: Vec<SetView>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct CloneView {
     pub id: String,
     pub description: Option<String>,
@@ -66,7 +67,7 @@ pub struct CloneView {
     pub instance_attributes: Vec<SetView>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct GroupView {
     pub id: String,
     pub description: Option<String>,
@@ -76,7 +77,7 @@ pub struct GroupView {
     pub instance_attributes: Vec<SetView>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct BundleView {
     pub id: String,
     pub description: Option<String>,
@@ -93,7 +94,7 @@ pub struct BundleView {
 }
 
 /// The container options of a bundle.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct ContainerView {
     pub image: String,
     pub replicas: Option<u64>,
@@ -107,7 +108,7 @@ pub struct ContainerView {
 }
 
 /// The network options of a bundle.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct NetworkView {
     pub ip_range_start: Option<String>,
     /// The port of the executor in the container.
@@ -119,7 +120,7 @@ pub struct NetworkView {
 }
 
 /// A port mapping of a bundle.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct PortView {
     pub id: String,
     /// The port on the host.
@@ -130,7 +131,7 @@ pub struct PortView {
 }
 
 /// A storage mapping of a bundle.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct StorageView {
     pub id: String,
     /// The directory on the host.

@@ -2,6 +2,7 @@
 //! tried.
 
 use cib::Element;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::environment::Environment;
@@ -23,7 +24,7 @@ pub enum Target {
 }
 
 /// A fencing level for one node.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct NodeLevel {
     pub id: String,
     /// The node name.
@@ -34,7 +35,7 @@ pub struct NodeLevel {
 }
 
 /// A fencing level for the nodes whose names match a pattern.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct PatternLevel {
     pub id: String,
     /// The regular expression for node names.
@@ -45,7 +46,7 @@ pub struct PatternLevel {
 }
 
 /// A fencing level for the nodes that have a given attribute value.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct AttributeLevel {
     pub id: String,
     pub target_attribute: String,
@@ -56,7 +57,7 @@ pub struct AttributeLevel {
 }
 
 /// All fencing levels, grouped by the kind of target.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Levels {
     pub target_node: Vec<NodeLevel>,
     pub target_regex: Vec<PatternLevel>,

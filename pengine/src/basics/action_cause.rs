@@ -2,11 +2,12 @@
 
 use std::fmt;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The reason why an action is scheduled or blocked. It displays as the text used in the transition
 /// summary.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum ActionCause {
     /// The resource is not assigned to any node. The scores give the reason.
@@ -35,7 +36,7 @@ pub enum ActionCause {
 }
 
 /// An action that affects another one through an ordering.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct OtherAction {
     /// The action's resource, or `None` for an action on a node or the cluster.
     pub resource: Option<String>,

@@ -1,12 +1,13 @@
 //! The causes of scores that do not correspond to a CIB element.
 
+use schemars::JsonSchema;
 use serde::Serialize;
 
 /// Defines [`BuiltIn`] from rows of variant, name in JSON and description.
 macro_rules! built_in {
     ($($variant:ident $name:literal $description:literal;)*) => {
         /// A cause of a score that is built into the scheduler.
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
         pub enum BuiltIn {
             $(#[serde(rename = $name)] $variant,)*
         }

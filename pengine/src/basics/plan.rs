@@ -1,6 +1,7 @@
 //! The options and results of a scheduler run: graph, scores, Graphviz output and report.
 
 use cib::Element;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::basics::action_cause::ActionCause;
@@ -27,7 +28,7 @@ pub struct Message {
 }
 
 /// One line of the transition summary.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PlannedAction {
     /// The kind of action, such as `Start`, `Move` or `Fence (reboot)`.
     pub verb: String,

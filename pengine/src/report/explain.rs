@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
 use model::{Score, WallTime};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::basics::action_cause::ActionCause;
@@ -27,7 +28,7 @@ pub use crate::report::explain_order::Prerequisite;
 pub use crate::report::explain_rule::{Condition, InactiveRule};
 
 /// One summand of a resource's score, and its cause.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Contribution {
     /// The source of the contribution.
     #[serde(flatten)]
@@ -37,7 +38,7 @@ pub struct Contribution {
 }
 
 /// A reason why a node cannot accept resources.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Unavailable {
     /// The node is offline.
@@ -55,7 +56,7 @@ pub enum Unavailable {
 }
 
 /// The breakdown of a resource's score on one node.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct NodeScoreBreakdown {
     /// The node's name.
     pub node: String,
@@ -75,7 +76,7 @@ impl NodeScoreBreakdown {
 }
 
 /// The criterion that selected a resource's node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum DecidedBy {
     /// The node had the highest score.
@@ -94,7 +95,7 @@ pub enum DecidedBy {
 }
 
 /// The node chosen for a resource, and its lead over the next best node.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Winner {
     pub node: String,
     /// The resource's score on the chosen node.
@@ -109,7 +110,7 @@ pub struct Winner {
 }
 
 /// The reason why a resource has no scheduled actions or is not assigned to any node.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(tag = "why", rename_all = "kebab-case")]
 pub enum InactionReason {
     /// The resource is already in its target state.
@@ -149,7 +150,7 @@ pub enum InactionReason {
 }
 
 /// The breakdown of an instance's promotion score.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Promotion {
     /// The total promotion score, by which instances are ranked. An instance with a negative total
     /// is never promoted.
@@ -159,7 +160,7 @@ pub struct Promotion {
 }
 
 /// The explanation of the placement and actions of one primitive or clone instance.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Explanation {
     /// The resource id, including the instance number for a clone instance.
     pub resource: String,

@@ -3,6 +3,7 @@
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
 
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::basics::index::{NodeIx, ResourceIx};
@@ -12,7 +13,7 @@ use crate::place::placing::Placed;
 const USERS_MAX: usize = 5;
 
 /// A utilization attribute for which a resource needs more than a node has free.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Shortage {
     /// The name of the utilization attribute, such as `cpu`.
     pub attribute: String,
@@ -29,7 +30,7 @@ pub struct Shortage {
 }
 
 /// A resource that uses part of a node's capacity.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct CapacityUser {
     pub resource: String,
     pub amount: i64,

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use cib::Element;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::basics::built_in::BuiltIn;
@@ -16,8 +17,9 @@ use crate::state::cluster::Cluster;
 use crate::state::ledger;
 
 /// The source of a score contribution.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
+#[schemars(rename = "ScoreCause")]
 pub enum Cause {
     /// A location constraint.
     Location {

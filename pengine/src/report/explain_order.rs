@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::basics::index::ResourceIx;
@@ -9,7 +10,7 @@ use crate::basics::task;
 use crate::place::placing::Placed;
 
 /// An action that must finish before a resource's own actions can run.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Prerequisite {
     pub resource: String,
     /// The task, such as `start`.

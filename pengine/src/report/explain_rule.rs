@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use cib::Element;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::basics::index::NodeIx;
@@ -10,7 +11,7 @@ use crate::basics::rules::{self, Context};
 use crate::state::cluster::Cluster;
 
 /// The content of a rule, and its state on one node.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Condition {
     /// The rule in the syntax of `pcs`.
     pub text: String,

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use cib::Element;
 use model::{Score, WallTime};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::basics::index::{NodeIx, ResourceIx};
@@ -18,7 +19,9 @@ use crate::state::ledger::Scores;
 pub use crate::state::failed_operation::FailedOperation;
 
 /// The kind of a node.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
 pub enum NodeKind {
     /// A full cluster node.
     #[default]
@@ -30,7 +33,7 @@ pub enum NodeKind {
 }
 
 /// A node's state.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[allow(clippy::struct_excessive_bools, reason = "they are independent facts of the status")]
 pub struct NodeStatus {
     pub id: String,
@@ -73,7 +76,7 @@ pub struct NodeStatus {
 }
 
 /// The kind of a resource.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum ResourceKind {
     /// A single resource, managed by one agent.
     Primitive,
@@ -106,7 +109,7 @@ pub enum ResourceKind {
 }
 
 /// The state of a resource and its descendants.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[allow(clippy::struct_excessive_bools, reason = "they are independent facts of the status")]
 pub struct ResourceStatus {
     /// The resource id, including the instance number for a clone instance.
@@ -175,7 +178,7 @@ impl ResourceStatus {
 }
 
 /// The state of a ticket.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct TicketStatus {
     pub id: String,
     /// `true` if the ticket is granted to this cluster.

@@ -1,9 +1,12 @@
 //! The kinds of problems. Their names in JSON are stable, and docs/json.md lists them.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The kind of a [`Problem`](super::Problem). Programs branch on it, never on the message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
 #[serde(rename_all = "snake_case")]
 pub enum ProblemKind {
     // The following kinds are reported by a node daemon.

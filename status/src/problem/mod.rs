@@ -5,6 +5,7 @@ mod kind;
 
 use std::fmt;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub use kind::ProblemKind;
@@ -12,7 +13,7 @@ pub use kind::ProblemKind;
 use crate::time::Time;
 
 /// A condition or a recent event that an administrator should know about.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Problem {
     pub kind: ProblemKind,
     pub severity: Severity,
@@ -29,7 +30,9 @@ pub struct Problem {
 }
 
 /// The urgency of a problem, in ascending order.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
 #[serde(rename_all = "snake_case")]
 pub enum Severity {
     /// The state is intended or will resolve itself.
@@ -41,7 +44,7 @@ pub enum Severity {
 }
 
 /// The part of the cluster that has a problem.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "type", content = "name", rename_all = "snake_case")]
 pub enum Subject {
     Cluster,
@@ -55,7 +58,7 @@ pub enum Subject {
 
 /// An action that resolves a problem. If no command can resolve the problem, the action shows its
 /// cause instead.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Remedy {
     /// An instruction without a full stop, such as "Start the cluster there".
     pub advice: String,
