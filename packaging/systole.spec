@@ -94,6 +94,7 @@ fi
 /usr/lib/pacemaker
 /usr/lib/systole
 %{units}/*.service
+/usr/share/systole
 /usr/share/man/man?/*
 /usr/share/bash-completion/completions/*
 /usr/share/zsh/site-functions/*

@@ -72,6 +72,23 @@ fn patterns_of_monitoring_checks_match_the_output() {
 }
 
 #[test]
+fn searched_xml_is_also_printed_for_the_old_option() {
+    // ha_cluster_exporter runs the first command, and the scripts for Zabbix run the second.
+    for (old, new) in [
+        ("crm_mon -X --inactive", "crm_mon -1 --output-as=xml --inactive"),
+        ("crm_mon -1 -X -r -f", "crm_mon -1 --output-as=xml -r -f"),
+    ] {
+        let [old, new] = [old, new].map(|line| cib::parse(&output(line)).expect("XML"));
+        assert_eq!(old.name(), "crm_mon");
+        for part in ["summary", "nodes", "resources", "node_attributes", "node_history", "failures"]
+        {
+            let xml = |document: &cib::Element| document.child(part).expect(part).to_xml();
+            assert_eq!(xml(&old), xml(&new));
+        }
+    }
+}
+
+#[test]
 fn exporters_find_each_element_and_attribute() {
     let printed = output("crm_mon -1 --output-as=xml --group-by-node --inactive");
     let document = cib::parse(&printed).expect("XML");

@@ -2,12 +2,13 @@
 
 use admin::action::FieldError;
 use model::ExitCode;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub(crate) type Result<T, E = Failure> = std::result::Result<T, E>;
 
 /// The reason why a request failed.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Failure {
     pub kind: FailureKind,
     /// The description for people.
@@ -18,8 +19,18 @@ pub struct Failure {
     pub is_forceable: bool,
 }
 
+/// An error in the format of RFC 9457.
+#[derive(Debug, Serialize, JsonSchema)]
+pub(crate) struct ErrorDocument<'a> {
+    r#type: &'static str,
+    status: u16,
+    title: &'static str,
+    #[serde(flatten)]
+    failure: &'a Failure,
+}
+
 /// The kind of a [`Failure`]. Programs branch on it, never on the text.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum FailureKind {
     /// The request cannot be parsed.
@@ -95,14 +106,8 @@ impl Failure {
     /// Returns the error as `application/problem+json`.
     pub fn to_json(&self) -> String {
         let (status, title) = self.kind.describe();
-        let mut problem =
-            serde_json::json!({ "type": "about:blank", "status": status, "title": title });
-        if let (Some(all), serde_json::Value::Object(own)) =
-            (problem.as_object_mut(), serde_json::json!(self))
-        {
-            all.extend(own);
-        }
-        problem.to_string()
+        let document = ErrorDocument { r#type: "about:blank", status, title, failure: self };
+        serde_json::to_string(&document).unwrap_or_default()
     }
 }
 

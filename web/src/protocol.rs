@@ -4,6 +4,7 @@
 //! body. The worker writes lines of JSON, each a [`Frame`]. It sends either one
 //! [`Frame::Response`] followed by the body, or the frames of a task.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use status::time::Time;
 
@@ -90,7 +91,7 @@ pub enum Frame {
 }
 
 /// A change that runs independently of the request that started it.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Task {
     pub id: String,
     pub title: String,
@@ -106,7 +107,7 @@ pub struct Task {
 }
 
 /// The state of a task.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum TaskState {
     Running,

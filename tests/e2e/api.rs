@@ -1,0 +1,195 @@
+//! Tests of the JSON API over HTTPS.
+
+use std::fs::File;
+use std::process::Command;
+
+use serde_json::{Value, json};
+
+use crate::https::{self, ApiClient, Response};
+use crate::world::{TestResult, World, ensure};
+
+const FUZZED: &str = "the_api_keeps_to_its_openapi_document";
+
+pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
+    ("the_api_plans_applies_and_reports_changes", || World::with_fencing(2, changes)),
+    (FUZZED, || World::with_fencing(2, schemathesis)),
+];
+
+/// Returns the missing prerequisite of a test and how to install it, or `None` if the test can run.
+pub(crate) fn missing(story: &str) -> Option<String> {
+    match story {
+        FUZZED => https::missing(&[("schemathesis", "pip install schemathesis")]),
+        _ if story.starts_with("the_api_") => https::missing(&[]),
+        _ => None,
+    }
+}
+
+const SECRET: &str = "hush-hush";
+
+/// Sends a change. An empty `version` sends no `If-Match`.
+fn post(client: &ApiClient, query: &str, version: &str, action: &Value) -> TestResult<Response> {
+    let body = json!({ "actions": [action] }).to_string();
+    client
+        .send(&format!("changes{query}"), &["--json", &body, "-H", &format!("If-Match:{version}")])
+}
+
+fn same(found: &Value, wanted: impl Into<Value>) -> TestResult {
+    let wanted = wanted.into();
+    ensure(*found == wanted, || format!("expected {wanted}, found {found}"))
+}
+
+/// Checks that a response is an error document with this status and kind.
+fn error(response: Response, status: u16, kind: &str) -> TestResult<Value> {
+    let response = response.expect(status)?;
+    same(&response.header("content-type").into(), "application/problem+json")?;
+    same(&response.json["kind"], kind)?;
+    Ok(response.json)
+}
+
+fn changes(world: &mut World) -> TestResult {
+    let client = ApiClient::log_in(world, 0, "hacluster")?;
+    let events = tempfile::NamedTempFile::new()?;
+    let mut command = client.command("events");
+    let mut stream = command.arg("--no-buffer").stdout(File::create(events.path())?).spawn()?;
+    let streamed = || std::fs::read_to_string(events.path());
+    let result = (|| {
+        world.wait("the event stream", || Ok(!streamed()?.is_empty()))?;
+        plan_and_apply(world, &client)?;
+        world.wait("the event of the start", || {
+            let text = streamed()?;
+            let mut all = text.lines().filter_map(|line| line.strip_prefix("data: "));
+            Ok(all.any(|line| {
+                let event: Value = serde_json::from_str(line).unwrap_or_default();
+                event["resource"] == "db" && event["action"] == "start"
+            }))
+        })?;
+        configuration(world, &client)?;
+        ensure(!streamed()?.contains(SECRET), || "an event has the secret".to_owned())
+    })();
+    stream.kill()?;
+    stream.wait()?;
+    result?;
+    reads(world, &client)?;
+    errors(world, &client)
+}
+
+fn plan_and_apply(world: &World, client: &ApiClient) -> TestResult {
+    let create = &json!({
+        "action": "resource.create",
+        "resource": "db",
+        "agent": "ocf:pacemaker:Dummy",
+        "parameters": { "passwd": SECRET },
+    });
+    let plan = post(client, "?plan=true", "", create)?.expect(200)?;
+    ensure(plan.text.contains("Start") && !plan.text.contains(SECRET), || plan.text.clone())?;
+    error(client.send("resources/db", &[])?, 404, "not_found")?;
+
+    world.run_ok(1, "pcs node attribute ser2 site=north")?;
+    world.catch_up(0, 1)?;
+    error(post(client, "", plan.header("etag"), create)?, 412, "version_mismatch")?;
+    let status = client.get("status")?;
+    let applied = post(client, "", status.header("etag"), create)?.expect(200)?;
+    same(&applied.header("etag").into(), client.get("configuration")?.header("etag"))?;
+
+    let home = world.wait_started(0, "db")?;
+    let standby = json!({ "action": "node.standby", "node": world.name(home) });
+    let accepted = post(client, "?wait=true", "", &standby)?.expect(202)?;
+    let task = || client.get(accepted.header("location")).map(|response| response.json);
+    world.wait("the task", || Ok(task()?["state"] != "running"))?;
+    same(&task()?["state"], "done")?;
+    same(&client.get("resources/db")?.json["resources"][0]["nodes"], [world.name(1 - home)])
+}
+
+/// Edits the exported configuration, and puts it back.
+fn configuration(world: &World, client: &ApiClient) -> TestResult {
+    let export = client.get("configuration")?;
+    let edited = export.text.replace("north", "south");
+    let version = format!("If-Match: {}", export.header("etag"));
+    let put = |path| client.send(path, &["-X", "PUT", "-H", &version, "--json", &edited]);
+    let plan = put("configuration?plan=true")?.expect(200)?;
+    ensure(plan.text.contains("south") && !plan.text.contains(SECRET), || plan.text.clone())?;
+    put("configuration")?.expect(200)?;
+    error(put("configuration")?, 412, "version_mismatch")?;
+    world.expect_output(0, "cibadmin -Q --scope configuration", &["south", SECRET]).map(drop)
+}
+
+/// Reads every route, and compares some with the output of `pcs`.
+fn reads(world: &World, client: &ApiClient) -> TestResult {
+    let document = client.get("openapi.json")?.json;
+    let paths = document["paths"].as_object().into_iter().flatten();
+    for (path, _) in paths.filter(|(_, methods)| methods.get("get").is_some()) {
+        if !matches!(path.as_str(), "/events" | "/tasks/{id}") {
+            let path = path[1..].replace("{id}", "db").replace("{name}", "fence_lab");
+            let response = client.get(&path)?;
+            ensure(!response.text.contains(SECRET), || format!("{response:?}"))?;
+        }
+    }
+    world.until_idle(0)?;
+    for (path, command) in [
+        ("nodes", "status nodes both"),
+        ("resources", "status resources"),
+        ("constraints", "constraint config"),
+        ("fencings", "stonith history"),
+        ("checkpoints", "config checkpoint --full"),
+        ("agents/ocf:pacemaker:Dummy", "resource describe ocf:pacemaker:Dummy"),
+    ] {
+        let printed = world.run_ok(0, &format!("pcs {command} --output-format=json"))?.stdout;
+        same(&client.get(path)?.json, serde_json::from_str::<Value>(&printed).unwrap_or_default())?;
+    }
+    Ok(())
+}
+
+fn errors(world: &World, client: &ApiClient) -> TestResult {
+    let stranger = ApiClient { address: client.address.clone(), token: "wrong".to_owned() };
+    error(stranger.send("status", &[])?, 401, "unauthenticated")?;
+    let query = error(client.send("history?from=soon", &[])?, 400, "malformed")?;
+    same(&query["fields"][0]["field"], "from")?;
+    error(client.send("changes", &["--data", "a=b"])?, 415, "unsupported_media_type")?;
+    error(client.send("changes", &[])?, 405, "method_not_allowed")?;
+    let update =
+        json!({ "action": "resource.update", "resource": "db", "parameters": { "hue": "red" } });
+    let rejected = error(post(client, "", "", &update)?, 422, "rejected")?;
+    same(&rejected["fields"][0]["field"], "hue")?;
+    same(&rejected["is_forceable"], true)?;
+
+    world.run_ok(0, "pcs cluster stop --all")?;
+    error(client.send("status", &[])?, 503, "not_running")?;
+    same(&client.send("health", &[])?.expect(503)?.json["running"], false)
+}
+
+/// Checks the responses to generated requests. The hooks keep them from changing anything and from
+/// naming a host.
+fn schemathesis(world: &mut World) -> TestResult {
+    // Fill the lists of the responses: a clone, a constraint, a failure and a fencing.
+    world.run_ok(
+        0,
+        "pcs resource create db ocf:pacemaker:Stateful promotable && \
+         pcs resource create web ocf:pacemaker:Dummy && \
+         pcs constraint location web rule score=5 '#uname eq ser1' && \
+         pcs constraint order db-clone then web",
+    )?;
+    world.wait_started_on(0, "web", 0)?;
+    world.run_ok(0, "crm_resource --fail -r web -N ser1 && pcs stonith fence ser2")?;
+    world.until_idle(0)?;
+    let client = ApiClient::log_in(world, 0, "hacluster")?;
+    let before = client.get("configuration")?.text;
+
+    let directory = tempfile::tempdir()?;
+    std::fs::write(directory.path().join("openapi.json"), client.get("openapi.json")?.text)?;
+    std::fs::write(directory.path().join("hooks.py"), include_str!("api_hooks.py"))?;
+    let checks = "not_a_server_error,status_code_conformance,content_type_conformance,\
+                  response_schema_conformance";
+    let output = Command::new("schemathesis")
+        .args(["run", "openapi.json", "--url", client.url("").trim_end_matches('/')])
+        .args(["--header", &format!("Authorization: Bearer {}", client.token)])
+        .args(["--tls-verify", "false", "--checks", checks, "--exclude-path", "/events"])
+        .args(["--phases", "fuzzing", "--seed", "1", "--max-examples", "12", "--no-shrink"])
+        .args(["--suppress-health-check", "all", "--request-timeout", "90", "--no-color"])
+        .args(["--max-redirects", "0"])
+        .envs([("SCHEMATHESIS_HOOKS", "hooks"), ("PYTHONPATH", "."), ("no_proxy", "*")])
+        .current_dir(directory.path())
+        .output()?;
+    let text = [output.stdout, output.stderr].concat();
+    ensure(output.status.success(), || String::from_utf8_lossy(&text).into_owned())?;
+    same(&client.get("configuration")?.text.into(), before)
+}
