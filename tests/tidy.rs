@@ -499,6 +499,23 @@ fn messages_contain_no_project_jargon() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
+/// The ways to put text into a page without escaping it. `Render::render_to` writes raw HTML.
+const UNESCAPED: &[&str] = &["PreEscaped", "fn render_to"];
+
+#[test]
+fn no_text_reaches_a_page_unescaped() {
+    let mut wrong = Vec::new();
+    for path in ["web/src", "pcsd/src"].iter().flat_map(|name| rust_files(&root().join(name))) {
+        let text = fs::read_to_string(&path).unwrap();
+        for (number, line) in code_lines(&text) {
+            for word in UNESCAPED.iter().filter(|word| line.contains(**word)) {
+                wrong.push(format!("{}:{}: {word}", relative_path(&path), number + 1));
+            }
+        }
+    }
+    assert!(wrong.is_empty(), "build markup with `html!`:\n{}", wrong.join("\n"));
+}
+
 /// Returns `true` if the arguments of a logging macro format a value with `Debug`.
 fn has_debug_output(arguments: &str) -> bool {
     let outside_strings: String = arguments.replace("\\\"", "").split('"').step_by(2).collect();

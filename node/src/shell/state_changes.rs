@@ -61,3 +61,43 @@ fn without_clocks(text: &str) -> Option<LiveInfo> {
     }
     Some(info)
 }
+
+#[cfg(test)]
+mod tests {
+    use std::sync::{Arc, Mutex};
+
+    use super::*;
+    use crate::core::DocumentParts;
+    use crate::shell::publisher::Publisher;
+
+    #[tokio::test]
+    async fn the_cib_the_journal_and_the_live_status_each_cause_a_message() {
+        let element = |name: &str| Arc::new(cib::Element::new(name));
+        let mut parts = DocumentParts {
+            committed: element("cib"),
+            status: element("status"),
+            dc: None,
+            quorate: false,
+        };
+        let (mut publisher, published) = Publisher::new(parts.clone());
+        let info = Arc::new(Mutex::new(LiveInfo::default()));
+        let current = Arc::clone(&info);
+        let mut changes = watch(&published, move || {
+            std::future::ready(serde_json::to_string(&*current.lock().unwrap()).ok())
+        });
+        let mut next = async || {
+            tokio::time::timeout(Duration::from_secs(60), changes.recv()).await.unwrap().is_some()
+        };
+        assert!(next().await, "the first live status");
+        info.lock().unwrap().busy = true;
+        assert!(next().await);
+        parts.quorate = true;
+        publisher.publish(parts.clone());
+        assert!(next().await);
+        publisher.queue_event("{}".to_owned());
+        publisher.publish(parts);
+        assert!(next().await);
+        drop(publisher);
+        assert!(!next().await);
+    }
+}
