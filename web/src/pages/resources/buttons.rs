@@ -29,14 +29,13 @@ pub(super) fn render(context: &Context, view: &View<'_>) -> Markup {
         one.get("rsc") == Some(view.placed_id())
             && one.id().is_some_and(|id| id.starts_with("cli-"))
     });
+    let clear = Action::ResourceClear { resource: view.placed_id().to_owned(), node: None };
+    let cleanup = Action::ResourceCleanup { resource: Some(resource()), node: None };
+    let restart = Action::ResourceRestart { resource: resource(), node: None };
     let more = html! {
         (form("Ban from a node", "ban"))
-        @if is_moved {
-            (button("Clear moves and bans", Action::ResourceClear { resource: view.placed_id().to_owned(), node: None }))
-        }
-        @if has_failures {
-            (button("Forget the failures", Action::ResourceCleanup { resource: Some(resource()), node: None }))
-        }
+        @if is_moved { (button("Clear moves and bans", clear)) }
+        @if has_failures { (button("Forget the failures", cleanup)) }
         (button("Detect the state again", Action::ResourceRefresh { resource: resource(), node: None }))
         @if unmanaged.is_none() { (button("Unmanage", Action::ResourceUnmanage { resource: resource() })) }
         @if !is_device { (structure(context, view)) }
@@ -50,7 +49,7 @@ pub(super) fn render(context: &Context, view: &View<'_>) -> Markup {
         @if is_running {
             @if view.multiplier().is_none() { (form("Move", "move")) }
             @else if view.multiplier().is_some_and(is_promotable) { (form("Move the promoted role", "move")) }
-            @if !is_device { (button("Restart", Action::ResourceRestart { resource: resource(), node: None })) }
+            @if !is_device { (button("Restart", restart)) }
         }
         @if let Some(id) = unmanaged {
             (button(&label("Manage", id), Action::ResourceManage { resource: id.to_owned() }))

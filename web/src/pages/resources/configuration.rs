@@ -60,12 +60,14 @@ pub(super) fn render(view: &View<'_>) -> Markup {
     let mut options = pairs(view.element, "meta_attributes", "");
     options.extend(pairs(view.element, "utilization", "uses "));
     let edit_settings = if view.is_primitive() { edit("settings") } else { Markup::default() };
+    let parameters = facts(&settings, "The agent's defaults apply.");
+    let options = facts(&options, "The cluster's defaults apply.");
     html! {
         div #configuration .columns {
             @if view.is_primitive() || !settings.is_empty() {
-                (ui::section("settings", "Settings", &edit_settings, &facts(&settings, "The agent's defaults apply.")))
+                (ui::section("settings", "Settings", &edit_settings, &parameters))
             }
-            (ui::section("meta", "Cluster options", &edit("meta"), &facts(&options, "The cluster's defaults apply.")))
+            (ui::section("meta", "Cluster options", &edit("meta"), &options))
         }
     }
 }

@@ -51,7 +51,10 @@ fn present(context: &mut Context, id: &str) -> Result<Page> {
     let is_configured = pcs::resource::is_resource(resource);
     let content = html! {
         @if let Some(failure) = &failure {
-            div.notice.warning { strong { "The explanation is not available." } (ui::paragraphs(&failure.detail)) }
+            div.notice.warning {
+                strong { "The explanation is not available." }
+                (ui::paragraphs(&failure.detail))
+            }
         }
         (verdict::render(&view, &status.problems))
         (verdict::members(&view))
@@ -104,6 +107,13 @@ fn hypothetical(context: &mut Context, id: &str) -> Result<Page> {
 fn request(context: &Context, id: &str) -> Result<ExplainRequest> {
     let input = match context.query.text("at") {
         "" => ExplainInput::Current,
+        // Saved states contain the whole configuration, and no access list applies to them.
+        _ if !context.request.user.is_superuser() => {
+            return Err(Failure::new(
+                FailureKind::Forbidden,
+                "Only hacluster may see past states.",
+            ));
+        }
         text => ExplainInput::At(parse_time(text).ok_or_else(|| {
             Failure::field("at", format!("\"{text}\" is not a time. Use {}.", typed_time::EXAMPLES))
         })?),
@@ -178,7 +188,12 @@ fn selectors(context: &Context, id: &str, cib: &Element) -> Markup {
     let at = parse_time(at).map_or_else(|| at.to_owned(), |time| clock::local(time.unix_ms()));
     html! {
         form #selectors .filter action=(url::resource(id)) {
-            label { "When" input name="at" value=(at) placeholder="now, or 03:14, or 2h" autocomplete="off"; }
+            @if context.request.user.is_superuser() {
+                label {
+                    "When"
+                    input name="at" value=(at) placeholder="now, 03:14 or 2h ago" autocomplete="off";
+                }
+            }
             label {
                 "As if lost"
                 select name="node-down" {

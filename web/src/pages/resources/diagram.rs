@@ -43,8 +43,9 @@ pub(super) fn render(view: &View<'_>, status: &Status) -> Markup {
                 @for edge in &graph.edges { (line(edge.relation, cells[edge.from], cells[edge.to])) }
                 @for id in ids() {
                     @let (x, y) = corner(cells[id]);
+                    @let current = focus.contains(id).then_some("true");
                     foreignObject x=(x) y=(y) width=(BOX_WIDTH) height=(BOX_HEIGHT) {
-                        a href=(url::resource(id)) title=(id) aria-current=[focus.contains(id).then_some("true")] {
+                        a href=(url::resource(id)) title=(id) aria-current=[current] {
                             span { (shorten(id)) } " " (label(id))
                         }
                     }
@@ -53,7 +54,9 @@ pub(super) fn render(view: &View<'_>, status: &Status) -> Markup {
             (legend(&graph.edges))
         }
         ul.relations {
-            @for id in ids() { li { (label(id)) span { (ui::resource_link(id)) (clauses(id, &graph.edges)) } } }
+            @for id in ids() {
+                li { (label(id)) span { (ui::resource_link(id)) (clauses(id, &graph.edges)) } }
+            }
         }
         @if graph.is_partial { p.secondary { "Only the nearest " (RESOURCES_MAX) " resources are shown." } }
     };

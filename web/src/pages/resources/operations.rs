@@ -40,8 +40,10 @@ pub(super) fn failures(view: &View<'_>, status: &Status, scrubber: &Scrubber) ->
                 td.grow {
                     @for failed in own { div { (scrubber.scrub(&describe(failed))) } }
                     div.secondary {
-                        (if one.excludes_node { "It stays off this node until " } else { "The count stays until " })
-                        @if let Some(time) = one.expiry_time { (ui::time(time)) } @else { "the failures are forgotten" }
+                        @if one.excludes_node { "It stays off this node until " }
+                        @else { "The count stays until " }
+                        @if let Some(time) = one.expiry_time { (ui::time(time)) }
+                        @else { "the failures are forgotten" }
                         "."
                     }
                 }
@@ -63,6 +65,14 @@ fn describe(failed: &FailedOperation) -> String {
         "" => format!("The {} failed: {result}.", failed.task),
         reason => format!("The {} failed: {result} ({reason}).", failed.task),
     }
+}
+
+/// The operations that most resources run, in display order.
+pub(super) const USUAL: [&str; 5] = ["monitor", "start", "stop", "promote", "demote"];
+
+/// Returns the position of an operation in a list. All unusual operations come last.
+pub(super) fn rank(name: &str) -> usize {
+    USUAL.iter().position(|usual| *usual == name).unwrap_or(USUAL.len())
 }
 
 /// Returns the `op` elements of a primitive.
@@ -90,16 +100,25 @@ pub(super) fn render(view: &View<'_>) -> Markup {
             Some(operation),
         );
     }
-    let mut all: Vec<_> = all.into_iter().collect();
-    all.sort_by_key(|((name, _), _)| {
-        ["monitor", "start", "stop"].iter().position(|one| one == name).unwrap_or(3)
-    });
+    // An operation such as `reload` is listed only once it has run.
+    let has_run = |name: &str| {
+        view.report.resources.iter().any(|one| {
+            one.durations.iter().any(|past| past.action == name)
+                || one.operations.iter().any(|last| last.operation == name)
+        })
+    };
+    let (mut all, unused): (Vec<_>, Vec<_>) =
+        all.into_iter().partition(|((name, _), _)| rank(name) < USUAL.len() || has_run(name));
+    all.sort_by_key(|((name, _), _)| rank(name));
+    let unused: Vec<&str> = unused.iter().map(|((name, _), _)| *name).collect();
     let rows = html! { @for ((name, interval), element) in &all { (row(view, name, *interval, *element)) } };
-    let content = match all.is_empty() {
-        true => {
-            html! { p.secondary { "No operation is configured, so the cluster does not monitor it." } }
+    let headings = ["Operation", "Last result", "Duration", "Timeout"];
+    let content = html! {
+        @if !all.is_empty() { (ui::table(&headings, &rows)) }
+        @if all.iter().all(|((_, interval), _)| *interval == 0) {
+            p.secondary { "No monitor is configured, so the cluster does not notice a failure." }
         }
-        false => ui::table(&["Operation", "Last result", "Duration", "Timeout"], &rows),
+        @if !unused.is_empty() { p.secondary { "Also configured: " (unused.join(", ")) "." } }
     };
     let edit = view.buttons(|context| {
         ui::form_button(context, "Edit", "operations", &[("resource", view.id)])
@@ -143,7 +162,9 @@ fn row(view: &View<'_>, name: &str, interval: u64, element: Option<&Element>) ->
                     ((if last.is_success { State::Well } else { State::Failed }).label(last.result))
                     span.secondary {
                         " on " (last.node)
-                        @if let Some(time) = recurring.and_then(|one| one.last_time) { " at " (ui::time(time)) }
+                        @if let Some(time) = recurring.and_then(|one| one.last_time) {
+                            " at " (ui::time(time))
+                        }
                     }
                 }
             }
@@ -151,7 +172,9 @@ fn row(view: &View<'_>, name: &str, interval: u64, element: Option<&Element>) ->
                 @if let Some((usual, longest)) = durations {
                     (duration(usual))
                     @if longest > usual { span.secondary { ", at most " (duration(longest)) } }
-                    @if is_close_to_timeout(longest, timeout) { " " (State::Warning.label("close to the timeout")) }
+                    @if is_close_to_timeout(longest, timeout) {
+                        " " (State::Warning.label("close to the timeout"))
+                    }
                 }
             }
             td.number data-label="timeout" { (duration(timeout)) }

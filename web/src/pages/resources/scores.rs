@@ -8,7 +8,7 @@ use status::explain_text::{action_line, cause_for, choice_reason, signed, why_un
 use super::view::View;
 use crate::ui::{self, State, constraints};
 
-/// The largest number of a clone's instances whose scores are shown.
+/// The largest number of a clone's further instances whose scores are shown.
 const INSTANCES_MAX: usize = 32;
 
 /// Renders the section "Why there?".
@@ -16,25 +16,23 @@ pub(super) fn render(view: &View<'_>, selectors: &Markup) -> Markup {
     let Some(lead) = view.lead() else { return Markup::default() };
     let all = &view.report.resources;
     let is_placed = all.iter().any(|one| one.explanation.target.is_some());
+    let is_promoted = |one: &&ResourceReport| one.explanation.next_role == "Promoted";
+    let lead = all.iter().find(is_promoted).unwrap_or(lead);
+    // The members of a plain group have pages of their own, but the instances of a clone do not.
+    let is_other = |one: &&ResourceReport| view.multiplier().is_some() && !std::ptr::eq(*one, lead);
+    let others: Vec<&ResourceReport> = all.iter().filter(is_other).collect();
+    let caption = |one: &ResourceReport| {
+        let place = one.explanation.target.as_ref().map(|node| format!(", placed on {node}"));
+        format!("Scores of {}{}", one.explanation.resource, place.unwrap_or_default())
+    };
     let content = html! {
-        @if view.multiplier().is_some() {
-            @for one in all.iter().take(INSTANCES_MAX) {
-                details.more {
-                    summary {
-                        "Scores of " (one.explanation.resource)
-                        @if let Some(node) = &one.explanation.target { ", placed on " (node) }
-                    }
-                    (of_instance(view, one))
-                }
-            }
-            @if all.len() > INSTANCES_MAX {
-                p.secondary { "The scores of " (all.len() - INSTANCES_MAX) " more instances are left out." }
-            }
-        } @else {
-            @if lead.base_id() != view.id {
-                p.secondary { "These are the scores of the member " (ui::resource_link(lead.base_id())) "." }
-            }
-            (of_instance(view, lead))
+        @if lead.explanation.resource != view.id { p.secondary { (caption(lead)) } }
+        (of_instance(view, lead))
+        @for one in others.iter().take(INSTANCES_MAX) {
+            details.more { summary { (caption(one)) } (of_instance(view, one)) }
+        }
+        @if others.len() > INSTANCES_MAX {
+            p.secondary { (ui::count(others.len() - INSTANCES_MAX, "more instance")) " left out." }
         }
     };
     ui::section("why", if is_placed { "Why there?" } else { "Why nowhere?" }, selectors, &content)
@@ -42,8 +40,10 @@ pub(super) fn render(view: &View<'_>, selectors: &Markup) -> Markup {
 
 fn of_instance(view: &View<'_>, report: &ResourceReport) -> Markup {
     let explanation = &report.explanation;
+    let mut nodes: Vec<&NodeScoreBreakdown> = explanation.nodes.iter().collect();
+    nodes.sort_by_key(|one| explanation.target.as_ref() != Some(&one.node));
     let rows = html! {
-        @for node in &explanation.nodes { (node_row(view, report, node)) }
+        @for node in nodes { (node_row(view, report, node)) }
         @if let Some(promotion) = &explanation.promotion {
             tr {
                 th scope="row" { "Promotion" }
@@ -56,7 +56,7 @@ fn of_instance(view: &View<'_>, report: &ResourceReport) -> Markup {
     html! {
         @if explanation.nodes.is_empty() { p.secondary { "No node is visible." } }
         @else { (ui::table(&["Node", "Score", "Result", "Reasons"], &rows)) }
-        @if let Some(reason) = choice_reason(explanation) { p { "The cluster chose " (reason) "." } }
+        @if let Some(reason) = choice_reason(explanation) { p { "Chosen: " (reason) "." } }
         @for action in &explanation.actions { p { "To be done: " (action_line(action)) "." } }
         @for constraint in &report.constraints { (inactive_rule(constraint)) }
     }
@@ -77,7 +77,7 @@ fn node_row(view: &View<'_>, report: &ResourceReport, node: &NodeScoreBreakdown)
             td.grow {
                 @if let Some(why) = &unavailable { div { "The node " (why) "." } }
                 @else if node.score.is_none() { "The node cannot run it." }
-                @else if node.contributions.is_empty() { span.secondary { "Nothing speaks for or against it." } }
+                @else if node.contributions.is_empty() { span.secondary { "No preference." } }
                 (reasons(view, report, &node.contributions))
             }
         }

@@ -24,14 +24,15 @@ const VAULT: &str = r#"<primitive id="vault" class="ocf" provider="absent" type=
   <operations><op id="check" name="monitor" interval="10s" timeout="20s" on-fail="stop"/></operations>
 </primitive></resources>"#;
 
-struct Cluster(TempDir);
+/// A CIB file, and the user who requests its pages.
+struct Cluster(TempDir, &'static str);
 
 impl Cluster {
     fn new() -> Self {
         let directory = tempfile::tempdir().unwrap();
         std::fs::write(directory.path().join("cib.xml"), WAITS.replace("</resources>", VAULT))
             .unwrap();
-        Self(directory)
+        Self(directory, "hacluster")
     }
 
     fn request(&self, method: &str, target: &str, body: &str) -> Page {
@@ -41,7 +42,7 @@ impl Cluster {
             host: "localhost".to_owned(),
             content_type: None,
             if_match: None,
-            user: User { name: "hacluster".to_owned(), may_write: true },
+            user: User { name: self.1.to_owned(), may_write: true },
             login: Some(Login { form_token: "token".to_owned(), seal_key: [7; 32] }),
             task: None,
         };
@@ -91,6 +92,13 @@ fn a_simulation_is_marked_and_has_no_button_that_changes_anything() {
 }
 
 #[test]
+fn a_user_to_whom_access_lists_can_apply_sees_no_past_state() {
+    let cluster = Cluster(Cluster::new().0, "anna");
+    assert_eq!(cluster.request("GET", "/resources/shop?at=2h", "").status, 403);
+    assert!(!cluster.get("/resources/shop").contains("name=\"at\""));
+}
+
+#[test]
 fn unknown_names_are_not_found() {
     let cluster = Cluster::new();
     for target in ["/resources/shob", "/forms/move?resource=shob", "/forms/create?agent=ocf:a:b"] {
@@ -129,7 +137,10 @@ fn an_edit_sends_only_the_edited_values() {
 fn an_edited_operation_keeps_its_other_options() {
     let (cluster, target) = (Cluster::new(), "/forms/operations?resource=vault");
     let submit = |interval| {
-        cluster.submit(target, &[("op[check].interval", interval), ("op[check].timeout", "20s")])
+        cluster.submit(
+            target,
+            &[("op[check].interval", interval), ("op[check].timeout", "20s"), ("_force", "true")],
+        )
     };
     assert_contains(&submit("30s"), &["interval=30s", "timeout=20s", "on-fail=stop"]);
     assert_contains(&submit("soon"), &["aria-invalid", "value=\"soon\""]);
@@ -155,6 +166,7 @@ fn agents_are_found_by_their_purpose() {
 fn a_time_can_be_given_in_seconds_or_as_in_rfc_3339() {
     assert_eq!(parse_time("1767225600").unwrap().unix_secs(), 1_767_225_600);
     assert_eq!(parse_time("2026-01-01T00:00:00Z"), parse_time("1767225600"));
+    assert!(parse_time("2h ago").is_some());
     assert_eq!(parse_time("99999999999999999999"), None);
 }
 

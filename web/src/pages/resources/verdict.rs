@@ -30,7 +30,10 @@ pub(super) fn render(view: &View<'_>, all_problems: &[Problem]) -> Markup {
             @else if let Some(lead) = view.lead() { (of_instance(view, lead)) }
             @if let Some(description) = view.element.get("description") { p.secondary { (description) } }
             @if report.is_filtered {
-                p.secondary { "Access lists hide part of the configuration from you, so the cluster may decide otherwise." }
+                p.secondary {
+                    "Access lists hide part of the configuration from you, "
+                    "so the cluster may decide otherwise."
+                }
             }
         }
         div #problems {
@@ -46,14 +49,20 @@ fn remedies(view: &View<'_>, remedies: &[Remedy]) -> Markup {
     view.buttons(|context| problems::remedies(context, remedies))
 }
 
+/// Ends a text with one full stop.
+fn sentence(text: &str) -> String {
+    format!("{}.", text.trim_end_matches('.'))
+}
+
 fn of_instance(view: &View<'_>, report: &ResourceReport) -> Markup {
     html! {
-        p.lead { (report.verdict) }
+        p.lead { (sentence(&report.verdict)) }
         @if let Some(change) = &report.last_change { (last_change(change)) }
-        @if !report.depends_on.is_empty() {
+        @if let Some((cause, between)) = report.depends_on.split_last() {
             p {
-                @for (at, id) in report.depends_on.iter().enumerate() {
-                    (if at == 0 { "It needs " } else { ", which needs " }) (ui::resource_link(id))
+                "The first cause is at " (ui::resource_link(cause))
+                @for (at, id) in between.iter().enumerate() {
+                    (if at == 0 { ", which it needs through " } else { ", " }) (ui::resource_link(id))
                 }
                 "."
             }
@@ -85,15 +94,19 @@ fn of_clone(view: &View<'_>, clone: &CloneSummary) -> Markup {
         return of_instance(view, lead);
     }
     let is_settled = view.report.resources.iter().all(|one| one.explanation.actions.is_empty());
+    let verb = if is_settled { "runs" } else { "is to run" };
     html! {
-        p.lead { (clone.id) (if is_settled { " runs on " } else { " is to run on " }) (clone.nodes.join(", ")) "." }
-        @if let Some(promotion) = &clone.promotion { p { (promotion.text) } (remedies(view, &promotion.remedies)) }
+        p.lead { (clone.id) " " (verb) " on " (clone.nodes.join(", ")) "." }
+        @if let Some(promotion) = &clone.promotion {
+            p { (sentence(&promotion.text)) }
+            @if promotion.promoted.is_empty() { (remedies(view, &promotion.remedies)) }
+        }
         @for missing in &clone.without_instance {
             p { (ui::node_link(&missing.node)) " has no instance: " (missing.reason) "." }
             (remedies(view, &missing.remedies))
         }
         @for one in view.report.resources.iter().filter(is_failing) {
-            p { (one.verdict) }
+            p { (sentence(&one.verdict)) }
             (remedies(view, &one.remedies))
         }
     }
@@ -115,8 +128,9 @@ pub(super) fn members(view: &View<'_>) -> Markup {
             tr {
                 th scope="row" { (ui::resource_link(one.id())) }
                 td { (one.state.label(one.word)) }
-                td.nowrap data-label="on" { @for node in &one.status.nodes { (ui::node_link(node)) " " } }
-                td.grow { @if let Some(verdict) = verdicts.get(&(one.id(), one.status.nodes.first())) { (verdict) } }
+                td data-label="on" { @for node in &one.status.nodes { (ui::node_link(node)) " " } }
+                @let verdict = verdicts.get(&(one.id(), one.status.nodes.first()));
+                td.grow { @if let Some(verdict) = verdict { (sentence(verdict)) } }
             }
         }
     };

@@ -73,8 +73,10 @@ fn location_view(context: &mut Context) -> Result<FormView> {
         Field::new("node", "Node", FieldKind::Select(nodes)),
         strength("Preference", labels),
     ];
-    let rule = Field::text("rule", "Rule, instead of a node")
-        .help("It selects nodes by their attributes or by the time, such as: not_defined pingd or pingd lt 1");
+    let rule = Field::text("rule", "Rule, instead of a node").help(
+        "It selects nodes by their attributes or by the time, \
+         such as: not_defined pingd or pingd lt 1",
+    );
     let form = form(context, "Prefer or avoid a node", fields);
     Ok(form.group(Group::folded("Rule and exact score", vec![rule, exact_score()])))
 }
@@ -103,8 +105,10 @@ fn colocation_view(context: &mut Context) -> Result<FormView> {
     ];
     let fields = vec![
         resource_field(&cib, "resource", "Resource").value(context.query.text("resource")),
-        resource_field(&cib, "with", "Other resource")
-            .help("The cluster places this one first. With \"always\", the resource stops if this one cannot run."),
+        resource_field(&cib, "with", "Other resource").help(
+            "The cluster places this one first. \
+             With \"always\", the resource stops if this one cannot run.",
+        ),
         strength("Placement", labels),
     ];
     let roles = [("", "any"), ("Promoted", "promoted"), ("Unpromoted", "unpromoted")];
@@ -175,8 +179,15 @@ fn set_view(context: &mut Context) -> Result<FormView> {
         Field::new("sets", "Sets", FieldKind::Lines)
             .required()
             .help("Write one set on each line, with blanks between its resources."),
-        Field::new("independent", "The resources within a line do not depend on each other", FieldKind::Check)
-            .help("For example, all resources of the first line start at once, and then those of the second."),
+        Field::new(
+            "independent",
+            "The resources within a line do not depend on each other",
+            FieldKind::Check,
+        )
+        .help(
+            "For example, all resources of the first line start at once, \
+             and then those of the second.",
+        ),
     ];
     Ok(form(context, "Constrain several resources", fields))
 }

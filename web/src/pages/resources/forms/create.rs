@@ -10,6 +10,7 @@ use super::target::{constrainable_ids, existing, ids_of_kind, submission};
 use crate::context::Context;
 use crate::failure::{Failure, Result};
 use crate::form::{Field, FieldKind, Form, FormView, Group, Input, Submission};
+use crate::pages::resources::operations::USUAL;
 use crate::reply::Section;
 
 pub(super) const FORM: Form = Form { name: "create", view, submit };
@@ -110,7 +111,7 @@ fn operation_fields(defaults: &[Operation]) -> (Vec<Field>, Vec<Field>) {
             let help = "The time between two checks, such as 10s or 2min.";
             intervals.push(field("interval", "Monitor interval".to_owned()).help(help));
         }
-        if ["monitor", "start", "stop", "promote", "demote"].contains(&name.as_str()) {
+        if USUAL.contains(&name.as_str()) {
             timeouts.push(field("timeout", format!("Timeout of {name}")));
         }
     }

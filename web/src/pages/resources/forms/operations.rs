@@ -9,7 +9,7 @@ use super::target::{Target, submission};
 use crate::context::Context;
 use crate::failure::{Failure, Result};
 use crate::form::{Field, FieldKind, Form, FormView, Group, Input, Submission, labelled};
-use crate::pages::resources::operations::{configured, interval_ms};
+use crate::pages::resources::operations::{configured, interval_ms, rank};
 
 pub(super) const FORM: Form = Form { name: "operations", view, submit };
 
@@ -32,7 +32,9 @@ fn view(context: &mut Context) -> Result<FormView> {
         "Write times such as 10s or 2min. An operation that exceeds its timeout has failed.",
     );
     let (mut timeouts, mut all) = (Vec::new(), Vec::new());
-    for operation in configured(&target.element) {
+    let mut operations: Vec<&Element> = configured(&target.element).collect();
+    operations.sort_by_key(|one| rank(one.get("name").unwrap_or_default()));
+    for operation in operations {
         let field = |option: &str, label: &str| {
             Field::text(prefix(operation) + option, label)
                 .value(operation.get(option).unwrap_or_default())

@@ -77,7 +77,8 @@ fn ban_view(context: &mut Context) -> Result<FormView> {
     if is_promotable(&target.element) {
         fields.push(Field::new("promoted", "Ban only the promoted role", FieldKind::Check));
     }
-    let introduction = "It stays off the node, even if no other node is left, until you choose \"Clear moves and bans\".";
+    let introduction = "It stays off the node, even if no other node is left, \
+                        until you choose \"Clear moves and bans\".";
     Ok(target.form(format!("Ban {} from a node", target.id), fields).introduction(introduction))
 }
 

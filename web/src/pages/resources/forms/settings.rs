@@ -127,7 +127,9 @@ fn settings_view(context: &mut Context) -> Result<FormView> {
     current.private = client::agent_files::private_parameters(&agent);
     let metadata = context.session.host().agents.metadata(&agent);
     let introduction = match &metadata {
-        Ok(_) => "An emptied field returns to the agent's default. The plan shows whether a restart follows.".to_owned(),
+        Ok(_) => "An emptied field returns to the agent's default. \
+                  The plan shows whether a restart follows."
+            .to_owned(),
         Err(error) => format!("The agent {agent} cannot describe its settings: {}.", error.reason),
     };
     let is_common = |one: &Parameter| {
@@ -171,7 +173,10 @@ fn meta_view(context: &mut Context) -> Result<FormView> {
         [Field::text("d.description", "Description").value(description)].into_iter().chain(open);
     let form = target
         .form(format!("Cluster options of {}", target.id), first.collect())
-        .introduction("These meta attributes tell the cluster how to treat the resource. An emptied field returns to the default.")
+        .introduction(
+            "These meta attributes tell the cluster how to treat the resource. \
+             An emptied field returns to the default.",
+        )
         .group(Group::folded("More options", folded));
     if !is_primitive {
         return Ok(form);
