@@ -39,7 +39,7 @@ use cib::Element;
 use import::{Facts, Plan};
 
 pub use error::{AgentFinding, ImportError, StepError};
-pub use import::{Remark, RemarkKind, decode, remarks_text};
+pub use import::{Remark, RemarkKind, Scope, decode, remarks_text};
 pub use input::ImportInput;
 pub use outcome::{Applied, ImportOutcome, Refusal};
 pub use progress::ImportProgress;

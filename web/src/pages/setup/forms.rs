@@ -16,7 +16,7 @@ pub(super) const CLUSTER: Form = Form { name: "cluster", view: cluster_view, sub
 
 pub(super) const ADD_NODE: Form = Form { name: "add-node", view: node_view, submit: add_node };
 
-const DEFAULT_NAME: &str = "cluster";
+const DEFAULT_NAME: &str = "mycluster";
 
 fn cluster_view(context: &mut Context) -> Result<FormView> {
     require_superuser(context)?;

@@ -3,18 +3,19 @@
 //! The files travel encrypted in a hidden field, so an error does not lose them. Their text is never
 //! rendered, because it can contain passwords.
 
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use admin::action::{Action, Change, ImportFile, Options};
-use admin::import::{ImportOutcome, ImportRequest, Remark, RemarkKind};
+use admin::import::{ImportOutcome, ImportRequest, Remark, RemarkKind, Scope};
 use maud::{Markup, html};
 use serde::{Deserialize, Serialize};
 
 use super::machines::{self, PASSWORD};
 use super::steps::{self, DRAFT_FIELD, GO_FIELD, IMPORT_PATH};
-use crate::change::Proposal;
+use crate::change::{Preview, Proposal};
 use crate::context::Context;
-use crate::failure::{Failure, Result};
+use crate::failure::{Failure, FailureKind, Result};
 use crate::form::{Field, FieldKind, Group};
 use crate::reply::{Mode, Page, Reply, Section};
 use crate::ui::{self, State};
@@ -25,6 +26,10 @@ const STEPS: [&str; 2] = ["Files", "Check"];
 const FILES: &str = "files";
 const TEXT: &str = "text";
 const ADDRESSES: &str = "addresses";
+
+const NO_NODES: &str = "The files do not name the nodes of the new cluster. Go back, and enter the \
+                        node of each file or the addresses of the nodes. Or set up an empty \
+                        cluster first, and import the files there.";
 
 /// The input so far.
 #[derive(Default, Serialize, Deserialize)]
@@ -49,10 +54,6 @@ pub(super) fn submit(context: &mut Context) -> Result<Reply> {
         draft.read_input(context);
     }
     let go = context.form.text(GO_FIELD).to_owned();
-    let removed = go.strip_prefix("remove-").and_then(|index| index.parse::<usize>().ok());
-    if let Some(index) = removed.filter(|index| *index < draft.files.len()) {
-        draft.files.remove(index);
-    }
     if !["check", "force"].contains(&go.as_str()) {
         return draft.ask(context, None);
     }
@@ -82,9 +83,13 @@ fn settings(context: &Context) -> Vec<Group> {
 impl Draft {
     fn read_input(&mut self, context: &mut Context) {
         steps::keep_input(&settings(context), &context.form, &mut self.values);
-        for (index, file) in self.files.iter_mut().enumerate() {
-            file.node = context.form.optional(&format!("node-{index}"));
-        }
+        let files = std::mem::take(&mut self.files).into_iter().enumerate();
+        let kept = files.filter(|(index, _)| !context.form.flag(&format!("remove-{index}")));
+        let with_node = |(index, file)| ImportFile {
+            node: context.form.optional(&format!("node-{index}")),
+            ..file
+        };
+        self.files = kept.map(with_node).collect();
         let uploads = std::mem::take(&mut context.uploads);
         for upload in uploads.into_iter().filter(|upload| upload.field == FILES) {
             self.add(&upload.file_name, &upload.bytes);
@@ -145,13 +150,13 @@ impl Draft {
                 "The import turns the files of Heartbeat, keepalived, ldirectord, Piranha or crmsh \
                  into the same service here. You see the result before anything changes."
             }
+            @if !self.files.is_empty() { (self.file_list()) }
             (steps::fields(groups, &self.values, failure))
             div.buttons.footer {
                 (steps::forward("Check", "check"))
-                (steps::aside("Add and choose more", "add"))
+                (steps::aside("Add more files", "add"))
                 a.button href="/" { "Cancel" }
             }
-            @if !self.files.is_empty() { (self.file_list()) }
         };
         self.page(context, &content)
     }
@@ -166,15 +171,15 @@ impl Draft {
                         input name={ "node-" (index) } value=[&file.node] placeholder="any node"
                             aria-label={ "Node of " (file.name) } autocapitalize="none" spellcheck="false";
                     }
-                    td.actions { (steps::aside("Remove", &format!("remove-{index}"))) }
+                    td { label.choice { input type="checkbox" name={ "remove-" (index) } value="true"; "Remove" } }
                 }
             }
         };
-        let content = html! {
+        html! {
+            h2 { "Files so far" }
             (ui::table(&["File", "Size", "From node", ""], &rows))
             p.help { "Name the node of a file if each node has its own, as with keepalived." }
-        };
-        ui::section("uploaded", "Files so far", &html! {}, &content)
+        }
     }
 
     /// Renders the remarks, the commands and the plan.
@@ -192,17 +197,15 @@ impl Draft {
         context.take_messages();
         let mut preview =
             Proposal::new(change, IMPORT_PATH.to_owned(), "/".to_owned()).preview(context);
-        // The page shows the remarks and the commands itself, so the plan need not repeat them.
-        if let Ok(preview) = &mut preview {
-            let remarks = outcome.plan.remarks_text();
-            preview.warnings.retain(|warning| warning != remarks.trim_end());
-            if !context.has_cluster() {
-                let effect = "The commands above set up a new cluster, start it and configure it.";
-                preview.plan.effects = vec![effect.to_owned()];
-            }
+        omit_repetitions(&mut preview, outcome, context.has_cluster());
+        let mut planned: Vec<_> = outcome.plan.steps.iter().collect();
+        planned.sort_by_key(|one| one.step.scope() != Scope::Hosts);
+        let forms_cluster = planned.first().is_some_and(|one| one.step.scope() == Scope::Hosts);
+        if !forms_cluster && !context.has_cluster() {
+            preview = Err(Failure::new(FailureKind::Rejected, NO_NODES));
         }
         let commands: Vec<String> =
-            outcome.plan.steps.iter().map(|step| step.command_line().to_string()).collect();
+            planned.iter().map(|one| one.command_line().to_string()).collect();
         let is_forceable = preview.as_ref().is_err_and(|failure| failure.is_forceable);
         let content = html! {
             (headline(&outcome.plan.remarks, commands.len()))
@@ -248,6 +251,25 @@ impl Draft {
         };
         let section = context.has_cluster().then_some(Section::Cluster);
         Ok(Page::new(section, "Import old files", content).mode(Mode::Static).into())
+    }
+}
+
+/// Removes the remarks and the commands from a plan or its error, because the page lists them itself.
+fn omit_repetitions(preview: &mut Result<Preview>, outcome: &ImportOutcome, has_cluster: bool) {
+    let remarks = outcome.plan.remarks_text();
+    match preview {
+        Ok(preview) => {
+            preview.warnings.retain(|warning| warning != remarks.trim_end());
+            if !has_cluster {
+                let effect = "The commands above set up a new cluster, start it and configure it.";
+                preview.plan.effects = vec![effect.to_owned()];
+            }
+        }
+        Err(failure) => {
+            let listed: BTreeSet<&str> = remarks.lines().map(str::trim).collect();
+            let lines = failure.detail.lines().filter(|line| !listed.contains(line.trim()));
+            failure.detail = lines.collect::<Vec<_>>().join("\n");
+        }
     }
 }
 

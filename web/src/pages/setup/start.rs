@@ -56,7 +56,7 @@ fn stopped(context: &Context, host: &str) -> Page {
             }
         }
         p.introduction {
-            "This node runs no resources, and it does not know the state of the other nodes."
+            "This node manages no resources, and it does not know the state of the other nodes."
             @if !context.request.user.is_superuser() { " To start the cluster, log in as hacluster." }
         }
         div.buttons {
