@@ -335,6 +335,13 @@ fn the_command_of_a_remedy_survives_the_round_trip() {
         ] {
             assert_eq!(action(line), None, "{line}");
         }
+        home.pcs("constraint location add cli-ban-power-on-ser1 power ser1 score=-INFINITY");
+        let actions = Vec::from_iter(action("crm_resource --clear --resource power"));
+        let clear = Change { actions, force: false };
+        let commands = session(&home).plan_change(&clear).unwrap().commands;
+        assert_eq!(commands, ["pcs constraint delete cli-ban-power-on-ser1"]);
+        session(&home).apply_change(&clear).unwrap();
+        assert!(!home.document().contains("cli-ban"));
         let elsewhere =
             status::problem::Remedy::run("", ["stonith_admin", "--query", "power"]).on_node("ser2");
         assert_eq!(Action::of_remedy(&elsewhere), None);

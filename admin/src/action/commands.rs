@@ -43,6 +43,13 @@ impl<'a> Commands<'a> {
                 };
                 roles.iter().map(assign).collect()
             }
+            // `pcs resource clear` refuses fence devices.
+            Action::ResourceClear { resource, node }
+                if lookup::is_fence_device(self.cib, resource) =>
+            {
+                let ids = lookup::move_constraints(self.cib, resource, node.as_deref());
+                ids.into_iter().map(|id| self.command(&Action::ConstraintDelete { id })).collect()
+            }
             _ if action.is_empty() => Vec::new(),
             _ => vec![self.command(action)],
         };

@@ -208,6 +208,10 @@ fn edit(env: &mut Environment<'_>, action: &Action, force: bool) -> Outcome {
         Action::ResourceDisable { resource } => enable::disable(env, one(resource), force),
         Action::ResourceManage { resource } => enable::manage(env, one(resource), false),
         Action::ResourceUnmanage { resource } => enable::unmanage(env, one(resource), false),
+        Action::ResourceClear { resource, node } if lookup::is_fence_device(&env.cib, resource) => {
+            let ids = lookup::move_constraints(&env.cib, resource, node.as_deref());
+            ids.iter().try_for_each(|id| constraint::delete(env, one(id)))
+        }
         Action::ResourceClear { resource, node } => {
             ban::clear(env, resource, node.as_deref(), false, None)
         }

@@ -37,3 +37,13 @@ pub(super) fn shadowed_operation<'a>(
     let is_first = first.and_then(Element::id) == Some(id);
     (!is_first && all().any(|one| one.id() == Some(id))).then_some(id)
 }
+
+/// Returns the ids of the constraints that moves and bans of a resource have created.
+pub(super) fn move_constraints(cib: &Element, resource: &str, node: Option<&str>) -> Vec<String> {
+    let selected = pcs::constraint::all(cib).filter(|one| {
+        one.get("rsc") == Some(resource)
+            && node.is_none_or(|node| resource::ban::node_of(one) == Some(node))
+    });
+    let is_of_move = |id: &&str| id.starts_with("cli-ban-") || id.starts_with("cli-prefer-");
+    selected.filter_map(Element::id).filter(is_of_move).map(str::to_owned).collect()
+}

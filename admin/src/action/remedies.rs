@@ -18,6 +18,7 @@ impl Action {
             ["stonith_admin", "--query", device] => {
                 Some(Self::FenceDeviceTest { device: name(device)? })
             }
+            ["crm_resource", "--clear", "--resource", id] => of_resource("clear", name(id)?, &[]),
             ["pcs", "node", verb, node, rest @ ..] => of_node(verb, name(node)?, rest),
             ["pcs", "cluster", verb, rest @ ..] => of_cluster(verb, rest),
             ["pcs", "property", "set", rest @ ..] => {
