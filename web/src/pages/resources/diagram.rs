@@ -10,7 +10,7 @@ use super::view::{View, by_owner, combined_state};
 use crate::{ui, url};
 
 // The sizes, in pixels.
-const BOX_WIDTH: usize = 176;
+const BOX_WIDTH: usize = 208;
 const BOX_HEIGHT: usize = 52;
 const COLUMN_GAP: usize = 56;
 const ROW_GAP: usize = 20;
