@@ -194,7 +194,7 @@ fn traffic_note(context: &Context, director: &DirectorStatus, live: Option<&Live
     let is_missing = !has_counts && director.error.is_none();
     let Some(node) = director.node.as_ref().filter(|_| is_missing) else { return html! {} };
     html! {
-        p.secondary {
+        p.help {
             @if director.has_responded {
                 "The kernel of " (node) " does not count the connections of this load balancer."
             } @else {

@@ -20,7 +20,7 @@ const OPTIONS: [&str; 6] = ["scheduler", "forward", "protocol", "persistence", "
 /// Returns the fields of a new load balancer. Four are open, and the others have defaults.
 pub(in crate::pages) fn service_groups() -> Vec<Group> {
     let service = vec![
-        Field::text("address", "Address for the clients")
+        Field::text("addresses", "Address for the clients")
             .placeholder("10.0.0.100")
             .help("An unused address in the network of the nodes. It moves with the load balancer.")
             .required(),
@@ -67,7 +67,7 @@ pub(in crate::pages) fn service_groups() -> Vec<Group> {
 
 /// Converts the values of [`service_groups`] to an action. An error names the wrong field.
 pub(in crate::pages) fn create_action(values: &Values) -> Result<Action> {
-    let ip = ip_address(values, "address")?;
+    let ip = ip_address(values, "addresses")?;
     let port = port(values)?.ok_or_else(|| Failure::field("port", "A value is required"))?;
     let address = SocketAddr::new(ip, port).to_string();
     let servers = values.required("servers")?;
@@ -120,7 +120,7 @@ fn validate(address: &str, servers: &[String], options: &Options) -> Result<()> 
         first.make_ascii_uppercase();
     }
     let field = match parameter {
-        "virtual" => "address",
+        "virtual" => "addresses",
         "server" => "servers",
         other => other,
     };
@@ -139,7 +139,7 @@ mod tests {
     fn four_fields_describe_a_service() {
         let open = service_groups().into_iter().filter(|group| !group.is_folded);
         assert_eq!(open.flat_map(|group| group.fields).count(), 4);
-        let query = "address=fd00::1&port=443&servers=fd00::2%0D%0A%0D%0A+fd00::3&check=/ok&nic=";
+        let query = "addresses=fd00::1&port=443&servers=fd00::2%0D%0A%0D%0A+fd00::3&check=/ok&nic=";
         let action = action(query).unwrap();
         assert_eq!(action["director"], "web");
         assert_eq!(action["addresses"], serde_json::json!(["[fd00::1]:443"]));
@@ -150,13 +150,13 @@ mod tests {
     #[test]
     fn an_error_names_its_field() {
         for (field, value) in [
-            ("address", "10.0.0.1:80"),
+            ("addresses", "10.0.0.1:80"),
             ("port", "0"),
             ("servers", "10.0.0.2,weight=x"),
             ("check", "guess"),
             ("persistence", "long"),
         ] {
-            let query = format!("{field}={value}&address=10.0.0.1&port=80&servers=10.0.0.2");
+            let query = format!("{field}={value}&addresses=10.0.0.1&port=80&servers=10.0.0.2");
             assert_eq!(action(&query).unwrap_err().fields[0].field, field);
         }
     }

@@ -9,6 +9,9 @@ use crate::context::Context;
 use crate::ui::{self, State};
 use crate::url;
 
+pub(super) const DENIED: &str =
+    "Only hacluster may read the history, because access lists cannot filter it.";
+
 /// Renders the newest events that concern the given names, or all if `names` is empty.
 pub(in crate::pages) fn recent(context: &mut Context, names: &[&str], count: usize) -> Markup {
     let session = &mut context.session;
@@ -28,9 +31,7 @@ pub(in crate::pages) fn recent(context: &mut Context, names: &[&str], count: usi
 /// Returns the sentence that tells why the history cannot be shown.
 pub(super) fn error_text(error: &admin::Error) -> String {
     match error {
-        admin::Error::History(HistoryError::Denied { .. }) => {
-            "Only hacluster may read the history, because access lists cannot filter it.".to_owned()
-        }
+        admin::Error::History(HistoryError::Denied { .. }) => DENIED.to_owned(),
         error => format!("The history cannot be shown: {}", error.plain_text()),
     }
 }

@@ -14,7 +14,7 @@ use status::time::Time;
 use super::events::{self, moment_url, query_time};
 use super::frame;
 use crate::context::Context;
-use crate::failure::Result;
+use crate::failure::{Failure, FailureKind, Result};
 use crate::pages::placement;
 use crate::reply::{Mode, Page, Reply, Section};
 use crate::ui::{self, resources};
@@ -84,6 +84,9 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
     let Some(at) = frame::query_moment(&context.query, "at")? else {
         return Ok(Reply::Redirect("/history".to_owned()));
     };
+    if !context.request.user.is_superuser() {
+        return Err(Failure::new(FailureKind::Forbidden, events::DENIED));
+    }
     let (mut decisions, mut around) = (Decisions::default(), Vec::new());
     let nothing = HistoryRequest { from: Some(at), to: Some(at), ..HistoryRequest::default() };
     let history = context.session.inspect_history(&nothing, |all| {
@@ -101,7 +104,7 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
             let decision = decision(&report, &decisions.causes, &context.take_messages());
             (decision, past_state(context, report))
         }
-        Err(error) => (ui::empty(&missing_decision(context, &error), &html! {}), html! {}),
+        Err(error) => (ui::empty(&missing_decision(&error), &html! {}), html! {}),
     };
     let all_events = html! { a href="/history" { "All events" } };
     let content = html! {
@@ -132,11 +135,8 @@ fn entries_around(all: &[Entry], at: Time) -> Vec<Entry> {
     entries
 }
 
-fn missing_decision(context: &Context, error: &admin::Error) -> String {
+fn missing_decision(error: &admin::Error) -> String {
     match error {
-        _ if !context.request.user.is_superuser() => {
-            "Only hacluster may read the saved decisions of the cluster.".to_owned()
-        }
         admin::Error::Explain(ExplainError::NoDecision { .. }) => format!("{error}."),
         error => format!("The decision cannot be read: {}", error.plain_text()),
     }
