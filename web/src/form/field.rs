@@ -27,11 +27,20 @@ pub(crate) enum FieldKind {
     Lines,
     /// A password. Its value is never rendered.
     Secret,
+    /// Lines that can contain passwords. They are visible while typed, but never rendered.
+    SecretLines,
     Select(Vec<(String, String)>),
     Radio(Vec<(String, String)>),
     Check,
     Checks(Vec<(String, String)>),
     Files,
+}
+
+impl FieldKind {
+    /// Returns `true` if the value must not be sent back to the browser.
+    pub(crate) fn is_secret(&self) -> bool {
+        matches!(self, Self::Secret | Self::SecretLines)
+    }
 }
 
 /// Returns choices whose labels are their values.
@@ -122,6 +131,11 @@ impl Field {
             FieldKind::Lines => html! {
                 textarea id=(id) name=(name) rows="4" required[self.is_required] placeholder=[placeholder] spellcheck="false"
                     aria-describedby=[described_by] aria-invalid=[invalid] { (value) }
+            },
+            FieldKind::SecretLines => html! {
+                textarea id=(id) name=(name) rows="4" spellcheck="false" autocomplete="off"
+                    placeholder=[(!value.is_empty()).then_some("as you typed it")]
+                    aria-describedby=[described_by] aria-invalid=[invalid] {}
             },
             FieldKind::Files => html! {
                 input id=(id) type="file" multiple name=(name) aria-describedby=[described_by] aria-invalid=[invalid];

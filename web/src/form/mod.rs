@@ -96,7 +96,7 @@ impl Form {
     pub(crate) fn show(&self, context: &mut Context) -> Result<Reply> {
         let view = (self.view)(context)?;
         let mut state = FormState::default();
-        for field in view.fields().filter(|field| field.kind != FieldKind::Secret) {
+        for field in view.fields().filter(|field| !field.kind.is_secret()) {
             field.values.iter().for_each(|value| state.initial.push(&field.name, value));
         }
         view.render(context, &state, None)
@@ -108,7 +108,7 @@ impl Form {
             (context.unseal("_state")?, (self.view)(context)?);
         let mut values = context.form.clone();
         for field in view.groups.iter_mut().flat_map(|group| &mut group.fields) {
-            if field.kind == FieldKind::Secret {
+            if field.kind.is_secret() {
                 match values.raw(&field.name).to_owned() {
                     typed if typed.is_empty() => {
                         values.set(&field.name, state.secrets.raw(&field.name))

@@ -5,6 +5,7 @@ use model::secret;
 
 use super::{Field, FieldKind, Group, Input};
 use crate::failure::{Failure, FailureKind, Result};
+use crate::values::Values;
 
 /// The prefix of the fields that hold values.
 pub(crate) const PREFIX: &str = "value.";
@@ -20,11 +21,15 @@ pub(crate) fn field(name: &str, value: &str) -> Field {
     }
 }
 
-/// Returns the fields for one further name and its value.
-pub(crate) fn addition(legend: &str, (name, value): (&str, &str)) -> Group {
+/// Returns the fields for one further name and its value. `sent` is the submitted form, if any.
+pub(crate) fn addition(legend: &str, (name, value): (&str, &str), sent: &Values) -> Group {
+    let typed = sent.raw("new_value");
+    let is_secret = secret::mask(sent.text("new_name"), typed, false) != typed
+        || secret::is_secret_name(sent.text("new_name"));
+    let kind = if is_secret { FieldKind::Secret } else { FieldKind::Text };
     let fields = vec![
         Field::text("new_name", "Name").placeholder(name),
-        Field::text("new_value", "Value").placeholder(value),
+        Field::new("new_value", "Value", kind).placeholder(value),
     ];
     Group::open(legend, fields)
 }

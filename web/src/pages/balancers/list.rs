@@ -68,7 +68,7 @@ fn section(
 }
 
 /// Renders the state and the servers of a load balancer, without a heading.
-pub(in crate::pages) fn brief(
+pub(crate) fn brief(
     context: &Context,
     director: &DirectorStatus,
     instance: Option<&Instance<'_>>,

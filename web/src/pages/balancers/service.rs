@@ -18,7 +18,7 @@ pub(super) const DEFAULT_NAME: &str = "web";
 const OPTIONS: [&str; 6] = ["scheduler", "forward", "protocol", "persistence", "interval", "nic"];
 
 /// Returns the fields of a new load balancer. Four are open, and the others have defaults.
-pub(in crate::pages) fn service_groups() -> Vec<Group> {
+pub(crate) fn service_groups() -> Vec<Group> {
     let service = vec![
         Field::text("addresses", "Address for the clients")
             .placeholder("10.0.0.100")
@@ -66,7 +66,7 @@ pub(in crate::pages) fn service_groups() -> Vec<Group> {
 }
 
 /// Converts the values of [`service_groups`] to an action. An error names the wrong field.
-pub(in crate::pages) fn create_action(values: &Values) -> Result<Action> {
+pub(crate) fn create_action(values: &Values) -> Result<Action> {
     let ip = ip_address(values, "addresses")?;
     let port = port(values)?.ok_or_else(|| Failure::field("port", "A value is required"))?;
     let address = SocketAddr::new(ip, port).to_string();

@@ -163,7 +163,7 @@ fn alert_view(context: &mut Context) -> Result<FormView> {
                 .help("The full path. It runs as hacluster, and must exist on every node.")
                 .required(),
             recipient_field(path),
-            Field::new("options", "Options", FieldKind::Lines).help(
+            Field::new("options", "Options", FieldKind::SecretLines).help(
                 "One NAME=VALUE on each line. The program receives them as environment variables.",
             ),
         ]);

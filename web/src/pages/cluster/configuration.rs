@@ -79,7 +79,7 @@ fn download(format: &str, text: String) -> Reply {
 fn view(_: &mut Context) -> Result<FormView> {
     let fields = vec![
         Field::new("file", "File", FieldKind::Files).help("An export in XML or JSON."),
-        Field::new("configuration", "Or paste its text", FieldKind::Lines),
+        Field::new("configuration", "Or paste its text", FieldKind::SecretLines),
     ];
     Ok(FormView::new(Section::Cluster, "Apply an export", CONFIGURATION, fields).introduction(&format!(
         "Each section in the export replaces that section of the configuration, so a resource that \
@@ -91,11 +91,11 @@ fn view(_: &mut Context) -> Result<FormView> {
 fn submit(context: &mut Context, input: &Input) -> Result<Submission> {
     let configuration = match (context.uploads.as_slice(), input.values.optional("configuration")) {
         ([], Some(text)) => text,
-        ([file], None) => cib::decode(file.bytes.clone()).map_err(|error| {
+        ([file], _) => cib::decode(file.bytes.clone()).map_err(|error| {
             Failure::field("file", format!("{} cannot be read: {error}", file.file_name))
         })?,
         ([], None) => return Err(Failure::field("file", "Choose a file, or paste its text")),
-        _ => return Err(Failure::field("file", "Give either one file or a text")),
+        _ => return Err(Failure::field("file", "Choose only one file")),
     };
     Ok(Submission { actions: vec![Action::ClusterApply { configuration }], next: "/".to_owned() })
 }

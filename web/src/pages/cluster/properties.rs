@@ -35,7 +35,7 @@ pub(super) const PROPERTIES_FORM: Form = Form {
     name: "properties",
     view: |context| {
         let sets = property::sets(&context.session.configuration()?);
-        Ok(view("Cluster properties", &sets, OptionClass::Cluster, COMMON_PROPERTIES))
+        Ok(view(context, "Cluster properties", &sets, OptionClass::Cluster, COMMON_PROPERTIES))
     },
     submit: |_, input| {
         Ok(submission(Action::ClusterProperties { properties: pairs::changes(input)? }))
@@ -46,7 +46,7 @@ pub(super) const DEFAULTS_FORM: Form = Form {
     name: "resource-defaults",
     view: |context| {
         let sets = defaults(&context.session.configuration()?, Kind::Resources);
-        Ok(view("Resource defaults", &sets, OptionClass::Primitive, COMMON_DEFAULTS))
+        Ok(view(context, "Resource defaults", &sets, OptionClass::Primitive, COMMON_DEFAULTS))
     },
     submit: |_, input| Ok(submission(Action::ResourceDefaults { meta: pairs::changes(input)? })),
 };
@@ -120,7 +120,13 @@ fn table(sets: &[SetView], known: &[Parameter], is_shown: fn(&str) -> bool) -> O
 }
 
 /// Builds the form for the first of `sets`, which is the set that changes go to.
-fn view(title: &str, sets: &[SetView], class: OptionClass, common: &[&str]) -> FormView {
+fn view(
+    context: &Context,
+    title: &str,
+    sets: &[SetView],
+    class: OptionClass,
+    common: &[&str],
+) -> FormView {
     let values = sets.first().map_or(&[][..], |set| &set.nvpairs);
     let value =
         |name: &str| values.iter().find(|pair| pair.name == name).map(|pair| pair.value.as_str());
@@ -146,5 +152,8 @@ fn view(title: &str, sets: &[SetView], class: OptionClass, common: &[&str]) -> F
             "An empty field stands for the default. Only the fields that you edit are changed.",
         )
         .group(Group::folded("All other settings", to_fields(rest)))
-        .group(Group { is_folded: true, ..pairs::addition("A name that is not listed", ("", "")) })
+        .group(Group {
+            is_folded: true,
+            ..pairs::addition("A name that is not listed", ("", ""), &context.form)
+        })
 }

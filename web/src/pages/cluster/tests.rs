@@ -126,3 +126,27 @@ fn a_user_is_recreated_only_to_lose_a_role() {
         [Action::AclRemove { name: "anna".to_owned(), is_group: false }, assign]
     );
 }
+
+#[test]
+fn a_refused_form_does_not_send_a_typed_secret_back() {
+    for (form, target, body) in [
+        (
+            super::configuration::APPLY_FORM,
+            "/forms/apply",
+            "configuration=<cib><nvpair+name=%22password%22+value=%22",
+        ),
+        (super::alerts::ALERT_FORM, "/forms/alert", "alert=a&options=password%3D"),
+        (super::properties::PROPERTIES_FORM, "/forms/properties", "new_name=token&new_value="),
+    ] {
+        let reply = with_context(target, |context| {
+            let Ok(Reply::Page(page)) = form.show(context) else { unreachable!("{target}") };
+            let state = page.content.0.split("name=\"_state\" value=\"").nth(1).unwrap();
+            context.form = Values::parse(format!("{body}{SECRET}").as_bytes());
+            context.form.push("_state", state.split('"').next().unwrap());
+            form.plan(context).unwrap()
+        });
+        let Reply::Page(page) = reply else { unreachable!("{target}") };
+        let page = page.content.into_string();
+        assert!(page.contains("as you typed it") && !page.contains(SECRET), "{target}: {page}");
+    }
+}

@@ -21,7 +21,7 @@ pub(super) fn state(coverage: &NodeCoverage) -> (State, &'static str) {
 }
 
 /// Renders the devices that would be tried first.
-pub(in crate::pages) fn method(coverage: &NodeCoverage) -> Markup {
+pub(crate) fn method(coverage: &NodeCoverage) -> Markup {
     html! {
         @match &coverage.method {
             Some(FenceMethod::Devices(ids)) => (super::devices::links(ids)),

@@ -13,7 +13,7 @@ pub(super) const DENIED: &str =
     "Only hacluster may read the history, because access lists cannot filter it.";
 
 /// Renders the newest events that concern the given names, or all if `names` is empty.
-pub(in crate::pages) fn recent(context: &mut Context, names: &[&str], count: usize) -> Markup {
+pub(crate) fn recent(context: &mut Context, names: &[&str], count: usize) -> Markup {
     let session = &mut context.session;
     let entries = if names.is_empty() {
         session.recent_history(count)

@@ -103,7 +103,7 @@ fn view(context: &mut Context, title: &str, kind: &str, example: (&str, &str)) -
     let fields = values.iter().map(|(name, value)| pairs::field(name, value)).collect();
     let view =
         FormView::new(Section::Overview, format!("{title} of {node}"), url::node(&node), fields);
-    Ok(view.group(pairs::addition("Add a value", example)))
+    Ok(view.group(pairs::addition("Add a value", example, &context.form)))
 }
 
 fn submit(

@@ -12,7 +12,7 @@ use crate::ui::{self, State, layout};
 use crate::url;
 
 /// Renders the overview of a host on which no cluster runs.
-pub(in crate::pages) fn start_page(context: &mut Context) -> Result<Reply> {
+pub(crate) fn start_page(context: &mut Context) -> Result<Reply> {
     let host = layout::host_name(None);
     let page =
         if context.has_cluster() { stopped(context, &host) } else { choices(context, &host) };

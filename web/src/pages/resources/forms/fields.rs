@@ -54,7 +54,7 @@ pub(super) fn is_offered(parameter: &Parameter) -> bool {
 }
 
 /// Returns an empty field for a parameter. Its name is the parameter's name after `prefix`.
-pub(in crate::pages) fn field(prefix: &str, parameter: &Parameter, is_private: bool) -> Field {
+pub(crate) fn field(prefix: &str, parameter: &Parameter, is_private: bool) -> Field {
     let default = parameter.default.as_deref().unwrap_or_default();
     let default = match model::read_boolean(default).filter(|_| parameter.kind == "boolean") {
         Some(true) => "true",

@@ -2,7 +2,7 @@
 
 mod constraints;
 mod create;
-pub(in crate::pages) mod fields;
+pub(crate) mod fields;
 mod operations;
 mod placement;
 mod settings;
@@ -10,7 +10,7 @@ mod target;
 
 use crate::form::Form;
 
-pub(in crate::pages) const FORMS: &[Form] = &[
+pub(crate) const FORMS: &[Form] = &[
     create::FORM,
     settings::SETTINGS,
     settings::META,
