@@ -213,18 +213,20 @@ fn fault(show: &mut Show, options: &Options, program: &Path) -> Result<bool, Lab
     ));
     let fault = Instant::now();
     watchers.begin(fault);
-    match options.fault {
-        Fault::Crash => show.cluster.lab.host(&name)?.crash()?,
-        Fault::Cut => show.cluster.lab.host(&name)?.cut(0)?,
-        Fault::Pause => show.cluster.lab.host(&name)?.pause()?,
+    let host = show.cluster.lab.host(&name)?;
+    // On a busy machine the injection takes a while, during which the old holder still answers.
+    let injected = match options.fault {
+        Fault::Crash => host.crash_and(Instant::now)?,
+        Fault::Cut => host.cut(0).map(|()| Instant::now())?,
+        Fault::Pause => host.pause().map(|()| Instant::now())?,
         Fault::Daemon => {
-            show.cluster.lab.host(&name)?.kill(&format!("{} node", program.display()))?;
+            host.kill(&format!("{} node", program.display())).map(|_| Instant::now())?
         }
-    }
+    };
     if options.fault == Fault::Daemon {
         return daemon_fault(show, &prober, &watchers, fault, holder);
     }
-    let answered = prober.wait_for_answer(fault + Duration::from_millis(100), TIMEOUT);
+    let answered = prober.wait_for_answer(injected + Duration::from_millis(100), TIMEOUT);
     let Some(answered) = answered else {
         out(&format!("No answer within {} s: the demo has FAILED.", TIMEOUT.as_secs()));
         return Ok(false);

@@ -124,23 +124,23 @@ pub(crate) fn run_inside_with(
     std::fs::create_dir_all(&directory)?;
     let status = run_in(program, arguments, &directory, started);
     if !keep_failed || status.as_ref().is_ok_and(ExitStatus::success) {
-        open_work_directories(&directory);
+        open_directories(&directory);
         std::fs::remove_dir_all(&directory)?;
     }
     status
 }
 
-/// Makes the `work` directories of overlayfs accessible. Even their owner cannot remove them
-/// otherwise.
-fn open_work_directories(directory: &Path) {
+/// Makes all directories below `directory` accessible. Otherwise even their owner cannot remove
+/// the `work` directories of overlayfs.
+fn open_directories(directory: &Path) {
     use std::os::unix::fs::PermissionsExt as _;
-    let below = |path: &Path| std::fs::read_dir(path).into_iter().flatten().flatten();
-    for host in below(directory) {
-        for entry in below(&host.path()) {
-            let work = entry.path().join("work");
-            // If this fails, the subsequent removal reports the error.
-            let _opened = std::fs::set_permissions(&work, std::fs::Permissions::from_mode(0o700));
-        }
+    let entries = std::fs::read_dir(directory).into_iter().flatten().flatten();
+    // The type of an entry is that of a link itself, so no link is followed.
+    for entry in entries.filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_dir())) {
+        // If this fails, the subsequent removal reports the error.
+        let _opened =
+            std::fs::set_permissions(entry.path(), std::fs::Permissions::from_mode(0o700));
+        open_directories(&entry.path());
     }
 }
 
