@@ -70,7 +70,27 @@ fn changes(world: &mut World) -> TestResult {
     stream.wait()?;
     result?;
     reads(world, &client)?;
+    documented_examples(world, &client)?;
     errors(world, &client)
+}
+
+/// Runs the shell examples of docs/api.md, with the current version in place of theirs.
+fn documented_examples(world: &World, client: &ApiClient) -> TestResult {
+    let blocks = include_str!("../../docs/api.md").split("```sh\n").skip(1);
+    let examples: String = blocks.filter_map(|block| block.split("```").next()).collect();
+    world.run_ok(0, "pcs node unstandby --all")?;
+    let examples = examples.replace("\"0.17\"", client.get("status")?.header("etag"));
+    let password = lab::cluster::PASSWORD;
+    let script =
+        format!("export no_proxy='*'; cd /run; printf {password} >password.txt\n{examples}");
+    world.expect_output(
+        0,
+        &script,
+        &["\"healthy\":true", "pcs node standby ser2", "\"messages\""],
+    )?;
+    let local =
+        "curl -s --noproxy '*' --unix-socket /run/pcsd.socket http://localhost/systole/v1/status";
+    world.expect_output(0, local, &["\"standby\":true"]).map(drop)
 }
 
 fn plan_and_apply(world: &World, client: &ApiClient) -> TestResult {
@@ -116,6 +136,7 @@ fn configuration(world: &World, client: &ApiClient) -> TestResult {
 /// Reads every route, and compares some with the output of `pcs`.
 fn reads(world: &World, client: &ApiClient) -> TestResult {
     let document = client.get("openapi.json")?.json;
+    same(&document["openapi"], "3.1.0")?;
     let paths = document["paths"].as_object().into_iter().flatten();
     for (path, _) in paths.filter(|(_, methods)| methods.get("get").is_some()) {
         if !matches!(path.as_str(), "/events" | "/tasks/{id}") {
