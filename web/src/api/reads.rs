@@ -170,6 +170,10 @@ pub(super) const EXPLANATION: &[Parameter] = &[
 pub(super) fn explanation(context: &mut Context) -> Result<Reply> {
     let query = Query::new(context, EXPLANATION)?;
     let at = query.time("at", typed_time::parse_end);
+    // Saved states contain the whole configuration, and no access list applies to them.
+    if at.is_some() && !context.request.user.is_superuser() {
+        return Err(Failure::new(FailureKind::Forbidden, "Only hacluster may see past states."));
+    }
     let request = ExplainRequest {
         id: Some(context.path.raw("id").to_owned()),
         input: at.map_or(ExplainInput::Current, ExplainInput::At),
