@@ -21,6 +21,9 @@ const HIDDEN: [&str; 6] = [
     "/var/log/pcsd",
 ];
 
+/// The log directory of an installed corosync, in which an unprivileged lab cannot write.
+const COROSYNC_LOGS: &str = "/var/log/corosync";
+
 /// The home directories, which each host replaces with empty ones. A login on a host therefore runs
 /// no profile of the outer machine, and a crash leaves no files or locks there.
 const HOMES: [&str; 2] = ["/root", "/home"];
@@ -70,6 +73,9 @@ pub fn run(name: &str, disk: &Path, ready: &Path) -> Result<std::convert::Infall
     }
     for directory in HIDDEN {
         bind_private(directory, &disk)?;
+    }
+    if !crate::enter::is_inside_as_root() && Path::new(COROSYNC_LOGS).exists() {
+        bind_private(COROSYNC_LOGS, &disk)?;
     }
     for directory in HOMES {
         bind_private(directory, &disk)?;
