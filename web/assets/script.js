@@ -70,6 +70,7 @@ let stream = null;
 let lastMessage = Date.now();
 let lastUpdate = Date.now();
 let lastConnect = Date.now();
+let outdatedSince = null; // The start of the oldest reload that has not succeeded.
 let isRefreshing = false;
 let isOutdated = false;
 
@@ -79,12 +80,14 @@ async function refresh() {
   isRefreshing = true;
   while (isOutdated && ['live', 'task'].includes(mode(document))) {
     isOutdated = false;
+    outdatedSince ??= Date.now();
     const result = await reload(location.href).catch(() => null);
     if (!result || !$('#top', result.page)) break;
     const known = problems();
     for (const region of ['#top', '#main']) update($(region), $(region, result.page));
     document.title = result.page.title;
     lastUpdate = Date.now();
+    outdatedSince = null;
     const news = problems().filter(text => !known.includes(text));
     if (news.length) announce(news.join('. '));
   }
@@ -112,7 +115,7 @@ function connect() {
 function checkAge() {
   if (!stream) return;
   const now = Date.now();
-  const isStale = now - lastMessage > STALE_MS;
+  const isStale = now - Math.min(lastMessage, outdatedSince ?? now) > STALE_MS;
   if (isStale) {
     const seconds = Math.round((now - lastUpdate) / 1000);
     $('#age').textContent = seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} min`;
@@ -148,16 +151,16 @@ function showDialog(page, url) {
 async function followTask(dialog, url) {
   const result = await reload(url).catch(() => null);
   if (!dialog.open) return;
-  if (result) showDialog(result.page, url);
+  if (result?.response.status < 500) showDialog(result.page, url);
   else setTimeout(() => followTask(dialog, url), 4 * TASK_POLL_MS);
 }
 
-function showLostRequest(form) {
+function showLostRequest(form, url) {
   $('.lost', form.parentNode)?.remove();
   const notice = document.createElement('p');
   notice.className = 'notice failed lost';
   notice.setAttribute('role', 'alert');
-  notice.textContent = form.getAttribute('action') === '/apply'
+  notice.textContent = url === '/apply'
     ? 'This node did not respond, so the change may or may not have been applied. Check the history on another node.'
     : 'This node did not respond. Nothing was changed.';
   if (form.hidden) $('main').prepend(notice);
@@ -165,10 +168,9 @@ function showLostRequest(form) {
   notice.scrollIntoView({ block: 'nearest' });
 }
 
-async function submit(form, submitter) {
+async function submit(form, submitter, url) {
   const data = new FormData(form, submitter);
   const body = form.enctype === 'multipart/form-data' ? data : new URLSearchParams(data);
-  const url = submitter?.getAttribute('formaction') ?? form.getAttribute('action');
   const result = await load(url, { method: 'POST', body });
   if (!result) return;
   const { response, page } = result;
@@ -183,6 +185,7 @@ async function submit(form, submitter) {
     location.assign(response.url);
   } else {
     $('dialog')?.close();
+    outdatedSince = null;
     $('main').replaceWith($('main', page));
     ($('main [aria-invalid], main .invalid input') ?? $('main [role=alert], main [autofocus]') ?? $('main')).focus();
   }
@@ -194,7 +197,8 @@ document.addEventListener('submit', async event => {
   event.preventDefault();
   if (document.body.classList.contains('is-busy')) return;
   document.body.classList.add('is-busy');
-  await submit(form, event.submitter).catch(() => showLostRequest(form));
+  const url = event.submitter?.getAttribute('formaction') ?? form.getAttribute('action');
+  await submit(form, event.submitter, url).catch(() => showLostRequest(form, url));
   document.body.classList.remove('is-busy');
 });
 

@@ -1,5 +1,7 @@
 //! The dialog that shows a plan.
 
+use std::collections::BTreeSet;
+
 use admin::action::{Change, ChangePlan};
 use admin::plan::text;
 use maud::{Markup, html};
@@ -77,8 +79,7 @@ fn is_empty(ChangePlan { plan, effects, .. }: &ChangePlan) -> bool {
 pub(super) fn describe(change_plan: &ChangePlan, warnings: &[String]) -> Markup {
     let ChangePlan { commands, plan, effects } = change_plan;
     let is_empty = is_empty(change_plan);
-    let warnings =
-        warnings.iter().chain(plan.steps.iter().flat_map(|step| &step.warnings));
+    let warnings = warnings.iter().chain(plan.steps.iter().flat_map(|step| &step.warnings));
     let changes: Vec<String> =
         plan.steps.iter().flat_map(|step| text::configuration(&step.configuration)).collect();
     html! {
@@ -86,7 +87,9 @@ pub(super) fn describe(change_plan: &ChangePlan, warnings: &[String]) -> Markup 
         h2 { "What will happen" }
         @if is_empty { p { "Nothing. The cluster is already as you ask." } }
         @if !effects.is_empty() { ul.effects { @for effect in effects { li { (effect) } } } }
-        @for step in plan.steps.iter().filter(|step| !step.is_quiet()) { (stage(step)) }
+        @for (at, step) in plan.steps.iter().enumerate().filter(|(_, step)| !step.is_quiet()) {
+            (stage(step, &plan.steps[at + 1..]))
+        }
         @if !is_empty && !plan.steps.is_empty() && plan.steps.iter().all(Stage::is_quiet) {
             p { (State::Well.label("No outage.")) " Nothing starts, stops or moves." }
         }
@@ -101,7 +104,11 @@ pub(super) fn describe(change_plan: &ChangePlan, warnings: &[String]) -> Markup 
     }
 }
 
-fn stage(stage: &Stage) -> Markup {
+/// Renders one step of a plan. `later` are the steps that follow it.
+fn stage(stage: &Stage, later: &[Stage]) -> Markup {
+    let starts = later.iter().flat_map(|step| &step.actions).filter(|one| one.verb == "Start");
+    let restarted: BTreeSet<&str> = starts.map(|one| one.subject.as_str()).collect();
+    let consequences = |all| consequences(all, &restarted);
     let (first, rest) = stage.actions.split_at(stage.actions.len().min(UNFOLDED_MAX));
     let is_possible = !first.is_empty() && stage.actions.iter().all(|action| !action.blocked);
     html! {
@@ -112,7 +119,7 @@ fn stage(stage: &Stage) -> Markup {
     }
 }
 
-fn consequences(all: &[Consequence]) -> Markup {
+fn consequences(all: &[Consequence], restarted: &BTreeSet<&str>) -> Markup {
     let rows = html! {
         @for one in all {
             tr {
@@ -121,19 +128,22 @@ fn consequences(all: &[Consequence]) -> Markup {
                     (one.details.replace("->", "→"))
                     @if let Some(reason) = &one.reason { div.secondary { (reason) } }
                 }
-                td { (outage(one)) }
+                td { (outage(one, restarted.contains(one.subject.as_str()))) }
             }
         }
     };
     ui::table(&["Action", "Where and why", "Outage"], &rows)
 }
 
-fn outage(action: &Consequence) -> Markup {
+fn outage(action: &Consequence, is_restarted: bool) -> Markup {
     match (action.blocked, action.down_ms, action.verb.as_str()) {
         (true, ..) => State::Failed.label("cannot be done now"),
         (_, Some(ms), _) => State::Warning.label(&format!("about {}", text::seconds(ms))),
+        (_, None, "Stop") if is_restarted => State::Warning.label("until it has started again"),
+        // Only the id of a clone instance has a colon.
+        (_, None, "Stop") if action.subject.contains(':') => State::Warning.label("this instance"),
         (_, None, "Stop") => State::Warning.label("stays stopped"),
-        (_, None, "Move" | "Restart" | "Recover") => State::Warning.label("length unknown"),
+        (_, None, "Move" | "Restart" | "Recover") => State::Warning.label("yes, not measured yet"),
         _ => Markup::default(),
     }
 }

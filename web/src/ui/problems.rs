@@ -35,6 +35,8 @@ fn item(context: &Context, problem: &Problem) -> Markup {
     };
     let path = context.request.target.split('?').next().unwrap_or_default();
     let details = url::subject(&problem.subject).filter(|address| address != path);
+    let remedy_page = problem.remedy.as_ref().and_then(page_of).map(|(_, address)| address);
+    let details = details.filter(|address| Some(address) != remedy_page.as_ref());
     html! {
         li class={ "problem " (state.class()) } {
             (state.label(word))
