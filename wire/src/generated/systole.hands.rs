@@ -189,7 +189,7 @@ pub mod command {
         #[prost(uint32, tag = "3")]
         pub load_threshold: u32,
     }
-    /// Tells the executor to stop all resources and start over with the next controller.
+    /// Tells the executor to stop all resources and to start afresh with the next DC that contacts it.
     #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
     pub struct GiveWay {
         #[prost(bool, tag = "1")]
@@ -344,7 +344,8 @@ pub mod hands_client {
             self.inner = self.inner.max_encoding_message_size(limit);
             self
         }
-        /// Opens the stream of commands and reports. A new link closes the previous one.
+        /// Opens the stream that carries the node daemon's commands and the executor's reports. Opening a
+        /// new stream closes the previous one.
         pub async fn link(
             &mut self,
             request: impl tonic::IntoStreamingRequest<Message = super::Command>,
@@ -412,7 +413,8 @@ pub mod hands_server {
             >
             + std::marker::Send
             + 'static;
-        /// Opens the stream of commands and reports. A new link closes the previous one.
+        /// Opens the stream that carries the node daemon's commands and the executor's reports. Opening a
+        /// new stream closes the previous one.
         async fn link(
             &self,
             request: tonic::Request<tonic::Streaming<super::Command>>,

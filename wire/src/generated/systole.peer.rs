@@ -48,8 +48,8 @@ pub mod message {
         pub id: u64,
         #[prost(message, optional, tag = "2")]
         pub outcome: ::core::option::Option<super::super::tools::Outcome>,
-        /// The index of the last replicated log entry that the sender has applied. Versions without this
-        /// field send 0.
+        /// The index of the last Raft log entry that the sender has applied. Versions without this field
+        /// send 0.
         #[prost(uint64, tag = "3")]
         pub applied: u64,
     }
@@ -61,7 +61,7 @@ pub mod message {
     pub enum Kind {
         #[prost(message, tag = "1")]
         Hello(super::Hello),
-        /// A packet of the replicated log, in its own encoding.
+        /// A packet of the Raft protocol that replicates the configuration, in its own encoding.
         #[prost(bytes, tag = "2")]
         Raft(::prost::alloc::vec::Vec<u8>),
         #[prost(message, tag = "3")]
@@ -184,7 +184,7 @@ pub mod peer_client {
             self.inner = self.inner.max_encoding_message_size(limit);
             self
         }
-        /// Opens a message stream, which must start with `Hello`. The response is sent when the link
+        /// Opens a message stream, which must start with `Hello`. The response is sent when the stream
         /// closes.
         pub async fn link(
             &mut self,
@@ -219,7 +219,7 @@ pub mod peer_server {
     /// Generated trait containing gRPC methods that should be implemented for use with PeerServer.
     #[async_trait]
     pub trait Peer: std::marker::Send + std::marker::Sync + 'static {
-        /// Opens a message stream, which must start with `Hello`. The response is sent when the link
+        /// Opens a message stream, which must start with `Hello`. The response is sent when the stream
         /// closes.
         async fn link(
             &self,

@@ -32,7 +32,8 @@ pub struct Document {
     /// without copying.
     #[prost(bytes = "bytes", tag = "1")]
     pub xml: ::prost::bytes::Bytes,
-    /// `true` if the XML is the requested excerpt, `false` if it is the whole CIB.
+    /// `true` if the XML was reduced as the request's `for_state` or `about_resource` asked, `false`
+    /// if it is the whole CIB.
     #[prost(bool, tag = "2")]
     pub is_excerpt: bool,
     /// `true` if access lists hide part of the CIB from the caller.
@@ -70,8 +71,8 @@ pub struct Change {
     /// The CIB version (`admin_epoch.epoch`) on which this change is based. Empty accepts any version.
     #[prost(string, tag = "8")]
     pub base: ::prost::alloc::string::String,
-    /// Allows the change to end the maintenance mode of a migration from Pacemaker. The tool sets this
-    /// after checking the plan, or when forced.
+    /// Allows the change to end the maintenance mode that was set for a migration from Pacemaker. A
+    /// tool sets this after checking what the scheduler would then do, or when forced.
     #[prost(bool, tag = "9")]
     pub ends_move: bool,
 }
@@ -132,16 +133,19 @@ pub mod action {
         #[prost(uint32, tag = "1")]
         pub votes: u32,
     }
-    /// Stops waiting for the missing nodes, which an operator has confirmed to be off.
+    /// Tells the cluster to stop waiting for missing nodes, because an operator has confirmed that
+    /// they are off (`pcs quorum unblock`).
     #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
     pub struct Unblock {}
-    /// Continues without the listed nodes, which formed the majority and are permanently lost.
+    /// Tells the cluster to continue without the listed nodes, which formed the majority and are
+    /// permanently lost.
     #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
     pub struct Recover {
         #[prost(string, repeated, tag = "1")]
         pub lost: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
     }
-    /// Sets standby or maintenance while the configuration cannot be written.
+    /// Sets standby or maintenance while the configuration cannot be written, for example without
+    /// quorum.
     #[derive(Clone, PartialEq, ::prost::Message)]
     pub struct Decide {
         #[prost(message, repeated, tag = "1")]
@@ -171,7 +175,7 @@ pub mod action {
         /// One of `off`, `on` and `reboot`.
         #[prost(string, tag = "2")]
         pub action: ::prost::alloc::string::String,
-        /// The timeout. 0 uses the configured value.
+        /// The timeout of the fencing. 0 uses the configured value.
         #[prost(uint64, tag = "3")]
         pub timeout_ms: u64,
         /// A delay added to the devices' own delays. If unset, all delays are disabled.
@@ -449,7 +453,7 @@ pub mod cluster_client {
                 .insert(GrpcMethod::new("systole.tools.Cluster", "Apply"));
             self.inner.unary(req, path, codec).await
         }
-        /// Performs an action on the DC or on this node.
+        /// Performs an administrative action, such as a cleanup or a fencing, on the DC or on this node.
         pub async fn act(
             &mut self,
             request: impl tonic::IntoRequest<super::Action>,
@@ -565,7 +569,7 @@ pub mod cluster_server {
             &self,
             request: tonic::Request<super::Change>,
         ) -> std::result::Result<tonic::Response<super::Outcome>, tonic::Status>;
-        /// Performs an action on the DC or on this node.
+        /// Performs an administrative action, such as a cleanup or a fencing, on the DC or on this node.
         async fn act(
             &self,
             request: tonic::Request<super::Action>,
