@@ -82,7 +82,10 @@ impl Process {
         let directory = lab::enter::directory();
         let home = TempDir::new_in(&directory)?;
         let log = File::create(directory.join("chromedriver.out"))?;
-        let child = Command::new(program("chromedriver")?)
+        // As root, Chromium would raise its own priority and starve the nodes on a busy machine.
+        let child = Command::new(program("setpriv")?)
+            .args(["--bounding-set=-sys_nice", "--inh-caps=-sys_nice"])
+            .arg(program("chromedriver")?)
             .arg("--port=9515")
             .env_clear()
             .envs(std::env::var_os("PATH").map(|path| ("PATH", path)))

@@ -104,7 +104,9 @@ fn in_a_shop(nodes: u8, tasks: &[Task]) -> TestResult {
 fn perform(world: &mut World, tasks: &[Task]) -> TestResult {
     let mut browser = Browser::start()?;
     let mut failures = Vec::new();
-    for (name, task) in tasks {
+    let selection = std::env::var("SYSTOLE_TASKS").unwrap_or_default();
+    let is_selected = |name: &str| selection.split(',').any(|part| name.contains(part));
+    for (name, task) in tasks.iter().filter(|(name, _)| is_selected(name)) {
         let result = browser.visit(world, 0).and_then(|()| task(world, &mut browser));
         if let Err(TestError(faults)) = browser.audit.verdict() {
             failures.push(format!("the screens of {name} have faults:\n{faults}"));

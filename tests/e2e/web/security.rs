@@ -182,13 +182,27 @@ pub(super) fn work_as_a_restricted_user(world: &mut World, browser: &mut Browser
     browser.audit.expect_failure("/resources/payroll", "status of 404");
     browser.click("Log out")?;
     browser.log_in("anna", shop::USER_PASSWORD)?;
+    // As for `pcs status`, the role also needs the nodes and the group's part of the status.
+    browser.see(&["do not let user `anna` see the status"])?;
+    world.run_ok(
+        0,
+        "pcs acl permission add shopkeeper read xpath /cib/configuration/nodes read xpath /cib/status \
+         deny xpath \"//lrm_resource[not(@id='address' or @id='web')]\"",
+    )?;
+    browser.open("/")?;
+    browser.see_on_node(world.name(world.wait_started(0, "web")?), "web")?;
 
     browser.click("web")?;
     browser.see(&[markup])?;
     ensure(browser.evaluate("window.hasRun", &[])?.is_null(), || {
         "a description ran as a script".to_owned()
     })?;
-    browser.click("Disable")?;
+    let buttons = "visible('button:disabled').filter(one => one.title.includes('may only read'))";
+    browser.wait("disabled buttons that say why", &format!("{buttons}.length"), &[])?;
+    // A page that was opened before the user lost a right still has enabled buttons.
+    let click =
+        format!("({buttons}.forEach(one => one.disabled = false), control('Disable').click())");
+    browser.evaluate(&click, &[])?;
     browser.see(&["You may not do this"])?;
     browser.click("Close")?;
     check_lacks(
