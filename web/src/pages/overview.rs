@@ -22,6 +22,7 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
         }
         result => result?,
     };
+    let is_filtered = context.session.is_filtered();
     let instances = resources::instances(&status.state.snapshot.status);
     let inactive: Vec<&Instance<'_>> = instances.iter().filter(|one| one.is_inactive()).collect();
     // A large cluster shows its stopped resources in the table, which needs no scheduler run.
@@ -33,8 +34,11 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
     };
     let events = history::recent(context, &[], EVENTS);
     let content = html! {
-        div #problems { (headline(&status, &instances)) (problems::list(context, &status.problems)) }
-        @if instances.is_empty() { (first_steps(context)) }
+        div #problems {
+            (headline(&status, &instances, is_filtered))
+            (problems::list(context, &status.problems))
+        }
+        @if instances.is_empty() && !is_filtered { (first_steps(context)) }
         (placement::render(context, &status.state, &instances))
         (not_running)
         (ui::section("events", "Last events", &html! { a href="/history" { "All events" } }, &events))
@@ -42,38 +46,40 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
     Ok(Page::new(Section::Overview, "Overview", content).into())
 }
 
-/// Renders the sentence that tells whether all is well.
-fn headline(status: &ClusterStatus, instances: &[Instance<'_>]) -> Markup {
+/// Renders the sentence that tells whether all is well. `is_filtered` is `true` if access lists
+/// hide a part of the cluster.
+fn headline(status: &ClusterStatus, instances: &[Instance<'_>], is_filtered: bool) -> Markup {
     let urgent = || status.problems.iter().filter(|one| one.severity > Severity::Notice);
-    let number =
-        |test: &dyn Fn(&Instance<'_>) -> bool| instances.iter().filter(|one| test(one)).count();
-    let down = number(&|one| one.is_inactive() && one.state != State::Stopped);
-    let changing = number(&|one| one.state == State::Changing);
+    let in_state = |state| instances.iter().filter(|one| one.state == state).count();
+    let [failed, unknown, changing, disabled] =
+        [State::Failed, State::Unknown, State::Changing, State::Stopped].map(in_state);
+    let down = instances.iter().filter(|one| one.state == State::Warning && one.is_inactive());
+    let down = down.count();
+    let running = instances.len() - failed - unknown - changing - disabled - down;
     let (state, verdict) = match (urgent().map(|one| one.severity).max(), urgent().count()) {
         (Some(worst), 1) => (State::of_severity(worst), "1 problem needs attention".to_owned()),
         (Some(worst), count) => {
             (State::of_severity(worst), format!("{count} problems need attention"))
         }
-        (None, _) if down == 1 => (State::Warning, "1 resource is not running".to_owned()),
-        (None, _) if down > 1 => (State::Warning, format!("{down} resources are not running")),
-        (None, _) if changing > 0 => {
+        _ if failed > 0 => (State::Failed, format!("{} failed", ui::count(failed, "resource"))),
+        _ if unknown > 0 => {
+            (State::Unknown, format!("The state of {} is unknown", ui::count(unknown, "resource")))
+        }
+        _ if down == 1 => (State::Warning, "1 resource is not running".to_owned()),
+        _ if down > 1 => (State::Warning, format!("{down} resources are not running")),
+        _ if changing > 0 => {
             (State::Changing, "The cluster is starting or stopping resources".to_owned())
         }
-        (None, _) => (State::Well, "All is well".to_owned()),
+        _ if is_filtered => (State::Well, "All that you may see is well".to_owned()),
+        _ => (State::Well, "All is well".to_owned()),
     };
     let counts = [
-        (
-            number(&|one| {
-                !one.is_inactive()
-                    && ![State::Failed, State::Unknown, State::Changing].contains(&one.state)
-            }),
-            "running",
-        ),
+        (running, "running"),
         (changing, "changing"),
-        (number(&|one| !one.is_inactive() && one.state == State::Failed), "failed"),
-        (number(&|one| one.state == State::Unknown), "unknown"),
+        (failed, "failed"),
+        (unknown, "unknown"),
         (down, "stopped"),
-        (number(&|one| one.state == State::Stopped), "disabled"),
+        (disabled, "disabled"),
     ];
     let counts: Vec<String> = counts
         .iter()

@@ -31,7 +31,7 @@ impl Instance<'_> {
 
     /// Returns `true` if the instance neither runs nor is being started.
     pub(crate) fn is_inactive(&self) -> bool {
-        self.status.nodes.is_empty() && self.state != State::Changing
+        self.status.nodes.is_empty() && !matches!(self.state, State::Changing | State::Unknown)
     }
 }
 
@@ -53,6 +53,12 @@ pub(crate) fn instances(status: &Status) -> Vec<Instance<'_>> {
             if !(one.clone.is_some() && one.is_inactive() && is_listed()) {
                 all.push(one);
             }
+        }
+    }
+    if status.nodes.is_empty() {
+        // If access lists hide the nodes, every resource appears to be stopped.
+        for one in all.iter_mut().filter(|one| one.state != State::Stopped) {
+            (one.state, one.word) = (State::Unknown, "state hidden");
         }
     }
     all
