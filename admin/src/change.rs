@@ -83,6 +83,7 @@ impl Session {
             dry_run.record_change(before, after);
             return Ok(());
         }
+        self.set_committed_version((before == after).then(|| ConfigVersion::of(before)));
         if before != after {
             match self.source() {
                 Source::File(path) => {
@@ -90,6 +91,7 @@ impl Session {
                     next.set("epoch", (ConfigVersion::of(after).epoch + 1).to_string());
                     next.set("num_updates", "0");
                     cib_source::write(path, &next).map_err(Error::File)?;
+                    self.set_committed_version(Some(ConfigVersion::of(&next)));
                 }
                 Source::Cluster => {
                     self.commit_to_cluster(before.clone(), after.clone())?;
@@ -133,6 +135,10 @@ impl Session {
             let base = ConfigVersion::of(&before);
             let patch = Request::Patch(cib::patch::diff_unversioned(&before, &after));
             let Err(error) = self.cluster()?.change_from(&patch, base.to_string()) else {
+                // The DC has applied the patch to exactly `base`, and has counted one change.
+                let is_changed = before.child("configuration") != after.child("configuration");
+                let next = ConfigVersion { epoch: base.epoch + 1, ..base };
+                self.set_committed_version(is_changed.then_some(next));
                 return Ok(());
             };
             match error.code() {

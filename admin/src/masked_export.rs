@@ -10,11 +10,14 @@ use crate::{Result, Session};
 impl Session {
     /// Returns the document of `pcs export`, with all secrets masked.
     pub fn masked_export(&mut self) -> Result<Element> {
-        Ok(pcs::desired::export(&mask(&self.configuration()?)))
+        Ok(pcs::desired::export(&mask(&self.cib()?)))
     }
 }
 
 /// Returns a copy of a CIB in which all secrets are masked.
+///
+/// The CIB needs its status section, which names the secret parameters of agents that are not
+/// installed on this node.
 pub fn mask(cib: &Element) -> Element {
     let (masking, mut scrubber) = (client::agent_files::masking(cib), Scrubber::default());
     masking.register_secrets(cib, &mut scrubber);

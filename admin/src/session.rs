@@ -41,6 +41,7 @@ pub struct Session {
     /// the version that it is based on.
     configuration: Option<Element>,
     required_version: Option<ConfigVersion>,
+    committed_version: Option<ConfigVersion>,
     dry_run: Option<DryRun>,
 }
 
@@ -61,6 +62,7 @@ impl Session {
             connection: None,
             configuration: None,
             required_version: None,
+            committed_version: None,
             dry_run: None,
         }
     }
@@ -87,6 +89,16 @@ impl Session {
     /// Without a required version, a change is merged with concurrent changes of other elements.
     pub fn require_version(&mut self, version: Option<ConfigVersion>) {
         self.required_version = version;
+    }
+
+    /// Returns the version that this session's last commit produced, if that is known. Another
+    /// client may have produced a later one since.
+    pub fn committed_version(&self) -> Option<ConfigVersion> {
+        self.committed_version
+    }
+
+    pub(crate) fn set_committed_version(&mut self, version: Option<ConfigVersion>) {
+        self.committed_version = version;
     }
 
     pub fn source(&self) -> &Source {

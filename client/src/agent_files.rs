@@ -3,13 +3,14 @@
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Output, Stdio};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc;
 use std::time::Duration;
 
 use cib::secrets::{Masking, PrivateParameters};
 use model::OcfCode;
 use model::secret::Scrubber;
-use nix::sys::signal::{Signal, killpg};
+use nix::sys::signal::{Signal, kill, killpg};
 use nix::unistd::Pid;
 use pcs::agent::AgentName;
 use pcs::metadata::Validation;
@@ -22,6 +23,23 @@ const FENCE: [&str; 2] = ["/usr/sbin", "/sbin"];
 const LSB: &str = "/etc/init.d";
 /// The metadata cache directory. An entry is valid until the agent's file changes.
 const CACHE: &str = "/var/cache/systole/metadata";
+
+/// The prefix that distinguishes fence agents from the other programs in their directories.
+const FENCE_PREFIX: &str = "fence_";
+
+/// The timeout for reading an agent's metadata.
+const METADATA_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// `true` after [`allow_only_listed`].
+static IS_RESTRICTED: AtomicBool = AtomicBool::new(false);
+
+/// Makes this process treat every program that [`agents`] does not list as not installed.
+///
+/// By default a fence agent may have any name, so that `stonith:reboot` would run
+/// `/usr/sbin/reboot`. A process that gets names of agents from the network must call this first.
+pub fn allow_only_listed() {
+    IS_RESTRICTED.store(true, Ordering::Relaxed);
+}
 
 /// Returns the OCF root directory.
 pub fn ocf_root() -> PathBuf {
@@ -93,7 +111,7 @@ pub fn agents(place: &str) -> Vec<String> {
                 let mut found: Vec<String> = FENCE
                     .iter()
                     .flat_map(|directory| names(Path::new(directory), is_executable))
-                    .filter(|name| name.starts_with("fence_"))
+                    .filter(|name| name.starts_with(FENCE_PREFIX))
                     .collect();
                 found.sort();
                 found.dedup();
@@ -116,6 +134,11 @@ pub fn program(name: &AgentName) -> Option<PathBuf> {
             let provider = name.provider.as_deref().unwrap_or("heartbeat");
             let path = ocf_root().join("resource.d").join(provider).join(&name.kind);
             is_executable(&path).then_some(path)
+        }
+        "stonith"
+            if IS_RESTRICTED.load(Ordering::Relaxed) && !name.kind.starts_with(FENCE_PREFIX) =>
+        {
+            None
         }
         "stonith" => {
             FENCE.iter().map(|d| Path::new(d).join(&name.kind)).find(|path| is_executable(path))
@@ -143,6 +166,8 @@ pub enum MetadataError {
     Spawn { program: PathBuf, source: std::io::Error },
     #[error("{agent} printed no metadata ({status})")]
     NoOutput { agent: String, status: ExitStatus },
+    #[error("{agent} printed no metadata within {} seconds", METADATA_TIMEOUT.as_secs())]
+    Timeout { agent: String },
 }
 
 /// Returns the metadata XML of an agent on this host.
@@ -211,9 +236,9 @@ fn query_metadata(
         command.env("OCF_RESOURCE_PROVIDER", name.provider.as_deref().unwrap_or_default());
         command.env("OCF_RESOURCE_INSTANCE", &name.kind);
     }
-    let done = command
-        .output()
-        .map_err(|source| MetadataError::Spawn { program: program.to_owned(), source })?;
+    let done = output_within(METADATA_TIMEOUT, &mut command)
+        .map_err(|source| MetadataError::Spawn { program: program.to_owned(), source })?
+        .ok_or_else(|| MetadataError::Timeout { agent: program.display().to_string() })?;
     let text = String::from_utf8_lossy(&done.stdout);
     match text.find("<resource-agent") {
         Some(_) => Ok(text.into_owned()),
@@ -222,6 +247,23 @@ fn query_metadata(
             status: done.status,
         }),
     }
+}
+
+/// Runs a command for its standard output. On timeout, kills it and returns `None`.
+///
+/// The command stays in the caller's process group, so a signal to that group ends it too.
+fn output_within(timeout: Duration, command: &mut Command) -> std::io::Result<Option<Output>> {
+    let child = command.stdout(Stdio::piped()).stderr(Stdio::null()).spawn()?;
+    let pid = Pid::from_raw(i32::try_from(child.id()).map_err(std::io::Error::other)?);
+    let (sender, receiver) = mpsc::channel();
+    let reader = std::thread::spawn(move || drop(sender.send(child.wait_with_output())));
+    let Ok(output) = receiver.recv_timeout(timeout) else {
+        // The reader is not joined, because a child of the command may keep the pipe open.
+        let _gone = kill(pid, Signal::SIGKILL);
+        return Ok(None);
+    };
+    let _ended = reader.join();
+    output.map(Some)
 }
 
 /// Returns the built-in fence agent with this name, if any.
@@ -481,6 +523,28 @@ fn lines_of(text: &[u8]) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
+    #[test]
+    fn a_restricted_process_finds_only_listed_fence_agents() {
+        super::allow_only_listed();
+        let listed = super::agents("stonith");
+        for name in super::names("/usr/sbin".as_ref(), super::is_executable) {
+            let found = super::program(&super::AgentName::stonith(&name));
+            assert_eq!(found.is_some(), listed.contains(&name), "{name}");
+        }
+        for name in ["lsb:../../bin/sh", "ocf:..:sh", "stonith:fence_/../../bin/sh"] {
+            assert_eq!(super::program(&super::AgentName::parse(name).unwrap()), None);
+        }
+    }
+
+    #[test]
+    fn a_query_for_metadata_has_a_timeout() {
+        let run = |timeout, program: &str| {
+            super::output_within(timeout, super::Command::new(program).arg("600")).unwrap()
+        };
+        assert!(run(super::Duration::from_millis(50), "sleep").is_none());
+        assert_eq!(run(super::METADATA_TIMEOUT, "echo").unwrap().stdout, b"600\n");
+    }
+
     #[test]
     fn an_agent_that_times_out_is_killed_with_its_children() {
         use std::os::unix::process::CommandExt as _;

@@ -24,12 +24,22 @@ pub struct PlannedStep {
     pub place: SourceLocation,
     /// `true` if the step is accepted only with `--force`.
     pub is_forced: bool,
+    /// The parameters that are secret although their names do not show it. The command hides them.
+    pub private: BTreeSet<String>,
 }
 
 impl PlannedStep {
     /// Returns the command that has the same effect as the step.
     pub fn command_line(&self) -> CommandLine {
-        let command = self.step.command_line();
+        let is_private = |name: &str| self.private.contains(name);
+        let command = match &self.step {
+            Step::AddXml { element, .. } => {
+                let has_secret =
+                    element.descendants().any(|pair| pair.get("name").is_some_and(is_private));
+                self.step.command_line().hiding(|_| has_secret)
+            }
+            step => step.command_line().hiding(is_private),
+        };
         if self.is_forced { command.forced() } else { command }
     }
 }
@@ -142,7 +152,12 @@ impl Plan {
         }
         self.remove_repeated_options(&mut step);
         self.groups.extend(step.group().map(str::to_owned));
-        self.steps.push(PlannedStep { step, place: self.place.clone(), is_forced: false });
+        self.steps.push(PlannedStep {
+            step,
+            place: self.place.clone(),
+            is_forced: false,
+            private: BTreeSet::new(),
+        });
     }
 
     /// Keeps only the first value of a repeated option, as Pacemaker does. Reports each later value
@@ -315,7 +330,15 @@ impl Plan {
         let has_service = self.steps.iter().any(|planned| planned.step.scope() == Scope::Service);
         if let Some(place) = self.without_fencing.take().filter(|_| has_service) {
             let step = Step::property("stonith-enabled", "false");
-            self.steps.insert(0, PlannedStep { step, place: place.clone(), is_forced: false });
+            self.steps.insert(
+                0,
+                PlannedStep {
+                    step,
+                    place: place.clone(),
+                    is_forced: false,
+                    private: BTreeSet::new(),
+                },
+            );
             let text = "no fence device was configured: add one, then set stonith-enabled=true";
             self.remark(RemarkKind::Todo, &place, text);
         }

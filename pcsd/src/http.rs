@@ -28,6 +28,7 @@ use crate::remote::{Origin, Remote, Reply};
 use crate::store::{self, StoreError};
 use crate::users::throttle::Source;
 use crate::web::{Web, redirect_to_https};
+use crate::write_timeout::WriteTimeout;
 
 /// The maximum size of a request's headers in bytes. Headers are read before the sender is
 /// authenticated.
@@ -133,14 +134,16 @@ pub(crate) async fn serve(
         let (tls, handlers, slot) = (tls.clone(), Arc::clone(&handlers), (slot, guard));
         tokio::spawn(async move {
             drop(stream.set_nodelay(true));
+            let limited = |stream| WriteTimeout::new(stream, CLIENT_TIMEOUT);
             let Some(tls) = tls else {
-                return connection(stream, source, Scope::Metrics, handlers, slot).await;
+                return connection(limited(stream), source, Scope::Metrics, handlers, slot).await;
             };
             let deadline = tokio::time::Instant::now() + CLIENT_TIMEOUT;
             if tokio::time::timeout_at(deadline, is_plain_http(&stream)).await == Ok(true) {
-                return connection(stream, source, Scope::RedirectOnly, handlers, slot).await;
+                return connection(limited(stream), source, Scope::RedirectOnly, handlers, slot)
+                    .await;
             }
-            match tokio::time::timeout_at(deadline, tls.accept(stream)).await {
+            match tokio::time::timeout_at(deadline, tls.accept(limited(stream))).await {
                 Ok(Ok(stream)) => connection(stream, source, Scope::All, handlers, slot).await,
                 Ok(Err(error)) => tracing::debug!(%error, from = %source, "no TLS"),
                 Err(_) => tracing::debug!(from = %source, "TLS took too long"),
@@ -165,6 +168,7 @@ pub(crate) async fn serve_local(listener: UnixListener, handlers: Arc<Handlers>)
                 let source = Source::User(credentials.uid());
                 let Some(guard) = sources.admit(source) else { continue };
                 let handlers = Arc::clone(&handlers);
+                let stream = WriteTimeout::new(stream, CLIENT_TIMEOUT);
                 tokio::spawn(connection(stream, source, Scope::All, handlers, (slot, guard)));
             }
             Err(error) => pause_after(&error).await,

@@ -28,6 +28,7 @@ mod supervisor;
 mod systemd;
 mod users;
 mod web;
+mod write_timeout;
 
 use std::process::ExitCode;
 use std::sync::Arc;

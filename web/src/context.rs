@@ -5,8 +5,10 @@ use std::io::Write as _;
 use std::rc::Rc;
 
 use admin::action::Action;
+use admin::progress::{InterruptGuard, TemporaryChange};
 use admin::status::{ClusterStatus, StatusRequest};
 use admin::{Host, Observer, Progress, Session, Source};
+use client::interrupts::SignalGuard;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -56,6 +58,10 @@ impl Observer for ProgressSink {
 
     fn wants_pending_actions(&self) -> bool {
         self.0.borrow().is_none()
+    }
+
+    fn temporary_change(&self, change: &TemporaryChange) -> Option<Box<dyn InterruptGuard>> {
+        Some(Box::new(SignalGuard::new(change.to_string())))
     }
 }
 

@@ -21,6 +21,7 @@ pub const ROLE: &str = "web-worker";
 #[must_use]
 pub fn main() -> ExitCode {
     let Ok((request, body)) = read_request() else { return ExitCode::FAILURE };
+    client::agent_files::allow_only_listed();
     let host = host(&request);
     let mut context = Context::new(request, body, Source::Cluster, host);
     let header = |name: &str, value: &str| vec![(name.to_owned(), value.to_owned())];

@@ -1,5 +1,6 @@
 //! Performs the actions that send requests to the running cluster, or wait for it.
 
+use super::error::ActionError;
 use super::kinds::{Action, ImportFile, Options};
 use super::lookup;
 use super::settle::SETTLE_TIMEOUT;
@@ -14,6 +15,7 @@ impl ImportFile {
     /// Builds the input of an import from files, and from the node name for each IP address.
     pub fn input(files: &[Self], addresses: &Options) -> Result<ImportInput> {
         let mut input = ImportInput::default();
+        input.hides_private = true;
         for file in files {
             input.add_text(&file.name, file.node.as_deref(), file.text.as_bytes())?;
         }
@@ -48,6 +50,7 @@ impl Session {
             }
             Action::NodeConfirmOff { node } => {
                 self.require_cluster()?;
+                self.check_absent(node)?;
                 let result = self.confirm_off(node);
                 self.unless_remote(node, result)?;
                 self.announce(format!("{node} counts as off"));
@@ -125,6 +128,18 @@ impl Session {
         }
         let (resource, node) = (resource.cloned(), node.cloned());
         self.clean_up(&CleanupRequest { resource, node, refresh, ..CleanupRequest::default() })
+    }
+
+    /// Tells in the plan, and not only after it, that the cluster refuses to confirm a member.
+    fn check_absent(&mut self, node: &str) -> Result {
+        if !self.is_live() || !self.is_dry_run() {
+            return Ok(());
+        }
+        if self.cluster()?.info()?.nodes.iter().any(|one| one.name == node && one.member) {
+            let message = format!("{node} is not off: its heartbeats arrive. Fence it instead.");
+            return Err(ActionError::field("node", message).into());
+        }
+        Ok(())
     }
 
     /// Accepts the failed simulation of a remote or guest node, which has no entry in `nodes`.

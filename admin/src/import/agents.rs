@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use cib::Element;
+use cib::secrets::PrivateParameters;
 use client::agents::Agents;
-use import::Facts;
+use import::{Facts, Plan, Step};
 use pcs::agent::AgentName;
 use pcs::metadata::AgentSource as _;
 use pcs::nvset::{self, Pairs};
@@ -33,6 +34,30 @@ fn services(agents: &Agents) -> BTreeSet<String> {
     units.retain(|name| has_systemd || !scripts.contains(name));
     let units = units.iter().map(|name| format!("systemd:{name}"));
     units.chain(scripts.iter().map(|name| format!("lsb:{name}"))).collect()
+}
+
+/// Makes the steps hide each parameter that `lookup` returns for any agent of the plan. All steps get
+/// all names, because a resource can inherit its agent or its parameters from another step.
+pub(super) fn mark_private(plan: &mut Plan, lookup: impl Fn(&AgentName) -> PrivateParameters) {
+    let named_by = |step: &Step| match step {
+        Step::CreateResource(request) => {
+            let default = || AgentName::parse(&format!("ocf:heartbeat:{}", request.agent));
+            Vec::from_iter(AgentName::parse(&request.agent).or_else(default))
+        }
+        Step::CreateFenceDevice(request) => {
+            vec![AgentName::stonith(request.agent.trim_start_matches("stonith:"))]
+        }
+        Step::AddXml { element, .. } => {
+            let all = element.descendants().chain([element]);
+            all.filter(|one| one.get("class").is_some()).map(AgentName::of).collect()
+        }
+        _ => Vec::new(),
+    };
+    let mut seen = BTreeSet::new();
+    let agents = plan.steps.iter().flat_map(|planned| named_by(&planned.step));
+    let distinct = agents.filter(|agent| seen.insert(agent.to_string()));
+    let private: PrivateParameters = distinct.flat_map(|agent| lookup(&agent)).collect();
+    plan.steps.iter_mut().for_each(|planned| planned.private.clone_from(&private));
 }
 
 /// The imported resources that fail their agent's validation on this host.
@@ -96,4 +121,20 @@ fn network(ip: IpAddr, length: u32) -> (bool, u32, u128) {
         IpAddr::V6(ip) => ip.to_bits(),
     };
     (ip.is_ipv4(), length, bits.checked_shr(128_u32.saturating_sub(length)).unwrap_or(0))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn commands_hide_private_parameters() {
+        let mut input = crate::import::ImportInput::default();
+        let text = "primitive db ocf:heartbeat:Dummy params pin=hush state=/run/db";
+        input.add_text("crm.txt", None, text.as_bytes()).unwrap();
+        let mut plan = import::import(input.sources(), &Facts::default());
+        mark_private(&mut plan, |_| ["pin".to_owned()].into());
+        let shown: String = plan.steps.iter().map(|one| one.command_line().to_string()).collect();
+        assert!(shown.contains("state=/run/db") && !shown.contains("hush"), "{shown}");
+    }
 }

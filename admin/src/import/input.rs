@@ -22,6 +22,8 @@ pub struct ImportInput {
     sources: Vec<Source>,
     bytes: usize,
     facts: Facts,
+    /// `true` if commands also hide the parameters that only an agent's metadata marks as secret.
+    pub(crate) hides_private: bool,
 }
 
 impl ImportInput {

@@ -39,7 +39,7 @@ use cib::Element;
 use import::{Facts, Plan};
 
 pub use error::{AgentFinding, ImportError, StepError};
-pub use import::{Remark, RemarkKind, Scope, decode, remarks_text};
+pub use import::{FILES_MAX, Remark, RemarkKind, Scope, decode, remarks_text};
 pub use input::ImportInput;
 pub use outcome::{Applied, ImportOutcome, Refusal};
 pub use progress::ImportProgress;
@@ -88,6 +88,9 @@ impl Session {
         let mut plan = import::import(request.input.sources(), &facts);
         if let Some(reason) = plan.refusal_reason() {
             return Err(ImportError::Unusable(reason.clone()).into());
+        }
+        if request.input.hides_private {
+            agents::mark_private(&mut plan, client::agent_files::private_parameters);
         }
         let current = self.import_base(facts.has_cluster, request.apply)?;
         let is_new = current.is_none();

@@ -64,7 +64,12 @@ pub(super) fn select(
     let (mut selected, mut skipped) = (Vec::new(), Vec::new());
     for (index, planned) in plan.steps.iter().enumerate() {
         let mut skip = |step: Step, reason| {
-            let step = PlannedStep { step, place: planned.place.clone(), is_forced: false };
+            let step = PlannedStep {
+                step,
+                place: planned.place.clone(),
+                is_forced: false,
+                private: planned.private.clone(),
+            };
             skipped.push(SkippedStep { step, reason });
         };
         let step = planned.step.clone();

@@ -98,6 +98,21 @@ impl CommandLine {
         self
     }
 
+    /// Prints the value of each `name=value` as a shell variable if `is_private` accepts the name.
+    pub(crate) fn hiding(mut self, is_private: impl Fn(&str) -> bool) -> Self {
+        for at in 0..self.words.len() {
+            let word = &self.words[at];
+            if let Some((name, value)) = word.text.split_once('=')
+                && word.variable.is_none()
+                && !value.is_empty()
+                && is_private(name)
+            {
+                self.words[at].variable = Some(self.free_variable(name.trim_start_matches('-')));
+            }
+        }
+        self
+    }
+
     pub(crate) fn forced(self) -> Self {
         self.syntax("--force")
     }

@@ -4,6 +4,7 @@ use cib::Element;
 use cib::acl::{self, Grant, Permissions};
 use model::Paths;
 use pcs::cluster::protocol::Request;
+use tokio::sync::Semaphore;
 
 use super::accounts;
 use super::permissions::Caller;
@@ -20,6 +21,19 @@ pub(crate) fn stored_configuration(paths: &Paths) -> Result<Option<Element>, Req
     })
 }
 
+/// Runs [`stored_configuration`] on another thread. Calls run one at a time, because parsing a large
+/// CIB takes much time and memory.
+async fn load_configuration(paths: &Paths) -> Result<Option<Element>, RequestError> {
+    static PARSER: Semaphore = Semaphore::const_new(1);
+    let (slot, paths) = (PARSER.acquire().await, paths.clone());
+    // The thread holds the slot, because it goes on if the client hangs up.
+    let parse = move || {
+        let _slot = slot;
+        stored_configuration(&paths)
+    };
+    tokio::task::spawn_blocking(parse).await.map_err(|_| RequestError::panicked())?
+}
+
 /// Returns `false` if ACLs are enabled and let the user write nothing at all.
 pub(crate) async fn grant_any_write(paths: &Paths, caller: &Caller) -> Result<bool, RequestError> {
     if acl::is_exempt(&caller.user) {
@@ -27,7 +41,7 @@ pub(crate) async fn grant_any_write(paths: &Paths, caller: &Caller) -> Result<bo
     }
     let document = match live_access_lists(paths).await {
         Some(document) => Some(document),
-        None => stored_configuration(paths)?,
+        None => load_configuration(paths).await?,
     };
     Ok(document.is_none_or(|document| {
         match Permissions::of(&document, &caller.user, &caller.groups) {
@@ -104,7 +118,7 @@ impl Restriction {
             // Use the node daemon's CIB only if its epoch is above 0, because a daemon that is
             // starting has not loaded it yet. Otherwise read the CIB from disk.
             Ok(document) if cib::Version::of(&document).epoch > 0 => Some(document),
-            _ => stored_configuration(paths)?,
+            _ => load_configuration(paths).await?,
         };
         let Some(document) = document.filter(acl::enabled) else { return Ok(None) };
         let permissions = Permissions::of(&document, user, &accounts::groups_of(user).await);

@@ -57,7 +57,12 @@ impl EventStream {
     /// lost its access, has hung up or does not read.
     async fn send(&mut self, line: &str) -> bool {
         if self.last_check.elapsed() >= CHECK_INTERVAL {
-            if self.shared.authorize(self.visitor.credential.clone()).await.is_err() {
+            if self
+                .shared
+                .authorize(self.visitor.credential.clone(), self.visitor.source)
+                .await
+                .is_err()
+            {
                 return false;
             }
             self.last_check = Instant::now();

@@ -39,17 +39,28 @@ pub(super) async fn handle(
 ) -> Result<Response, Refusal> {
     let (head, body) = request.into_parts();
     let request = describe(&shared, &visitor, &head).await?;
-    if is_reading(&head) {
+    let is_denied = !is_reading(&head) && !request.user.may_write;
+    let response = if is_reading(&head) {
         let is_refresh = head.headers.contains_key(REFRESH_HEADER);
         let priority = if is_refresh { Priority::Background } else { Priority::Interactive };
-        return Ok(shared.readers.run(&request, priority).await?.into_response());
-    }
-    if !request.user.may_write {
+        shared.readers.run(&request, priority).await?.into_response()
+    } else if is_denied {
+        log_denial(&visitor, &head);
         // The worker refuses the request whatever its body is, so the body is not stored.
         body::discard(body).await;
-        return Ok(shared.readers.run(&request, Priority::Interactive).await?.into_response());
+        shared.readers.run(&request, Priority::Interactive).await?.into_response()
+    } else {
+        change(shared, &head, request, body).await?
+    };
+    if !is_denied && response.status() == StatusCode::FORBIDDEN {
+        log_denial(&visitor, &head);
     }
-    change(shared, &head, request, body).await
+    Ok(response)
+}
+
+fn log_denial(Visitor { caller, source, .. }: &Visitor, head: &Parts) {
+    let (method, path) = (&head.method, head.uri.path());
+    tracing::warn!(user = caller.user, from = %source, "the request {method} {path} is not permitted");
 }
 
 /// Builds the request for the worker.
@@ -84,7 +95,8 @@ async fn change(
     request: protocol::Request,
     body: Body,
 ) -> Result<Response, Refusal> {
-    let Ok(slot) = Arc::clone(&shared.writers).try_acquire_owned() else {
+    let slot = lock(&shared.writers).admit(&request.user.name);
+    let Some(slot) = slot else {
         body::discard(body).await;
         let detail = "Too many changes are in progress on this host. Try again later.";
         return Err(Refusal::new(FailureKind::TooManyRequests, detail));
@@ -133,7 +145,7 @@ async fn supervise(
     id: &str,
     reply: oneshot::Sender<Response>,
 ) -> std::io::Result<()> {
-    let mut worker = Worker::start(request, &body, Priority::Interactive).await?;
+    let mut worker = Worker::start_change(request, &body).await?;
     drop(body);
     let head = worker.frame().await?;
     let Frame::Started { title, next } = &head else {

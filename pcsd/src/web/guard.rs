@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Instant;
 
+use axum::Extension;
 use axum::extract::{Request, State};
 use axum::http::request::Parts;
 use axum::http::{HeaderName, Method, header};
@@ -29,6 +30,7 @@ pub(super) const ASSET_ROUTE: &str = "/assets/{hash}/{name}";
 /// Handlers find the sender as a `Visitor` in the request's extensions.
 pub(super) async fn check(
     State(shared): State<Arc<Shared>>,
+    Extension(source): Extension<Source>,
     request: Request,
     next: Next,
 ) -> Response {
@@ -36,8 +38,8 @@ pub(super) async fn check(
     // A worker tells the API from the page by the same prefix.
     let is_api = head.uri.path().starts_with(API_PREFIX) || head.uri.path() == metrics::PATH;
     let admitted = match is_api {
-        true => admit_program(&shared, &mut head).await,
-        false => admit_browser(&shared, &mut head).await,
+        true => admit_program(&shared, &mut head, source).await,
+        false => admit_browser(&shared, &mut head, source).await,
     };
     let response = match admitted {
         Ok(()) => next.run(Request::from_parts(head, body)).await,
@@ -54,16 +56,16 @@ pub(super) async fn check(
 }
 
 /// Authenticates a request to the API by its token or its local user. Cookies are ignored.
-async fn admit_program(shared: &Shared, head: &mut Parts) -> Result<(), Refusal> {
-    let credential = match (text(head, &header::AUTHORIZATION), head.extensions.get::<Source>()) {
+async fn admit_program(shared: &Shared, head: &mut Parts, source: Source) -> Result<(), Refusal> {
+    let credential = match (text(head, &header::AUTHORIZATION), source) {
         (Some(value), _) => bearer_token(&value).map(|token| Credential::Token(token.to_owned())),
-        (None, Some(Source::User(uid))) => Some(Credential::LocalUser(*uid)),
+        (None, Source::User(uid)) => Some(Credential::LocalUser(uid)),
         (None, _) => None,
     };
     let detail = "Send a token of /remote/auth in the header 'Authorization: Bearer TOKEN'.";
     let credential =
         credential.ok_or_else(|| Refusal::new(FailureKind::Unauthenticated, detail))?;
-    let visitor = shared.authorize(credential).await?;
+    let visitor = shared.authorize(credential, source).await?;
     // Programs send no `Origin`, but browsers do.
     if head.headers.contains_key(header::ORIGIN) {
         check_origin(head)?;
@@ -73,7 +75,7 @@ async fn admit_program(shared: &Shared, head: &mut Parts) -> Result<(), Refusal>
 }
 
 /// Authenticates a request to the page by its cookie. Tokens and local users are ignored.
-async fn admit_browser(shared: &Shared, head: &mut Parts) -> Result<(), Refusal> {
+async fn admit_browser(shared: &Shared, head: &mut Parts, source: Source) -> Result<(), Refusal> {
     if !shared.settings.has_page {
         let detail = "The web page is switched off on this host by PCSD_DISABLE_GUI.";
         return Err(Refusal::new(FailureKind::NotFound, detail));
@@ -98,7 +100,7 @@ async fn admit_browser(shared: &Shared, head: &mut Parts) -> Result<(), Refusal>
     if path != EVENTS_PATH && !head.headers.contains_key(REFRESH_HEADER) {
         lock(&shared.sessions).touch(&session.key, Instant::now());
     }
-    let visitor = shared.authorize(Credential::Session(session)).await?;
+    let visitor = shared.authorize(Credential::Session(session), source).await?;
     head.extensions.insert(visitor);
     Ok(())
 }

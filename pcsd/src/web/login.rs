@@ -50,7 +50,7 @@ pub(super) async fn log_in(
             return Ok((StatusCode::TOO_MANY_REQUESTS, headers, retry(&error)).into_response());
         }
     }
-    if let Err(Refusal(failure)) = shared.reader(user.to_owned()).await {
+    if let Err(Refusal(failure)) = shared.reader(user.to_owned(), source).await {
         return Ok(retry(&failure.detail));
     }
     let mut sessions = lock(&shared.sessions);

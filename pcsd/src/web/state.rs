@@ -17,12 +17,31 @@ use crate::remote::Remote;
 use crate::settings::WebSettings;
 use crate::users::accounts;
 use crate::users::permissions::{self, Caller};
+use crate::users::throttle::Source;
 
 /// The maximum number of event streams. It leaves most connections to the other nodes.
 pub(super) const STREAMS_MAX: usize = 32;
 
 /// The maximum number of concurrent workers that plan or make a change.
 const WRITERS_MAX: usize = 32;
+
+/// The share of [`WRITERS_MAX`] that one user may take.
+const WRITERS_PER_USER_MAX: usize = WRITERS_MAX / 2;
+
+/// Counts each user's workers that plan or make a change.
+#[derive(Debug, Default)]
+pub(super) struct Writers(BTreeMap<String, Weak<()>>);
+
+impl Writers {
+    /// Returns a guard to hold while a new worker runs, or `None` if there are too many workers.
+    pub(super) fn admit(&mut self, user: &str) -> Option<Arc<()>> {
+        self.0.retain(|_, guard| guard.strong_count() > 0);
+        let guard = self.0.get(user).and_then(Weak::upgrade).unwrap_or_default();
+        self.0.insert(user.to_owned(), Arc::downgrade(&guard));
+        let total: usize = self.0.values().map(Weak::strong_count).sum();
+        (total <= WRITERS_MAX && Arc::strong_count(&guard) <= WRITERS_PER_USER_MAX).then_some(guard)
+    }
+}
 
 /// The result of a scrape, which is empty until its worker has ended.
 pub(super) type Scrape = Arc<OnceCell<Result<Output, Refusal>>>;
@@ -43,6 +62,7 @@ pub(super) enum Credential {
 pub(super) struct Visitor {
     pub(super) caller: Caller,
     pub(super) credential: Credential,
+    pub(super) source: Source,
 }
 
 impl Visitor {
@@ -68,7 +88,7 @@ pub(super) struct Shared {
     pub(super) scrapes: Mutex<BTreeMap<String, Scrape>>,
     pub(super) watch: Mutex<Weak<ClusterWatch>>,
     pub(super) readers: Readers,
-    pub(super) writers: Arc<Semaphore>,
+    pub(super) writers: Mutex<Writers>,
     pub(super) streams: Arc<Semaphore>,
 }
 
@@ -88,13 +108,17 @@ impl Shared {
             scrapes: Mutex::default(),
             watch: Mutex::default(),
             readers: Readers::new(),
-            writers: Arc::new(Semaphore::new(WRITERS_MAX)),
+            writers: Mutex::default(),
             streams: Arc::new(Semaphore::new(STREAMS_MAX)),
         }
     }
 
     /// Checks that a credential is valid now, and that its user may read.
-    pub(super) async fn authorize(&self, credential: Credential) -> Result<Visitor, Refusal> {
+    pub(super) async fn authorize(
+        &self,
+        credential: Credential,
+        source: Source,
+    ) -> Result<Visitor, Refusal> {
         let user = match &credential {
             Credential::Session(session) => {
                 lock(&self.sessions).get(&session.key, Instant::now()).map(|one| one.user.clone())
@@ -104,11 +128,15 @@ impl Shared {
         };
         let unknown =
             || Refusal::new(FailureKind::Unauthenticated, "The credentials are not valid.");
-        Ok(Visitor { caller: self.reader(user.ok_or_else(unknown)?).await?, credential })
+        Ok(Visitor {
+            caller: self.reader(user.ok_or_else(unknown)?, source).await?,
+            credential,
+            source,
+        })
     }
 
     /// Looks up the user's groups, and checks that the user may read.
-    pub(super) async fn reader(&self, user: String) -> Result<Caller, Refusal> {
+    pub(super) async fn reader(&self, user: String, source: Source) -> Result<Caller, Refusal> {
         if cib::acl::is_exempt(&user) {
             return Ok(Caller { user, groups: Vec::new() });
         }
@@ -116,6 +144,7 @@ impl Shared {
         if self.is_permitted(&caller, Right::Read)? {
             return Ok(caller);
         }
+        tracing::warn!(user = caller.user, from = %source, "reading is not permitted by pcs_settings.conf");
         let detail = format!("pcs_settings.conf does not permit the user {} to read.", caller.user);
         Err(Refusal::new(FailureKind::Forbidden, detail))
     }
@@ -124,5 +153,21 @@ impl Shared {
     pub(super) fn is_permitted(&self, caller: &Caller, right: Right) -> Result<bool, Refusal> {
         permissions::is_permitted(&self.remote.paths().pcsd_settings(), caller, right)
             .map_err(|error| Refusal::internal(&error))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn one_user_cannot_take_all_slots_for_changes() {
+        let mut writers = Writers::default();
+        let mut take = |user| (0..WRITERS_MAX).filter_map(|_| writers.admit(user)).collect();
+        let (first, second): (Vec<_>, Vec<_>) = (take("ann"), take("bob"));
+        assert_eq!([first.len(), second.len()], [WRITERS_PER_USER_MAX; 2]);
+        assert!(writers.admit("eve").is_none());
+        drop(first);
+        assert!(writers.admit("eve").is_some());
     }
 }

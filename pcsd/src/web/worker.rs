@@ -88,11 +88,17 @@ pub(super) struct Worker {
 }
 
 impl Worker {
+    /// Starts a worker that may change the cluster, and so is never killed.
+    pub(super) async fn start_change(request: &Request, body: &[u8]) -> io::Result<Self> {
+        Self::start(request, body, Priority::Interactive, false).await
+    }
+
     /// Starts a worker and sends it the request.
-    pub(super) async fn start(
+    async fn start(
         request: &Request,
         body: &[u8],
         priority: Priority,
+        is_reader: bool,
     ) -> io::Result<Self> {
         // This link leads to the running version even after an upgrade has replaced the file.
         let mut command = Command::new("/proc/self/exe");
@@ -110,7 +116,6 @@ impl Worker {
         let (Some(mut input), Some(output)) = (child.stdin.take(), child.stdout.take()) else {
             return Err(io::ErrorKind::BrokenPipe.into());
         };
-        let is_reader = matches!(&*request.method, "GET" | "HEAD");
         let worker = Self { child, output: BufReader::new(output), is_reader };
         // The worker starts no thread before it has its request, so all threads inherit this.
         if let Some(pid) = worker.pid()
@@ -190,7 +195,7 @@ impl Readers {
     ) -> Result<Output, Refusal> {
         let run = async {
             let _slot = self.0.acquire().await;
-            let mut worker = Worker::start(request, &[], priority).await?;
+            let mut worker = Worker::start(request, &[], priority, true).await?;
             let head = worker.frame().await?;
             worker.response(head).await
         };

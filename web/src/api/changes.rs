@@ -41,7 +41,7 @@ pub(super) struct PlannedChange {
 #[derive(Debug, Serialize, JsonSchema)]
 pub(super) struct AppliedChange {
     title: String,
-    /// The version of the configuration after the change, unless the cluster is not running here.
+    /// The version of the configuration that the change produced, if it committed one.
     version: Option<ConfigVersion>,
     /// The finished steps and the warnings.
     messages: Vec<String>,
@@ -87,13 +87,12 @@ fn run(context: &mut Context, change: &Change) -> Result<Reply> {
     }
     if waits || change.is_long() {
         context.run_task(title, format!("{API_PREFIX}/status"), |session| {
-            session.apply_change(change)?;
-            Ok(if waits { session.settle(change) } else { Ok(()) }?)
+            Ok(if waits { session.apply_and_settle(change) } else { session.apply_change(change) }?)
         });
         return Ok(Reply::Task);
     }
     context.session.apply_change(change)?;
-    let version = context.session.configuration().ok().as_ref().map(ConfigVersion::of);
+    let version = context.session.committed_version();
     let applied = AppliedChange { title, version, messages: context.take_messages() };
     versioned(&ChangeResponse::Applied(applied), version)
 }

@@ -151,7 +151,7 @@ pub(super) fn resource(context: &mut Context) -> Result<Reply> {
 
 pub(super) fn resource_configuration(context: &mut Context) -> Result<Reply> {
     Query::new(context, &[])?;
-    let cib = masked_export::mask(&context.session.configuration()?);
+    let cib = masked_export::mask(&context.session.cib()?);
     let id = context.path.raw("id");
     let (mut found, missing) = Resources::of(&cib).restricted(&[id.to_owned()]);
     if !missing.is_empty() {
@@ -321,10 +321,9 @@ pub(super) fn doctor(context: &mut Context) -> Result<Reply> {
 
 pub(super) fn configuration(context: &mut Context) -> Result<Reply> {
     Query::new(context, &[])?;
-    // The session caches the configuration, so the version is that of the export.
-    let version = ConfigVersion::of(&context.session.configuration()?);
-    let document = pcs::desired::to_json(&context.session.masked_export()?);
-    versioned(&Configuration(document), Some(version))
+    let cib = masked_export::mask(&context.session.cib()?);
+    let document = pcs::desired::to_json(&pcs::desired::export(&cib));
+    versioned(&Configuration(document), Some(ConfigVersion::of(&cib)))
 }
 
 pub(super) fn metrics(context: &mut Context) -> Result<Reply> {

@@ -134,6 +134,7 @@ fn a_change_needs_the_version_of_its_plan() {
     let applied = api.send("POST", "changes", plan.etag.as_deref(), STANDBY);
     assert_eq!(applied.status, 200, "{applied:?}");
     assert!(api.cib().contains("standby"));
+    assert_eq!(applied.etag.as_deref(), Some("\"0.8\""));
 }
 
 #[test]

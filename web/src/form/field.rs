@@ -1,6 +1,7 @@
 //! The fields of forms.
 
 use maud::{Markup, html};
+use model::secret;
 
 /// One input of a form, with its label and help.
 #[derive(Clone, Debug, Default)]
@@ -78,6 +79,26 @@ impl Field {
 
     pub(crate) fn required(self) -> Self {
         Self { is_required: true, ..self }
+    }
+
+    /// Returns `true` if `value`, as the content of this field, must not be rendered.
+    pub(crate) fn is_secret_with(&self, value: &str) -> bool {
+        let name = self.name.split_once('.').map_or(self.name.as_str(), |(_, name)| name);
+        match self.kind {
+            FieldKind::Text | FieldKind::Suggestions(_) | FieldKind::Lines => {
+                secret::mask(name, value, false) != value || secret::mask_text(value) != value
+            }
+            _ => self.kind.is_secret(),
+        }
+    }
+
+    /// Turns a text field into one whose value is never rendered.
+    pub(crate) fn conceal(&mut self) {
+        match self.kind {
+            FieldKind::Text | FieldKind::Suggestions(_) => self.kind = FieldKind::Secret,
+            FieldKind::Lines => self.kind = FieldKind::SecretLines,
+            _ => {}
+        }
     }
 
     /// Renders the field. `id` must be unique on the page.

@@ -72,6 +72,24 @@ struct FormState {
     secrets: Values,
 }
 
+impl FormState {
+    /// Conceals a field whose submitted value is secret, and remembers the value. An empty field gets
+    /// the secret that was typed into it before.
+    fn keep_secret(&mut self, field: &mut Field, values: &mut Values) {
+        let name = field.name.clone();
+        let (typed, kept) = (values.raw(&name), self.secrets.raw(&name));
+        if typed.is_empty() && (field.kind.is_secret() || !kept.is_empty()) {
+            values.set(&name, kept);
+            field.conceal();
+        } else if typed != self.initial.raw(&name) && field.is_secret_with(typed) {
+            self.secrets.set(&name, typed);
+            field.conceal();
+        } else if !kept.is_empty() {
+            self.secrets.set(&name, "");
+        }
+    }
+}
+
 impl Input {
     /// Returns the values that the user has edited, among the names that begin with `prefix`.
     ///
@@ -108,14 +126,7 @@ impl Form {
             (context.unseal("_state")?, (self.view)(context)?);
         let mut values = context.form.clone();
         for field in view.groups.iter_mut().flat_map(|group| &mut group.fields) {
-            if field.kind.is_secret() {
-                match values.raw(&field.name).to_owned() {
-                    typed if typed.is_empty() => {
-                        values.set(&field.name, state.secrets.raw(&field.name))
-                    }
-                    typed => state.secrets.set(&field.name, typed),
-                }
-            }
+            state.keep_secret(field, &mut values);
             field.values = values
                 .iter()
                 .filter(|(name, _)| *name == field.name)
@@ -239,5 +250,30 @@ impl FormView {
             }
         };
         Ok(Page::new(self.section, &self.title, content).mode(Mode::Static).into())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_secret_in_a_text_field_is_kept_but_not_rendered() {
+        for (kind, secret) in [
+            (FieldKind::Text, "postgres://u:hush@db/app"),
+            (FieldKind::Lines, "port=5\r\npassword=hush"),
+        ] {
+            let mut state = FormState::default();
+            for (typed, used) in [(secret, secret), ("", secret), ("plain", "plain"), ("", "")] {
+                let mut field = Field::new("parameter.dsn", "dsn", kind.clone());
+                let mut values = Values::default();
+                values.push(&field.name, typed);
+                state.keep_secret(&mut field, &mut values);
+                assert_eq!(values.raw(&field.name), used);
+                let html = field.value(used).render("id", &[]).into_string();
+                assert!(!html.contains("hush"), "{html}");
+                assert_eq!(html.contains("plain"), used == "plain");
+            }
+        }
     }
 }

@@ -128,3 +128,43 @@ fn inactive_rule(constraint: &ConstraintReport) -> Markup {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use crate::context::Context;
+    use crate::protocol::{Request, User};
+    use crate::reply::Reply;
+
+    const CIB: &str = r#"<cib validate-with="pacemaker-3.9" epoch="1" have-quorum="1">
+<configuration><crm_config/><nodes><node id="1" uname="n1"><instance_attributes id="a">
+<nvpair id="a1" name="api_secret" value="hush-node"/></instance_attributes></node></nodes>
+<resources><primitive id="db" class="ocf" provider="heartbeat" type="Dummy"/></resources>
+<constraints><rsc_location id="holds" rsc="db"><rule id="r1" score="-INFINITY">
+<expression id="e1" attribute="api_secret" operation="ne" value="hush-rule"/></rule></rsc_location>
+<rsc_location id="idle" rsc="db"><rule id="r2" score="5">
+<expression id="e2" attribute="api_secret" operation="eq" value="hush-idle"/></rule></rsc_location>
+</constraints></configuration><status><node_state id="1" uname="n1" in_ccm="true" crmd="online"
+ join="member" expected="member"/></status></cib>"#;
+
+    #[test]
+    fn rules_on_secret_attributes_are_masked() {
+        let directory = tempfile::tempdir().unwrap();
+        let file = directory.path().join("cib.xml");
+        std::fs::write(&file, CIB).unwrap();
+        let request = Request {
+            method: "GET".to_owned(),
+            target: "/resources/db".to_owned(),
+            host: "n1".to_owned(),
+            content_type: None,
+            if_match: None,
+            user: User { name: "hacluster".to_owned(), may_write: true },
+            login: Some(crate::protocol::Login { form_token: "t".to_owned(), seal_key: [0; 32] }),
+            task: None,
+        };
+        let (source, host) = (admin::Source::File(file), admin::Host::new("test"));
+        let mut context = Context::new(request, Vec::new(), source, host);
+        let Reply::Page(page) = crate::router::respond(&mut context) else { unreachable!() };
+        let html = crate::ui::layout::render(&mut context, &page).into_string();
+        assert!(html.contains("api_secret is ******") && !html.contains("hush"), "{html}");
+    }
+}

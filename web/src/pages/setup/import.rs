@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use admin::action::{Action, Change, ImportFile, Options};
-use admin::import::{ImportOutcome, ImportRequest, Remark, RemarkKind, Scope};
+use admin::import::{FILES_MAX, ImportOutcome, ImportRequest, Remark, RemarkKind, Scope};
 use maud::{Markup, html};
 use serde::{Deserialize, Serialize};
 
@@ -50,8 +50,10 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
 pub(super) fn submit(context: &mut Context) -> Result<Reply> {
     require_rights(context)?;
     let mut draft: Draft = context.unseal(DRAFT_FIELD)?;
-    if !draft.is_in_review {
-        draft.read_input(context);
+    if !draft.is_in_review
+        && let Err(failure) = draft.read_input(context)
+    {
+        return draft.ask(context, Some(&failure));
     }
     let go = context.form.text(GO_FIELD).to_owned();
     if !["check", "force"].contains(&go.as_str()) {
@@ -81,7 +83,7 @@ fn settings(context: &Context) -> Vec<Group> {
 }
 
 impl Draft {
-    fn read_input(&mut self, context: &mut Context) {
+    fn read_input(&mut self, context: &mut Context) -> Result<()> {
         steps::keep_input(&settings(context), &context.form, &mut self.values);
         let files = std::mem::take(&mut self.files).into_iter().enumerate();
         let kept = files.filter(|(index, _)| !context.form.flag(&format!("remove-{index}")));
@@ -90,13 +92,22 @@ impl Draft {
             ..file
         };
         self.files = kept.map(with_node).collect();
-        let uploads = std::mem::take(&mut context.uploads);
-        for upload in uploads.into_iter().filter(|upload| upload.field == FILES) {
+        let mut uploads = std::mem::take(&mut context.uploads);
+        uploads.retain(|upload| upload.field == FILES);
+        let has_text = !context.form.text(TEXT).is_empty();
+        if self.files.len() + uploads.len() + usize::from(has_text) > FILES_MAX {
+            return Err(Failure::field(
+                FILES,
+                format!("An import takes at most {FILES_MAX} files"),
+            ));
+        }
+        for upload in uploads {
             self.add(&upload.file_name, &upload.bytes);
         }
-        if !context.form.text(TEXT).is_empty() {
+        if has_text {
             self.add("pasted text", context.form.raw(TEXT).as_bytes());
         }
+        Ok(())
     }
 
     /// Adds a file. Files from two nodes often have the same name, which the importer needs for
@@ -104,8 +115,8 @@ impl Draft {
     fn add(&mut self, name: &str, bytes: &[u8]) {
         let numbered = (2..).map(|number| format!("{number}/{name}"));
         let mut names = std::iter::once(name.to_owned()).chain(numbered);
-        let name = names.find(|name| self.files.iter().all(|file| file.name != *name));
-        let name = name.unwrap_or_default();
+        let taken: BTreeSet<&str> = self.files.iter().map(|file| file.name.as_str()).collect();
+        let name = names.find(|name| !taken.contains(name.as_str())).unwrap_or_default();
         let (text, is_certain) = admin::import::decode(bytes);
         self.latin1.retain(|other| *other != name);
         self.latin1.extend((!is_certain).then(|| name.clone()));

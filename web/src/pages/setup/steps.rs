@@ -5,7 +5,7 @@ use serde::Serialize;
 
 use crate::context::Context;
 use crate::failure::{Failure, FailureKind, Result};
-use crate::form::{FieldKind, FormView, Group};
+use crate::form::{FormView, Group};
 use crate::ui;
 use crate::values::Values;
 
@@ -76,6 +76,9 @@ pub(super) fn fields(mut groups: Vec<Group>, values: &Values, failure: Option<&F
     for field in groups.iter_mut().flat_map(|group| &mut group.fields) {
         if values.iter().any(|(name, _)| name == field.name) {
             field.values = vec![values.raw(&field.name).to_owned()];
+            if field.is_secret_with(values.raw(&field.name)) {
+                field.conceal();
+            }
         }
     }
     let (title, back) = Default::default();
@@ -87,7 +90,7 @@ pub(super) fn fields(mut groups: Vec<Group>, values: &Values, failure: Option<&F
 pub(super) fn keep_input(groups: &[Group], submitted: &Values, values: &mut Values) {
     for field in groups.iter().flat_map(|group| &group.fields) {
         let typed = submitted.raw(&field.name);
-        if field.kind != FieldKind::Secret || !typed.is_empty() {
+        if !typed.is_empty() || !field.is_secret_with(values.raw(&field.name)) {
             values.set(&field.name, typed);
         }
     }

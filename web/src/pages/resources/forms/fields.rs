@@ -127,7 +127,7 @@ pub(super) fn clone_options() -> Vec<Parameter> {
 
 /// Returns a field for names that have no field of their own.
 pub(super) fn others(name: &str, label: &str) -> Field {
-    Field::new(name, label, FieldKind::Lines).help("Write one NAME=VALUE on each line.")
+    Field::new(name, label, FieldKind::SecretLines).help("Write one NAME=VALUE on each line.")
 }
 
 /// Parses the text of a field from [`others`].
