@@ -93,6 +93,9 @@ pub enum Error {
     /// The cluster was still executing actions when the time to wait for it ran out.
     #[error("waiting timeout")]
     Timeout,
+    /// A change is applied, but operations have failed while the cluster acted on it.
+    #[error("{}", failures.join("\n"))]
+    OperationsFailed { failures: Vec<String> },
     #[error("Node '{0}' does not appear to exist in configuration")]
     UnknownNode(String),
     #[error("this command needs a running cluster, not a file")]

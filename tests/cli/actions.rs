@@ -148,6 +148,17 @@ fn edits_are_one_change_of_the_required_version() {
 }
 
 #[test]
+fn an_error_names_the_steps_that_are_applied_already() {
+    with_agents(|| {
+        let (home, delete) = (home(), json!({"action": "resource.delete", "resource": "gone"}));
+        let text = |actions| apply(&home, actions).unwrap_err().plain_text();
+        assert!(!text(delete.clone()).contains("stay in effect"));
+        assert!(text(json!([address("a", "10.0.0.1"), delete])).contains("stay in effect"));
+        assert!(home.document().contains("10.0.0.1"));
+    });
+}
+
+#[test]
 fn an_error_names_its_field() {
     with_agents(|| {
         let home = home();

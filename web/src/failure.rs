@@ -49,6 +49,8 @@ pub enum FailureKind {
     UnsupportedMediaType,
     /// The request is not valid for this cluster.
     Rejected,
+    /// The change is applied, but a resource has failed to start or stop.
+    OperationFailed,
     /// The client has too many requests, streams or failed log-ins.
     TooManyRequests,
     /// The cluster is not running on this host.
@@ -76,6 +78,7 @@ impl FailureKind {
             Self::TooLarge => (413, "The request is too large"),
             Self::UnsupportedMediaType => (415, "The content type is not supported"),
             Self::Rejected => (422, "This cannot be done"),
+            Self::OperationFailed => (422, "The change is applied, but a resource has failed"),
             Self::TooManyRequests => (429, "Too many requests"),
             Self::Internal => (500, "An internal error occurred"),
             Self::NotRunning => (503, "The cluster is not running on this host"),
@@ -115,6 +118,7 @@ impl From<admin::Error> for Failure {
     fn from(error: admin::Error) -> Self {
         let kind = match (&error, error.exit_code()) {
             (admin::Error::VersionMismatch { .. }, _) => FailureKind::VersionMismatch,
+            (admin::Error::OperationsFailed { .. }, _) => FailureKind::OperationFailed,
             (_, ExitCode::Disconnect) => FailureKind::NotRunning,
             (_, ExitCode::Old) => FailureKind::Conflict,
             (_, ExitCode::Quorum | ExitCode::NoDc) => FailureKind::NoQuorum,

@@ -11,17 +11,19 @@ impl Session {
     /// Applies actions in their order. Consecutive edits of the configuration are one commit.
     pub(super) fn apply_actions(&mut self, actions: &[Action], force: bool) -> Result {
         let is_edit = |action: &Action| action.class() == Class::Edit;
+        let mut applied = 0;
         for group in actions.chunk_by(|one, next| is_edit(one) && is_edit(next)) {
-            match group {
+            let result = match group {
                 [action] if action.class() == Class::Hosts => {
-                    self.operate_hosts(action, force)
-                        .map_err(|error| error.at_fields_of(action))?;
+                    self.operate_hosts(action, force).map_err(|error| error.at_fields_of(action))
                 }
                 [action] if action.class() == Class::Operation => {
-                    self.operate(action, force).map_err(|error| error.at_fields_of(action))?;
+                    self.operate(action, force).map_err(|error| error.at_fields_of(action))
                 }
-                edits => self.commit_edits(edits, force)?,
-            }
+                edits => self.commit_edits(edits, force),
+            };
+            result.map_err(|error| error.after_sending().after_applying(&actions[..applied]))?;
+            applied += group.len();
             // The required version is that before the change, which may have increased it by now.
             self.require_version(None);
             self.invalidate_cache();

@@ -134,6 +134,20 @@ impl Error {
         }
     }
 
+    /// Names the earlier actions of the change, which stay in effect.
+    pub(super) fn after_applying(self, applied: &[Action]) -> Self {
+        if applied.is_empty() {
+            return self;
+        }
+        let titles: Vec<String> = applied.iter().map(Action::title).collect();
+        let text = format!(
+            "{}\nThe steps before this one are applied, and stay in effect: {}.",
+            self.plain_text(),
+            titles.join("; ")
+        );
+        ActionError { text, ..self.flattened() }.into()
+    }
+
     fn flattened(&self) -> ActionError {
         ActionError {
             text: self.plain_text(),

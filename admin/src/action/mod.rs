@@ -14,6 +14,7 @@ mod edit;
 mod effects;
 mod error;
 mod errors;
+mod failures;
 mod hosts;
 mod kinds;
 mod lookup;
@@ -36,7 +37,7 @@ pub use kinds::{AclPermission, Action, ImportFile, Operation, Options, ResourceS
 use self::plan::Planner;
 use self::secrets::{Filter, Secrets};
 use crate::plan::Plan;
-use crate::{Error, Result, Session};
+use crate::{Result, Session};
 
 /// A list of actions that are planned and applied together.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -98,21 +99,32 @@ impl Session {
     /// Consecutive actions that only edit the configuration are committed together, or not at all.
     /// The version of [`Self::require_version`] is that of the configuration before the change.
     pub fn apply_change(&mut self, change: &Change) -> Result {
-        self.within(change, |session, _| {
-            session.apply_actions(&change.actions, change.force).map_err(Error::after_sending)
-        })
+        self.within(change, |session, _| session.apply_actions(&change.actions, change.force))
     }
 
     /// Waits until the cluster has acted on an applied change. Returns early, with a warning, if
     /// the cluster cannot act, and without one if the change has stopped the cluster on this node.
     ///
     /// # Errors
-    /// Returns [`Error::Timeout`] if the cluster is still busy after ten minutes.
+    /// Returns [`crate::Error::Timeout`] if the cluster is still busy after ten minutes.
     pub fn settle(&mut self, change: &Change) -> Result {
         if self.is_live() && change.actions.iter().any(Action::can_cause_transition) {
             self.await_idle()?;
         }
         Ok(())
+    }
+
+    /// Applies a change, waits as [`Self::settle`] does, and warns of the operations that failed.
+    ///
+    /// # Errors
+    /// Returns [`crate::Error::OperationsFailed`] if a resource has failed to stop, or is down because it
+    /// has failed to start.
+    pub fn apply_and_settle(&mut self, change: &Change) -> Result {
+        let is_watched = self.is_live() && change.actions.iter().any(Action::can_cause_transition);
+        let earlier = is_watched.then(|| self.earlier_failures());
+        self.apply_change(change)?;
+        self.settle(change)?;
+        earlier.map_or(Ok(()), |earlier| self.report_new_failures(&earlier))
     }
 
     /// Checks a change, and runs `work` with the change's force. Masks the change's secrets in the

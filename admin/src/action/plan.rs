@@ -9,7 +9,7 @@ use super::commands::Commands;
 use super::error::ActionError;
 use super::hosts::PlannedHosts;
 use super::kinds::Action;
-use super::{edit, effects, operate};
+use super::{edit, effects, lookup, operate};
 use crate::director::{AddressConflict, DirectorError};
 use crate::plan::DryRun;
 use crate::{Progress, Result, Session};
@@ -97,7 +97,14 @@ impl Planner {
                 self.effects.push("A new cluster is set up and started by these steps:".to_owned());
                 self.effects.extend(plan.steps.iter().map(|step| step.command_line().to_string()));
             }
-            (_, Class::Edit) => session.edit(action, self.force)?,
+            (_, Class::Edit) => {
+                session.edit(action, self.force)?;
+                let after = session.dry_run().and_then(|dry_run| dry_run.cib());
+                let warnings = after.map(|after| lookup::overridden_options(action, after));
+                for warning in warnings.unwrap_or_default() {
+                    session.warn(Progress::Action(warning));
+                }
+            }
             (_, Class::Operation) => session.operate(action, self.force)?,
             (_, Class::Hosts) => session.plan_hosts(action, self.force, &mut self.hosts)?,
         }

@@ -11,8 +11,8 @@ use pcs::agent::AgentName;
 use pcs::{Environment, Message, Severity};
 
 use super::error::ActionError;
-use super::kinds::{Action, Options};
-use super::values;
+use super::kinds::Action;
+use super::{lookup, values};
 use crate::Session;
 use crate::progress::{InterruptGuard, Observer, Progress, TemporaryChange};
 
@@ -125,27 +125,7 @@ fn placeholder_error(field: &str, name: &str) -> ActionError {
 /// # Errors
 /// Returns an error if a mask remains that stands for no present value.
 pub(super) fn drop_masks(action: &mut Action, cib: &Element) -> Result<(), ActionError> {
-    let section = |name| cib.at(&["configuration", name]);
-    let node = |name: &str| section("nodes")?.children().find(|one| one.get("uname") == Some(name));
-    let update: Option<(&mut Options, Option<&Element>, &str)> = match action {
-        Action::ResourceUpdate { resource, parameters } => {
-            Some((parameters, pcs::resource::find(cib, resource), "instance_attributes"))
-        }
-        Action::ResourceMeta { resource, meta } => {
-            Some((meta, pcs::resource::find(cib, resource), "meta_attributes"))
-        }
-        Action::NodeAttributes { node: name, attributes } => {
-            Some((attributes, node(name), "instance_attributes"))
-        }
-        Action::ClusterProperties { properties } => {
-            Some((properties, section("crm_config"), "cluster_property_set"))
-        }
-        Action::ResourceDefaults { meta } => {
-            Some((meta, section("rsc_defaults"), "meta_attributes"))
-        }
-        _ => None,
-    };
-    if let Some((options, Some(owner), set)) = update {
+    if let Some((options, Some(owner), set)) = lookup::updated_options(action, cib) {
         let owner = pcs::references::resolved(cib, owner);
         options.retain(|name, value| {
             let pairs = owner.children_named(set).flat_map(Element::children);

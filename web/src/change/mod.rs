@@ -130,9 +130,6 @@ fn apply(context: &mut Context) -> Result<Reply> {
         result => result?,
     }
     let Proposal { change, next, .. } = proposal;
-    context.run_task(change.title(), next, |session| {
-        session.apply_change(&change)?;
-        Ok(session.settle(&change)?)
-    });
+    context.run_task(change.title(), next, |session| Ok(session.apply_and_settle(&change)?));
     Ok(Reply::Task)
 }

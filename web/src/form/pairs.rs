@@ -14,7 +14,8 @@ pub(crate) const PREFIX: &str = "value.";
 pub(crate) fn field(name: &str, value: &str) -> Field {
     let field = Field::text(format!("{PREFIX}{name}"), name);
     match secret::mask(name, value, false) == value {
-        true => field.value(value),
+        // A browser removes line ends from a text field, which must not count as an edit.
+        true => field.value(value.replace(['\r', '\n'], " ")),
         false => Field { kind: FieldKind::Secret, ..field }
             .placeholder("unchanged")
             .help("To remove this secret, enter its name below with an empty value."),

@@ -147,6 +147,24 @@ fn an_edited_operation_keeps_its_other_options() {
 }
 
 #[test]
+fn an_edit_tells_of_sets_that_it_would_lose_or_miss() {
+    let cluster = Cluster::new();
+    let sets = r#"<primitive id="sets" class="ocf" provider="absent" type="Sets">
+      <meta_attributes id="night"><rule id="r" score="INFINITY">
+        <expression id="e" attribute="rack" operation="defined"/></rule></meta_attributes>
+      <meta_attributes id="day"><nvpair id="d" name="priority" value="1"/></meta_attributes>
+      <operations><op id="o" name="monitor" interval="10s"><meta_attributes id="m">
+        <nvpair id="t" name="timeout" value="90s"/></meta_attributes></op></operations>
+    </primitive></resources>"#;
+    std::fs::write(cluster.0.path().join("cib.xml"), WAITS.replace("</resources>", sets)).unwrap();
+    let meta = |value| cluster.submit("/forms/meta?resource=sets", &[("m.priority", value)]);
+    assert_contains(&meta("2"), &["only where the rule of the set night holds"]);
+    assert_contains(&meta(""), &["priority stays set, because the set day"]);
+    let form = cluster.submit("/forms/operations?resource=sets", &[("op[o].interval", "20s")]);
+    assert_contains(&form, &["aria-invalid", "an edit here would remove"]);
+}
+
+#[test]
 fn a_constraint_form_marks_a_mistyped_resource() {
     let cluster = Cluster::new();
     let submit = |first| cluster.submit("/forms/order", &[("then", "vault"), ("first", first)]);

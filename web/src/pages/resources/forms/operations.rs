@@ -88,7 +88,12 @@ fn submit(context: &mut Context, input: &Input) -> Result<Submission> {
         deleted.iter().map(|id| Action::OperationDelete { id: id.clone() }).collect();
     for old in configured(&element).filter(|one| deleted.iter().all(|id| one.id() != Some(id))) {
         let changes = input.changes(&prefix(old));
-        if !changes.is_empty() {
+        if let Some(option) = changes.keys().next() {
+            if has_nested_settings(old) {
+                let message = "This operation has sets of attributes that an edit here would remove. \
+                               Edit it in an export, under Cluster, Configuration.";
+                return Err(Failure::field(&(prefix(old) + option), message));
+            }
             actions.push(Action::OperationUpdate {
                 resource: resource.clone(),
                 operation: updated(old, changes),
@@ -107,6 +112,16 @@ fn submit(context: &mut Context, input: &Input) -> Result<Submission> {
         None => return Err(Failure::field("new.name", "The new operation needs an action.")),
     }
     submission(&resource, actions)
+}
+
+/// Returns `true` if an operation contains more than the check level, which [`updated`] keeps.
+fn has_nested_settings(operation: &Element) -> bool {
+    operation.children().any(|set| {
+        let is_level = |pair: &Element| {
+            set.name() == "instance_attributes" && pair.get("name") == Some("OCF_CHECK_LEVEL")
+        };
+        set.get("id-ref").is_some() || !set.children().all(is_level)
+    })
 }
 
 /// Returns an operation with all its options, because an update replaces the whole operation.

@@ -1,0 +1,99 @@
+//! Finds the operations that fail while the cluster acts on a change.
+
+use pengine::status::{FailedOperation, Status};
+
+use crate::status::StatusRequest;
+use crate::{Error, Progress, Result, Session};
+
+/// The failures that existed before a change.
+#[derive(Debug)]
+pub(super) enum EarlierFailures {
+    Known(Vec<FailedOperation>),
+    /// The cluster could not be read at this time, in seconds since the epoch.
+    Before(i64),
+}
+
+impl EarlierFailures {
+    fn contains(&self, failed: &FailedOperation) -> bool {
+        match self {
+            Self::Known(all) => all.contains(failed),
+            Self::Before(time) => failed.last_change.is_none_or(|at| at < *time),
+        }
+    }
+
+    /// Describes the new failures: first those that leave a resource down or unstoppable, and then
+    /// the others.
+    fn new_in(&self, status: &Status) -> (Vec<String>, Vec<String>) {
+        let (mut lasting, mut others) = (Vec::new(), Vec::new());
+        for failed in status.failed_operations.iter().filter(|one| !self.contains(one)) {
+            let FailedOperation { resource, task, node, .. } = failed;
+            let id = resource.split(':').next().unwrap_or(resource);
+            let is_down = || status::facts::nodes_of(status, id).is_empty();
+            let is_lasting = task == "stop" || (task == "start" && is_down());
+            let list = if is_lasting { &mut lasting } else { &mut others };
+            list.push(format!("The {task} of {id} failed on {node}."));
+        }
+        (lasting, others)
+    }
+}
+
+impl Session {
+    pub(super) fn earlier_failures(&mut self) -> EarlierFailures {
+        match self.state(&StatusRequest::default()) {
+            Ok(state) => EarlierFailures::Known(state.snapshot.status.failed_operations),
+            Err(_) => EarlierFailures::Before(status::clock::scheduler().0.secs()),
+        }
+    }
+
+    /// Fails if a new failure has left a resource down or unstoppable, and warns of the others.
+    pub(super) fn report_new_failures(&mut self, earlier: &EarlierFailures) -> Result {
+        // The change may have stopped the cluster on this node.
+        let Ok(state) = self.state(&StatusRequest::default()) else { return Ok(()) };
+        let (failures, others) = earlier.new_in(&state.snapshot.status);
+        others.iter().for_each(|text| self.warn(Progress::Action(format!("Warning: {text}"))));
+        if failures.is_empty() { Ok(()) } else { Err(Error::OperationsFailed { failures }) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns a cluster in which the start of `web` has failed on `a`, and has this result on `b`.
+    fn cluster(code_on_b: u8) -> Status {
+        let state = |id: u8, name: &str, code: u8| {
+            format!(
+                r#"<node_state id="{id}" uname="{name}" in_ccm="true" crmd="online" join="member"
+                expected="member"><lrm id="{id}"><lrm_resources>
+                <lrm_resource id="web" class="ocf" provider="test" type="Web">
+                <lrm_rsc_op id="web_last_0" operation_key="web_start_0" operation="start" call-id="5"
+                transition-key="1:1:0:x" rc-code="{code}" op-status="0" interval="0"
+                last-rc-change="1000"/></lrm_resource></lrm_resources></lrm></node_state>"#
+            )
+        };
+        let document = format!(
+            r#"<cib have-quorum="1" dc-uuid="1"><configuration><crm_config/>
+            <nodes><node id="1" uname="a"/><node id="2" uname="b"/></nodes><resources>
+            <primitive id="web" class="ocf" provider="test" type="Web"/></resources>
+            </configuration><status>{}{}</status></cib>"#,
+            state(1, "a", 1),
+            state(2, "b", code_on_b)
+        );
+        status::facts::seen(&cib::parse(&document).unwrap()).status
+    }
+
+    #[test]
+    fn only_a_new_failure_that_leaves_a_resource_down_is_an_error() {
+        let counts = |earlier: EarlierFailures, status: &Status| {
+            let (lasting, others) = earlier.new_in(status);
+            (lasting.len(), others.len())
+        };
+        let running = cluster(0);
+        let down = Status { resources: Vec::new(), ..cluster(1) };
+        assert_eq!(counts(EarlierFailures::Known(Vec::new()), &running), (0, 1));
+        assert_eq!(counts(EarlierFailures::Known(Vec::new()), &down), (2, 0));
+        assert_eq!(counts(EarlierFailures::Known(running.failed_operations), &down), (1, 0));
+        assert_eq!(counts(EarlierFailures::Before(1000), &down), (2, 0));
+        assert_eq!(counts(EarlierFailures::Before(1001), &down), (0, 0));
+    }
+}
