@@ -69,7 +69,10 @@ pub(crate) fn on_host(
     // A browser that reached this node by its address may be unable to resolve the names of nodes.
     let uses_addresses =
         typed_host.starts_with('[') || typed_host.parse::<std::net::Ipv4Addr>().is_ok();
-    match address.filter(|_| uses_addresses).unwrap_or(name) {
+    // The address of a running node includes the port of its heartbeats.
+    let socket = address.and_then(|text| text.parse::<std::net::SocketAddr>().ok());
+    let ip = socket.map(|socket| socket.ip().to_string());
+    match ip.as_deref().or(address).filter(|_| uses_addresses).unwrap_or(name) {
         target if target.contains(':') => format!("https://[{target}]{port}{path}"),
         target => format!("https://{target}{port}{path}"),
     }
@@ -101,6 +104,9 @@ mod tests {
         assert_eq!(link("a:2224"), "https://b:2224/");
         assert_eq!(link("127.0.0.1:2224"), "https://192.0.2.2:2224/");
         assert_eq!(link("127.0.0.1:40000"), "https://127.0.0.2:40000/");
+        let link = |address| on_host("192.0.2.1:2224", 2, "b", Some(address), "/");
+        assert_eq!(link("192.0.2.2:5405"), "https://192.0.2.2:2224/");
+        assert_eq!(link("[fd00::2]:5405"), "https://[fd00::2]:2224/");
     }
 
     #[test]

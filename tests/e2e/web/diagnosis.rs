@@ -61,7 +61,7 @@ pub(super) fn find_out_why_a_resource_moved(
     browser.open("/history/changes")?;
     browser.click_near("anna", "Before and after")?;
     let added = browser.texts("ins")?.concat();
-    ensure(added.contains("migration-threshold=1"), || {
+    ensure(added.contains(r#"name="migration-threshold" value="1""#), || {
         format!("anna's change is shown as {added:?}")
     })
 }

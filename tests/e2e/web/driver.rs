@@ -81,6 +81,8 @@ impl Process {
         }
         let directory = lab::enter::directory();
         let home = TempDir::new_in(&directory)?;
+        // On the hosts' disk, the writes to the profile would delay the cluster's log.
+        lab::hosts::run("mount", &["-t", "tmpfs", "none", &home.path().to_string_lossy()])?;
         let log = File::create(directory.join("chromedriver.out"))?;
         // As root, Chromium would raise its own priority and starve the nodes on a busy machine.
         let child = Command::new(program("setpriv")?)
