@@ -24,9 +24,17 @@ use crate::users::throttle::Source;
 const COOKIE_ATTRIBUTES: &str = "Path=/; Secure; HttpOnly; SameSite=Strict";
 
 /// Shows the empty log-in form.
-pub(super) async fn form(State(shared): State<Arc<Shared>>, address: Uri) -> Response {
+pub(super) async fn form(
+    State(shared): State<Arc<Shared>>,
+    address: Uri,
+    headers: axum::http::HeaderMap,
+) -> Response {
     let query = Form::parse(address.query().unwrap_or_default(), &[]);
-    page(&LoginPage { host: &shared.host, user: "", next: query.get("next"), error: None })
+    let next = query.get("next");
+    // A browser is sent here with its cookie only if pcsd no longer accepts that cookie.
+    let has_ended = !next.is_empty() && SessionKey::from_headers(&headers).is_some();
+    let error = has_ended.then_some("Your log-in has expired, or pcsd has restarted.");
+    page(&LoginPage { host: &shared.host, user: "", next, error })
 }
 
 /// Checks the password and starts a log-in, or shows the form again with the reason.

@@ -122,8 +122,10 @@ fn create_shop(world: &World) -> TestResult {
         "pcs resource create cache ocf:pacemaker:Stateful promotable",
         "pcs director create front 172.25.0.100:80 server=172.25.0.1:8080 server=172.25.0.3:8080 check=http:/",
         "pcs constraint location db prefers ser2",
-        "pcs alert create id=log path=systole:file",
-        "pcs alert recipient add log value=/var/log/cluster-events",
+        // One change, because an alert without a recipient fails.
+        "pcs cluster cib /run/alert.xml && pcs -f /run/alert.xml alert create id=log path=systole:file",
+        "pcs -f /run/alert.xml alert recipient add log value=/tmp/cluster-events",
+        "pcs cluster cib-push /run/alert.xml --config",
     ] {
         world.run_ok(0, line)?;
     }

@@ -128,7 +128,7 @@ fn consequences(all: &[Consequence], restarted: &BTreeSet<&str>) -> Markup {
                     (one.details.replace("->", "→"))
                     @if let Some(reason) = &one.reason { div.secondary { (reason) } }
                 }
-                td { (outage(one, restarted.contains(one.subject.as_str()))) }
+                td data-label="outage" { (outage(one, restarted.contains(one.subject.as_str()))) }
             }
         }
     };

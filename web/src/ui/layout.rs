@@ -101,6 +101,7 @@ fn summary(status: &ClusterStatus) -> Markup {
     let (summary, nodes) = (&status.state.snapshot.summary, &status.state.snapshot.status.nodes);
     let online = nodes.iter().filter(|node| node.online).count();
     let problems = || status.problems.iter().filter(|one| one.severity > Severity::Notice);
+    let is_log_blocked = status.state.live.as_ref().is_some_and(|info| info.log.obstacle.is_some());
     let zone = jiff::Timestamp::now().to_zoned(clock::zone().clone());
     html! {
         div.vitals { ul {
@@ -109,6 +110,7 @@ fn summary(status: &ClusterStatus) -> Markup {
             }
             @if !nodes.is_empty() { li { (online) " of " (count(nodes.len(), "node")) " online" } }
             li { @if summary.quorate { "quorum" } @else { (State::Failed.label("no quorum")) } }
+            @if summary.quorate && is_log_blocked { li { (State::Warning.label("accepts no changes")) } }
             @if let Some((dc, _)) = &summary.dc { li.wide-only { "DC " (dc) } }
             li { @if summary.fencing { "fencing on" } @else { (State::Warning.label("fencing off")) } }
             li.updated { "as of " (super::time(status.state.time)) " " (zone.strftime("%Z")) }

@@ -55,10 +55,14 @@ pub(crate) fn instances(status: &Status) -> Vec<Instance<'_>> {
             }
         }
     }
-    if status.nodes.is_empty() {
-        // If access lists hide the nodes, every resource appears to be stopped.
-        for one in all.iter_mut().filter(|one| one.state != State::Stopped) {
+    let is_online = |name: &String| status.nodes.iter().any(|one| one.online && one.name == *name);
+    for one in &mut all {
+        let nodes = &one.status.nodes;
+        if status.nodes.is_empty() && one.state != State::Stopped {
+            // If access lists hide the nodes, every resource appears to be stopped.
             (one.state, one.word) = (State::Unknown, "state hidden");
+        } else if !nodes.is_empty() && !nodes.iter().any(is_online) {
+            (one.state, one.word) = (State::Unknown, "last seen running");
         }
     }
     all
