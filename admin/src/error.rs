@@ -142,7 +142,9 @@ impl Error {
                 ExitCode::Old
             }
             Self::Timeout => ExitCode::Timeout,
-            Self::Refused { code, .. } | Self::Action(ActionError { code, .. }) => *code,
+            Self::Refused { code, .. }
+            | Self::Action(ActionError { code, .. })
+            | Self::Resource(ResourceError::Unfinished { code, .. }) => *code,
             Self::Hosts(HostsError::Read { source, .. })
                 if source.kind() == io::ErrorKind::PermissionDenied =>
             {

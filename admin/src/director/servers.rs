@@ -16,10 +16,10 @@ impl Session {
     pub fn delete_director(&mut self, id: &str, force: bool) -> Result {
         let cib = self.configuration()?;
         let parts = library::parts(&cib, &find(&cib, id)?);
-        if !force {
-            self.stop_for_deletion(&parts)?;
-        }
-        self.change(|env| library::remove(env, &parts, force))
+        let to_stop = if force { &[] } else { parts.as_slice() };
+        self.stop_and_then(to_stop, |session| {
+            session.change(|env| library::remove(env, &parts, force))
+        })
     }
 
     /// Adds real servers, each given as `[server=]IP[:PORT][,OPTION=VALUE]…`.

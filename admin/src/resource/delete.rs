@@ -4,9 +4,10 @@ use pcs::Message;
 use pcs::resource::{self, delete, enable};
 use status::facts;
 
+use super::leftover::Leftover;
 use super::{Kind, ResourceError, target_roles};
 use crate::progress::TemporaryChange;
-use crate::{DEFAULT_WAIT_TIMEOUT, Progress, Result, Session};
+use crate::{DEFAULT_WAIT_TIMEOUT, Error, Progress, Result, Session};
 
 #[derive(Clone, Debug)]
 pub struct DeleteRequest {
@@ -38,18 +39,28 @@ impl Session {
             let kind = if deletes_devices { Kind::Resource } else { Kind::FenceDevice };
             return Err(ResourceError::DeleteOtherKind { kind, ids: others }.into());
         }
-        if !deletes_devices && !force {
-            self.stop_for_deletion(ids)?;
-        }
-        self.change(|env| delete::delete(env, ids, deletes_devices, force))
+        let to_stop = if deletes_devices || force { &[] } else { ids.as_slice() };
+        self.stop_and_then(to_stop, |session| {
+            session.change(|env| delete::delete(env, ids, deletes_devices, force))
+        })
     }
 
     /// Disables resources in the running cluster, and waits until they have stopped.
     ///
     /// If the user interrupts the wait, the resources are enabled again.
     pub fn stop_for_deletion(&mut self, ids: &[String]) -> Result {
-        if !self.is_live() || self.active_among(ids)?.is_empty() {
-            return Ok(());
+        self.stop_and_then(ids, |_| Ok(()))
+    }
+
+    /// Stops resources as [`Self::stop_for_deletion`] does, and then runs `delete`. If either fails,
+    /// the error or a warning names the resources that are left disabled.
+    pub(crate) fn stop_and_then(
+        &mut self,
+        ids: &[String],
+        delete: impl FnOnce(&mut Self) -> Result,
+    ) -> Result {
+        if ids.is_empty() || !self.is_live() || self.active_among(ids)?.is_empty() {
+            return delete(self);
         }
         self.report_step(Progress::StoppingBeforeDeletion { resources: ids.to_vec() });
         let guard = self.guard(&TemporaryChange::StopForDeletion { resources: ids.to_vec() });
@@ -64,12 +75,30 @@ impl Session {
         })?;
         let stopped = self.wait(DEFAULT_WAIT_TIMEOUT);
         if guard.as_ref().is_some_and(|guard| guard.is_interrupted()) {
-            self.restore_target_roles(&roles)?;
+            self.restore_target_roles(&roles)
+                .map_err(|cause| Leftover::disabled(Kind::Resource, &roles).because_of(&cause))?;
+            roles.clear();
         }
         // Drop the interrupt guard now. Its message promises that the resources are enabled again,
         // which no longer happens from here on.
         drop(guard);
-        stopped?;
+        let result = stopped.and_then(|()| self.require_inactive(ids)).and_then(|()| delete(self));
+        roles.retain(|(_, role)| !role.as_ref().is_some_and(|r| r.eq_ignore_ascii_case("Stopped")));
+        if roles.is_empty() || self.is_dry_run() {
+            return result;
+        }
+        let leftover = Leftover::disabled(Kind::Resource, &roles);
+        result.map_err(|error| match error {
+            // Callers act on the type of these errors, for example to offer `--force`.
+            Error::Timeout | Error::Resource(_) | Error::Rejected { .. } | Error::Unsafe(_) => {
+                self.warn(Progress::Action(format!("Warning: {leftover}")));
+                error
+            }
+            _ => leftover.because_of(&error),
+        })
+    }
+
+    fn require_inactive(&mut self, ids: &[String]) -> Result {
         let ids = self.active_among(ids)?;
         if ids.is_empty() { Ok(()) } else { Err(ResourceError::StillActive { ids }.into()) }
     }

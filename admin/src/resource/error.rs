@@ -1,5 +1,6 @@
 //! The errors of operations on resources.
 
+use model::ExitCode;
 use pcs::text::quoted;
 
 use super::{Kind, Location};
@@ -70,6 +71,10 @@ pub enum ResourceError {
         "'{id}' was stopped, and '{primitive}' did not start again everywhere; 'pcs resource explain {primitive}' says why"
     )]
     NotRestarted { id: String, primitive: String },
+
+    /// A temporary change is still in effect. `leftover` names it and the command that undoes it.
+    #[error("the operation was not finished: {reason}\n{leftover}")]
+    Unfinished { reason: String, leftover: String, code: ExitCode },
 }
 
 impl ResourceError {

@@ -4,6 +4,7 @@ mod cleanup;
 mod delete;
 mod error;
 mod kind;
+mod leftover;
 mod location;
 mod moves;
 mod relocate;

@@ -5,6 +5,7 @@ use std::time::Duration;
 use cib::Element;
 use pcs::resource::ban;
 
+use super::leftover::Leftover;
 use super::{Location, ResourceError};
 use crate::plan::DryRun;
 use crate::progress::TemporaryChange;
@@ -74,6 +75,10 @@ impl Session {
             // the removal.
             env.reports.clear();
             outcome
+        })
+        .map_err(|cause| {
+            let state = format!("The constraint that moves '{id}' is left in place");
+            Leftover::new(state, format!("pcs resource clear {id}")).because_of(&cause)
         })?;
         self.report_step(Progress::MoveConstraintRemoved { resource: id.clone() });
         self.report_step(Progress::Applying);

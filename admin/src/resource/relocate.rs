@@ -5,6 +5,7 @@ use std::time::Duration;
 use pcs::resource::relocate::{self, Preference};
 
 use super::ResourceError;
+use super::leftover::Leftover;
 use crate::progress::TemporaryChange;
 use crate::{Progress, Result, Session, plan};
 
@@ -45,6 +46,10 @@ impl Session {
         self.change(|env| {
             relocate::clear(&mut env.cib);
             Ok(())
+        })
+        .map_err(|cause| {
+            let state = "The constraints that move the resources are left in place".to_owned();
+            Leftover::new(state, "pcs resource relocate clear".to_owned()).because_of(&cause)
         })?;
         moved?;
         self.report_step(Progress::Applying);

@@ -7,7 +7,8 @@ use cib::Element;
 use pcs::resource::{self, enable};
 use status::facts;
 
-use super::{ResourceError, target_roles};
+use super::leftover::Leftover;
+use super::{Kind, ResourceError, target_roles};
 use crate::progress::TemporaryChange;
 use crate::{Progress, Result, Session};
 
@@ -89,7 +90,12 @@ impl Session {
         let _guard = self.guard(&TemporaryChange::StopForRestart { resource: id.to_owned() });
         self.change(|env| enable::disable(env, &ids, true))?;
         let stopped = self.wait_for_stop(id, None, timeout);
-        self.restore_target_roles(&target_roles(cib, &ids))?;
+        let roles = target_roles(cib, &ids);
+        self.restore_target_roles(&roles).map_err(|cause| {
+            let is_device = resource::find(cib, id).is_some_and(resource::is_stonith);
+            let kind = if is_device { Kind::FenceDevice } else { Kind::Resource };
+            Leftover::disabled(kind, &roles).because_of(&cause)
+        })?;
         stopped?;
         self.wait(timeout.remaining())
     }
@@ -113,6 +119,10 @@ impl Session {
         self.change(|env| {
             env.section("constraints").retain_children(|e| e.id() != Some(&constraint));
             Ok(())
+        })
+        .map_err(|cause| {
+            let state = format!("'{id}' is left banned from '{node}'");
+            Leftover::new(state, format!("pcs constraint delete {constraint}")).because_of(&cause)
         })?;
         stopped?;
         self.wait(timeout.remaining())
