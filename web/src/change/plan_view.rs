@@ -82,12 +82,15 @@ pub(super) fn describe(change_plan: &ChangePlan, warnings: &[String]) -> Markup 
     let warnings = warnings.iter().chain(plan.steps.iter().flat_map(|step| &step.warnings));
     let changes: Vec<String> =
         plan.steps.iter().flat_map(|step| text::configuration(&step.configuration)).collect();
+    let shown: Vec<(usize, &Stage)> =
+        plan.steps.iter().enumerate().filter(|(_, step)| !step.is_quiet()).collect();
     html! {
         @for warning in warnings { p.notice.warning { (warning) } }
         h2 { "What will happen" }
         @if is_empty { p { "Nothing. The cluster is already as you ask." } }
         @if !effects.is_empty() { ul.effects { @for effect in effects { li { (effect) } } } }
-        @for (at, step) in plan.steps.iter().enumerate().filter(|(_, step)| !step.is_quiet()) {
+        @for (number, &(at, step)) in (1_usize..).zip(&shown) {
+            @if shown.len() > 1 { h3.plan-step { "Step " (number) " of " (shown.len()) } }
             (stage(step, &plan.steps[at + 1..]))
         }
         @if !is_empty && !plan.steps.is_empty() && plan.steps.iter().all(Stage::is_quiet) {

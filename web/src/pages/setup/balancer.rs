@@ -193,7 +193,7 @@ impl Draft {
         let change = self.change(context, &request.id)?;
         let plan = Proposal::new(change, "/".to_owned(), result_path(&request.id)).preview(context);
         let content = html! {
-            (findings::render(&findings))
+            (findings::render(&findings, plan.is_ok()))
             details.more {
                 summary { "Fingerprints of the machines' certificates" }
                 dl.facts {

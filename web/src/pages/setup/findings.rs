@@ -74,8 +74,8 @@ fn of_machine(machine: &Machine) -> Finding {
     Finding::new(&subject, State::Well, "ready", detail)
 }
 
-/// Renders the verdict and the table of findings.
-pub(super) fn render(findings: &[Finding]) -> Markup {
+/// Renders the verdict and the table of findings. `can_apply` is `true` if the page offers "Apply".
+pub(super) fn render(findings: &[Finding], can_apply: bool) -> Markup {
     let failed = findings.iter().filter(|one| one.state != State::Well).count();
     let rows = html! {
         @for one in findings {
@@ -92,7 +92,9 @@ pub(super) fn render(findings: &[Finding]) -> Markup {
                 (State::Well.label("All checks passed"))
             } @else {
                 (State::Failed.label(&format!("{} failed", ui::count(failed, "check"))))
-                span.secondary { "Correct the cause and check again, or apply all the same." }
+                span.secondary {
+                    "Correct the cause and check again" @if can_apply { ", or apply all the same" } "."
+                }
             }
         }
         (ui::table(&["Checked", "Result", "Details"], &rows))
@@ -123,6 +125,8 @@ mod tests {
         let findings = collect(&[serde_json::from_value(machine).unwrap()], &survey);
         let results: Vec<&str> = findings.iter().map(|one| &*one.result).collect();
         assert_eq!(results, ["ready", "free", "in use", "in another network", "answers", "down"]);
-        assert!(render(&findings).into_string().contains("3 checks failed"));
+        let page = |can_apply| render(&findings, can_apply).into_string();
+        assert!(page(true).contains("3 checks failed"));
+        assert!(page(true).contains("or apply") && !page(false).contains("or apply"));
     }
 }
