@@ -358,3 +358,19 @@ fn the_command_of_a_remedy_survives_the_round_trip() {
         assert_eq!(Action::of_remedy(&elsewhere), None);
     });
 }
+
+#[test]
+fn the_plan_of_a_new_node_lists_what_starts_there() {
+    let home = TestDir::new();
+    home.write(
+        "cib.xml",
+        r#"<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="1" num_updates="0" have-quorum="1">
+        <configuration><crm_config><cluster_property_set id="o">
+        <nvpair id="s" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>
+        <nodes/><resources><primitive id="a" class="ocf" provider="test" type="Address"/></resources>
+        <constraints/></configuration><status/></cib>"#,
+    );
+    let steps = plan(&home, json!({"action": "node.add", "node": "n1"})).unwrap().plan.steps;
+    let mut actions = steps.iter().flat_map(|step| &step.actions);
+    assert!(actions.any(|one| one.subject == "a" && one.details.contains("n1")), "{steps:?}");
+}

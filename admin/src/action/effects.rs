@@ -120,3 +120,14 @@ pub(super) fn of(action: &Action, force: bool) -> Vec<String> {
     }
     all
 }
+
+/// Returns the sentences for the forced removal of a node that does not respond.
+pub(super) fn of_unreachable_removal(node: &str) -> [String; 2] {
+    [
+        format!("The other nodes forget {node}, even if they lose quorum."),
+        format!(
+            "{node} does not respond, so it is not stopped and keeps its configuration and keys. \
+             Make sure that it is off. If it comes back, run 'pcs cluster destroy' there."
+        ),
+    ]
+}

@@ -102,7 +102,7 @@ impl Session {
             // A CIB file has no hosts to check.
             _ if !self.is_live() => {}
             Action::NodeAdd { node, addresses } => {
-                return self.plan_new_node(node, addresses, force, planned);
+                self.plan_new_node(node, addresses, force, planned)?;
             }
             Action::ClusterStart { nodes }
             | Action::ClusterEnable { nodes }
@@ -119,23 +119,45 @@ impl Session {
                 self.require_name(name)?;
                 self.require_tokens(&[], planned)?;
             }
-            _ => self.check_members(action, force, planned)?,
+            _ => {
+                self.check_members(action, force, planned)?;
+            }
         }
         match action {
+            Action::NodeAdd { node, .. } if has_cib => self.simulate_new_node(node),
             Action::ClusterStart { .. } | Action::ClusterStop { .. } if has_cib => {
                 self.operate_hosts(action, force)
             }
-            Action::NodeRemove { .. } | Action::ClusterDestroy { .. }
-                if has_cib && self.is_live() =>
-            {
+            Action::ClusterDestroy { .. } if has_cib && self.is_live() => {
                 self.operate_hosts(action, force)
             }
             _ => Ok(()),
         }
     }
 
-    /// Checks an action that needs all members of the cluster.
-    fn check_members(&self, action: &Action, force: bool, planned: &PlannedHosts) -> Result {
+    /// In a dry run, checks and simulates the removal of a node. Returns the members that do not
+    /// respond.
+    pub(super) fn plan_removal(
+        &mut self,
+        action: &Action,
+        force: bool,
+        planned: &PlannedHosts,
+    ) -> Result<Vec<String>> {
+        let skipped = self.check_members(action, force, planned)?;
+        if self.dry_run().is_some_and(|dry_run| dry_run.cib().is_some()) {
+            self.operate_hosts(action, force)?;
+        }
+        Ok(skipped)
+    }
+
+    /// Checks an action that needs all members of the cluster. Returns the members that `force`
+    /// skips because they do not respond.
+    fn check_members(
+        &self,
+        action: &Action,
+        force: bool,
+        planned: &PlannedHosts,
+    ) -> Result<Vec<String>> {
         let conf = self.host().corosync_conf()?;
         match action {
             Action::NodeRemove { node } => {
@@ -149,13 +171,16 @@ impl Session {
             _ => {}
         }
         if !planned.is_empty() {
-            return self.require_tokens(&[], planned);
+            return self.require_tokens(&[], planned).map(|()| Vec::new());
         }
-        self.reachable(self.host().cluster_peers()?, offline(force))?;
+        let members = self.host().cluster_peers()?;
+        let mut skipped: Vec<String> = members.iter().map(|peer| peer.name.clone()).collect();
+        let reached = self.reachable(members, offline(force))?;
+        skipped.retain(|name| reached.iter().all(|peer| peer.name != *name));
         if let (Action::NodeRemove { node }, false) = (action, force) {
             self.require_quorum_without(std::slice::from_ref(node))?;
         }
-        Ok(())
+        Ok(skipped)
     }
 
     fn plan_setup(

@@ -86,7 +86,8 @@ impl Session {
                 if !outcome.stayed {
                     self.warn(Progress::Action(format!(
                         "Warning: {} does not stay where it is moved to, because another node has \
-                         a higher score. Keep the constraint, or set resource-stickiness above 0.",
+                         a higher score. It moves again at once, with a second outage. To make it \
+                         stay, move it with the option \"Keep a constraint\".",
                         request.resource
                     )));
                 }

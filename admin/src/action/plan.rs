@@ -52,11 +52,28 @@ impl Planner {
             };
             result.map_err(|error| error.at_fields_of(action))?;
         }
+        self.warn_of_devices(session, before.as_ref());
         match before {
             Some(before) if is_running && self.future.is_none() => {
                 self.check_quorum(session, &before)
             }
             _ => Ok(()),
+        }
+    }
+
+    /// Warns of the problems in the options of fence devices that the change introduces.
+    fn warn_of_devices(&self, session: &mut Session, before: Option<&Element>) {
+        // Access lists can hide nodes that exist.
+        let sees_all_nodes = !session.is_filtered();
+        let warnings = |cib| crate::status::device_warnings(cib, sees_all_nodes);
+        let after = self.future.as_ref().or_else(|| session.dry_run().map(|dry_run| &*dry_run));
+        let mut new = after.and_then(DryRun::cib).map(warnings).unwrap_or_default();
+        if let Some(before) = before.filter(|_| !new.is_empty()) {
+            let old = warnings(before);
+            new.retain(|warning| !old.contains(warning));
+        }
+        for warning in new {
+            session.warn(Progress::Action(format!("Warning: {warning}")));
         }
     }
 
@@ -96,6 +113,12 @@ impl Planner {
                 session.report_remarks(&plan);
                 self.effects.push("A new cluster is set up and started by these steps:".to_owned());
                 self.effects.extend(plan.steps.iter().map(|step| step.command_line().to_string()));
+            }
+            (Action::NodeRemove { node }, _) if session.is_live() => {
+                if session.plan_removal(action, self.force, &self.hosts)?.contains(node) {
+                    self.effects.extend(effects::of_unreachable_removal(node));
+                    return Ok(());
+                }
             }
             (_, Class::Edit) => {
                 session.edit(action, self.force)?;

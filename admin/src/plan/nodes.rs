@@ -46,6 +46,21 @@ impl Session {
         Ok(())
     }
 
+    /// In a dry run, adds a node to the copy of the CIB, and marks it as online.
+    pub(crate) fn simulate_new_node(&mut self, name: &str) -> Result {
+        self.simulate_event(|cib| {
+            let known = configured(cib);
+            let id = known.get(name).cloned().unwrap_or_else(|| {
+                let highest = known.values().filter_map(|id| id.parse::<u32>().ok()).max();
+                let id = (u64::from(highest.unwrap_or_default()) + 1).to_string();
+                let node = Element::new("node").with("id", id.as_str()).with("uname", name);
+                cib.child_or_insert("configuration").child_or_insert("nodes").push(node);
+                id
+            });
+            apply(NodeEvent::Start, simulation::node_state(cib, name, Some(&id)));
+        })
+    }
+
     /// In a dry run, applies a change of the membership to the copy of the CIB.
     ///
     /// # Errors

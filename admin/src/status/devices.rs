@@ -83,6 +83,27 @@ pub(super) fn option_problems(cib: &Element) -> Vec<Problem> {
     problems
 }
 
+/// Returns the messages of [`option_problems`]. With `checks_hosts`, adds one for each host that a
+/// device lists and that is not a node.
+pub(crate) fn device_warnings(cib: &Element, checks_hosts: bool) -> Vec<String> {
+    let mut all: Vec<String> = option_problems(cib).into_iter().map(|one| one.message).collect();
+    let nodes = pcs::node::all_names(cib);
+    if !checks_hosts || nodes.is_empty() {
+        return all;
+    }
+    for device in pengine::fence_devices(cib, status::clock::scheduler().0) {
+        let mut hosts = stonithd::core::device::named(&device);
+        hosts.retain(|host| !nodes.iter().any(|node| node.eq_ignore_ascii_case(host)));
+        all.extend(hosts.iter().map(|host| {
+            format!(
+                "Fence device {} lists '{host}', which is not a node of this cluster",
+                device.id
+            )
+        }));
+    }
+    all
+}
+
 /// Returns a problem if fencing is enabled and nothing can fence.
 pub(super) fn missing(state: &ClusterState) -> Option<Problem> {
     let is_missing =
@@ -140,4 +161,24 @@ fn verification(state: &ClusterState, lacks_devices: bool) -> Vec<String> {
         lines.push(format!("Configuration invalid (with {worst})"));
     }
     lines
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn invalid_values_and_unknown_hosts_are_warned_of() {
+        let cib = cib::parse(
+            r#"<cib><configuration><nodes><node id="1" uname="n1"/></nodes><resources>
+            <primitive id="f" class="stonith" type="fence_x"><instance_attributes id="i">
+            <nvpair id="a" name="pcmk_delay_base" value="banana"/>
+            <nvpair id="b" name="pcmk_host_list" value="N1,n9"/>
+            </instance_attributes></primitive></resources></configuration><status/></cib>"#,
+        )
+        .unwrap();
+        let all = device_warnings(&cib, true);
+        assert!(all.len() == 2 && all[0].contains("banana") && all[1].contains("'n9'"), "{all:?}");
+        assert_eq!(device_warnings(&cib, false), all[..1]);
+    }
 }

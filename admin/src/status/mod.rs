@@ -19,6 +19,7 @@ use status::seen::ClusterSnapshot;
 use status::time::Time;
 use status::{clock, facts, last_known, summary};
 
+pub(crate) use devices::device_warnings;
 pub use json::{MemberView, StatusView, members, members_json};
 pub use query::{Condition, Quantifier, StateQuery};
 pub use resources::{ResourceFilter, ResourceList};
