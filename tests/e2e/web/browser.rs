@@ -269,13 +269,19 @@ impl Browser {
         Ok(self.texts(".command code")?.join("\n"))
     }
 
-    /// Applies the open plan, and waits until the change has succeeded.
-    pub(super) fn apply(&mut self) -> TestResult {
+    /// Applies the open plan, and returns the outcome that the dialog reports at the end.
+    pub(super) fn try_apply(&mut self) -> TestResult<String> {
         self.click("Apply")?;
         let outcome = "control('Close') && normal(front().querySelector('[role=status], [role=alert]')?.innerText)";
         let outcome = self.wait("the end of the change", outcome, &[])?;
-        ensure(outcome == "Done", || format!("the change ends with {outcome}"))?;
-        self.check()
+        self.check()?;
+        Ok(outcome.as_str().unwrap_or_default().to_owned())
+    }
+
+    /// Applies the open plan, and waits until the change has succeeded.
+    pub(super) fn apply(&mut self) -> TestResult {
+        let outcome = self.try_apply()?;
+        ensure(outcome == "Done", || format!("the change ends with: {outcome}"))
     }
 
     /// Applies the open plan, and closes the dialog after the change has succeeded.

@@ -55,7 +55,11 @@ pub(super) fn confirm_a_node_off(world: &mut World, browser: &mut Browser) -> Te
     ensure(has_waited, || "db has started before its node was confirmed off".to_owned())?;
 
     browser.fill("Type ser2 to confirm", "ser2")?;
-    browser.apply_and_close()?;
+    // The broken device fails if the cluster starts or monitors it meanwhile.
+    let outcome = browser.try_apply()?;
+    let blames_device = outcome.contains("is applied") && outcome.contains("of power failed");
+    ensure(outcome == "Done" || blames_device, || format!("the change ends with: {outcome}"))?;
+    browser.click("Close")?;
     world.wait_moved(0, "db", 1)?;
     browser.see_on_node(world.name(world.wait_started(0, "db")?), "db")?;
     world.power.set_broken(false)?;

@@ -110,6 +110,8 @@ pub(super) fn add_a_fence_device_with_a_password(
         )?;
         check_lacks("the logs", &logs.stdout, SECRET)?;
     }
+    // The page of a deleted device would report an error at its next update.
+    browser.click("Overview")?;
     world.run_ok(0, "pcs stonith delete guard").map(drop)
 }
 
