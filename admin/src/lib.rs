@@ -67,6 +67,7 @@ pub mod masked_export;
 mod node_address;
 pub mod plan;
 pub mod progress;
+pub mod quorum;
 pub mod resource;
 mod sbd_mode;
 mod session;

@@ -1,9 +1,8 @@
 //! `pcs quorum`: quorum options, the quorum device, and recovery from a loss of quorum.
 
-use ::status::live::LiveInfo;
 use pcs::cluster::config;
 use pcs::cluster::device::{self, DeviceRequest};
-use wire::tools::action::{ExpectedVotes, Fence, Kind, Recover, Unblock};
+use wire::tools::action::{ExpectedVotes, Kind};
 
 use crate::cluster::config::{change, document, plain, section};
 use crate::context::{Cli, Context, Failure, fail};
@@ -78,23 +77,9 @@ fn act(context: &mut Context, kind: Kind, attempt: &str) -> Cli {
 /// or the user confirms that they are off.
 fn unblock(context: &mut Context) -> Cli {
     context.supports(&["--force", "--yes"])?;
-    let info = context.live()?.info().or_else(|error| fail(error.to_string()))?;
-    if info.nodes.iter().any(|node| node.name == info.local_node && !node.member) {
-        return fail("this node has no membership yet, try again in a moment; nothing was done");
-    }
-    let others_decide = info.quorate && info.dc.is_some() && info.dc_has_log;
-    let missing: Vec<&str> =
-        info.nodes.iter().filter(|node| !node.member).map(|node| node.name.as_str()).collect();
-    if others_decide || missing.is_empty() {
-        return fail("cluster is not waiting for nodes to establish quorum");
-    }
-    if let Some(why) = unblock_refusal(&info) {
-        return fail(format!("Unable to cancel waiting for nodes: {why}"));
-    }
+    let missing = context.session.check_unblock().map_err(|error| error.to_string())?;
     if !context.force() && !context.has("--yes") && fence(context, &missing)? {
-        act(context, Kind::Unblock(Unblock {}), "Unable to cancel waiting for nodes")?;
-        crate::hosts::progress("Waiting for nodes canceled");
-        return Ok(());
+        return stop_waiting(context);
     }
     warn_of_config_age(context)?;
     let names = pcs::text::quoted(&missing);
@@ -108,51 +93,24 @@ fn unblock(context: &mut Context) -> Cli {
     if !confirm(context)? {
         return Ok(());
     }
-    act(context, Kind::Unblock(Unblock {}), "Unable to cancel waiting for nodes")?;
+    stop_waiting(context)
+}
+
+fn stop_waiting(context: &mut Context) -> Cli {
+    context.session.unblock_quorum().map_err(|error| error.to_string())?;
     crate::hosts::progress("Waiting for nodes canceled");
     Ok(())
 }
 
-/// Returns a reason to refuse `pcs quorum unblock` if at least half of the nodes that replicate the
-/// configuration are missing, because those may still be running the cluster.
-fn unblock_refusal(info: &LiveInfo) -> Option<String> {
-    let is_here = |name: &&String| info.nodes.iter().any(|n| n.name == **name && n.member);
-    let voters = &info.log.voters;
-    let missing: Vec<&str> =
-        voters.iter().filter(|name| !is_here(name)).map(String::as_str).collect();
-    // Never refuse in a two-node cluster. There the user is asked for confirmation instead.
-    if voters.len() <= 2 || missing.len() * 2 < voters.len() {
-        return None;
-    }
-    // List only configured nodes in the suggested `pcs quorum recover` command. A missing voter may
-    // already have been removed from the cluster.
-    let lost = info.nodes.iter().filter(|node| !node.member);
-    let lost: Vec<&str> = lost.map(|node| node.name.as_str()).collect();
-    Some(format!(
-        "{} of the {} nodes that hold the configuration are missing ({}), and may go on without this \
-         one. Start them, or repair the network. If they are lost for ever, type 'pcs quorum recover \
-         {}'. Nothing was done",
-        missing.len(),
-        voters.len(),
-        missing.join(", "),
-        lost.join(" ")
-    ))
-}
-
 /// Fences the missing nodes. Returns `false` if there is no fence device or fencing fails.
-fn fence(context: &mut Context, missing: &[&str]) -> Cli<bool> {
-    let cib = context.cib()?;
-    if !pcs::resource::primitives(&cib).any(pcs::resource::is_stonith) {
+fn fence(context: &mut Context, missing: &[String]) -> Cli<bool> {
+    if !admin::quorum::has_fence_device(&context.cib()?) {
         return Ok(false);
     }
     for node in missing {
         crate::hosts::progress(&format!("Fencing {node}..."));
-        let fence_request =
-            Fence { target: (*node).to_owned(), action: "off".to_owned(), ..Fence::default() };
-        let outcome =
-            context.live()?.act(Kind::Fence(fence_request)).or_else(|e| fail(e.to_string()))?;
-        if outcome.code != model::ExitCode::Ok.code() {
-            context.warn(&format!("Unable to fence '{node}': {}", outcome.message));
+        if let Some(warning) = context.session.fence_missing(node).map_err(|e| e.to_string())? {
+            context.warn(&warning);
             return Ok(false);
         }
     }
@@ -162,11 +120,8 @@ fn fence(context: &mut Context, missing: &[&str]) -> Cli<bool> {
 /// Warns that the missing nodes may have a newer configuration, and shows when the local one last
 /// changed.
 fn warn_of_config_age(context: &mut Context) -> Cli {
-    let cib = context.cib()?;
-    if let Some(at) = cib.get("cib-last-written") {
-        context.warn(&format!(
-            "The configuration of this node was changed last on {at} (UTC); newer changes that only the missing nodes have are given up"
-        ));
+    if let Some(warning) = admin::quorum::age_warning(&context.cib()?) {
+        context.warn(&warning);
     }
     Ok(())
 }
@@ -183,8 +138,7 @@ fn recover(context: &mut Context, lost: &[String]) -> Cli {
     if !confirm(context)? {
         return Ok(());
     }
-    let kind = Kind::Recover(Recover { lost: lost.to_vec() });
-    act(context, kind, "Unable to recover the cluster")?;
+    context.session.recover_quorum(lost).map_err(|error| error.to_string())?;
     crate::hosts::progress(&format!(
         "The cluster goes on without {0}; remove what is lost: 'pcs cluster node remove {0} --skip-offline'",
         lost.join(" ")

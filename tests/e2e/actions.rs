@@ -82,5 +82,28 @@ fn fencing(world: &mut World) -> TestResult {
     ensure(refusal.json["is_forceable"] == true, || refusal.text.clone())?;
     standby["force"] = true.into();
     run(world, &client, &standby)?;
-    one(world, json!({"action": "node.confirm_off", "node": "ser2"})).map(drop)
+    let plan_one = |action: &Value| plan(&client, &json!({ "actions": [action] }));
+    let confirm = json!({"action": "node.confirm_off", "node": "ser2"});
+    world.wait("the advice to recover", || {
+        Ok(plan_one(&confirm)?.text.contains("Recover quorum without ser2 and ser3"))
+    })?;
+    one(world, confirm)?;
+
+    for (action, nodes, reason) in [
+        ("quorum.unblock", json!(["ser2", "ser3"]), "2 of the 3 nodes"),
+        ("quorum.recover", json!(["ser2"]), "ser3 is missing too"),
+        ("quorum.recover", json!(["ser1", "ser2", "ser3"]), "ser1 is not a missing node"),
+    ] {
+        let refusal = plan_one(&json!({"action": action, "nodes": nodes}))?;
+        ensure(refusal.status >= 400 && refusal.text.contains(reason), || refusal.text.clone())?;
+    }
+    one(world, json!({"action": "quorum.recover", "nodes": ["ser2", "ser3"]}))?;
+    world.until_output(0, "pcs status", &["partition with quorum"])?;
+    world.power.set_broken(false)?;
+    one(world, json!({"action": "node.unstandby", "node": "ser1"}))?;
+    one(
+        world,
+        json!({"action": "resource.create", "resource": "db", "agent": "ocf:pacemaker:Dummy"}),
+    )?;
+    world.wait_started_on(0, "db", 0).map(drop)
 }

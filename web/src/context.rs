@@ -97,6 +97,11 @@ impl Context {
         self.status.get_or_insert_with(read).clone()
     }
 
+    /// Returns the status of the cluster if this request has read it already.
+    pub(crate) fn known_status(&self) -> Option<&ClusterStatus> {
+        self.status.as_ref()?.as_deref().ok()
+    }
+
     /// Returns `true` if this host has a corosync.conf.
     pub(crate) fn has_cluster(&self) -> bool {
         self.session.host().corosync_conf_path().exists()

@@ -30,6 +30,8 @@ impl Action {
             | Self::SbdDisable {} => Class::Hosts,
             Self::NodeFence { .. }
             | Self::NodeConfirmOff { .. }
+            | Self::QuorumUnblock { .. }
+            | Self::QuorumRecover { .. }
             | Self::ClusterImport { .. }
             | Self::ResourceDelete { .. }
             | Self::ResourceRestart { .. }
@@ -158,6 +160,8 @@ impl Action {
             | Self::NodeConfirmOff { node: name }
             | Self::NodeRemove { node: name }
             | Self::ClusterDestroy { name } => Some(name),
+            Self::QuorumUnblock { .. } => Some("unblock"),
+            Self::QuorumRecover { .. } => Some("recover"),
             _ => None,
         }
     }

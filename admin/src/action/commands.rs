@@ -104,6 +104,14 @@ impl<'a> Commands<'a> {
                 self.pcs("stonith fence").name("node", node).flag("--off", *off)
             }
             Action::NodeConfirmOff { node } => self.forceable("stonith confirm").name("node", node),
+            Action::QuorumUnblock { nodes } => {
+                let command = self.pcs("quorum unblock");
+                let command = command.require(!nodes.is_empty(), "nodes", "A node is required.");
+                nodes.iter().fold(command, |all, one| all.check_name("nodes", one))
+            }
+            Action::QuorumRecover { nodes } => {
+                self.pcs("quorum recover").some_names("nodes", nodes)
+            }
             Action::NodeAdd { node, addresses } => {
                 let command = self.forceable("cluster node add").hosts("node", [node]);
                 let command =

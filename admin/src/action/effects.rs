@@ -17,8 +17,23 @@ pub(super) fn of(action: &Action, force: bool) -> Vec<String> {
              unsaved data is lost."
         ),
         Action::NodeConfirmOff { node } => format!(
-            "The cluster takes your word that {node} is off, and starts its resources elsewhere. If \
-             {node} still runs, they run twice, and shared data can be destroyed."
+            "The cluster takes your word that {node} is off, so its resources may start elsewhere \
+             while there is quorum. If {node} still runs, they run twice, and shared data can be \
+             destroyed."
+        ),
+        Action::QuorumUnblock { nodes } => format!(
+            "The cluster tries to switch {0} off, if it has a fence device. Even if it has none or \
+             that fails, it takes your word for it and starts the resources here. If they still \
+             run on {0}, they run twice, and shared data can be destroyed. Changes of the \
+             configuration that exist only there are lost.",
+            nodes.join(", ")
+        ),
+        Action::QuorumRecover { nodes } => format!(
+            "The cluster takes your word for the permanent loss of {}, fences nothing, and starts \
+             the resources here. If such a node still runs, or comes back with access to shared \
+             resources, data can be destroyed. Changes of the configuration that exist only there \
+             are lost. Remove the lost nodes afterwards.",
+            nodes.join(", ")
         ),
         Action::NodeAdd { node, .. } => format!(
             "{node} gets the cluster's keys and corosync.conf, joins the cluster, and starts it at boot."

@@ -43,6 +43,14 @@ pub enum Action {
     /// Declares that a node is off. If it still runs, data can be damaged.
     #[serde(rename = "node.confirm_off")]
     NodeConfirmOff { node: String },
+    /// Stops waiting for `nodes`, which must be all missing nodes. They are fenced first if that is
+    /// possible. If one still runs, data can be damaged.
+    #[serde(rename = "quorum.unblock")]
+    QuorumUnblock { nodes: Vec<String> },
+    /// Continues without a majority that is lost for ever. `nodes` must be all missing nodes. They
+    /// are not fenced. If one still runs, data can be damaged.
+    #[serde(rename = "quorum.recover")]
+    QuorumRecover { nodes: Vec<String> },
     /// Adds an authenticated host to the cluster, and starts the cluster there.
     #[serde(rename = "node.add")]
     NodeAdd {

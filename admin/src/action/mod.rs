@@ -20,6 +20,7 @@ mod kinds;
 mod lookup;
 mod operate;
 mod plan;
+mod quorum;
 mod remedies;
 mod secrets;
 mod settle;

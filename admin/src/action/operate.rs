@@ -55,6 +55,8 @@ impl Session {
                 self.unless_remote(node, result)?;
                 self.announce(format!("{node} counts as off"));
             }
+            Action::QuorumUnblock { nodes } => self.stop_waiting(nodes)?,
+            Action::QuorumRecover { nodes } => self.give_up(nodes)?,
             Action::ClusterImport { files, addresses, password } => {
                 let outcome =
                     self.import(&import_request(files, addresses, password.as_ref(), force)?)?;

@@ -128,6 +128,12 @@ impl Planner {
                     session.warn(Progress::Action(warning));
                 }
             }
+            (Action::NodeFence { .. } | Action::NodeConfirmOff { .. }, _) => {
+                session.operate(action, self.force)?;
+                self.effects.extend(effects::of(action, self.force));
+                self.effects.extend(session.simulate_lack_of_quorum()?);
+                return Ok(());
+            }
             (_, Class::Operation) => session.operate(action, self.force)?,
             (_, Class::Hosts) => session.plan_hosts(action, self.force, &mut self.hosts)?,
         }

@@ -83,6 +83,8 @@ impl Action {
             Self::NodeFence { node, off: false } => format!("Fence {node}"),
             Self::NodeFence { node, off: true } => format!("Switch {node} off"),
             Self::NodeConfirmOff { node } => format!("Confirm that {node} is off"),
+            Self::QuorumUnblock { nodes: all } => format!("Stop waiting for {}", nodes(all)),
+            Self::QuorumRecover { nodes: all } => format!("Recover quorum without {}", nodes(all)),
             Self::NodeAdd { node, .. } => format!("Add the node {node}"),
             Self::NodeRemove { node } => format!("Remove the node {node}"),
             Self::HostAuthenticate { host, .. } => format!("Log in to {host}"),

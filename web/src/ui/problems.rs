@@ -63,8 +63,20 @@ fn setup_button(context: &Context, kind: ProblemKind) -> Markup {
             html! { a.button href="/agents?fencing=true" { "Add a fence device…" } }
         }
         ProblemKind::NoRedundancy => super::form_button(context, "Add a node", "add-node", &[]),
+        ProblemKind::NoQuorum | ProblemKind::LogBlocked => {
+            quorum_button(context, kind).unwrap_or_default()
+        }
         _ => html! {},
     }
+}
+
+/// Renders the button that continues without the missing nodes, if that is possible.
+fn quorum_button(context: &Context, kind: ProblemKind) -> Option<Markup> {
+    let info = context.known_status()?.state.live.as_ref()?;
+    // Without quorum both problems can be listed, and only one gets the button.
+    let is_repeated = kind == ProblemKind::LogBlocked && !info.quorate;
+    let action = Action::of_missing_nodes(info).filter(|_| !is_repeated)?;
+    Some(super::button(context, &action.title(), &action))
 }
 
 /// Renders a text in which backticks enclose commands.
