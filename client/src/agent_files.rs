@@ -33,7 +33,7 @@ const METADATA_TIMEOUT: Duration = Duration::from_secs(30);
 /// `true` after [`allow_only_listed`].
 static IS_RESTRICTED: AtomicBool = AtomicBool::new(false);
 
-/// Makes this process treat every program that [`agents`] does not list as not installed.
+/// Makes this process treat every program that [`agents()`] does not list as not installed.
 ///
 /// By default a fence agent may have any name, so that `stonith:reboot` would run
 /// `/usr/sbin/reboot`. A process that gets names of agents from the network must call this first.

@@ -81,8 +81,7 @@ fn documented_examples(world: &World, client: &ApiClient) -> TestResult {
     world.run_ok(0, "pcs node unstandby --all")?;
     let examples = examples.replace("\"0.17\"", client.get("status")?.header("etag"));
     let password = lab::cluster::PASSWORD;
-    let script =
-        format!("export no_proxy='*'; cd /run; echo {password} >password.txt\n{examples}");
+    let script = format!("export no_proxy='*'; cd /run; echo {password} >password.txt\n{examples}");
     world.expect_output(
         0,
         &script,

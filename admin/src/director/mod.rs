@@ -5,8 +5,8 @@ mod error;
 mod report;
 mod request;
 mod servers;
-mod survey;
 mod status;
+mod survey;
 mod traffic;
 
 use director::core::Settings;
@@ -15,8 +15,8 @@ pub use director::has_nftables;
 pub use error::{AddressConflict, DirectorError};
 pub use report::{DirectorReport, DirectorStatus, ServerState, ServerStatus};
 pub use request::DirectorRequest;
-pub use survey::DirectorSurvey;
 pub use status::find;
+pub use survey::DirectorSurvey;
 pub use traffic::local_servers;
 
 use crate::progress::ConfigWarning;

@@ -123,7 +123,7 @@ requests! {
     /// Returns the newest scheduler input file that was saved no later than the Unix time in the
     /// field `until`. Systole extension.
     SchedulerInput = "scheduler_input" needs Full;
-    /// Returns run-time statistics, as a [`status::durations::Repetition`], for each recurring
+    /// Returns run-time statistics, as a [`status::durations::RecurringOperation`], for each recurring
     /// operation of the resource named in the field `resource`. Systole extension.
     Repetitions = "repetitions" needs Read;
     /// Returns a map from each load balancer that runs on the host to its real servers, with their

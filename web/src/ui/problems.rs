@@ -113,8 +113,10 @@ pub(crate) fn advice(remedy: &Remedy) -> Markup {
 pub(crate) fn remedy_button(context: &Context, remedy: &Remedy) -> Markup {
     match (Action::of_remedy(remedy), page_of(remedy)) {
         (Some(action), _) => super::button(context, &action.title(), &action),
-        (None, Some((label, address))) => html! { a.button href=(address) { (label) } },
-        (None, None) => Markup::default(),
+        (None, Some((label, address))) if address != context.request.target => {
+            html! { a.button href=(address) { (label) } }
+        }
+        (None, _) => Markup::default(),
     }
 }
 
