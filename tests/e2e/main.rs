@@ -196,7 +196,10 @@ fn main() -> ExitCode {
                     Err(Failed::from(format!("skipped, and nothing may be skipped here: {reason}")))
                 }
                 Some(reason) => Ok(Completion::ignored_with(reason)),
-                None => enter(name).map(|()| Completion::Completed),
+                None => {
+                    let _turn = web::take_turn(name);
+                    enter(name).map(|()| Completion::Completed)
+                }
             })
         })
         .chain([check, complete, documented])

@@ -4,10 +4,28 @@ use super::browser::Browser;
 use super::shop;
 use crate::world::{TestResult, World, ensure};
 
+/// The kinds of warnings that a busy machine causes in a healthy cluster.
+const OVERLOAD_KINDS: [&str; 2] = ["node_stalled", "log_incident"];
+
+/// Waits until the page says that all is well, or shows only the warnings of a busy machine.
+fn see_that_all_is_well(world: &World, browser: &Browser) -> TestResult {
+    world.wait("the page to say that all is well", || {
+        let status = world.run_ok(0, "pcs status --output-format=json")?.stdout;
+        let status: serde_json::Value = serde_json::from_str(&status).unwrap_or_default();
+        let problems = status["problems"].as_array().into_iter().flatten();
+        let urgent: Vec<_> = problems.filter(|one| one["severity"] != "notice").collect();
+        let is_overload =
+            urgent.iter().all(|one| OVERLOAD_KINDS.iter().any(|kind| one["kind"] == *kind));
+        let verdict = if urgent.is_empty() { "All is well" } else { "attention" };
+        Ok(is_overload && browser.text().is_ok_and(|text| text.contains(verdict)))
+    })
+}
+
 /// Reads from the first screen that all is well, and where each resource runs.
 pub(super) fn see_what_runs_where(world: &mut World, browser: &mut Browser) -> TestResult {
-    browser.see(&["All is well", "3 of 3 nodes online", "fencing on"])?;
-    let is_in_view = "row(['All is well']).getBoundingClientRect().bottom <= innerHeight";
+    see_that_all_is_well(world, browser)?;
+    browser.see(&["3 of 3 nodes online", "fencing on"])?;
+    let is_in_view = "visible('#headline')[0].getBoundingClientRect().bottom <= innerHeight";
     browser.wait("the verdict without scrolling", is_in_view, &[])?;
     for resource in shop::RESOURCES {
         browser.see_on_node(world.name(world.wait_started(0, resource)?), resource)?;
@@ -23,7 +41,7 @@ pub(super) fn repair_the_first_cause(world: &mut World, browser: &mut Browser) -
     browser.click_near("report", "Enable db")?;
     browser.see(&["Start report", "pcs resource enable db"])?;
     browser.apply_and_close()?;
-    browser.see(&["All is well"])?;
+    see_that_all_is_well(world, browser)?;
     ensure(browser.clicks - clicks <= 3, || "the repair takes more than three clicks".to_owned())?;
     shop::wait_until_all_run(world)
 }

@@ -14,6 +14,8 @@ mod setup;
 mod shop;
 mod usability;
 
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
 use browser::Browser;
 
 use crate::world::{TestError, TestResult, World, ensure};
@@ -76,9 +78,20 @@ pub(crate) fn screenshot_tests() -> &'static [(&'static str, fn() -> TestResult)
     if screenshots::directory().is_some() { screenshots::TESTS } else { &[] }
 }
 
+fn uses_browser(test: &str) -> bool {
+    TESTS.iter().chain(screenshots::TESTS).any(|(name, _)| *name == test)
+}
+
+/// If a test uses a browser, waits until no other such test runs. Several browsers at once would
+/// starve the nodes of a small machine.
+pub(crate) fn take_turn(test: &str) -> Option<MutexGuard<'static, ()>> {
+    static BROWSER: Mutex<()> = Mutex::new(());
+    uses_browser(test).then(|| BROWSER.lock().unwrap_or_else(PoisonError::into_inner))
+}
+
 /// Returns a missing prerequisite of a test, and how to install it.
 pub(crate) fn missing(test: &str) -> Option<String> {
-    if !TESTS.iter().chain(screenshots::TESTS).any(|(name, _)| *name == test) {
+    if !uses_browser(test) {
         return None;
     }
     let programs =
