@@ -106,6 +106,8 @@ pub(super) fn create_an_address_and_a_service(
     let configuration =
         || world.run_ok(0, "cibadmin -Q --scope configuration").map(|one| one.stdout);
     let from_page = configuration()?;
+    // The page of a deleted resource would log an error when it reloads.
+    browser.open("/")?;
     world.run_ok(0, "pcs resource delete mail && pcs resource delete mail-ip")?;
     let script = commands.join("\n");
     world.run_ok(0, &format!("set -e\n{script}"))?;
