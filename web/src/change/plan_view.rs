@@ -117,7 +117,10 @@ fn stage(stage: &Stage, later: &[Stage]) -> Markup {
     html! {
         @if !first.is_empty() { (consequences(first)) }
         @if !rest.is_empty() { details.more { summary { (rest.len()) " more" } (consequences(rest)) } }
-        @if !stage.prevented.is_empty() { p { "These planned actions are cancelled:" } (consequences(&stage.prevented)) }
+        @if !stage.prevented.is_empty() {
+            p { "These planned actions are cancelled:" }
+            ul.effects { @for one in &stage.prevented { li { (one.verb) " " (one.subject) } } }
+        }
         @if is_possible { p.secondary { (text::time(&stage.time)) "." } }
     }
 }
