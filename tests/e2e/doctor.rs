@@ -69,7 +69,7 @@ fn remedies(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs resource create web ocf:test:journal op monitor interval=1s")?;
     world.wait_started(0, "web")?;
     wait_healthy(world, DOCTOR)?;
-    let unprivileged = format!("CIB_user=hacluster {DOCTOR}");
+    let unprivileged = format!("CIB_user=nobody {DOCTOR}");
     world.until_output(0, &unprivileged, &["Notice: the hosts were not checked"])?;
     wait_healthy(world, &unprivileged)?;
 

@@ -78,7 +78,7 @@ fn unknown_plug(world: &World) -> TestResult {
     let unlisted = "the fencing of ser3 may fail: the fence device pdu has no target named 'nope'";
     expect(world, DOCTOR, &[unlisted], &["fencing of ser2"])?;
     expect(world, FENCE, &[unlisted], &[])?;
-    let unprivileged = format!("CIB_user=hacluster {DOCTOR}");
+    let unprivileged = format!("CIB_user=nobody {DOCTOR}");
     expect(world, &unprivileged, &["Notice: the fencing of ser3", "was not checked"], &[])?;
     hide("status")?;
     expect(world, DOCTOR, &[unlisted], &["fencing of ser2"])?;
