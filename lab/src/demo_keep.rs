@@ -60,9 +60,20 @@ pub(crate) fn run(
         "\nFrom another terminal,\n  \
          {cut} ser2       cuts the power of a host, which boots again after {} s\n  \
          {on} ser1              gives you a shell on a host\n  \
-         {on} ser1 pcs status   runs one command there\n\nPress Ctrl-C to end it all.",
+         {on} ser1 pcs status   runs one command there",
         DOWNTIME.as_secs()
     ));
+    out("A shell without that script:");
+    let directory = lab.display();
+    for host in cluster.lab.hosts().iter().filter(|host| host.is_up()) {
+        // The init process has a different id outside the lab, so it is found by its arguments.
+        let name = host.name();
+        out(&format!(
+            "  {name}: nsenter -t $(pgrep -f '^/.* lab-init {name} {directory}/') {user}-m -u -i -n -p \
+             env HOME=/root PATH={directory}/bin:$PATH bash"
+        ));
+    }
+    out("\nPress Ctrl-C to end it all.");
     let mut down_since = BTreeMap::new();
     loop {
         pause(Duration::from_millis(250));
