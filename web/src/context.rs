@@ -65,6 +65,12 @@ impl Observer for ProgressSink {
     }
 }
 
+/// Splits a name into its stem and its final number, so that `ser2` sorts before `ser10`.
+fn numbered(name: &str) -> (&str, Option<u64>) {
+    let stem = name.trim_end_matches(|letter: char| letter.is_ascii_digit());
+    (stem, name[stem.len()..].parse().ok())
+}
+
 /// Writes a frame to pcsd. Errors are ignored, because a change must go on if pcsd has ended.
 pub(crate) fn send(frame: &Frame, body: &[u8]) {
     let mut line = serde_json::to_vec(frame).unwrap_or_default();
@@ -93,7 +99,15 @@ impl Context {
 
     /// Returns the status of the cluster, which is read once for each request.
     pub(crate) fn status(&mut self) -> Result<Rc<ClusterStatus>> {
-        let read = || Ok(Rc::new(self.session.status(&StatusRequest::default())?));
+        let read = || {
+            let mut status = self.session.status(&StatusRequest::default())?;
+            // The API keeps the order of `pcs`.
+            if self.request.login.is_some() {
+                let nodes = &mut status.state.snapshot.status.nodes;
+                nodes.sort_by(|a, b| numbered(&a.name).cmp(&numbered(&b.name)));
+            }
+            Ok(Rc::new(status))
+        };
         self.status.get_or_insert_with(read).clone()
     }
 
@@ -151,5 +165,17 @@ impl Context {
     pub(crate) fn login(&self) -> Result<&Login> {
         let missing = || Failure::new(FailureKind::Unauthenticated, "This page needs a log-in.");
         self.request.login.as_ref().ok_or_else(missing)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::numbered;
+
+    #[test]
+    fn nodes_sort_by_their_numbers() {
+        let mut names = ["ser10", "ser2", "db", "ser"];
+        names.sort_by_key(|name| numbered(name));
+        assert_eq!(names, ["db", "ser", "ser2", "ser10"]);
     }
 }

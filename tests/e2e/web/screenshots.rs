@@ -204,7 +204,10 @@ fn empty(world: &mut World, browser: &mut Browser) -> TestResult {
 }
 
 fn large(world: &mut World, browser: &mut Browser) -> TestResult {
+    // Sixteen nodes on one machine would miss a token of one second while they start resources.
+    world.run_ok(0, "pcs cluster config update totem token=20000")?;
     shop::add_many(world, 1000, 990)?;
+    world.run_ok(0, "crm_resource --wait --timeout 600s")?;
     for number in 1..6 {
         let (first, then) = (shop::long_name(number / 2), shop::long_name(number));
         world.run_ok(0, &format!("pcs constraint order {first} then {then}"))?;
