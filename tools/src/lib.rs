@@ -32,6 +32,7 @@ pub(crate) mod frame;
 mod iso8601;
 mod list_options;
 mod monitor_keys;
+mod monitor_options;
 pub mod move_over;
 pub(crate) mod options;
 mod pacemakerd;
