@@ -12,7 +12,7 @@ use crate::{DEFAULT_WAIT_TIMEOUT, Error, Progress, Result, Session};
 #[derive(Clone, Debug)]
 pub struct DeleteRequest {
     pub ids: Vec<String>,
-    /// Whether `ids` are ordinary resources or fence devices. They cannot be mixed.
+    /// The kind of all `ids`: ordinary resources or fence devices.
     pub kind: Kind,
     /// `true` to delete the resources without waiting for them to stop. The cluster then stops them
     /// as orphans.

@@ -62,8 +62,8 @@ pub(super) struct Contact {
     their_challenge: u64,
     /// The time at which the last new heartbeat arrived on any link.
     pub(super) heard_at: Monotonic,
-    /// How long this node has been paused since the peer's last heartbeat. The peer's deadline is
-    /// extended by this time.
+    /// The time for which this node was paused since the peer's last heartbeat. The peer's deadline
+    /// is extended by this time.
     grace_ms: u64,
     /// `true` if a pause of this node has already restarted the token timeout since the peer's last
     /// heartbeat.

@@ -53,7 +53,7 @@ fn is_port(text: &str) -> bool {
     text.parse::<u16>().is_ok_and(|port| port > 0)
 }
 
-/// Whether an element is being created or changed. An empty option value is invalid for a new
+/// The kind of edit: a creation or a change. An empty option value is invalid for a new
 /// element, and removes the option from an existing one.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum EditMode {

@@ -118,7 +118,7 @@ fn is_systole_agent(agent: &AgentName) -> bool {
     agent.provider.as_deref() == Some("systole")
 }
 
-/// Whether an agent validates the parameters of a new resource or of an existing one.
+/// The occasion of an agent's validation: a new resource or an existing one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ValidationSubject {
     /// A resource that is being created.

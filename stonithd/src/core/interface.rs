@@ -29,8 +29,8 @@ pub enum Event {
     Guarded(WatchdogGuarantee),
     /// The watchdog self-fencing guarantees of all hosts, as stored in the replicated log.
     WatchdogGuarantees(Vec<WatchdogGuarantee>),
-    /// How often each node was given resources again after a fencing, according to the replicated
-    /// log.
+    /// The number of times that each node was given resources again after a fencing, according to
+    /// the replicated log.
     Readmissions(Readmissions),
     /// The complete set of nodes that the scheduler currently wants fenced.
     Wanted(BTreeSet<NodeId>),
