@@ -20,6 +20,7 @@ pub mod mail;
 mod nearest;
 pub mod operation;
 pub mod paths;
+pub mod quorum_device;
 pub mod real_server;
 pub mod safeguard;
 pub mod score;
