@@ -25,7 +25,7 @@ pub(super) enum Kind {
 const U32: Kind = Kind::Number(0, u32::MAX as u64);
 
 /// The allowed range of a node's votes, limited so that the sum over all nodes fits in a `u32`.
-const VOTES: Kind = Kind::Number(0, u32::MAX as u64 / NODES_MAX as u64);
+pub(super) const VOTES: Kind = Kind::Number(0, u32::MAX as u64 / NODES_MAX as u64);
 
 const TOTEM: &[(&str, Kind)] = &[
     ("version", Kind::Number(2, 2)),
@@ -102,6 +102,7 @@ const NODE: &[(&str, Kind)] = &[
     ("name", Kind::Text),
     ("nodeid", Kind::Number(1, u32::MAX as u64)),
     ("quorum_votes", VOTES),
+    ("arbitrator", Kind::YesNo),
 ];
 
 const QUORUM: &[(&str, Kind)] = &[
@@ -195,7 +196,7 @@ pub(super) fn check(root: &Section, problems: &mut Vec<Problem>) {
                 check_settings(section, &[], problems);
                 check_children(section, &[("node", NODE)], problems);
             }
-            // The `device` subsection is not checked, because its keys depend on the device model.
+            // The module `device` checks that subsection, whose errors do not reject the file.
             "quorum" => check_settings(section, QUORUM, problems),
             "logging" => {
                 check_settings(section, LOGGING, problems);
@@ -278,7 +279,7 @@ fn report_unknown(
     });
 }
 
-fn check_value(setting: &Setting, kind: Kind, problems: &mut Vec<Problem>) {
+pub(super) fn check_value(setting: &Setting, kind: Kind, problems: &mut Vec<Problem>) {
     let Setting { key, value, line } = setting;
     let must_be = match kind {
         Kind::Text | Kind::Ignored => return,

@@ -4,6 +4,7 @@
 //! [`Conf`] holds the validated settings. [`load`] returns both, or errors with file, line and
 //! remedy.
 
+mod device;
 mod document;
 mod known;
 mod problem;
@@ -12,6 +13,7 @@ mod text;
 mod token;
 mod users;
 
+pub use device::{DEVICE_PORT_DEFAULT, DEVICE_TIMEOUT_MS_DEFAULT, DeviceSettings, HeuristicsSettings};
 pub use document::{Document, Item, Section, Setting};
 pub use problem::{ConfError, Problem, Severity};
 pub use settings::{

@@ -1,10 +1,11 @@
 //! The validated settings of a `corosync.conf`, with their defaults.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use model::{NodeId, NodeName};
 
+use super::device::{self, DeviceSettings};
 use super::document::{Document, Section};
 use super::known;
 use super::problem::{ConfError, Problem, Severity};
@@ -141,6 +142,8 @@ pub struct NodeEntry {
     pub addresses: BTreeMap<u8, String>,
     /// The `quorum_votes` setting.
     pub votes: u32,
+    /// The `arbitrator` setting: the node votes and stores the log, but runs no resources.
+    pub arbitrator: bool,
     /// The line on which the section starts.
     pub line: u32,
 }
@@ -169,8 +172,8 @@ pub struct QuorumSettings {
     /// The tie breaker, or `None` if `auto_tie_breaker` is off.
     pub auto_tie_breaker: Option<TieBreaker>,
     pub allow_downscale: bool,
-    /// The `model` of the quorum device, if one is configured.
-    pub device_model: Option<String>,
+    /// The quorum device, if one is configured.
+    pub device: Option<DeviceSettings>,
 }
 
 /// The settings of the `logging` section.
@@ -233,6 +236,11 @@ impl Conf {
         links.sort_unstable();
         links.dedup();
         links
+    }
+
+    /// Returns the nodes that vote and store the log, but run no resources.
+    pub fn arbitrators(&self) -> BTreeSet<NodeId> {
+        self.nodes.values().filter(|node| node.arbitrator).map(|node| node.id).collect()
     }
 
     /// Finds a node by name.
@@ -298,6 +306,9 @@ impl Conf {
                 "\n{} {} {} {:?}",
                 node.id, node.name, node.votes, node.addresses
             ));
+            if node.arbitrator {
+                text.push_str(" arbitrator");
+            }
         }
         text.bytes().fold(0xcbf2_9ce4_8422_2325, |hash, byte| {
             (hash ^ u64::from(byte)).wrapping_mul(0x0000_0100_0000_01b3)
@@ -462,6 +473,7 @@ fn read_nodes(
             votes: number(Some(section), "quorum_votes")
                 .or_else(|| number(document.section("quorum"), "votes"))
                 .unwrap_or(1),
+            arbitrator: is_on(Some(section), "arbitrator"),
             line: section.line,
             addresses,
         };
@@ -473,6 +485,12 @@ fn read_nodes(
             list.map(|list| list.line),
             "there are no nodes; add 'nodelist { node { … } }' or make the file with 'pcs cluster \
              setup'",
+        ));
+    }
+    if !nodes.is_empty() && nodes.values().all(|node| node.arbitrator) {
+        problems.push(Problem::error(
+            list.map(|list| list.line),
+            "all nodes are arbitrators, so no resource could run; remove 'arbitrator' from a node",
         ));
     }
     if nodes.len() > NODES_MAX {
@@ -563,13 +581,6 @@ fn read_quorum(
             "last_man_standing needs one vote for each node; remove quorum_votes",
         ));
     }
-    let device = quorum.and_then(|quorum| quorum.sections("device").next());
-    if let Some(device) = device {
-        problems.push(Problem::warning(
-            device.line,
-            "the quorum device is kept in the file but has no vote; consider an arbitrator node",
-        ));
-    }
     let tie_breaker = match choice(quorum, "auto_tie_breaker_node").as_deref() {
         None | Some("lowest") => TieBreaker::Lowest,
         Some("highest") => TieBreaker::Highest,
@@ -601,7 +612,7 @@ fn read_quorum(
             .unwrap_or(LAST_MAN_STANDING_WINDOW_MS),
         auto_tie_breaker: is_on(quorum, "auto_tie_breaker").then_some(tie_breaker),
         allow_downscale: is_on(quorum, "allow_downscale"),
-        device_model: device.map(|device| device.get("model").unwrap_or_default().to_owned()),
+        device: device::read(document, nodes, problems),
     }
 }
 

@@ -5,6 +5,7 @@ use std::fmt;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::quorum_device::DeviceVote;
 use crate::{BootId, Incarnation, NodeId};
 
 /// A link's number: the N of `ringN_addr`.
@@ -55,6 +56,9 @@ pub struct GroupStatus {
     pub real_time: bool,
     /// The text of the current membership warnings. The node daemon fills it in for tools.
     pub warnings: Vec<String>,
+    /// This node's connection to the quorum device. The node daemon fills it in for tools.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub device: Option<crate::quorum_device::DeviceStatus>,
 }
 
 /// The membership status of one node.
@@ -151,6 +155,34 @@ pub struct Quorum {
     /// `true` if the other nodes have removed this node from the cluster.
     #[serde(default)]
     pub removed: bool,
+    /// The quorum device, if one is configured. `expected` includes its votes, and `total` includes
+    /// them if it grants them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub device: Option<DeviceCount>,
+    /// Set if the replicated log gives another result than the votes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub by_log: Option<ByLog>,
+}
+
+/// The part of a quorum device in the quorum.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct DeviceCount {
+    /// The number of votes that the device has.
+    pub votes: u32,
+    /// Its vote on the current view, or `None` until it has answered.
+    pub vote: Option<DeviceVote>,
+}
+
+/// The reason why the replicated log overrides the count of votes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum ByLog {
+    /// No quorum: fewer than half of the log's voters are present, so acknowledged changes may be
+    /// missing.
+    TooFewVoters,
+    /// No quorum: half of the voters are present, and have not seen the others since they started.
+    OthersNotSeen,
+    /// Quorum: the missing nodes run nothing and have no vote in the log.
+    OthersAreOff,
 }
 
 impl Quorum {
@@ -182,6 +214,35 @@ impl Quorum {
                 missing.join(", ")
             );
         }
+        let device = match self.device.map(|device| device.vote) {
+            None => "",
+            Some(None) => "; the quorum device has not answered yet",
+            Some(Some(DeviceVote::Granted)) => "; the quorum device votes for this partition",
+            Some(Some(DeviceVote::Denied)) => "; the quorum device does not vote for this partition",
+            Some(Some(DeviceVote::Unreachable)) => "; the quorum device is unreachable",
+        };
+        let recover = "start them, or run 'pcs quorum recover' if they are certainly off";
+        match self.by_log {
+            Some(ByLog::TooFewVoters) => {
+                return format!(
+                    "not quorate: {total} of {expected} votes are enough, but the missing nodes may \
+                     have newer changes; {recover}"
+                );
+            }
+            Some(ByLog::OthersNotSeen) => {
+                return format!(
+                    "not quorate: {total} of {expected} votes are enough, but the missing nodes were \
+                     not seen since this node started and may have continued alone; {recover}"
+                );
+            }
+            Some(ByLog::OthersAreOff) => {
+                return format!(
+                    "quorate: {total} of {expected} votes, and all other nodes are stopped or \
+                     confirmed off{device}"
+                );
+            }
+            None => {}
+        }
         match (self.quorate, self.by_tie_breaker) {
             (true, true) => format!(
                 "quorate: {total} of {expected} votes are half, and auto_tie_breaker decides for \
@@ -191,10 +252,10 @@ impl Quorum {
                 format!("quorate: {total} of {expected} votes; two_node lets one node go on alone")
             }
             (true, false) => {
-                format!("quorate: {total} of {expected} votes, {needed} are needed")
+                format!("quorate: {total} of {expected} votes, {needed} are needed{device}")
             }
             (false, _) => {
-                format!("not quorate: {total} of {expected} votes, {needed} are needed")
+                format!("not quorate: {total} of {expected} votes, {needed} are needed{device}")
             }
         }
     }

@@ -77,6 +77,10 @@ paths! {
     corosync_authkey = "etc/corosync/authkey";
     /// The directory that lists users and groups with cluster access besides root and haclient.
     uidgid_dir = "etc/corosync/uidgid.d";
+    /// The NSS database with this node's certificate and key for the quorum device.
+    qdevice_nssdb = "etc/corosync/qdevice/net/nssdb";
+    /// The NSS database of corosync-qnetd, on the host of the quorum device.
+    qnetd_nssdb = "etc/corosync/qnetd/nssdb";
     /// Configurations and keys of booth.
     booth_dir = "etc/booth";
     /// The key of remote nodes.

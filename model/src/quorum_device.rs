@@ -1,8 +1,16 @@
 //! What membership and the client of a quorum device tell each other.
 
+mod failure;
+mod status;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+pub use self::failure::{DeviceFailure, ServerError};
+pub use self::status::{
+    DeviceAlgorithm, DeviceConnection, DeviceStatus, DeviceTieBreaker, DeviceTls, FailedHeuristic,
+    HeuristicFailure, HeuristicsMode, HeuristicsResult, HeuristicsStatus,
+};
 use crate::NodeId;
 
 /// A membership view on which the quorum device is asked to vote.

@@ -200,9 +200,6 @@ fn the_quorum_section_is_read_and_its_contradictions_are_named() {
         "corosync.conf:28: auto_tie_breaker_node names '9', which is no node; use lowest, highest \
          or node numbers",
     );
-    let conf = read(&file("", &nodes, "device {\nmodel: net\nnet {\nhost: q\n}\n}\n"));
-    assert_eq!(conf.quorum.device_model.as_deref(), Some("net"));
-    assert_eq!(conf.warnings.len(), 1);
 }
 
 #[test]

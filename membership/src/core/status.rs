@@ -27,6 +27,7 @@ impl Group {
             longest_pause_ms: self.pauses.longest_ms(),
             real_time: false,
             warnings: Vec::new(),
+            device: None,
         }
     }
 

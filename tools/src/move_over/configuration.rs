@@ -14,8 +14,13 @@ const NEED_COROSYNC: [&str; 4] = ["controld", "o2cb", "lvmlockd", "clvm"];
 /// Returns a problem for each feature that the cluster uses but Systole does not support.
 pub(super) fn unsupported(document: &Element, conf: &Conf) -> Vec<Finding> {
     let mut all = Vec::new();
+    for node in conf.nodes.values().filter(|node| node.arbitrator) {
+        let text = format!("{} is marked as an arbitrator, but may run resources", node.name);
+        let remedy = "remove 'arbitrator' from corosync.conf, and set it after the move";
+        all.push(Finding::blocker(text, remedy));
+    }
     let mut lacks = |text: String| all.push(Finding::blocker(text, NOT_YET));
-    if conf.quorum.device_model.is_some() {
+    if conf.quorum.device.is_some() {
         lacks("the cluster has a quorum device".to_owned());
     }
     for element in document.child("configuration").into_iter().flat_map(Element::descendants) {
