@@ -4,6 +4,7 @@ use std::ffi::OsStr;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output};
+use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use crate::console::pause;
@@ -41,7 +42,7 @@ pub struct Cluster {
     pub lab: Lab,
     plan: ClusterPlan,
     tools: PathBuf,
-    daemons: Vec<Child>,
+    daemons: Mutex<Vec<Child>>,
 }
 
 /// The output, exit status and duration of a command.
@@ -88,18 +89,25 @@ impl Cluster {
             });
         }
         let lab = Lab::new(&HostPlan::numbered(plan.nodes, plan.links), program, directory)?;
-        let mut cluster = Self { lab, plan, tools, daemons: Vec::new() };
+        let mut cluster = Self { lab, plan, tools, daemons: Mutex::default() };
         for number in 0..cluster.lab.hosts().len() {
             cluster.start_daemon(number)?;
-            let typed = format!("printf '{PASSWORD}\\n{PASSWORD}\\n' | pcs pcsd passwd");
-            cluster.must(number, &typed)?;
+            cluster.set_password(&cluster.lab.hosts()[number])?;
         }
         Ok(cluster)
     }
 
+    pub(crate) fn set_password(&self, host: &Host) -> Result<(), LabError> {
+        let typed = format!("printf '{PASSWORD}\\n{PASSWORD}\\n' | pcs pcsd passwd");
+        self.must_on(host, &typed).map(drop)
+    }
+
     /// Starts pcsd on a host that has booted, and waits until it listens.
     pub fn start_daemon(&mut self, number: usize) -> Result<(), LabError> {
-        let host = &self.lab.hosts()[number];
+        self.start_daemon_on(&self.lab.hosts()[number])
+    }
+
+    pub(crate) fn start_daemon_on(&self, host: &Host) -> Result<(), LabError> {
         let hidden = INSTALLED_AGENTS.iter().filter(|_| self.plan.own_agents);
         for directory in hidden.filter(|directory| Path::new(directory).exists()) {
             let output = host.run(&["mount", "-t", "tmpfs", "none", directory])?;
@@ -110,9 +118,9 @@ impl Cluster {
         words.push(OsStr::new(&path));
         words.push(OsStr::new("pcsd"));
         let child = host.start(&words, "pcsd.out")?;
-        self.daemons.push(child);
-        self.wait(
-            number,
+        self.daemons.lock().unwrap_or_else(PoisonError::into_inner).push(child);
+        self.wait_on(
+            host,
             Duration::from_secs(60),
             "pcsd to listen",
             |output| output.stdout.contains("LISTEN"),
@@ -131,7 +139,10 @@ impl Cluster {
     /// Returns an error if the command cannot be started, for example because the host is down. A
     /// non-zero exit status is not an error.
     pub fn run(&self, number: usize, line: &str) -> Result<CommandOutput, LabError> {
-        let host = &self.lab.hosts()[number];
+        self.run_on(&self.lab.hosts()[number], line)
+    }
+
+    fn run_on(&self, host: &Host, line: &str) -> Result<CommandOutput, LabError> {
         let path = self.path();
         let began = Instant::now();
         let output = host.run(&["env", &path, "sh", "-c", line])?;
@@ -152,7 +163,11 @@ impl Cluster {
     /// # Errors
     /// Returns an error with the command's output if it fails.
     pub fn must(&self, number: usize, line: &str) -> Result<CommandOutput, LabError> {
-        let output = self.run(number, line)?;
+        self.must_on(&self.lab.hosts()[number], line)
+    }
+
+    pub(crate) fn must_on(&self, host: &Host, line: &str) -> Result<CommandOutput, LabError> {
+        let output = self.run_on(host, line)?;
         expect(&output, line)?;
         Ok(output)
     }
@@ -166,6 +181,12 @@ impl Cluster {
     /// Creates a cluster of all hosts with `pcs host auth` and `pcs cluster setup`, without
     /// starting it.
     pub fn set_up(&self, name: &str) -> Result<(), LabError> {
+        self.set_up_with(name, self.lab.hosts().len(), "")
+    }
+
+    /// Like [`Self::set_up`], but only the first `nodes` hosts form the cluster, and `options` end
+    /// the command, for example `quorum auto_tie_breaker=1`. All hosts are authenticated.
+    pub fn set_up_with(&self, name: &str, nodes: usize, options: &str) -> Result<(), LabError> {
         let names = self.names();
         self.must(0, &format!("pcs host auth {names} -u hacluster -p {PASSWORD}"))?;
         let token = self.plan.token_ms.map(|ms| format!(" totem token={ms}")).unwrap_or_default();
@@ -173,6 +194,7 @@ impl Cluster {
             .lab
             .hosts()
             .iter()
+            .take(nodes)
             .map(|host| {
                 (0..usize::from(self.plan.links))
                     .filter_map(|link| host.address(link))
@@ -181,7 +203,7 @@ impl Cluster {
                     })
             })
             .collect();
-        self.must(0, &format!("pcs cluster setup {name} {}{token}", nodes.join(" ")))?;
+        self.must(0, &format!("pcs cluster setup {name} {}{token} {options}", nodes.join(" ")))?;
         Ok(())
     }
 
@@ -225,18 +247,29 @@ impl Cluster {
         number: usize,
         timeout: Duration,
         what: &str,
+        condition: impl FnMut(&CommandOutput) -> bool,
+        line: &str,
+    ) -> Result<(), LabError> {
+        self.wait_on(&self.lab.hosts()[number], timeout, what, condition, line)
+    }
+
+    pub(crate) fn wait_on(
+        &self,
+        host: &Host,
+        timeout: Duration,
+        what: &str,
         mut condition: impl FnMut(&CommandOutput) -> bool,
         line: &str,
     ) -> Result<(), LabError> {
         let deadline = Instant::now() + timeout;
         loop {
-            let output = self.run(number, line)?;
+            let output = self.run_on(host, line)?;
             if condition(&output) {
                 return Ok(());
             }
             let why = if Instant::now() > deadline {
                 format!("waited {} s for {what}", timeout.as_secs())
-            } else if !self.lab.hosts()[number].is_up() {
+            } else if !host.is_up() {
                 format!("waited for {what} until the host lost its power")
             } else {
                 pause(Duration::from_millis(10));
@@ -300,7 +333,7 @@ impl Cluster {
 
 impl Drop for Cluster {
     fn drop(&mut self) {
-        for child in &mut self.daemons {
+        for child in self.daemons.get_mut().unwrap_or_else(PoisonError::into_inner) {
             // Kill and reap the `nsenter` process through which pcsd was started. Errors are
             // ignored, because the hosts are about to be terminated.
             let _gone = child.kill();

@@ -70,6 +70,9 @@ impl HostPlan {
 #[derive(Debug)]
 pub struct Lab {
     hosts: Vec<Host>,
+    /// The plans of all hosts that were ever booted, including those outside `hosts`.
+    plans: Vec<HostPlan>,
+    program: PathBuf,
     directory: PathBuf,
 }
 
@@ -110,34 +113,50 @@ impl Lab {
             ip(&format!("address add 172.25.{link}.254/24 dev br{link}"))?;
             ip(&format!("link set br{link} up"))?;
         }
-        let mut hosts = Vec::new();
-        for (number, plan) in plans.iter().enumerate() {
-            let directory = directory.join(&plan.name);
-            fs::create_dir_all(&directory)
-                .map_err(io_error(format!("make {}", directory.display())))?;
-            let names =
-                plans.iter().fold(String::from("127.0.0.1 localhost\n"), |mut text, plan| {
-                    for (link, address) in plan.addresses.iter().enumerate() {
-                        let suffix = if link == 0 { String::new() } else { format!("-link{link}") };
-                        // Writing to a `String` cannot fail.
-                        let _infallible = writeln!(text, "{address} {}{suffix}", plan.name);
-                    }
-                    text
-                });
-            fs::write(directory.join("hosts"), names)
-                .map_err(io_error("write the hosts' names"))?;
-            let mut host = Host {
-                plan: plan.clone(),
-                number,
-                directory,
-                program: program.to_owned(),
-                running: None,
-                boots: 0,
-            };
-            host.boot()?;
-            hosts.push(host);
+        let mut lab = Self {
+            hosts: Vec::new(),
+            plans: plans.to_vec(),
+            program: program.to_owned(),
+            directory: directory.to_owned(),
+        };
+        for number in 0..plans.len() {
+            let host = lab.boot_new(number)?;
+            lab.hosts.push(host);
         }
-        Ok(Self { hosts, directory: directory.to_owned() })
+        Ok(lab)
+    }
+
+    /// Boots a further host that is not listed in [`Self::hosts`], and adds its name to `/etc/hosts`
+    /// everywhere. The caller owns the host and must end it.
+    pub(crate) fn boot_outsider(&mut self, plan: HostPlan) -> Result<Host, LabError> {
+        self.plans.push(plan);
+        let names = host_names(&self.plans);
+        for host in &self.hosts {
+            fs::write(host.directory.join("hosts"), &names)
+                .map_err(io_error("write the hosts' names"))?;
+            if host.is_up() {
+                host.write_file("/etc/hosts", &names)?;
+            }
+        }
+        self.boot_new(self.plans.len() - 1)
+    }
+
+    fn boot_new(&self, number: usize) -> Result<Host, LabError> {
+        let plan = self.plans[number].clone();
+        let directory = self.directory.join(&plan.name);
+        fs::create_dir_all(&directory)
+            .map_err(io_error(format!("make {}", directory.display())))?;
+        fs::write(directory.join("hosts"), host_names(&self.plans))
+            .map_err(io_error("write the hosts' names"))?;
+        let program = self.program.clone();
+        let mut host = Host { plan, number, directory, program, running: None, boots: 0 };
+        host.boot()?;
+        Ok(host)
+    }
+
+    /// Returns the addresses of the hosts with these numbers on the first link.
+    pub fn addresses(&self, numbers: impl IntoIterator<Item = usize>) -> Vec<Ipv4Addr> {
+        numbers.into_iter().filter_map(|number| self.hosts[number].address(0)).collect()
     }
 
     /// Returns the hosts in the order in which they were specified.
@@ -157,6 +176,19 @@ impl Lab {
     pub fn directory(&self) -> &Path {
         &self.directory
     }
+}
+
+/// Returns the contents of `/etc/hosts`.
+fn host_names(plans: &[HostPlan]) -> String {
+    let mut text = String::from("127.0.0.1 localhost\n");
+    for plan in plans {
+        for (link, address) in plan.addresses.iter().enumerate() {
+            let suffix = if link == 0 { String::new() } else { format!("-link{link}") };
+            // Writing to a `String` cannot fail.
+            let _infallible = writeln!(text, "{address} {}{suffix}", plan.name);
+        }
+    }
+    text
 }
 
 /// Sends SIGCONT to the `nsenter` processes that have entered a host.
@@ -354,7 +386,7 @@ impl Host {
         }
     }
 
-    fn end(&mut self) {
+    pub(crate) fn end(&mut self) {
         self.kill_all();
         if let Some(mut running) = self.running.take() {
             crate::power::disconnect(self.lab(), &self.plan.name);

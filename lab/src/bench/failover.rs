@@ -3,16 +3,17 @@
 use std::time::{Duration, Instant};
 
 use super::keepalived;
-use super::options::{Holder, Options};
+use super::options::{Algorithm, Holder, Options};
 use super::steps::{ADDRESS, TIMEOUT, failed, lose_power, probe, serve_address, until_idle};
 use super::tab::open_tabs;
 use super::table::Table;
 use crate::cluster::Cluster;
 use crate::console::{note, pause};
 use crate::error::LabError;
+use crate::qnetd::Qnetd;
 
 /// Repeatedly cuts the power of the node that holds the address, then measures standby and,
-/// optionally, keepalived.
+/// optionally, a pair with a quorum device and keepalived.
 pub(super) fn failover(
     cluster: &mut Cluster,
     options: &Options,
@@ -22,9 +23,7 @@ pub(super) fn failover(
     let count = cluster.lab.hosts().len();
     let mut observer = 0;
     for run in 0..options.runs {
-        let holder = home(cluster, observer)?;
-        let dc = cluster.dc(observer)?.ok_or_else(|| failed("there is no DC"))?;
-        let holder = choose_holder(cluster, options.holder, observer, holder, dc)?;
+        let holder = choose_holder(cluster, options.holder, observer, count)?;
         observer = (holder + 1) % count;
         let is_dc = cluster.dc(observer)? == Some(holder);
         let tabs = open_tabs(cluster, options.tabs, holder)?;
@@ -47,12 +46,62 @@ pub(super) fn failover(
     for _ in 0..options.runs {
         standby(cluster, observer, options, table)?;
     }
+    if let Some(algorithm) = options.device {
+        device_failover(cluster, options, algorithm, table)?;
+    }
     match options.keepalived_interval {
         Some(interval) if keepalived::is_installed() => {
             keepalived_failover(cluster, options, interval, table)
         }
         Some(_) | None => Ok(()),
     }
+}
+
+/// Shrinks the cluster to a pair with a quorum device, measures the outage after a power loss, and
+/// relates it to the outage of the whole cluster.
+fn device_failover(
+    cluster: &mut Cluster,
+    options: &Options,
+    algorithm: Algorithm,
+    table: &mut Table,
+) -> Result<(), LabError> {
+    for host in &cluster.lab.hosts()[2..] {
+        cluster.must(0, &format!("pcs cluster node remove {}", host.name()))?;
+    }
+    let qnetd = Qnetd::boot(cluster)?;
+    qnetd.add_to(cluster, &format!("algorithm={}", algorithm.name()))?;
+    let mut random = fastrand::Rng::with_seed(1);
+    for run in 0..options.runs {
+        qnetd.wait_for_votes(cluster, 2)?;
+        until_idle(cluster, 0)?;
+        let holder = choose_holder(cluster, options.holder, 0, 2)?;
+        let _tabs = open_tabs(cluster, options.tabs, holder)?;
+        // The server drops a silent node a fixed time after its last echo request, so the outage
+        // depends on the moment of the power loss. Draw that moment from a whole interval.
+        let interval = echo_interval(&qnetd.clients(cluster)?)
+            .ok_or_else(|| failed("corosync-qnetd-tool shows no heartbeat interval"))?;
+        let after = Duration::from_millis(300) + interval.mul_f64(random.f64());
+        let outage = lose_power(cluster, ADDRESS, holder, after)?;
+        table.row("device_outage_ms").add_ms(outage);
+        if !options.json {
+            let name = cluster.lab.hosts()[holder].name();
+            note(&format!("run {}: {} ms ({name}, pair with device)", run + 1, outage.as_millis()));
+        }
+        cluster.reboot(holder)?;
+        cluster.wait_online(1 - holder, 2, TIMEOUT)?;
+    }
+    let with_device = table.row("device_outage_ms").averages();
+    if let Some((pair, whole)) = with_device.zip(table.row("outage_ms").averages()) {
+        table.row("device_ratio_of_medians").add(pair.0 / whole.0);
+        table.row("device_ratio_of_means").add(pair.1 / whole.1);
+    }
+    Ok(())
+}
+
+/// Reads a client's heartbeat interval from the output of `corosync-qnetd-tool -l -v`.
+fn echo_interval(clients: &str) -> Option<Duration> {
+    let value = clients.lines().find_map(|line| line.trim().strip_prefix("HB interval:"))?;
+    value.trim().strip_suffix("ms")?.parse().ok().map(Duration::from_millis)
 }
 
 /// Stops the cluster, and measures how long an address served by keepalived on the first two hosts
@@ -84,15 +133,16 @@ fn home(cluster: &Cluster, observer: usize) -> Result<usize, LabError> {
     cluster.host_of(observer, "ClusterIP")?.ok_or_else(|| failed("the address runs nowhere"))
 }
 
-/// Moves the floating address to the DC or to another node, as `wanted` requires. Returns the index
-/// of the node that then holds it.
+/// Moves the floating address to the DC or to another of the `count` nodes, as `wanted` requires.
+/// Returns the index of the node that then holds it.
 fn choose_holder(
     cluster: &Cluster,
     wanted: Holder,
     observer: usize,
-    holder: usize,
-    dc: usize,
+    count: usize,
 ) -> Result<usize, LabError> {
+    let holder = home(cluster, observer)?;
+    let dc = cluster.dc(observer)?.ok_or_else(|| failed("there is no DC"))?;
     let fits = match wanted {
         Holder::Any => true,
         Holder::Dc => holder == dc,
@@ -101,7 +151,6 @@ fn choose_holder(
     if fits {
         return Ok(holder);
     }
-    let count = cluster.lab.hosts().len();
     let target = if wanted == Holder::Dc { dc } else { (dc + 1) % count };
     let name = cluster.lab.hosts()[target].name();
     cluster.must(observer, &format!("pcs resource move ClusterIP {name}"))?;

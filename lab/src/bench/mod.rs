@@ -23,7 +23,7 @@ use steps::{TIMEOUT, dummies, serve_address, wait_all_started};
 pub use table::{Samples, Table};
 
 use crate::cluster::{Cluster, ClusterPlan};
-use crate::console::{note, own_arguments, pause, run_in_lab};
+use crate::console::{note, own_arguments, pause, report_error, run_in_lab};
 use crate::enter;
 use crate::error::LabError;
 use crate::power::PowerSwitch;
@@ -39,6 +39,9 @@ pub fn main(arguments: &Arguments) -> ExitCode {
         note(
             "keepalived is not installed, so it is not measured; on Debian: apt-get install keepalived",
         );
+    }
+    if let Some(missing) = options.device.and_then(|_| crate::qnetd::missing()) {
+        return report_error(&missing);
     }
     run_in_lab(&own_arguments(), true, || inside(&options).map(|()| true))
 }

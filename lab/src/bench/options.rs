@@ -30,6 +30,10 @@ pub struct Arguments {
     /// failover: also measure an installed keepalived that advertises every MS milliseconds
     #[arg(long, value_name = "MS", value_parser = value_parser!(u64).range(10..=40_000))]
     keepalived: Option<u64>,
+    /// failover: also measure a pair with an installed corosync-qnetd as its quorum device, and
+    /// print the ratio of the outages
+    #[arg(long, value_enum, value_name = "ALGORITHM", num_args = 0..=1, default_missing_value = "ffsplit")]
+    device: Option<Algorithm>,
     /// failover: keep N tabs with the overview open on the surviving nodes, up to 32
     #[arg(long, value_name = "N", default_value_t = 0, value_parser = value_parser!(u8).range(..=32))]
     tabs: u8,
@@ -90,6 +94,23 @@ pub(crate) enum Holder {
     Other,
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(crate) enum Algorithm {
+    /// The device has one vote
+    Ffsplit,
+    /// The device has one vote fewer than the nodes together
+    Lms,
+}
+
+impl Algorithm {
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Ffsplit => "ffsplit",
+            Self::Lms => "lms",
+        }
+    }
+}
+
 /// The corosync token timeout in milliseconds, or `None` to keep the default.
 #[derive(Clone, Copy, Debug)]
 struct Token(Option<u64>);
@@ -113,6 +134,9 @@ pub(crate) struct Options {
     /// The `advert_int` that keepalived uses when the `failover` benchmark compares Systole with
     /// it.
     pub(crate) keepalived_interval: Option<Duration>,
+    /// The algorithm of the quorum device, if the `failover` benchmark also measures a pair with
+    /// one.
+    pub(crate) device: Option<Algorithm>,
     /// The number of open pages during the `failover` benchmark.
     pub(crate) tabs: u8,
     pub(crate) resources: Option<u32>,
@@ -134,6 +158,7 @@ impl From<&Arguments> for Options {
             holder: given.holder,
             fencing: given.fencing,
             keepalived_interval: given.keepalived.map(Duration::from_millis),
+            device: given.device,
             tabs: given.tabs,
             resources: given.resources,
             monitors_s: given.monitors,
@@ -165,6 +190,8 @@ mod tests {
             (Some(1000), Some(3000))
         );
         assert!(read(&["commands", "--resources", "many"]).unwrap_err().contains("many"));
+        assert_eq!(read(&["failover", "--device"]).unwrap().device, Some(Algorithm::Ffsplit));
+        assert_eq!(read(&["failover", "--device", "lms"]).unwrap().device, Some(Algorithm::Lms));
         assert!(read(&["banana"]).unwrap_err().contains("failover"));
         assert!(read(&["scale", "--runs", "0"]).is_err());
         assert!(read(&["failover", "--frob"]).unwrap_err().contains("--frob"));

@@ -22,6 +22,13 @@ impl Samples {
         self.all.push(figure);
     }
 
+    /// Returns the median and the mean, or `None` if there are no samples.
+    pub(super) fn averages(&self) -> Option<(f64, f64)> {
+        let (_, median, _) = self.summary()?;
+        let count = f64::from(u32::try_from(self.all.len()).ok()?);
+        Some((median, self.all.iter().sum::<f64>() / count))
+    }
+
     /// Returns the minimum, median and maximum, or `None` if there are no samples.
     fn summary(&self) -> Option<(f64, f64, f64)> {
         let mut sorted = self.all.clone();
@@ -74,6 +81,9 @@ impl Table {
             let agents = if options.own_agents { "own" } else { "installed" };
             object.insert("agents".to_owned(), json!(agents));
             object.insert("fencing".to_owned(), json!(options.fencing));
+            if let Some(algorithm) = options.device {
+                object.insert("device".to_owned(), json!(algorithm.name()));
+            }
             if options.tabs > 0 {
                 object.insert("tabs".to_owned(), json!(options.tabs));
             }
@@ -106,6 +116,7 @@ mod tests {
     fn figures_are_summed_up_as_min_median_max() {
         let figures = Samples { all: vec![3.0, 1.0, 2.0, 10.0] };
         assert_eq!(figures.summary(), Some((1.0, 2.5, 10.0)));
+        assert_eq!(figures.averages(), Some((2.5, 4.0)));
         assert_eq!(Samples::default().summary(), None);
     }
 }
