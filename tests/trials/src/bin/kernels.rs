@@ -7,8 +7,8 @@ use clap::{Args, Parser, Subcommand};
 use lab::LabError;
 use lab::console::{own_arguments, report_error, run_in_lab};
 use trials::kernels::{
-    balancer, imported_servers, keepalived, make_system, missing, package, power, services,
-    storage, watchdog,
+    balancer, imported_servers, keepalived, make_system, missing, package, power, quorum_device,
+    services, storage, watchdog,
 };
 
 /// Tries on hosts with kernels of their own what namespaces cannot show. Needs root.
@@ -39,6 +39,14 @@ enum KernelTest {
     },
     /// A fence agent cuts the power of a host that is no longer heard
     Power(Hosts),
+    /// A pair with corosync-qnetd and only watchdogs survives the loss of either node
+    QuorumDevice {
+        #[command(flatten)]
+        hosts: Hosts,
+        /// The algorithm of the device
+        #[arg(default_value = "ffsplit", value_parser = ["ffsplit", "lms"])]
+        algorithm: String,
+    },
     /// NFS, iSCSI and systemd units: each recovers from a fault and a lost host
     Services {
         #[command(flatten)]
@@ -98,6 +106,9 @@ fn run(test: KernelTest) -> Result<(), LabError> {
             next.as_ref().unwrap_or(&hosts.package),
         ),
         KernelTest::Power(hosts) => power::run_test(&hosts.directory, &hosts.package),
+        KernelTest::QuorumDevice { hosts, algorithm } => {
+            quorum_device::run_test(&hosts.directory, &hosts.package, &algorithm)
+        }
         KernelTest::Services { hosts, name } => {
             services::run_test(&hosts.directory, &hosts.package, &name.unwrap_or_default())
         }

@@ -31,7 +31,7 @@ impl fmt::Display for HostId {
 pub(super) struct Resource(pub(super) &'static str);
 
 impl Resource {
-    /// The resource that prefers the last host and moves back to it. All other resources are
+    /// The resource that prefers one host and moves back to it. All other resources are
     /// sticky.
     pub(super) const RETURNING: Self = Self("a");
     /// The primitive resources. `c` and `d` form a group.
@@ -116,6 +116,17 @@ pub(super) enum Event {
     Booted {
         host: HostId,
     },
+    /// `pcs cluster node add` has finished.
+    Added {
+        host: HostId,
+    },
+    /// `pcs cluster node remove` begins.
+    Removing {
+        host: HostId,
+    },
+    Removed {
+        host: HostId,
+    },
     LossLogged {
         by: HostId,
         node: HostId,
@@ -182,6 +193,9 @@ impl fmt::Display for Event {
             Self::Fenced { by, target } => write!(f, "the device fences {target} for {by}"),
             Self::PoweredOff { host } => write!(f, "{host} is off"),
             Self::Booted { host } => write!(f, "{host} boots"),
+            Self::Added { host } => write!(f, "{host} is added"),
+            Self::Removing { host } => write!(f, "the removal of {host} begins"),
+            Self::Removed { host } => write!(f, "{host} is removed"),
             Self::LossLogged { by, node } => write!(f, "{by} logs that {node} is lost"),
             Self::JoinLogged { by, node } => write!(f, "{by} logs that {node} joined"),
         }

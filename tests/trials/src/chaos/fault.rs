@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use super::layout::Layout;
+
 /// A fault that hits one host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Fault {
@@ -32,6 +34,15 @@ pub(super) enum Fault {
     /// The node is stopped in maintenance mode, and maintenance mode ends while the node's
     /// resources still run.
     StopInMaintenance,
+    /// The half that begins with the host loses the other half. Both still reach the quorum device
+    /// or the arbitrator.
+    EvenSplit,
+    /// The host of the quorum device loses its power.
+    QnetdPowerLoss,
+    /// The server of the quorum device is stopped and started again.
+    QnetdRestart,
+    /// Only this host cannot reach the quorum device.
+    QnetdUnreachable,
 }
 
 /// The strongest cluster reaction that a fault justifies.
@@ -49,7 +60,7 @@ pub(super) enum Impact {
 
 /// Each fault with its name for `--fault` and its weight in the random choice. Faults that take
 /// long to detect have low weights, to keep runs short.
-pub(super) const FAULTS: [(Fault, &str, usize); 19] = [
+pub(super) const FAULTS: [(Fault, &str, usize); 23] = [
     (Fault::PowerLoss, "power-loss", 8),
     (Fault::CutCable, "cut-cable", 4),
     (Fault::BriefCut, "brief-cut", 4),
@@ -69,12 +80,20 @@ pub(super) const FAULTS: [(Fault, &str, usize); 19] = [
     (Fault::OrderlyStop, "orderly-stop", 4),
     (Fault::Maintenance, "maintenance", 2),
     (Fault::StopInMaintenance, "stop-in-maintenance", 2),
+    (Fault::EvenSplit, "even-split", 16),
+    (Fault::QnetdPowerLoss, "qnetd-power-loss", 6),
+    (Fault::QnetdRestart, "qnetd-restart", 4),
+    (Fault::QnetdUnreachable, "qnetd-unreachable", 4),
 ];
 
 impl Fault {
     pub(super) fn impact(self) -> Impact {
         match self {
-            Self::KilledExecutor | Self::Maintenance => Impact::None,
+            Self::KilledExecutor
+            | Self::Maintenance
+            | Self::QnetdPowerLoss
+            | Self::QnetdRestart
+            | Self::QnetdUnreachable => Impact::None,
             Self::FullDisk | Self::OrderlyStop => Impact::Leaves,
             Self::PowerLoss
             | Self::PausedHost
@@ -90,8 +109,29 @@ impl Fault {
             | Self::LosesPackets
             | Self::LosesLargePackets
             | Self::StalledMessages
-            | Self::NoMessages => Impact::LinkFails,
+            | Self::NoMessages
+            | Self::EvenSplit => Impact::LinkFails,
         }
+    }
+
+    /// Returns `true` if the fault can take the votes of the quorum device away.
+    pub(super) fn hits_qnetd(self) -> bool {
+        matches!(self, Self::QnetdPowerLoss | Self::QnetdRestart | Self::QnetdUnreachable)
+    }
+
+    /// Returns `true` if the fault exists in such a cluster, and the cluster can recover from it.
+    pub(super) fn applies_to(self, layout: Layout) -> bool {
+        match self {
+            Self::EvenSplit => layout.breaks_ties(),
+            _ if self.hits_qnetd() => layout.kind.has_device(),
+            // A single node has no links, and no peer that could fence it.
+            _ => layout.nodes > 1 || !(self.impact() == Impact::LinkFails || self.is_permanent()),
+        }
+    }
+
+    /// Returns `true` if the fault cannot hit an arbitrator.
+    pub(super) fn needs_worker(self) -> bool {
+        matches!(self, Self::EvenSplit | Self::HungExecutor)
     }
 
     /// Returns `true` if the fault lasts until the cluster itself resolves it.
@@ -109,18 +149,21 @@ impl Fault {
                 | Self::HearsNothing
                 | Self::IsNotHeard
                 | Self::PausedHost
+                | Self::EvenSplit
         )
     }
 
     /// Returns `true` if a cluster can recover from both faults without help.
     ///
     /// A permanent fault can prevent the operator from ending maintenance mode, which blocks
-    /// fencing. Two permanent faults can cost the cluster its quorum for good.
+    /// fencing. Two permanent faults can cost the cluster its quorum for good. Two faults of the quorum
+    /// device would undo each other.
     pub(super) fn combines_with(self, other: Self) -> bool {
         let blocks = |one: Self, two: Self| {
             one.is_permanent() && (two.is_permanent() || two.sets_maintenance())
         };
-        !blocks(self, other) && !blocks(other, self)
+        let share_qnetd = self.hits_qnetd() && other.hits_qnetd();
+        !blocks(self, other) && !blocks(other, self) && !share_qnetd
     }
 
     pub(super) fn sets_maintenance(self) -> bool {
@@ -150,6 +193,10 @@ impl fmt::Display for Fault {
             Self::OrderlyStop => "is stopped in order",
             Self::Maintenance => "sets maintenance mode",
             Self::StopInMaintenance => "is stopped in maintenance mode",
+            Self::EvenSplit => "and its half lose the other half",
+            Self::QnetdPowerLoss => "has a quorum device without power",
+            Self::QnetdRestart => "has a quorum device whose server is stopped",
+            Self::QnetdUnreachable => "cannot reach the quorum device",
         })
     }
 }

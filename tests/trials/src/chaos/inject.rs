@@ -1,6 +1,7 @@
 //! Injects faults into hosts and removes them again.
 
 use std::fs;
+use std::net::Ipv4Addr;
 use std::path::PathBuf;
 use std::process::{Child, Stdio};
 use std::time::{Duration, Instant};
@@ -14,7 +15,7 @@ use super::fault::Fault;
 use super::judge::Judge;
 use super::testbed::Testbed;
 use super::writers::reap;
-use lab::{LabError, io_error};
+use lab::{LabError, Partition, io_error};
 
 pub(super) const NODE_DAEMON: &str = "systole node";
 const EXECUTOR: &str = "systole lrmd";
@@ -38,6 +39,7 @@ pub(super) struct Injection {
     /// node. It is `None` once they have finished.
     commands: Option<Child>,
     stopped: Vec<Pid>,
+    partition: Option<Partition>,
 }
 
 impl Injection {
@@ -57,6 +59,7 @@ impl Injection {
             since: Instant::now(),
             commands: None,
             stopped: Vec::new(),
+            partition: None,
         };
         let applied = injection.apply(bed);
         bed.unless_off(host, applied)?;
@@ -105,7 +108,22 @@ impl Injection {
                 );
                 self.spawn(bed, peer.unwrap_or(host), &line)
             }
+            Fault::EvenSplit => {
+                let (one, other): (Vec<usize>, Vec<usize>) = (0..bed.layout.workers())
+                    .partition(|worker| bed.layout.is_in_half(host, HostId(*worker)));
+                self.separate(&bed.cluster.lab.addresses(one), &bed.cluster.lab.addresses(other))
+            }
+            Fault::QnetdPowerLoss => bed.qnetd.iter_mut().try_for_each(lab::Qnetd::crash),
+            Fault::QnetdRestart => bed.on_qnetd("pcs qdevice stop net"),
+            Fault::QnetdUnreachable => {
+                self.separate(&bed.cluster.lab.addresses([host.0]), &[lab::qnetd::ADDRESS])
+            }
         }
+    }
+
+    fn separate(&mut self, one: &[Ipv4Addr], other: &[Ipv4Addr]) -> Result<(), LabError> {
+        self.partition = Some(Partition::begin(&self.tag, one, other)?);
+        Ok(())
     }
 
     fn ballast(&self, bed: &Testbed) -> PathBuf {
@@ -190,20 +208,32 @@ impl Injection {
                 bed.hosts().any(|host| !bed.host(host).is_up())
             }
             Fault::NoMessages => !self.is_same_boot(bed),
-            Fault::PowerLoss | Fault::FullDisk | Fault::Maintenance | Fault::StopInMaintenance => {
-                has_expired
-            }
+            Fault::PowerLoss
+            | Fault::FullDisk
+            | Fault::Maintenance
+            | Fault::StopInMaintenance
+            | Fault::EvenSplit
+            | Fault::QnetdPowerLoss
+            | Fault::QnetdRestart
+            | Fault::QnetdUnreachable => has_expired,
             _ => has_expired || !self.is_same_boot(bed),
         }
     }
 
     /// Undoes the fault. The caller is responsible for booting a powered-off host and starting a
     /// stopped node.
-    pub(super) fn end(&self, bed: &Testbed) -> Result<(), LabError> {
+    pub(super) fn end(&self, bed: &mut Testbed) -> Result<(), LabError> {
         let undone = match self.fault {
             Fault::FullDisk => {
                 return fs::remove_file(self.ballast(bed)).map_err(io_error("empty a disk"));
             }
+            Fault::EvenSplit | Fault::QnetdUnreachable => {
+                return self.partition.iter().try_for_each(Partition::end);
+            }
+            Fault::QnetdPowerLoss => {
+                return bed.qnetd.iter_mut().try_for_each(|qnetd| qnetd.reboot(&bed.cluster));
+            }
+            Fault::QnetdRestart => return bed.on_qnetd("pcs qdevice start net"),
             _ if !self.is_same_boot(bed) => Ok(()),
             Fault::CutCable | Fault::BriefCut => bed.host(self.host).reconnect(0),
             Fault::UnevenCut

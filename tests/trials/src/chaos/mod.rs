@@ -10,6 +10,7 @@ mod event;
 mod fault;
 mod inject;
 mod judge;
+mod layout;
 mod observer;
 mod report;
 mod round;
@@ -25,6 +26,7 @@ use std::time::Duration;
 
 use self::event::HostId;
 use self::fault::{FAULTS, Fault};
+use self::layout::{Kind, Layout};
 use self::report::Totals;
 use self::round::{Abort, Runner};
 use self::scenario::Scenario;
@@ -33,8 +35,17 @@ use lab::LabError;
 use lab::console::{note, out, own_arguments, report_error, run_in_lab};
 use lab::enter;
 
-/// The cluster sizes to test if `--nodes` is not given.
-const SIZES: [u8; 3] = [2, 3, 5];
+/// The clusters to test if neither `--cluster` nor `--nodes` is given.
+const CLUSTERS: [(Kind, u8); 8] = [
+    (Kind::Plain, 2),
+    (Kind::Plain, 3),
+    (Kind::Plain, 5),
+    (Kind::Ffsplit, 2),
+    (Kind::Lms, 4),
+    (Kind::Arbitrator, 3),
+    (Kind::TieBreaker, 4),
+    (Kind::Growing, 5),
+];
 
 /// The time in which a new cluster must start its resources.
 const START_TIMEOUT: Duration = Duration::from_secs(60);
@@ -43,10 +54,13 @@ const START_TIMEOUT: Duration = Duration::from_secs(60);
 #[derive(Clone, Debug, clap::Parser)]
 #[command(name = "chaos")]
 pub struct Options {
-    /// Rounds of faults for each size of cluster
+    /// Rounds of faults for each cluster
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = clap::value_parser!(u32).range(1..))]
     rounds: u32,
-    /// Only this many nodes, 2 to 8 [default: 2, then 3, then 5]
+    /// Only this kind of cluster [default: each kind; with --nodes: plain]
+    #[arg(long, value_name = "KIND", value_enum)]
+    cluster: Option<Kind>,
+    /// Only this many nodes, 2 to 8 [default: the usual sizes of the kind]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(2..=8))]
     nodes: Option<u8>,
     /// Decides which faults come
@@ -58,7 +72,7 @@ pub struct Options {
     /// Begin with this round of the seed
     #[arg(long = "from", value_name = "ROUND", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..))]
     first_round: u32,
-    /// Begin each round with this fault, for example power-loss
+    /// Begin each round with this fault, for example power-loss, where the cluster can have it
     #[arg(long, value_name = "NAME", value_parser = parse_fault)]
     fault: Option<Fault>,
     /// Run this build of systole on the hosts [default: the one of this checkout]
@@ -66,20 +80,26 @@ pub struct Options {
     program: Option<PathBuf>,
 }
 
-/// Runs the chaos test, on a new set of simulated hosts for each cluster size.
+/// Runs the chaos test, on a new set of simulated hosts for each cluster.
 pub fn main(options: Options) -> ExitCode {
     let program = match options.program.clone().map_or_else(crate::program::systole, Ok) {
         Ok(program) => program,
         Err(error) => return report_error(&model::with_causes(&error)),
     };
     let mut all_well = true;
-    for nodes in options.nodes.map_or(SIZES.to_vec(), |nodes| vec![nodes]) {
+    for layout in options.layouts() {
+        if let Some(missing) = layout.kind.has_device().then(lab::qnetd::missing).flatten() {
+            return report_error(&missing);
+        }
         let mut arguments = own_arguments();
+        if options.cluster.is_none() {
+            arguments.push(OsString::from(format!("--cluster={}", layout.kind)));
+        }
         if options.nodes.is_none() {
-            arguments.push(OsString::from(format!("--nodes={nodes}")));
+            arguments.push(OsString::from(format!("--nodes={}", layout.nodes)));
         }
         all_well &=
-            run_in_lab(&arguments, true, || run(&options, nodes, &program)) == ExitCode::SUCCESS;
+            run_in_lab(&arguments, true, || run(&options, layout, &program)) == ExitCode::SUCCESS;
     }
     if all_well { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
@@ -91,15 +111,15 @@ fn parse_fault(name: &str) -> Result<Fault, String> {
         .ok_or_else(|| format!("use one of {}", FAULTS.map(|(_, name, _)| name).join(", ")))
 }
 
-fn run(options: &Options, nodes: u8, program: &Path) -> Result<bool, LabError> {
-    let bed = Testbed::build(nodes, program)?;
+fn run(options: &Options, layout: Layout, program: &Path) -> Result<bool, LabError> {
+    let bed = Testbed::build(layout, program)?;
     let mut runner = Runner::new(bed, START_TIMEOUT).map_err(|abort| match abort {
         Abort::Violation(violation) => LabError::Journal(format!("before round 1: {violation}")),
         Abort::Lab(error) => error,
     })?;
-    let mut totals = Totals::new(nodes);
+    let mut totals = Totals::new(layout);
     for round in (options.first_round..=u32::MAX).take(options.rounds as usize) {
-        let scenario = Scenario::draw(options.seed, nodes.into(), round, options.fault);
+        let scenario = Scenario::draw(options.seed, layout.in_round(round), round, options.fault);
         let (record, outcome) = runner.run(&scenario, Duration::from_secs(options.settle));
         let faults = report::describe(&scenario, &record);
         match outcome {
@@ -114,7 +134,7 @@ fn run(options: &Options, nodes: u8, program: &Path) -> Result<bool, LabError> {
                 note(&runner.bed.output(HostId(0), "pcs status"));
                 runner.bed.keep_disks();
                 note(&format!("The hosts' logs are in {}.", enter::directory().display()));
-                note(&format!("To repeat the round: {}", options.reproduce_command(nodes, round)));
+                note(&format!("To repeat the round: {}", options.reproduce_command(layout, round)));
                 break; // later rounds would only repeat it
             }
             Err(Abort::Lab(error)) => return Err(error),
@@ -125,13 +145,23 @@ fn run(options: &Options, nodes: u8, program: &Path) -> Result<bool, LabError> {
 }
 
 impl Options {
+    /// Returns the clusters to test.
+    fn layouts(&self) -> Vec<Layout> {
+        let clusters = match (self.cluster, self.nodes) {
+            (None, None) => CLUSTERS.to_vec(),
+            (kind, Some(nodes)) => vec![(kind.unwrap_or(Kind::Plain), nodes)],
+            (Some(kind), None) => kind.sizes().iter().map(|nodes| (kind, *nodes)).collect(),
+        };
+        clusters.into_iter().map(|(kind, nodes)| Layout { kind, nodes: nodes.into() }).collect()
+    }
+
     /// Returns the command line that repeats the faults of round number `round`.
-    fn reproduce_command(&self, nodes: u8, round: u32) -> String {
+    fn reproduce_command(&self, Layout { kind, nodes }: Layout, round: u32) -> String {
         let fault = FAULTS.iter().find(|(fault, ..)| Some(*fault) == self.fault);
         let fault = fault.map(|(_, name, _)| format!(" --fault {name}")).unwrap_or_default();
         let program = self.program.as_ref().map(|path| format!(" --program {}", path.display()));
         format!(
-            "cargo run --release --bin chaos -- --nodes {nodes} --seed {} --from {round} --rounds 1{fault}{}",
+            "cargo run --release --bin chaos -- --cluster {kind} --nodes {nodes} --seed {} --from {round} --rounds 1{fault}{}",
             self.seed,
             program.unwrap_or_default()
         )

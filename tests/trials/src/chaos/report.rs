@@ -5,6 +5,7 @@ use std::fmt;
 use std::time::Duration;
 
 use super::event::Event;
+use super::layout::Layout;
 use super::round::Record;
 use super::scenario::{DEVICE_DELAY, Device, Scenario, Step};
 
@@ -27,7 +28,10 @@ pub(super) fn describe(scenario: &Scenario, record: &Record) -> String {
             format!("{step}{host} {} for {} ms", strike.fault, strike.duration.as_millis())
         }
     });
-    device.into_iter().chain(faults).collect::<Vec<_>>().join(", ")
+    let events = record.timeline.iter().map(|(_, event)| event);
+    let resizes =
+        events.filter(|event| matches!(event, Event::Added { .. } | Event::Removed { .. }));
+    resizes.map(Event::to_string).chain(device).chain(faults).collect::<Vec<_>>().join(", ")
 }
 
 /// Formats the events of one round of the chaos test, one per line.
@@ -37,10 +41,10 @@ pub(super) fn timeline(record: &Record) -> String {
     record.timeline.iter().map(line).collect()
 }
 
-/// The statistics of the chaos test for one cluster size, summed over all rounds.
-#[derive(Debug, Default)]
+/// The statistics of the chaos test for one cluster, summed over all rounds.
+#[derive(Debug)]
 pub(super) struct Totals {
-    nodes: u8,
+    layout: Layout,
     rounds: usize,
     violations: usize,
     slowest: Duration,
@@ -49,8 +53,9 @@ pub(super) struct Totals {
 }
 
 impl Totals {
-    pub(super) fn new(nodes: u8) -> Self {
-        Self { nodes, ..Self::default() }
+    pub(super) fn new(layout: Layout) -> Self {
+        let (slowest, second_faults) = (Duration::ZERO, BTreeMap::new());
+        Self { layout, rounds: 0, violations: 0, slowest, fencings: 0, second_faults }
     }
 
     /// Adds the results of one round of faults. `recovery` is the time until the cluster was
@@ -73,11 +78,11 @@ impl Totals {
 
 impl fmt::Display for Totals {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { nodes, rounds, violations, slowest, fencings, second_faults } = self;
+        let Self { layout, rounds, violations, slowest, fencings, second_faults } = self;
         let slowest = slowest.as_millis();
         writeln!(
             f,
-            "{nodes} nodes: {rounds} rounds, {violations} violations; slowest to be well again: {slowest} ms"
+            "{layout}: {rounds} rounds, {violations} violations; slowest to be well again: {slowest} ms"
         )?;
         write!(
             f,

@@ -64,7 +64,7 @@ impl Runner {
     /// Waits until the new cluster is healthy. Resource moves are allowed during this initial
     /// configuration.
     pub(super) fn new(bed: Testbed, timeout: Duration) -> Result<Self, Abort> {
-        let (mut observer, mut judge) = (bed.observer(), Judge::new(bed.hosts().count()));
+        let (mut observer, mut judge) = (bed.observer(), Judge::new(bed.layout));
         let began = Instant::now();
         loop {
             for event in observer.poll().map_err(io_error("read the journal"))? {
@@ -137,6 +137,7 @@ struct Round<'a> {
 
 impl Round<'_> {
     fn run(&mut self, settle: Duration) -> Result<Duration, Abort> {
+        self.resize()?;
         self.set_device().map_err(io_error("set the power switch"))?;
         for strike in [self.scenario.first].into_iter().chain(self.scenario.simultaneous) {
             self.strike(strike, None)?;
@@ -181,6 +182,22 @@ impl Round<'_> {
                 return Err(Violation::Unhealthy { waited, symptom }.into());
             }
         }
+    }
+
+    /// Adds or removes nodes until the cluster has the size of this round. The faults follow at once,
+    /// while the cluster still moves resources and changes the voters of its log.
+    fn resize(&mut self) -> Result<(), Abort> {
+        while self.runner.bed.layout.nodes < self.scenario.layout.nodes {
+            let host = self.runner.bed.add_node()?;
+            self.announce(Event::Added { host })?;
+        }
+        while self.runner.bed.layout.nodes > self.scenario.layout.nodes {
+            let host = HostId(self.runner.bed.layout.nodes - 1);
+            self.announce(Event::Removing { host })?;
+            self.runner.bed.remove_node()?;
+            self.announce(Event::Removed { host })?;
+        }
+        Ok(())
     }
 
     fn first_victim(&self) -> Option<HostId> {
@@ -236,12 +253,17 @@ impl Round<'_> {
             Victim::Promoted => Some(self.promoted),
             Victim::Actor => at.map(|(_, actor)| actor),
             Victim::First => self.first_victim(),
+            Victim::Neighbor => self.first_victim().map(|first| HostId(first.0 + 1)),
         };
         let bed = &self.runner.bed;
         let mut candidates =
             bed.hosts().cycle().skip(wanted.map_or(0, |host| host.0)).take(bed.hosts().count());
-        let Some(host) = candidates.find(|host| bed.host(*host).is_up()) else { return Ok(()) };
         let PlannedFault { fault, duration, .. } = strike;
+        let exempt = bed.layout.arbitrator().filter(|_| fault.needs_worker());
+        let Some(host) = candidates.find(|host| bed.host(*host).is_up() && Some(*host) != exempt)
+        else {
+            return Ok(());
+        };
         self.announce(Event::FaultBegan { host, fault })?;
         self.record.faults.push((host, strike, at.map(|(step, _)| step)));
         if fault == Fault::HungExecutor {
@@ -275,7 +297,7 @@ impl Round<'_> {
             self.injections.iter().position(|it| it.is_over(&self.runner.bed, &self.runner.judge))
         {
             let injection = self.injections.remove(index);
-            injection.end(&self.runner.bed)?;
+            injection.end(&mut self.runner.bed)?;
             self.announce(Event::FaultEnded { host: injection.host, fault: injection.fault })?;
             self.calm_since = Instant::now();
         }

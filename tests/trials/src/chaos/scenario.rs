@@ -1,11 +1,12 @@
-//! Generates the faults for one round of the chaos test from the seed, the cluster size and the
-//! round number.
+//! Generates the faults for one round of the chaos test from the seed, the cluster's layout and
+//! the round number.
 
 use std::fmt;
 use std::time::Duration;
 
 use super::event::{Action, Event, HostId};
 use super::fault::{FAULTS, Fault};
+use super::layout::Layout;
 
 /// The token timeout of the cluster under test.
 pub(super) const TOKEN_MS: u64 = 1000;
@@ -100,6 +101,8 @@ pub(super) enum Victim {
     Actor,
     /// The host that the round's first fault hit.
     First,
+    /// The host after the one that the round's first fault hit.
+    Neighbor,
 }
 
 /// A fault to inject, with its target host and duration.
@@ -113,6 +116,8 @@ pub(super) struct PlannedFault {
 /// The faults and the fence device behavior for one round of the chaos test.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Scenario {
+    /// The layout to which the cluster is resized before the faults.
+    pub(super) layout: Layout,
     pub(super) device: Device,
     /// The time for which a fenced host stays off.
     pub(super) boot_delay: Duration,
@@ -126,27 +131,31 @@ pub(super) struct Scenario {
 impl Scenario {
     /// Generates the faults for round number `round`. `first` overrides the random choice of the
     /// first fault.
-    pub(super) fn draw(seed: u64, nodes: usize, round: u32, first: Option<Fault>) -> Self {
+    pub(super) fn draw(seed: u64, layout: Layout, round: u32, first: Option<Fault>) -> Self {
+        let nodes = layout.nodes;
+        let first = first.filter(|fault| fault.applies_to(layout));
         let mut random = Random(fastrand::Rng::with_seed(seed));
         let base = random.0.u64(..);
-        random.0.seed(base ^ ((nodes as u64) << 32) ^ u64::from(round));
+        random
+            .0
+            .seed(base ^ ((layout.kind as u64) << 40) ^ ((nodes as u64) << 32) ^ u64::from(round));
         let step = (random.below(2) == 0).then(|| random.pick(&Step::ALL));
         // If a second fault is planned, usually make the first one a node loss. Most points of a
         // recovery are reached only then.
         let needs_loss = step.is_some() && random.below(5) != 0;
-        let drawn = random.fault(|fault| !needs_loss || fault.silences());
+        let drawn = random.fault(layout, |fault| !needs_loss || fault.silences());
         let any = Victim::Host(HostId(random.below(nodes)));
         let victim = match step {
             Some(Step::PromoteBegun) => Victim::Promoted,
-            // To cause a stop, hit the last host. One resource prefers that host, so it is stopped
+            // To cause a stop, hit the host that one resource prefers. That resource is stopped
             // elsewhere when the host returns.
-            Some(Step::StopBegun) => Victim::Host(HostId(nodes - 1)),
+            Some(Step::StopBegun) => Victim::Host(layout.preferred()),
             _ => random.pick(&[any, any, Victim::Dc, Victim::Promoted]),
         };
         let shortest_ms = if needs_loss { 2 * TOKEN_MS } else { TOKEN_MS / 2 };
         let first = random.strike(first.unwrap_or(drawn), victim, shortest_ms);
 
-        let fault = random.fault(|fault| fault.combines_with(first.fault));
+        let fault = random.fault(layout, |fault| fault.combines_with(first.fault));
         let other = Victim::Host(HostId(random.below(nodes)));
         let victim = match step {
             Some(_) => {
@@ -162,13 +171,15 @@ impl Scenario {
             3 => failing,
             _ => Device::Working,
         };
-        Self {
-            device,
-            boot_delay: random.millis(200, 3 * TOKEN_MS),
-            first,
-            simultaneous: (step.is_none() && random.below(3) == 0).then_some(another),
-            second: step.map(|step| (step, another)),
+        let boot_delay = random.millis(200, 3 * TOKEN_MS);
+        let mut simultaneous = (step.is_none() && random.below(3) == 0).then_some(another);
+        // Let half of the power losses hit a whole room of two nodes.
+        let has_rooms = layout.breaks_ties() && layout.workers() == 4;
+        if has_rooms && first.fault == Fault::PowerLoss && random.below(2) == 0 {
+            simultaneous = Some(PlannedFault { victim: Victim::Neighbor, ..first });
         }
+        let second = step.map(|step| (step, another));
+        Self { layout, device, boot_delay, first, simultaneous, second }
     }
 }
 
@@ -188,8 +199,9 @@ impl Random {
         Duration::from_millis(self.0.u64(least..=most))
     }
 
-    fn fault(&mut self, is_allowed: impl Fn(Fault) -> bool) -> Fault {
-        let allowed = FAULTS.iter().filter(|(fault, ..)| is_allowed(*fault));
+    fn fault(&mut self, layout: Layout, is_allowed: impl Fn(Fault) -> bool) -> Fault {
+        let allowed =
+            FAULTS.iter().filter(|(fault, ..)| fault.applies_to(layout) && is_allowed(*fault));
         let weighted: Vec<Fault> =
             allowed.flat_map(|(fault, _, weight)| std::iter::repeat_n(*fault, *weight)).collect();
         self.pick(&weighted)
@@ -202,6 +214,10 @@ impl Random {
             // The pause may exceed the five seconds for which a stalled daemon still sends
             // heartbeats.
             Fault::PausedDaemon => self.millis(shortest_ms, 7 * TOKEN_MS),
+            // The nodes need some seconds to notice a silent quorum device.
+            Fault::QnetdPowerLoss | Fault::QnetdUnreachable => {
+                self.millis(shortest_ms, 10 * TOKEN_MS)
+            }
             // Often resume a paused host after it is declared lost and, in a two-node cluster,
             // before the delayed fencing.
             Fault::PausedHost if shortest_ms < TOKEN_MS && self.below(3) != 0 => {
@@ -217,19 +233,22 @@ impl Random {
 
 #[cfg(test)]
 mod tests {
+    use super::super::layout::Kind;
     use super::*;
+
+    const LAYOUT: Layout = Layout { kind: Kind::Lms, nodes: 4 };
 
     #[test]
     fn a_round_depends_on_its_seed_and_number_only() {
-        assert_eq!(Scenario::draw(7, 3, 12, None), Scenario::draw(7, 3, 12, None));
-        assert_ne!(Scenario::draw(7, 3, 12, None), Scenario::draw(8, 3, 12, None));
-        assert_ne!(Scenario::draw(7, 3, 12, None), Scenario::draw(7, 3, 13, None));
+        assert_eq!(Scenario::draw(7, LAYOUT, 12, None), Scenario::draw(7, LAYOUT, 12, None));
+        assert_ne!(Scenario::draw(7, LAYOUT, 12, None), Scenario::draw(8, LAYOUT, 12, None));
+        assert_ne!(Scenario::draw(7, LAYOUT, 12, None), Scenario::draw(7, LAYOUT, 13, None));
     }
 
     #[test]
     fn every_fault_step_and_device_is_drawn() {
         let rounds: Vec<Scenario> =
-            (1..=1000).map(|round| Scenario::draw(1, 3, round, None)).collect();
+            (1..=1000).map(|round| Scenario::draw(1, LAYOUT, round, None)).collect();
         let seconds = || rounds.iter().filter_map(|round| round.second);
         for (fault, name, _) in FAULTS {
             assert!(rounds.iter().any(|round| round.first.fault == fault), "{name}");
@@ -242,5 +261,16 @@ mod tests {
             assert!(rounds.iter().any(|round| round.device == device), "{device:?}");
         }
         assert!(rounds.iter().any(|round| matches!(round.device, Device::Failing(_))));
+        let mut simultaneous = rounds.iter().filter_map(|round| round.simultaneous);
+        assert!(simultaneous.any(|strike| strike.victim == Victim::Neighbor));
+    }
+
+    #[test]
+    fn a_cluster_gets_only_faults_that_it_can_have() {
+        let single = Layout { kind: Kind::Growing, nodes: 1 };
+        for round in 1..=200 {
+            let fault = Scenario::draw(1, single, round, Some(Fault::EvenSplit)).first.fault;
+            assert!(!fault.hits_qnetd() && ![Fault::EvenSplit, Fault::CutCable].contains(&fault));
+        }
     }
 }

@@ -5,6 +5,7 @@ use std::path::Path;
 use super::disk::{keep_disk, mount_disk};
 use super::event::{HostId, Resource};
 use super::judge::Judge;
+use super::layout::{Kind, Layout};
 use super::observer::Observer;
 use super::scenario::TOKEN_MS;
 use super::violation::{Symptom, Violation};
@@ -14,11 +15,14 @@ use lab::enter;
 use lab::hosts::Host;
 use lab::journal::Journal;
 use lab::power::PowerSwitch;
-use lab::{LabError, io_error};
+use lab::{LabError, Qnetd, io_error};
 
 /// Agent parameters that slow down starts and stops, so that a second fault can be injected while
 /// they run.
 const AGENT_TIMES: &str = "start_time=0.2 stop_time=0.1";
+
+/// The options with which a node is added.
+const JOIN: &str = "--enable --start --wait=60";
 
 /// The time after which a command is killed and treated as having no output.
 const COMMAND_TIMEOUT_S: u32 = 20;
@@ -27,7 +31,10 @@ const COMMAND_TIMEOUT_S: u32 = 20;
 /// the configuration.
 #[derive(Debug)]
 pub(super) struct Testbed {
+    /// The current layout. The lab of a growing cluster has further hosts.
+    pub(super) layout: Layout,
     pub(super) cluster: Cluster,
+    pub(super) qnetd: Option<Qnetd>,
     pub(super) power: PowerSwitch,
     pub(super) journal: Journal,
     writers: Writers,
@@ -35,7 +42,8 @@ pub(super) struct Testbed {
 
 impl Testbed {
     /// Boots the hosts with `program` and configures the cluster.
-    pub(super) fn build(nodes: u8, program: &Path) -> Result<Self, LabError> {
+    pub(super) fn build(full: Layout, program: &Path) -> Result<Self, LabError> {
+        let layout = full.in_round(0);
         let directory = enter::directory();
         let journal = Journal::install(&directory)?;
         journal.install_promotable()?;
@@ -45,30 +53,59 @@ impl Testbed {
         let power =
             PowerSwitch::install(&directory, move |host| drop(noted.record_host_lost(host)))?;
         power.record_in(journal.path()).map_err(io_error("connect the switch to the journal"))?;
-        for host in HostId::all(nodes.into()) {
+        for host in full.hosts() {
             mount_disk(&directory, &host.to_string())?;
         }
+        let nodes = u8::try_from(full.nodes).unwrap_or(u8::MAX);
         let plan = ClusterPlan { nodes, links: 1, token_ms: Some(TOKEN_MS), own_agents: false };
-        let cluster = Cluster::boot(plan, program, &directory)?;
-        cluster.set_up("chaos")?;
-        cluster.start_all()?;
-        for line in configuration(nodes.into()) {
+        let mut cluster = Cluster::boot(plan, program, &directory)?;
+        let options =
+            if layout.kind == Kind::TieBreaker { "quorum auto_tie_breaker=1" } else { "" };
+        cluster.set_up_with("chaos", layout.workers(), options)?;
+        cluster.must(0, "pcs cluster start --all --wait=60")?;
+        let qnetd = layout.kind.has_device().then(|| Qnetd::boot(&mut cluster)).transpose()?;
+        if let Some(qnetd) = &qnetd {
+            qnetd.add_to(&cluster, &format!("algorithm={}", layout.kind))?;
+        }
+        for line in configuration(layout) {
             cluster.must(0, &line)?;
         }
         let mut writers = Writers::new(directory);
-        for host in HostId::all(nodes.into()) {
+        for host in full.hosts() {
             writers.start(&cluster, host)?;
         }
-        Ok(Self { cluster, power, journal, writers })
+        Ok(Self { layout, cluster, qnetd, power, journal, writers })
+    }
+
+    /// Adds the host after the last node to the cluster, and waits until it is online.
+    pub(super) fn add_node(&mut self) -> Result<HostId, LabError> {
+        let host = HostId(self.layout.nodes);
+        self.cluster.must(0, &format!("pcs cluster node add {host} {JOIN}"))?;
+        self.cluster.must(0, &promotion_score(host))?;
+        self.layout.nodes += 1;
+        Ok(host)
+    }
+
+    /// Removes the last node from the cluster.
+    pub(super) fn remove_node(&mut self) -> Result<(), LabError> {
+        self.layout.nodes -= 1;
+        let line = format!("pcs cluster node remove {}", HostId(self.layout.nodes));
+        self.cluster.must(0, &line).map(drop)
+    }
+
+    /// Runs a command on the host of the quorum device, if the cluster has one.
+    pub(super) fn on_qnetd(&self, line: &str) -> Result<(), LabError> {
+        self.qnetd.iter().try_for_each(|qnetd| qnetd.must(&self.cluster, line).map(drop))
     }
 
     pub(super) fn observer(&self) -> Observer {
-        let logs = self.hosts().map(|host| self.cluster.log_path(host.0));
+        let logs = (0..self.cluster.lab.hosts().len()).map(|host| self.cluster.log_path(host));
         Observer::new(self.journal.path().to_owned(), logs)
     }
 
+    /// Returns the hosts that are nodes of the cluster.
     pub(super) fn hosts(&self) -> impl Iterator<Item = HostId> + Clone + use<> {
-        HostId::all(self.cluster.lab.hosts().len())
+        self.layout.hosts()
     }
 
     pub(super) fn host(&self, host: HostId) -> &Host {
@@ -135,6 +172,9 @@ impl Testbed {
         if lab::cluster::online(&nodes) != self.hosts().count() {
             return Err(Symptom::NodesOffline);
         }
+        if self.qnetd.iter().any(|qnetd| !qnetd.votes_for(&self.cluster, self.layout.nodes)) {
+            return Err(Symptom::VotesMissing);
+        }
         for resource in Resource::PRIMITIVES.into_iter().chain([Resource::PROMOTABLE]) {
             let located = self.output(HostId(0), &format!("crm_resource --locate -r {resource}"));
             let (shown, actual) =
@@ -175,29 +215,36 @@ fn hosts_named_in(text: &str) -> Vec<HostId> {
 }
 
 /// Returns the commands that configure the cluster.
-fn configuration(nodes: usize) -> Vec<String> {
+fn configuration(layout: Layout) -> Vec<String> {
+    // Without a third vote, delay the fencing of ser2. Otherwise both nodes of a split two-node
+    // cluster would be fenced.
+    let delay = if layout.breaks_ties() { "" } else { "pcmk_delay_base='ser1:0s;ser2:1s'" };
     let (returning, promotable) = (Resource::RETURNING, Resource::PROMOTABLE);
     let mut lines = vec![
         "pcs cluster enable --all".to_owned(),
-        // Delay the fencing of ser2. Otherwise both nodes of a split two-node cluster would be
-        // fenced.
-        "pcs stonith create power fence_lab pcmk_delay_base='ser1:0s;ser2:1s'".to_owned(),
+        format!("pcs stonith create power fence_lab {delay}"),
         // Disable the limit on automatic fencings, because no operator is there to approve a
         // fencing that it blocks.
         "pcs property set fencing-limit=0".to_owned(),
         "pcs resource defaults update resource-stickiness=100".to_owned(),
     ];
+    lines.extend(
+        layout.arbitrator().map(|host| format!("pcs cluster node add {host} --arbitrator {JOIN}")),
+    );
     lines.extend(Resource::PRIMITIVES.map(|id| {
         format!("pcs resource create {id} ocf:test:journal {AGENT_TIMES} op monitor interval=2s")
     }));
     lines.push("pcs resource group add both c d".to_owned());
-    lines.push(format!("pcs constraint location {returning} prefers {}=1000", HostId(nodes - 1)));
-    lines.extend(
-        HostId::all(nodes).map(|host| format!("pcs node attribute {host} master-{promotable}=10")),
-    );
+    lines.push(format!("pcs constraint location {returning} prefers {}=1000", layout.preferred()));
+    lines.extend(HostId::all(layout.workers()).map(promotion_score));
     lines.push(format!(
         "pcs resource create {promotable} ocf:test:roles {AGENT_TIMES} op monitor interval=2s role=Promoted \
          op monitor interval=3s role=Unpromoted promotable"
     ));
     lines
+}
+
+/// Returns the command that lets the promotable clone be promoted on a host.
+fn promotion_score(host: HostId) -> String {
+    format!("pcs node attribute {host} master-{}=10", Resource::PROMOTABLE)
 }

@@ -20,6 +20,10 @@ pub(super) enum Violation {
     FencingWithoutTarget { by: HostId },
     #[error("{resource} was stopped or demoted on {host} without a cause")]
     NeedlessMove { resource: Resource, host: HostId },
+    #[error("both sides of a split have lost: {host} and a node of the other side")]
+    BothSidesLost { host: HostId },
+    #[error("an agent of {resource} ran on the arbitrator {host}")]
+    ActionOnArbitrator { resource: Resource, host: HostId },
     #[error("the change {value} of {property} was acknowledged, and {host} has {found:?}")]
     LostChange { property: String, value: u64, host: HostId, found: Option<u64> },
     #[error("the cluster is not healthy after {} s: {symptom}", waited.as_secs())]
@@ -49,6 +53,8 @@ pub(super) enum Symptom {
     MembersMissing { host: HostId, members: String },
     #[error("{host} has no DC, or another one than its peers")]
     NoCommonDc { host: HostId },
+    #[error("a node is not connected to the quorum device, or lacks its votes")]
+    VotesMissing,
     #[error("not all nodes are online")]
     NodesOffline,
     #[error("{resource} runs on {actual:?}, but the status says {shown:?}")]

@@ -5,7 +5,7 @@ set -eu
 system=$1
 mirror=$(sed -n 's/^URIs: *//p' /etc/apt/sources.list.d/*.sources 2>/dev/null | head -n 1)
 debootstrap --variant=minbase \
-    --include=systemd,systemd-sysv,dbus,iproute2,iputils-ping,kmod,procps,util-linux,resource-agents,curl,nftables,python3,drbd-utils,lvm2,postgresql-15,psmisc,apache2,haproxy,nfs-kernel-server,keepalived,tgt,libiscsi-bin \
+    --include=systemd,systemd-sysv,dbus,iproute2,iputils-ping,kmod,procps,util-linux,resource-agents,curl,nftables,python3,drbd-utils,lvm2,postgresql-15,psmisc,apache2,haproxy,nfs-kernel-server,keepalived,tgt,libiscsi-bin,corosync-qnetd \
     bookworm "$system" "${mirror:-http://deb.debian.org/debian}"
 for modules in /usr/lib/uml/modules/*; do
     mkdir -p "$system/lib/modules"
@@ -13,8 +13,8 @@ for modules in /usr/lib/uml/modules/*; do
     chroot "$system" depmod "$(basename "$modules")"
 done
 # the cluster starts these, or a story does
-for unit in apache-htcacheclean.service apache2.service haproxy.service keepalived.service nfs-blkmap.service nfs-client.target \
-    nfs-server.service postgresql.service rpcbind.service rpcbind.socket tgt.service; do
+for unit in apache-htcacheclean.service apache2.service corosync-qnetd.service haproxy.service keepalived.service \
+    nfs-blkmap.service nfs-client.target nfs-server.service postgresql.service rpcbind.service rpcbind.socket tgt.service; do
     rm -f "$system"/etc/systemd/system/*.wants/"$unit"
 done
 # what a host of the lab does not need, and what costs most of a boot

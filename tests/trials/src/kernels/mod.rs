@@ -10,6 +10,7 @@ pub mod imported_servers;
 pub mod keepalived;
 pub mod package;
 pub mod power;
+pub mod quorum_device;
 pub mod services;
 pub mod storage;
 mod traced;

@@ -20,9 +20,11 @@ printf '@PASSWORD@\\n@PASSWORD@\\n' | pcs pcsd passwd";
 /// The script of the test resource, which keeps writing timestamp files while it runs.
 ///
 /// It creates a new file for each timestamp, because a rewritten file gets its modification time
-/// only when the host's kernel flushes it, seconds later.
+/// only when the host's kernel flushes it, seconds later. While `/run/tick-ignores-stop` exists, a
+/// stop hangs.
 const TICK: &str = "\
 mark() { : > /lab/new-$1 && mv /lab/new-$1 /lab/$1; }
+trap '[ -e /run/tick-ignores-stop ] || exit 0' TERM
 mark began
 while :; do
     mark ticked
@@ -44,6 +46,11 @@ fn trace(host: &KernelHost, kind: &str) -> Option<SystemTime> {
     fs::metadata(host.shared().join(kind)).and_then(|found| found.modified()).ok()
 }
 
+/// Returns `true` if the test resource has started on a host after `since`.
+pub(super) fn has_started(host: &KernelHost, since: SystemTime) -> bool {
+    trace(host, "began").is_some_and(|at| at > since)
+}
+
 /// Waits until the test resource has started on some host after `since`, and returns that host's
 /// index.
 pub(super) fn wait_for_start(
@@ -52,8 +59,7 @@ pub(super) fn wait_for_start(
 ) -> Result<usize, LabError> {
     let deadline = Instant::now() + COMMAND_TIMEOUT;
     while Instant::now() < deadline {
-        let began = |host: &KernelHost| trace(host, "began").is_some_and(|at| at > since);
-        if let Some(number) = hosts.iter().position(began) {
+        if let Some(number) = hosts.iter().position(|host| has_started(host, since)) {
             return Ok(number);
         }
         pause(Duration::from_millis(20));

@@ -15,15 +15,15 @@ use lab::console::{out, pause};
 ///
 /// The watchdog halts the kernel and the test boots it again, because User-Mode Linux cannot
 /// reliably reboot itself.
-const WATCHDOG: &str = "\
+pub(super) const WATCHDOG: &str = "\
 echo options softdog soft_panic=1 > /etc/modprobe.d/softdog.conf
 echo softdog > /etc/modules-load.d/softdog.conf
 modprobe softdog";
 
 /// The token timeout of the two-node cluster. It is long because a daemon needs seconds to start in
 /// User-Mode Linux.
-const PAIR_TOKEN_MS: u64 = 10_000;
-const PAIR_WATCHDOG_SECONDS: u64 = 25;
+pub(super) const PAIR_TOKEN_MS: u64 = 10_000;
+pub(super) const PAIR_WATCHDOG_SECONDS: u64 = 25;
 
 const HANG: &str = "kill -STOP $(systemctl show -P MainPID pacemaker)";
 
@@ -81,7 +81,7 @@ fn names(hosts: &[KernelHost]) -> String {
 }
 
 /// Waits until all hosts are online and protected by sbd.
-fn wait_for_all(hosts: &mut [KernelHost]) -> Result<(), LabError> {
+pub(super) fn wait_for_all(hosts: &mut [KernelHost]) -> Result<(), LabError> {
     let online = format!("pcs status nodes | grep -q ' Online: {}'", names(hosts));
     let line = format!("{online} && test -e /run/systole/sbd-guard && pcs status wait");
     hosts.iter_mut().try_for_each(|host| until(host, &line))
@@ -146,7 +146,7 @@ fn leave(hosts: &mut [KernelHost], leaver: usize) -> Result<(), LabError> {
 }
 
 /// Waits longer than the watchdog timeout and checks that no host was reset.
-fn outlast_watchdogs(hosts: &[KernelHost]) -> Result<(), LabError> {
+pub(super) fn outlast_watchdogs(hosts: &[KernelHost]) -> Result<(), LabError> {
     pause(Duration::from_secs(PAIR_WATCHDOG_SECONDS) + Duration::from_millis(PAIR_TOKEN_MS));
     match hosts.iter().find(|host| was_reset(host)) {
         Some(host) => Err(LabError::Journal(format!("{} was reset without cause", host.name()))),
@@ -154,7 +154,7 @@ fn outlast_watchdogs(hosts: &[KernelHost]) -> Result<(), LabError> {
     }
 }
 
-fn was_reset(host: &KernelHost) -> bool {
+pub(super) fn was_reset(host: &KernelHost) -> bool {
     let output = host.output();
     RESET_MESSAGES.iter().any(|ending| output.contains(ending))
 }

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::event::{Action, Event, HostId, Resource};
 use super::fault::{Fault, Impact};
+use super::layout::Layout;
 use super::violation::{Symptom, Violation};
 
 #[cfg(test)]
@@ -24,21 +25,20 @@ struct Instance {
 /// resource move and fencing.
 #[derive(Debug)]
 pub(super) struct Judge {
-    nodes: usize,
     instances: BTreeMap<(Resource, HostId), Instance>,
     off: BTreeSet<HostId>,
     causes: Causes,
 }
 
 impl Judge {
-    pub(super) fn new(nodes: usize) -> Self {
-        Self { nodes, instances: BTreeMap::new(), off: BTreeSet::new(), causes: Causes::new(nodes) }
+    pub(super) fn new(layout: Layout) -> Self {
+        Self { instances: BTreeMap::new(), off: BTreeSet::new(), causes: Causes::new(layout) }
     }
 
     /// Forgets the faults of the previous round. The cluster is healthy again, so they no longer
     /// justify any move or fencing.
     pub(super) fn begin_round(&mut self) {
-        self.causes = Causes::new(self.nodes);
+        self.causes = Causes::new(self.causes.layout);
     }
 
     pub(super) fn observe(&mut self, event: Event) -> Result<(), Violation> {
@@ -75,12 +75,21 @@ impl Judge {
             Event::Booted { host } => {
                 self.off.remove(&host);
             }
+            Event::Added { .. } => self.causes.layout.nodes += 1,
+            Event::Removing { host } => self.causes.faults.push((host, Fault::OrderlyStop)),
+            Event::Removed { .. } => {
+                self.causes.layout.nodes -= 1;
+                self.causes.faults.clear();
+            }
             Event::FaultEnded { .. } | Event::LossLogged { .. } | Event::JoinLogged { .. } => {}
         }
         Ok(())
     }
 
     fn begin(&mut self, host: HostId, resource: Resource, action: Action) -> Result<(), Violation> {
+        if self.causes.layout.arbitrator() == Some(host) {
+            return Err(Violation::ActionOnArbitrator { resource, host });
+        }
         let known = self.instances.get(&(resource, host)).copied();
         let mut promoted = known.is_some_and(|instance| instance.promoted);
         match action {
@@ -100,6 +109,9 @@ impl Judge {
             Action::Stop | Action::Demote => {
                 if !self.causes.justify_move(resource, host) {
                     return Err(Violation::NeedlessMove { resource, host });
+                }
+                if resource != Resource::RETURNING && self.causes.is_split_evenly() {
+                    self.causes.record_loser(host)?;
                 }
             }
         }
@@ -127,9 +139,9 @@ impl Judge {
         if let Some(((resource, host), _)) = self.instances.iter().find(|(_, state)| state.busy) {
             return Err(Symptom::ActionRunning { resource: *resource, host: *host });
         }
-        let required = HostId::all(self.nodes)
+        let required = HostId::all(self.causes.layout.workers())
             .map(|host| (Resource::PROMOTABLE, host))
-            .chain([(Resource::RETURNING, HostId(self.nodes - 1))]);
+            .chain([(Resource::RETURNING, self.causes.layout.preferred())]);
         for (resource, host) in required {
             if !self.instances.contains_key(&(resource, host)) {
                 return Err(Symptom::NotRunningOn { resource, host });
@@ -146,10 +158,13 @@ impl Judge {
 /// justified.
 #[derive(Debug)]
 struct Causes {
-    nodes: usize,
+    layout: Layout,
     faults: Vec<(HostId, Fault)>,
-    /// The indexes of the faults that have led to a fencing.
-    spent: BTreeSet<usize>,
+    /// The indexes of the faults that have led to a fencing. An even split justifies one fencing of
+    /// each node of a half, so it is listed with each target.
+    spent: BTreeSet<(usize, Option<HostId>)>,
+    /// The first host that has lost a split, if that split is the only fault.
+    loser: Option<HostId>,
     /// The fence agent calls, as `(caller, target)`.
     requests: BTreeSet<(HostId, HostId)>,
     /// For each fencing target, the number of hosts that called the fence agent for it and then
@@ -160,9 +175,10 @@ struct Causes {
 }
 
 impl Causes {
-    fn new(nodes: usize) -> Self {
+    fn new(layout: Layout) -> Self {
         Self {
-            nodes,
+            layout,
+            loser: None,
             faults: Vec::new(),
             spent: BTreeSet::new(),
             requests: BTreeSet::new(),
@@ -171,20 +187,39 @@ impl Causes {
         }
     }
 
-    /// Returns `true` if `fault` affects both nodes of a two-node cluster.
-    fn splits_pair(&self, fault: Fault) -> bool {
-        self.nodes == 2 && fault.impact() == Impact::LinkFails
+    /// Returns `true` if `fault` splits the cluster into halves, of which either may lose.
+    fn splits(&self, fault: Fault) -> bool {
+        fault == Fault::EvenSplit || (self.layout.nodes == 2 && fault.impact() == Impact::LinkFails)
+    }
+
+    fn is_split_evenly(&self) -> bool {
+        matches!(self.faults[..], [(_, Fault::EvenSplit)])
+    }
+
+    /// Records that `host` is fenced or stops a resource. If a split is the only fault and the
+    /// cluster breaks ties, all such hosts must be on one side.
+    fn record_loser(&mut self, host: HostId) -> Result<(), Violation> {
+        let [(first, fault)] = self.faults[..] else { return Ok(()) };
+        if !self.splits(fault) || !self.layout.breaks_ties() {
+            return Ok(());
+        }
+        let loser = *self.loser.get_or_insert(host);
+        if self.layout.is_in_half(first, loser) == self.layout.is_in_half(first, host) {
+            return Ok(());
+        }
+        Err(Violation::BothSidesLost { host })
     }
 
     fn may_leave(&self, host: HostId) -> bool {
         self.faults.iter().any(|(victim, fault)| {
-            self.splits_pair(*fault) || (*victim == host && fault.impact() >= Impact::Leaves)
+            self.splits(*fault) || (*victim == host && fault.impact() >= Impact::Leaves)
         })
     }
 
     fn may_lose_quorum(&self) -> bool {
-        let left = HostId::all(self.nodes).filter(|host| !self.may_leave(*host)).count();
-        if self.nodes == 2 { left == 0 } else { 2 * left <= self.nodes }
+        let left = self.layout.hosts().filter(|host| !self.may_leave(*host)).count();
+        let has_device = !self.faults.iter().any(|(_, fault)| fault.hits_qnetd());
+        !self.layout.keeps_quorum(left, has_device)
     }
 
     fn justify_move(&self, resource: Resource, host: HostId) -> bool {
@@ -193,9 +228,9 @@ impl Causes {
         let is_hit = self.faults.iter().any(|(victim, fault)| {
             *victim == host
                 && fault.impact() >= Impact::Leaves
-                && (*fault != Fault::FullDisk || self.nodes == 2)
+                && (*fault != Fault::FullDisk || self.layout.nodes <= 2)
         });
-        let returns = resource == Resource::RETURNING && self.may_leave(HostId(self.nodes - 1));
+        let returns = resource == Resource::RETURNING && self.may_leave(self.layout.preferred());
         is_hit || returns || self.may_lose_quorum()
     }
 
@@ -209,20 +244,20 @@ impl Causes {
         let justifies = |(victim, fault): (HostId, Fault)| {
             let fails =
                 fault.impact() >= Impact::Fails || (fault == Fault::OrderlyStop && stop_is_unclean);
-            self.splits_pair(fault) || (victim == target && fails)
+            self.splits(fault) || (victim == target && fails)
         };
         let mut found: Vec<usize> =
             (0..self.faults.len()).filter(|index| justifies(self.faults[*index])).collect();
-        found.sort_by_key(|index| self.splits_pair(self.faults[*index].1));
+        found.sort_by_key(|index| self.splits(self.faults[*index].1));
         found
     }
 
     fn request(&mut self, by: HostId, target: HostId) -> Result<(), Violation> {
-        if self.failures_of(target).is_empty() {
+        if self.failures_of(target).is_empty() || self.layout.arbitrator() == Some(target) {
             return Err(Violation::HealthyNodeFenced { by, target });
         }
         self.requests.insert((by, target));
-        Ok(())
+        self.record_loser(target)
     }
 
     fn lose_requests(&mut self, host: HostId) {
@@ -238,16 +273,18 @@ impl Causes {
     /// One further fencing is allowed for each host that called the fence agent and then failed,
     /// because the result of its call may be lost.
     fn attribute_fencing(&mut self, target: HostId) -> Result<(), Violation> {
+        let key =
+            |index: usize| (index, (self.faults[index].1 == Fault::EvenSplit).then_some(target));
         let unspent =
-            self.failures_of(target).into_iter().find(|index| !self.spent.contains(index));
-        if let Some(index) = unspent {
-            self.spent.insert(index);
+            self.failures_of(target).into_iter().map(key).find(|key| !self.spent.contains(key));
+        if let Some(key) = unspent {
+            self.spent.insert(key);
             return Ok(());
         }
         let failed_callers = self.faults.iter().filter(|(victim, fault)| {
             self.requests.contains(&(*victim, target))
                 && fault.impact() >= Impact::Fails
-                && !self.splits_pair(*fault)
+                && !self.splits(*fault)
         });
         let allowed = failed_callers.count() + self.lost_requests.get(&target).unwrap_or(&0);
         let repeats = self.repeats.entry(target).or_default();

@@ -1,10 +1,12 @@
 //! Tests that each violation is detected and that similar legitimate cases are accepted.
 
+use super::super::layout::Kind;
 use super::*;
 
 const SER1: HostId = HostId(0);
 const SER2: HostId = HostId(1);
 const SER3: HostId = HostId(2);
+const SER4: HostId = HostId(3);
 const B: Resource = Resource("b");
 
 fn replay(judge: &mut Judge, journal: &str) -> Result<(), Violation> {
@@ -20,7 +22,11 @@ fn replay(judge: &mut Judge, journal: &str) -> Result<(), Violation> {
 /// Returns the checker for a healthy cluster after `faults` have begun. `a` runs on the last host
 /// and the other primitives on ser1.
 fn cluster(nodes: usize, faults: &[(HostId, Fault)]) -> Judge {
-    let mut judge = Judge::new(nodes);
+    cluster_of(Layout { kind: Kind::Plain, nodes }, faults)
+}
+
+fn cluster_of(layout: Layout, faults: &[(HostId, Fault)]) -> Judge {
+    let (mut judge, nodes) = (Judge::new(layout), layout.workers());
     let mut actions: Vec<String> =
         HostId::all(nodes).map(|host| format!("{host} p start")).collect();
     actions
@@ -175,4 +181,72 @@ fn a_cluster_is_healthy_only_with_every_resource_in_its_place() {
     let (resource, host) = (Resource::PROMOTABLE, SER2);
     judge.observe(Event::ResourceDied { host, resource }).unwrap();
     assert_eq!(judge.check_placement(), Err(Symptom::NotRunningOn { resource, host }));
+}
+
+fn verdict_of(
+    kind: Kind,
+    nodes: usize,
+    faults: &[(HostId, Fault)],
+    journal: &str,
+) -> Result<(), Violation> {
+    replay(&mut cluster_of(Layout { kind, nodes }, faults), journal)
+}
+
+#[test]
+fn only_one_half_may_lose_an_even_split() {
+    let judged = |journal: &str| verdict_of(Kind::Ffsplit, 4, &[(SER3, Fault::EvenSplit)], journal);
+    let both = format!("{}; {}", fencing(SER1, SER3), fencing(SER1, SER4));
+    assert_eq!(judged(&format!("ser3 p stop begin; {both}")), Ok(()));
+    assert_eq!(judged("ser1 b stop begin; ser3 ser2 fence begin"), Ok(()));
+    let lost = Err(Violation::BothSidesLost { host: SER1 });
+    assert_eq!(judged("ser1 ser3 fence begin; ser4 ser1 fence begin"), lost);
+    assert_eq!(judged("ser1 ser3 fence begin; ser1 b stop begin"), lost);
+    let again = format!("{both}; {}", fencing(SER1, SER3));
+    assert_eq!(judged(&again), Err(Violation::FencedAgain { target: SER3 }));
+}
+
+#[test]
+fn a_pair_with_a_quorum_device_has_no_fence_race() {
+    let race = "ser1 ser2 fence begin; ser2 ser1 fence begin";
+    let cut = [(SER2, Fault::CutCable)];
+    assert_eq!(verdict_of(Kind::Plain, 2, &cut, race), Ok(()));
+    assert_eq!(verdict_of(Kind::Lms, 2, &cut, race), Err(Violation::BothSidesLost { host: SER1 }));
+}
+
+#[test]
+fn the_loss_of_the_quorum_device_moves_nothing_while_the_nodes_have_enough_votes() {
+    let (device, node) = ((SER1, Fault::QnetdPowerLoss), (SER2, Fault::PowerLoss));
+    let may_stop =
+        |kind, nodes, faults: &[_]| verdict_of(kind, nodes, faults, "ser1 b stop begin").is_ok();
+    assert!(!may_stop(Kind::Ffsplit, 2, &[device]));
+    assert!(!may_stop(Kind::Ffsplit, 2, &[node]));
+    assert!(may_stop(Kind::Ffsplit, 2, &[device, node]));
+    assert!(!may_stop(Kind::Ffsplit, 4, &[node, (SER3, Fault::PowerLoss)]));
+    assert!(!may_stop(Kind::Ffsplit, 4, &[device, node]));
+    assert!(may_stop(Kind::Lms, 4, &[device, node]));
+}
+
+#[test]
+fn an_arbitrator_runs_nothing_and_is_never_fenced() {
+    let judged = |journal| verdict_of(Kind::Arbitrator, 3, &[(SER3, Fault::CutCable)], journal);
+    assert_eq!(
+        judged("ser3 b stop begin"),
+        Err(Violation::ActionOnArbitrator { resource: B, host: SER3 })
+    );
+    assert_eq!(
+        judged("ser1 ser3 fence begin"),
+        Err(Violation::HealthyNodeFenced { by: SER1, target: SER3 })
+    );
+}
+
+#[test]
+fn the_removal_of_a_node_justifies_only_stops_on_that_node() {
+    let judged = |journal| {
+        let mut judge = cluster_of(Layout { kind: Kind::Growing, nodes: 3 }, &[]);
+        judge.observe(Event::Removing { host: SER3 }).unwrap();
+        replay(&mut judge, journal)
+    };
+    assert_eq!(judged("ser3 p stop begin"), Ok(()));
+    assert!(judged("ser1 b stop begin").is_err());
+    assert!(judged("ser1 ser3 fence begin").is_err());
 }
