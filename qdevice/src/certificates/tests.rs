@@ -1,0 +1,63 @@
+//! These tests need NSS's tools. The CA stands in for the one of corosync-qnetd.
+
+use super::*;
+
+/// Returns `true` if the tools are missing and the test may be skipped.
+fn is_skipped() -> bool {
+    let missing = check_tools().err();
+    assert!(missing.is_none() || std::env::var_os("SYSTOLE_NO_SKIPS").is_none(), "{missing:?}");
+    missing.is_some()
+}
+
+/// Creates a CA in `db` and returns its certificate as PEM.
+fn authority(db: &Path) -> Vec<u8> {
+    fs::create_dir(db).unwrap();
+    Tool::certutil(db).args(["-N", "--empty-password"]).run().unwrap();
+    let noise = private_file(db, b"noise").unwrap();
+    let args = ["-S", "-x", "-n", "CA", "-s", "CN=QNet CA", "-t", "CT,,", "-v", "1200", "-z"];
+    Tool::certutil(db).args(args).path(noise.path()).run().unwrap();
+    Tool::certutil(db).args(["-L", "-a", "-n", "CA"]).run().unwrap().stdout
+}
+
+fn sign(db: &Path, request: &[u8]) -> Vec<u8> {
+    let file = private_file(db, request).unwrap();
+    let certutil = Tool::certutil(db).args(["-C", "-c", "CA", "-v", "12", "-i"]);
+    certutil.path(file.path()).run().unwrap().stdout
+}
+
+#[test]
+fn a_certificate_is_requested_on_one_node_and_reaches_the_others() {
+    if is_skipped() {
+        return;
+    }
+    let root = tempfile::tempdir().unwrap();
+    let [server, first, second] = ["server", "a/nssdb", "b/nssdb"].map(|db| root.path().join(db));
+    let ca = authority(&server);
+    initialize(&first, &[b"Certificate:\r\n  text\r\n", &ca[..]].concat()).unwrap();
+    assert_eq!(load(&first).unwrap().cluster_name(), None);
+    let name = "shop, \"east\"";
+    join(&first, &sign(&server, &request(&first, name).unwrap())).unwrap();
+
+    let (ca, pkcs12) = export(&first).unwrap();
+    initialize(&second, &ca).unwrap();
+    assert!(matches!(import(&second, b"garbage"), Err(CertificateError::Tool { .. })));
+    import(&second, &pkcs12).unwrap();
+    assert!(matches!(initialize(&second, b"garbage"), Err(CertificateError::Invalid { .. })));
+    let before = fingerprint(&second);
+    let credentials = load(&second).unwrap();
+    assert_eq!(fingerprint(&second), before);
+    assert_eq!(credentials.cluster_name().as_deref(), Some(name));
+    let days =
+        (credentials.expires().unwrap().secs() - jiff::Timestamp::now().as_second()) / 86_400;
+    assert!((360..370).contains(&days), "{days}");
+    for entry in fs::read_dir(&second).unwrap().map(Result::unwrap) {
+        assert_eq!(entry.metadata().unwrap().permissions().mode() & 0o077, 0, "{entry:?}");
+        assert!(!entry.file_name().to_string_lossy().starts_with('.'), "{entry:?}");
+    }
+
+    initialize(&second, &ca).unwrap();
+    assert!(matches!(export(&second), Err(CertificateError::NoIdentity { .. })));
+    destroy(&second).unwrap();
+    assert!(matches!(load(&second), Err(CertificateError::NotInitialized { .. })));
+    assert_eq!(fs::read_dir(root.path().join("b")).unwrap().count(), 0);
+}
