@@ -218,7 +218,9 @@ impl Quorum {
             None => "",
             Some(None) => "; the quorum device has not answered yet",
             Some(Some(DeviceVote::Granted)) => "; the quorum device votes for this partition",
-            Some(Some(DeviceVote::Denied)) => "; the quorum device does not vote for this partition",
+            Some(Some(DeviceVote::Denied)) => {
+                "; the quorum device does not vote for this partition"
+            }
             Some(Some(DeviceVote::Unreachable)) => "; the quorum device is unreachable",
         };
         let recover = "start them, or run 'pcs quorum recover' if they are certainly off";

@@ -41,6 +41,10 @@ pub enum Safeguard {
     /// When the last problem that a node reported to the other members is over, the node tells them
     /// so.
     ProblemWithdrawal,
+    /// A partition that could not write the replicated log has no quorum, whatever its votes.
+    QuorumNeedsLog,
+    /// Half of the log's voters continue only if they have seen the other half since they started.
+    HalfHasMetOthers,
 }
 
 impl Safeguard {

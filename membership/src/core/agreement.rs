@@ -27,6 +27,8 @@ pub(super) struct Candidates {
     /// Nodes that still report a working connection to a peer although that peer reports having
     /// lost them.
     pub(super) doubted: BTreeSet<NodeId>,
+    /// The configured nodes that run no resources.
+    pub(super) arbitrators: BTreeSet<NodeId>,
 }
 
 /// A candidate set of members, with the score that ranks it against other sets.
@@ -34,6 +36,8 @@ pub(super) struct Candidates {
 pub(super) struct Choice {
     pub(super) members: Vec<NodeId>,
     pub(super) score: SetScore,
+    /// All arbitrators of the cluster. Heartbeats do not carry their number in the score.
+    arbitrators: BTreeSet<NodeId>,
 }
 
 impl Candidates {
@@ -68,19 +72,22 @@ impl Candidates {
             largest_shared_view: small(views.values().copied().max().unwrap_or(0)),
             doubted: small(members.iter().filter(|node| self.doubted.contains(node)).count()),
         };
-        Choice { members, score }
+        Choice { members, score, arbitrators: self.arbitrators.clone() }
     }
 }
 
 impl Choice {
     /// Compares this set with another. The greater set has, in order of priority: more votes, more
-    /// nodes, more nodes that already share a membership, fewer nodes whose connectivity a peer
-    /// disputes, lower node IDs.
+    /// nodes, fewer arbitrators, more nodes that already share a membership, fewer nodes whose
+    /// connectivity a peer disputes, lower node IDs.
     pub(super) fn compare(&self, score: &SetScore, members: &[NodeId]) -> Ordering {
+        let arbitrators =
+            |set: &[NodeId]| set.iter().filter(|node| self.arbitrators.contains(node)).count();
         self.score
             .votes
             .cmp(&score.votes)
             .then(self.members.len().cmp(&members.len()))
+            .then(arbitrators(members).cmp(&arbitrators(&self.members)))
             .then(self.score.largest_shared_view.cmp(&score.largest_shared_view))
             .then(score.doubted.cmp(&self.score.doubted))
             .then_with(|| members.cmp(&self.members))
@@ -191,6 +198,15 @@ mod tests {
         assert_eq!(best(&all, 1), [1, 2]);
         assert_eq!(best(&all, 2), [1, 2]);
         assert_eq!(best(&all, 3), [2, 3], "but 2 will not come");
+    }
+
+    #[test]
+    fn a_broken_link_to_an_arbitrator_excludes_the_arbitrator() {
+        let mut all = candidates(3, &[(1, 3)]);
+        all.doubted.insert(NodeId(3));
+        assert_eq!(best(&all, 2), [1, 2]);
+        all.arbitrators.insert(NodeId(1));
+        assert_eq!(best(&all, 2), [2, 3]);
     }
 
     #[test]

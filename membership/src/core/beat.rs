@@ -2,7 +2,10 @@
 //! that it receives from.
 
 use corosync_conf::NODES_MAX;
+use model::quorum_device::DeviceVote;
 use model::{BootId, Incarnation, NodeId, NodeName};
+
+use super::log_claim::{LogVerdict, Share};
 
 /// The wire format version. Increment it if an older version could misread the new format.
 const FORMAT: u8 = 1;
@@ -70,6 +73,11 @@ pub struct Heartbeat {
     /// `true` if this heartbeat tells the recipient that it is not listed in the sender's
     /// corosync.conf.
     pub to_unlisted: bool,
+    /// What the quorum device has told the sender about the view `installed`, or `None` until it
+    /// has answered. A sender without a device reports it as unreachable.
+    pub device: Option<DeviceVote>,
+    /// How the members of `proposal` stand in the replicated log, if that matters for quorum.
+    pub log: Option<LogVerdict>,
 }
 
 /// The identity of a membership view.
@@ -151,6 +159,16 @@ const HAS_TIE: u8 = 16;
 const HAS_NAME: u8 = 1;
 const TO_UNLISTED: u8 = 2;
 const HAS_INTERVAL: u8 = 4;
+const HAS_LOG: u8 = 8;
+
+/// The device's vote is an index into this list, in two bits of the second flags byte.
+const DEVICE_VOTES: [Option<DeviceVote>; 4] =
+    [Some(DeviceVote::Unreachable), None, Some(DeviceVote::Granted), Some(DeviceVote::Denied)];
+const DEVICE_SHIFT: u8 = 4;
+
+/// A share of the log's voters is an index into this list.
+const SHARES: [Share; 5] =
+    [Share::Minority, Share::DoubtfulHalf, Share::Half, Share::Majority, Share::Everything];
 
 /// The wire value that means that the sender and a peer receive each other's heartbeats. Older
 /// versions interpret every nonzero value in this way.
@@ -231,7 +249,10 @@ impl Heartbeat {
         let named = if name.is_some() { HAS_NAME } else { 0 };
         let has_interval = self.interval_ms != HEARTBEAT_INTERVAL_MS_MAX;
         let interval = if has_interval { HAS_INTERVAL } else { 0 };
-        let flags = named | interval | if self.to_unlisted { TO_UNLISTED } else { 0 };
+        let log = if self.log.is_some() { HAS_LOG } else { 0 };
+        let device = index_of(&DEVICE_VOTES, &self.device) << DEVICE_SHIFT;
+        let flags =
+            named | interval | log | device | if self.to_unlisted { TO_UNLISTED } else { 0 };
         if flags != 0 {
             out.push(flags);
         }
@@ -241,6 +262,11 @@ impl Heartbeat {
         }
         if has_interval {
             put_var(out, self.interval_ms);
+        }
+        if let Some(LogVerdict { position, share }) = &self.log {
+            put_var(out, position.0);
+            put_var(out, position.1);
+            out.push(index_of(&SHARES, share));
         }
     }
 
@@ -297,6 +323,8 @@ impl Heartbeat {
             },
             name: None,
             to_unlisted: false,
+            device: None,
+            log: None,
             interval_ms: HEARTBEAT_INTERVAL_MS_MAX,
         };
         let more = if from.0.is_empty() { 0 } else { from.byte()? };
@@ -308,8 +336,18 @@ impl Heartbeat {
             heartbeat.interval_ms =
                 from.var()?.clamp(HEARTBEAT_INTERVAL_MS_MIN, HEARTBEAT_INTERVAL_MS_MAX);
         }
+        heartbeat.device = DEVICE_VOTES[usize::from((more >> DEVICE_SHIFT) & 3)];
+        if more & HAS_LOG != 0 {
+            let position = (from.var()?, from.var()?);
+            let share = SHARES.get(usize::from(from.byte()?));
+            heartbeat.log = share.map(|share| LogVerdict { position, share: *share });
+        }
         Ok(heartbeat)
     }
+}
+
+fn index_of<T: PartialEq>(all: &[T], value: &T) -> u8 {
+    (0..).zip(all).find_map(|(index, other)| (other == value).then_some(index)).unwrap_or(0)
 }
 
 fn put_var(out: &mut Vec<u8>, mut value: u64) {
@@ -433,6 +471,18 @@ mod tests {
                 .collect(),
             name: None,
             to_unlisted: false,
+            device: Some(DeviceVote::Unreachable),
+            log: None,
+        }
+    }
+
+    #[test]
+    fn each_vote_of_a_device_and_each_share_of_the_log_survives_the_wire() {
+        for (device, share) in DEVICE_VOTES.into_iter().flat_map(|vote| SHARES.map(|s| (vote, s))) {
+            let log = Some(LogVerdict { position: (3, 1 << 40), share });
+            let beat = Heartbeat { device, log, ..heartbeat(32) };
+            assert_eq!(Heartbeat::decode(&bytes(&beat)), Ok(beat.clone()));
+            assert!(bytes(&beat).len() <= HEARTBEAT_BYTES_MAX);
         }
     }
 

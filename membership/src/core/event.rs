@@ -3,9 +3,11 @@
 use std::collections::BTreeMap;
 
 use model::group::LinkId;
+use model::quorum_device::{DeviceAnswer, DeviceQuestion};
 use model::{BootId, Incarnation, NodeId, NodeName, View};
 
 use super::beat::Heartbeat;
+use super::log_claim::LogClaim;
 use super::quorum::VoteRules;
 use corosync_conf::{Conf, Transport};
 
@@ -50,6 +52,8 @@ pub struct NodeConf {
     /// `true` if the name comes from corosync.conf.
     pub named: bool,
     pub votes: u32,
+    /// `true` if the node runs no resources. If a link breaks, such a node is excluded first.
+    pub arbitrator: bool,
     /// The node's address on each link.
     pub addresses: BTreeMap<LinkId, String>,
 }
@@ -66,7 +70,8 @@ impl GroupConf {
             let addresses = addresses.collect();
             let named = node.named;
             let name = if named || node.id != me { &node.name } else { host_name }.clone();
-            (node.id, NodeConf { name, named, votes: node.votes, addresses })
+            let (votes, arbitrator) = (node.votes, node.arbitrator);
+            (node.id, NodeConf { name, named, votes, arbitrator, addresses })
         });
         Self {
             cluster_name: conf.totem.cluster_name.clone().unwrap_or_default(),
@@ -117,9 +122,10 @@ pub enum Event {
     /// Quorum no longer has to wait for all nodes (`wait_for_all`), because an operator said so or
     /// the replicated log has only one voting node left.
     WaitForAllSatisfied,
-    /// This node has gained (`true`) or lost (`false`) the right to keep quorum alone when a
-    /// two-node cluster splits. The replicated log decides this.
-    HoldsTieBreaker(bool),
+    /// What this node knows about the replicated log has changed.
+    Log(Box<LogClaim>),
+    /// The quorum device has answered [`Effect::AskDevice`], or has changed its vote.
+    Device(DeviceAnswer),
     /// An operator has set the expected votes (`pcs quorum expected-votes`). Every member receives
     /// this event.
     ExpectedVotes(u32),
@@ -157,6 +163,11 @@ pub enum Effect {
     /// This membership is now in effect. The same membership number is emitted again only if
     /// `quorate` changes.
     View(View),
+    /// Ask the quorum device, if there is one, for its vote on a new membership. Emitted for every
+    /// membership, and before `Effect::View`.
+    AskDevice(DeviceQuestion),
+    /// The result of [`VoteRules::smallest_quorum`] has changed. It is `None` at first.
+    SmallestQuorum(Option<usize>),
     /// A member's node daemon restarted within the token timeout, without a reboot. Its resources
     /// are unaffected.
     MemberRestarted {

@@ -17,17 +17,20 @@
 
 use model::group::LinkId;
 use model::group::Quorum;
+use model::quorum_device::DeviceQuestion;
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::{Member, Monotonic, NodeId, Safeguard, View};
 
 use super::agreement::{self, Choice};
+use super::ballot::Ballot;
 use super::beat::{Heartbeat, Proposal, ViewStamp, heartbeat_interval_ms};
 use super::bookkeeping::{Pauses, RecentWarnings, SendBudget};
 use super::event::{
     Effect, Event, FaultySide, GroupConf, Identity, PeerChange, Unreadable, Warning,
 };
+use super::log_claim::LogClaim;
 use super::peer::{Contact, HeartbeatOutcome, Peer};
 use super::quorum::{VoteHistory, configured_votes};
 
@@ -59,6 +62,10 @@ pub struct Group {
     /// The highest view number that this node has installed or proposed.
     highest: u64,
     history: VoteHistory,
+    /// What this node knows about the replicated log, once the node daemon has said it.
+    log: Option<LogClaim>,
+    /// The value of the last `Effect::SmallestQuorum`.
+    smallest_quorum: Option<usize>,
     random: fastrand::Rng,
     budget: SendBudget,
     sequence: u64,
@@ -88,6 +95,9 @@ pub(super) struct InstalledView {
     pub(super) view: View,
     /// The time at which the view was installed.
     at: Monotonic,
+    ballot: Ballot,
+    /// Set while the view is not emitted yet. It waits for the quorum device until this time.
+    held_until: Option<Monotonic>,
 }
 
 impl Group {
@@ -105,6 +115,8 @@ impl Group {
             proposal: Proposal::default(),
             highest: me.last_view,
             history: VoteHistory::new(expected),
+            log: None,
+            smallest_quorum: None,
             random: fastrand::Rng::with_seed(me.seed),
             budget: SendBudget::new(now),
             sequence: 0,
@@ -159,12 +171,13 @@ impl Group {
                 self.history.wait_for_all_satisfied = true;
                 self.has_changes = true;
             }
-            Event::HoldsTieBreaker(holds) => {
-                self.history.holds_tie_breaker = holds;
+            Event::Log(claim) => {
+                self.log = Some(*claim);
                 self.has_changes = true;
             }
+            Event::Device(answer) => self.device_answered(answer),
             Event::ExpectedVotes(votes) => {
-                self.history.set_expected(votes);
+                self.history.set_expected(votes.saturating_sub(self.conf.rules.device_votes()));
                 self.has_changes = true;
             }
             Event::ServesWithoutQuorum(serves) => self.serves_without_quorum = serves,
@@ -175,6 +188,7 @@ impl Group {
         // previous one and change nothing.
         self.has_changes |= self.wake_at.is_some_and(|at| now >= at);
         if self.has_changes {
+            self.announce_smallest_quorum(out);
             self.bar_lost_suspects(now);
             // Repeat the agreement step, because adopting one membership may make the next one
             // possible. This converges within a few rounds.
@@ -222,7 +236,8 @@ impl Group {
                 .chain(contact.and_then(|c| c.presumed_until))
         });
         let alone = self.installed.is_none().then(|| self.search_ends());
-        peers.chain(alone).chain(self.history.last_man_standing_at)
+        let held = self.installed.as_ref().and_then(|installed| installed.held_until);
+        peers.chain(alone).chain(held).chain(self.history.last_man_standing_at)
     }
 
     /// Returns how long to wait before forming a membership without a peer that proposes a
@@ -504,7 +519,7 @@ impl Group {
             let their_proposal = &contact.last.proposal;
             (their_proposal.digest, their_proposal.number) == (digest, number)
         });
-        let Choice { members: ids, score: worth } = choice;
+        let Choice { members: ids, score: worth, .. } = choice;
         self.highest = self.highest.max(number);
         self.proposal = Proposal { number, digest, members: ids.clone(), score: worth };
         let holds = self
@@ -567,16 +582,19 @@ impl Group {
         self.history.enter_view(&claims);
         let members = members.into_iter().map(|member| (member.id, member)).collect();
         let had_quorum = self.quorum.quorate;
-        self.update_quorum(stamp.number, &claims);
+        let held_until = Some(self.end_hold(now, &stamp.members, out));
+        let question = DeviceQuestion { view: stamp.number, members: stamp.members.clone() };
+        out.push(Effect::AskDevice(question));
+        let view = View { number: stamp.number, members, quorate: false };
+        let (ballot, members) = (Ballot::new(&stamp.members), stamp.members.clone());
+        self.installed = Some(InstalledView { stamp, view, at: now, ballot, held_until });
+        self.update_quorum(now, &claims, out);
         if self.quorum.quorate && !had_quorum {
             // Reset the flap counts of the nodes that are still absent. This node has just regained
             // quorum, so the lost contacts were probably its own fault.
-            let absent = self.peers.iter_mut().filter(|(node, _)| !stamp.members.contains(node));
+            let absent = self.peers.iter_mut().filter(|(node, _)| !members.contains(node));
             absent.for_each(|(_, peer)| peer.reset_flaps(now));
         }
-        let view = View { number: stamp.number, members, quorate: self.quorum.quorate };
-        out.push(Effect::View(view.clone()));
-        self.installed = Some(InstalledView { stamp, view, at: now });
     }
 
     /// Warns about peers that send heartbeats but have not received this node's heartbeats for two
@@ -656,6 +674,8 @@ impl Group {
             contacts: contacts.collect(),
             name: own.filter(|own| !own.named).map(|own| own.name.clone()),
             to_unlisted: false,
+            device: self.own_device_vote(),
+            log: self.judge_by_log(&self.proposal.members),
         }
     }
 

@@ -24,14 +24,18 @@
 //! 5. **Restart.** A new incarnation in the same boot replaces the old one if it makes contact
 //!    within the token timeout. Meanwhile, its contacts with other nodes are presumed unchanged.
 //! 6. **Quorum.** Quorum is computed from the votes that the members announce, so all members get
-//!    the same result (`quorum`).
+//!    the same result (`quorum`). They also announce the vote of a quorum device, and whether they
+//!    could write the replicated log (`ballot`). A view that needs the device's vote is held back
+//!    until the device has answered.
 #![warn(clippy::wildcard_enum_match_arm)]
 
 mod agreement;
+mod ballot;
 pub mod beat;
 mod bookkeeping;
 mod event;
 mod group;
+pub mod log_claim;
 mod peer;
 pub mod quorum;
 mod status;

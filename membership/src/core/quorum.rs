@@ -3,10 +3,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::group::Quorum;
-use model::{Monotonic, NodeId};
-
 use corosync_conf::{QuorumSettings, TieBreaker};
+use model::group::{ByLog, DeviceCount, Quorum};
+use model::quorum_device::DeviceVote;
+use model::{Monotonic, NodeId, Safeguard};
+
+use super::log_claim::Share;
 
 /// The settings from the `quorum` section of corosync.conf.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -24,12 +26,32 @@ pub struct VoteRules {
     pub auto_tie_breaker: Option<TieBreaker>,
     /// `true` if a clean leave lowers the expected votes, though not below `expected_votes`.
     pub allow_downscale: bool,
+    /// The quorum device, if one is configured.
+    pub device: Option<DeviceRules>,
+}
+
+/// The settings of a quorum device that affect the count of votes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct DeviceRules {
+    pub votes: u32,
+    /// The longest time in milliseconds for which a new view waits for the device's answer.
+    pub sync_timeout_ms: u64,
 }
 
 impl VoteRules {
     /// Reads the rules. `two_node` enables `wait_for_all` by default, and is overridden by
-    /// `auto_tie_breaker`.
+    /// `auto_tie_breaker`. A quorum device overrides those two and the options that lower the
+    /// expected votes, because each of them could give quorum to the partition that it rejects.
     pub fn new(quorum: &QuorumSettings) -> Self {
+        if let Some(device) = &quorum.device {
+            let (votes, sync_timeout_ms) = (device.votes, device.sync_timeout_ms);
+            return Self {
+                expected_votes: quorum.expected_votes.map(|all| all.saturating_sub(votes)),
+                wait_for_all: quorum.wait_for_all.unwrap_or(false),
+                device: Some(DeviceRules { votes, sync_timeout_ms }),
+                ..Self::default()
+            };
+        }
         let two_node = quorum.two_node;
         Self {
             expected_votes: quorum.expected_votes,
@@ -40,14 +62,41 @@ impl VoteRules {
                 .then_some(quorum.last_man_standing_window_ms),
             auto_tie_breaker: quorum.auto_tie_breaker.clone(),
             allow_downscale: quorum.allow_downscale,
+            device: None,
         }
+    }
+
+    /// Returns the votes of the quorum device, or 0 if there is none.
+    pub fn device_votes(&self) -> u32 {
+        self.device.map_or(0, |device| device.votes)
+    }
+
+    /// Returns the fewest nodes that can have quorum, if these rules allow half of the nodes or
+    /// fewer. Returns `None` if they need a majority, and for `two_node`.
+    pub fn smallest_quorum(&self, nodelist: &BTreeMap<NodeId, u32>) -> Option<usize> {
+        let mut votes: Vec<u32> = nodelist.values().copied().collect();
+        votes.sort_unstable_by_key(|votes| std::cmp::Reverse(*votes));
+        let of_nodes = configured_votes(self, nodelist).max(votes.iter().sum());
+        let expected = of_nodes.saturating_add(self.device_votes());
+        let needed = match self.auto_tie_breaker {
+            _ if self.last_man_standing_ms.is_some() || self.allow_downscale => 1,
+            Some(_) => expected.div_ceil(2),
+            None => expected / 2 + 1,
+        };
+        let mut total = self.device_votes();
+        let nodes = 1 + votes.iter().position(|votes| {
+            total = total.saturating_add(*votes);
+            total >= needed
+        })?;
+        let is_pair = self.two_node && nodelist.len() == 2;
+        (2 * nodes <= nodelist.len() && !is_pair).then_some(nodes)
     }
 }
 
 /// The quorum state that a node keeps across membership changes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct VoteHistory {
-    /// The current expected votes. The value starts as configured, rises when nodes join, and is
+    /// The expected votes of the nodes, without a quorum device. The value starts as configured, rises when nodes join, and is
     /// lowered by options such as `last_man_standing`.
     pub expected: u32,
     /// The highest value that `expected` has had.
@@ -58,9 +107,15 @@ pub struct VoteHistory {
     pub last_quorate: Option<(u64, BTreeSet<NodeId>)>,
     /// The time at which `last_man_standing` will lower the expected votes.
     pub last_man_standing_at: Option<Monotonic>,
-    /// `true` if this node alone keeps quorum in an even split, because it is the only voting node
-    /// of the replicated log and no other node runs resources.
-    pub holds_tie_breaker: bool,
+}
+
+/// What counts for the quorum of a view besides the votes of its members.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Support {
+    /// The vote of the quorum device, or `None` until it has answered.
+    pub device: Option<DeviceVote>,
+    /// The view's share of the log's voters, if it is known and matters under the rules.
+    pub log: Option<Share>,
 }
 
 /// The vote information that a member announces.
@@ -120,15 +175,18 @@ pub fn compute_quorum(
     nodelist: &BTreeMap<NodeId, u32>,
     number: u64,
     members: &BTreeMap<NodeId, VoteClaim>,
+    support: Support,
     history: &mut VoteHistory,
 ) -> Quorum {
-    let total: u32 = members.values().map(|claim| claim.votes).sum();
-    let expected = history.expected;
+    let of_nodes: u32 = members.values().map(|claim| claim.votes).sum();
+    let with_device = of_nodes.saturating_add(rules.device_votes());
+    let total = if support.device == Some(DeviceVote::Granted) { with_device } else { of_nodes };
+    let expected = history.expected.saturating_add(rules.device_votes());
     let two_node = rules.two_node && expected == 2 && members.len() <= 2;
     let needed = if two_node { 1 } else { expected / 2 + 1 };
 
     let known_over = members.values().any(|claim| claim.quorate || claim.wait_for_all_satisfied);
-    if total >= expected || known_over {
+    if of_nodes >= history.expected || known_over {
         history.wait_for_all_satisfied = true;
     }
     let held_back = rules.wait_for_all && !history.wait_for_all_satisfied;
@@ -138,16 +196,24 @@ pub fn compute_quorum(
     let winner = members.values().filter_map(|claim| claim.tie).max().map(|(_, winner)| winner);
     let is_half = !two_node && total.saturating_mul(2) == expected;
     let has_winner = winner.is_some_and(|winner| members.contains_key(&winner));
-    // Honor `holds_tie_breaker` only if this node is alone, because other members do not know the
-    // flag and would compute a different result.
-    let is_handed_over = history.holds_tie_breaker && members.len() == 1;
-    let by_tie_breaker =
-        is_half && rules.auto_tie_breaker.is_some() && (has_winner || is_handed_over);
-    let enough = total >= needed || by_tie_breaker;
+    let may_tie = is_half && rules.auto_tie_breaker.is_some();
+    let by_tie_breaker = may_tie && has_winner;
+    let has_votes = total >= needed || by_tie_breaker;
+    let needs_log = Safeguard::QuorumNeedsLog.is_enabled();
+    let by_log = match support.log {
+        Some(Share::Minority) if has_votes && needs_log => Some(ByLog::TooFewVoters),
+        Some(Share::DoubtfulHalf) if has_votes && needs_log => Some(ByLog::OthersNotSeen),
+        // No other partition could act, so there is nothing for a tie breaker or a device to decide.
+        Some(Share::Everything) if !has_votes && (may_tie || with_device >= needed) => {
+            Some(ByLog::OthersAreOff)
+        }
+        Some(_) | None => None,
+    };
+    let enough = by_log.map_or(has_votes, |by_log| by_log == ByLog::OthersAreOff);
     let quorate = enough && !held_back;
-    // Record this membership as the last quorate one, unless its quorum comes only from
-    // `holds_tie_breaker`. Otherwise this node would keep winning ties after that flag is cleared.
-    if quorate && (total >= needed || has_winner) {
+    // Record this membership as the last quorate one, unless its quorum comes only from the log.
+    // Otherwise its members would keep winning ties after the other nodes have returned.
+    if quorate && has_votes {
         history.last_quorate = Some((number, members.keys().copied().collect()));
     }
     let waiting_for = if held_back && enough {
@@ -158,7 +224,7 @@ pub fn compute_quorum(
     Quorum {
         quorate,
         expected,
-        highest_expected: history.highest_expected,
+        highest_expected: history.highest_expected.saturating_add(rules.device_votes()),
         total,
         needed,
         two_node,
@@ -172,6 +238,10 @@ pub fn compute_quorum(
         waiting_for,
         by_tie_breaker: by_tie_breaker && quorate,
         removed: false,
+        device: rules
+            .device
+            .map(|device| DeviceCount { votes: device.votes, vote: support.device }),
+        by_log,
     }
 }
 
@@ -190,205 +260,4 @@ pub fn configured_votes(rules: &VoteRules, nodelist: &BTreeMap<NodeId, u32>) -> 
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// A test cluster with one vote per node that moves through a series of views.
-    struct Votes {
-        rules: VoteRules,
-        nodelist: BTreeMap<NodeId, u32>,
-        history: VoteHistory,
-        quorate: bool,
-        number: u64,
-    }
-
-    impl Votes {
-        fn new(nodes: u32, rules: VoteRules) -> Self {
-            let nodelist: BTreeMap<_, _> = (1..=nodes).map(|id| (NodeId(id), 1)).collect();
-            let expected = configured_votes(&rules, &nodelist);
-            let history = VoteHistory::new(expected);
-            Self { rules, nodelist, history, quorate: false, number: 0 }
-        }
-
-        /// Computes the quorum of a new membership of `members`, all of which announce the same
-        /// vote information as this node.
-        fn view(&mut self, members: impl IntoIterator<Item = u32>) -> Quorum {
-            let claim = VoteClaim {
-                votes: 1,
-                expected: self.history.expected,
-                quorate: self.quorate,
-                wait_for_all_satisfied: self.history.wait_for_all_satisfied,
-                tie: self.history.tie(&self.rules),
-            };
-            self.number += 1;
-            let members = members.into_iter().map(|id| (NodeId(id), claim)).collect();
-            self.history.enter_view(&members);
-            let quorum = compute_quorum(
-                &self.rules,
-                &self.nodelist,
-                self.number,
-                &members,
-                &mut self.history,
-            );
-            self.quorate = quorum.quorate;
-            quorum
-        }
-    }
-
-    fn is_quorate(votes: &mut Votes, members: impl IntoIterator<Item = u32>) -> bool {
-        votes.view(members).quorate
-    }
-
-    #[test]
-    fn more_than_half_is_a_quorum() {
-        let mut votes = Votes::new(5, VoteRules::default());
-        assert!(!is_quorate(&mut votes, 1..=2));
-        assert!(is_quorate(&mut votes, 1..=3));
-        let mut votes = Votes::new(4, VoteRules::default());
-        assert!(!is_quorate(&mut votes, 1..=2));
-        assert_eq!(votes.view(1..=3).needed, 3);
-        assert!(is_quorate(&mut Votes::new(1, VoteRules::default()), [1]));
-    }
-
-    #[test]
-    fn one_of_two_goes_on_alone_once_both_were_seen() {
-        let rules = VoteRules { two_node: true, wait_for_all: true, ..Default::default() };
-        let mut votes = Votes::new(2, rules);
-        let alone = votes.view([1]);
-        assert!(!alone.quorate);
-        assert_eq!(alone.waiting_for, [NodeId(2)]);
-        assert_eq!(alone.flags(), "2Node WaitForAll");
-        assert!(is_quorate(&mut votes, [1, 2]));
-        let alone = votes.view([1]);
-        assert!(alone.quorate);
-        assert_eq!((alone.needed, alone.total, alone.expected), (1, 1, 2));
-        assert_eq!(alone.flags(), "2Node Quorate WaitForAll");
-    }
-
-    #[test]
-    fn a_satisfied_wait_for_all_gives_one_node_of_a_pair_quorum() {
-        let rules = VoteRules { two_node: true, wait_for_all: true, ..Default::default() };
-        let mut votes = Votes::new(2, rules);
-        votes.history.wait_for_all_satisfied = true;
-        assert!(is_quorate(&mut votes, [1]));
-    }
-
-    #[test]
-    fn without_wait_for_all_each_of_two_starts_alone() {
-        let rules = VoteRules { two_node: true, ..Default::default() };
-        assert!(is_quorate(&mut Votes::new(2, rules), [2]));
-    }
-
-    #[test]
-    fn two_node_ends_when_a_third_comes() {
-        let rules = VoteRules { two_node: true, ..Default::default() };
-        let mut votes = Votes::new(2, rules);
-        assert!(is_quorate(&mut votes, 1..=3));
-        assert!(!is_quorate(&mut votes, [1]));
-    }
-
-    #[test]
-    fn wait_for_all_withholds_quorum_until_all_nodes_were_seen() {
-        let rules = VoteRules { wait_for_all: true, ..Default::default() };
-        let mut votes = Votes::new(3, rules);
-        let early = votes.view([1, 2]);
-        assert!(!early.quorate);
-        assert_eq!(
-            early.explain(|id| format!("n{id}")),
-            "not quorate: waiting for n3 to be seen once (wait_for_all); start what is missing, \
-             or run 'pcs quorum unblock' if it is certainly off"
-        );
-        assert!(is_quorate(&mut votes, 1..=3));
-        assert!(is_quorate(&mut votes, [1, 2]));
-        assert!(!is_quorate(&mut votes, [1]));
-    }
-
-    #[test]
-    fn a_new_member_adopts_the_vote_state_of_a_quorate_member() {
-        let rules = VoteRules { wait_for_all: true, ..Default::default() };
-        let nodelist: BTreeMap<_, _> = (1..=8).map(|id| (NodeId(id), 1)).collect();
-        let mut history = VoteHistory::new(8);
-        let old = VoteClaim { votes: 1, expected: 2, quorate: true, ..Default::default() };
-        let new = VoteClaim { votes: 1, expected: 8, ..Default::default() };
-        let members = [(NodeId(1), old), (NodeId(2), old), (NodeId(3), new)].into();
-        history.enter_view(&members);
-        let quorum = compute_quorum(&rules, &nodelist, 1, &members, &mut history);
-        assert!(quorum.quorate);
-        assert_eq!((quorum.expected, quorum.highest_expected), (3, 8));
-    }
-
-    #[test]
-    fn the_tie_breaker_decides_an_even_split_only_after_a_quorum() {
-        let rules = VoteRules { auto_tie_breaker: Some(TieBreaker::Lowest), ..Default::default() };
-        let mut votes = Votes::new(4, rules.clone());
-        assert!(!is_quorate(&mut votes, [1, 2]), "nothing was split yet");
-        votes.view(1..=4);
-        assert!(votes.view([1, 4]).by_tie_breaker);
-        let mut other_half = Votes::new(4, rules);
-        other_half.view(1..=4);
-        assert!(!is_quorate(&mut other_half, [2, 3]));
-        assert!(!is_quorate(&mut other_half, [1]), "a quarter is no half");
-    }
-
-    #[test]
-    fn the_tie_breaker_may_be_the_highest_or_the_first_of_a_list_that_was_there() {
-        for (breaker, winners) in [
-            (TieBreaker::Highest, [3, 4]),
-            (TieBreaker::Listed(vec![NodeId(9), NodeId(2), NodeId(4)]), [1, 2]),
-        ] {
-            let rules = VoteRules { auto_tie_breaker: Some(breaker), ..Default::default() };
-            for half in [[1, 2], [3, 4]] {
-                let mut votes = Votes::new(4, rules.clone());
-                votes.view(1..=4);
-                assert_eq!(is_quorate(&mut votes, half), half == winners);
-            }
-        }
-    }
-
-    #[test]
-    fn a_new_member_adopts_the_tie_breaker_state_of_existing_members() {
-        let rules = VoteRules { auto_tie_breaker: Some(TieBreaker::Lowest), ..Default::default() };
-        let mut history = VoteHistory::new(4);
-        let old =
-            VoteClaim { votes: 1, expected: 4, tie: Some((7, NodeId(1))), ..Default::default() };
-        let new = VoteClaim { tie: None, ..old };
-        let members = [(NodeId(1), old), (NodeId(4), new)].into();
-        assert!(compute_quorum(&rules, &BTreeMap::new(), 8, &members, &mut history).by_tie_breaker);
-        let stale = VoteClaim { tie: Some((5, NodeId(4))), ..old };
-        let members = [(NodeId(3), old), (NodeId(4), stale)].into();
-        assert!(!compute_quorum(&rules, &BTreeMap::new(), 8, &members, &mut history).quorate);
-    }
-
-    #[test]
-    fn the_loser_of_a_pair_has_quorum_alone_only_while_it_holds_the_tie_breaker() {
-        let rules = VoteRules { auto_tie_breaker: Some(TieBreaker::Lowest), ..Default::default() };
-        let mut votes = Votes::new(2, rules.clone());
-        votes.view([1, 2]);
-        votes.history.holds_tie_breaker = true;
-        assert!(is_quorate(&mut votes, [2]));
-        votes.history.holds_tie_breaker = false;
-        assert!(!is_quorate(&mut votes, [2]));
-
-        let mut restarted = Votes::new(2, rules.clone());
-        assert!(!is_quorate(&mut restarted, [1]), "the node that left starts alone");
-        restarted.history.holds_tie_breaker = true;
-        assert!(is_quorate(&mut restarted, [2]), "the node that stayed starts alone");
-
-        for (nodes, rules) in [(4, rules), (2, VoteRules::default())] {
-            let mut votes = Votes::new(nodes, rules);
-            votes.history.holds_tie_breaker = true;
-            assert!(!is_quorate(&mut votes, [2]), "{nodes} nodes");
-        }
-    }
-
-    #[test]
-    fn unequal_votes_count_as_they_are() {
-        let nodelist: BTreeMap<_, _> = [(NodeId(1), 3), (NodeId(2), 1), (NodeId(3), 1)].into();
-        let rules = VoteRules::default();
-        let mut history = VoteHistory::new(5);
-        let big = VoteClaim { votes: 3, expected: 5, ..Default::default() };
-        let quorum = compute_quorum(&rules, &nodelist, 1, &[(NodeId(1), big)].into(), &mut history);
-        assert!(quorum.quorate);
-        assert_eq!(quorum.needed, 3);
-    }
-}
+mod tests;

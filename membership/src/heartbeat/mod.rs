@@ -20,6 +20,7 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use model::quorum_device::{DeviceAnswer, DeviceQuestion};
 use model::{Incarnation, NodeId, NodeName, View};
 use nix::time::ClockId;
 
@@ -30,6 +31,7 @@ pub use realtime::{
 pub use silence::Silence;
 pub use sockets::{Addresses, LinkError, resolve};
 
+use crate::core::log_claim::LogClaim;
 use crate::core::{Identity, PeerChange, Warning};
 use crate::seal::AuthKey;
 use corosync_conf::Conf;
@@ -77,6 +79,10 @@ pub enum Notice {
         /// The duration in milliseconds.
         ms: u64,
     },
+    /// See [`crate::core::Effect::AskDevice`].
+    AskDevice(DeviceQuestion),
+    /// See [`crate::core::Effect::SmallestQuorum`].
+    SmallestQuorum(Option<usize>),
     /// A warning for the administrator.
     Warning(Warning),
     /// This node has finished leaving the cluster, and the thread is exiting.
@@ -111,7 +117,8 @@ enum Command {
     Resolved(u64, Addresses),
     Leave,
     WaitForAllSatisfied,
-    HoldsTieBreaker(bool),
+    Log(Box<LogClaim>),
+    Device(DeviceAnswer),
     ExpectedVotes(u32),
     ServesWithoutQuorum(bool),
     DropPreviousKey,
@@ -225,6 +232,15 @@ pub fn spawn(
     Ok(handle)
 }
 
+/// Queues a command and wakes the thread. If the thread has exited, the command no longer matters.
+fn send(commands: &Sender<Command>, mut wake: &UnixStream, command: Command) {
+    if commands.send(command).is_ok() {
+        // Ignore write errors, because a full socket buffer means that a wake-up is already
+        // pending.
+        drop(wake.write(&[0]));
+    }
+}
+
 impl Handle {
     /// Records that the controller's loop is making progress.
     ///
@@ -275,9 +291,15 @@ impl Handle {
         self.send(Command::WaitForAllSatisfied);
     }
 
-    /// Grants or revokes this node's right to keep quorum alone when a two-node cluster splits.
-    pub fn holds_tie_breaker(&self, holds: bool) {
-        self.send(Command::HoldsTieBreaker(holds));
+    /// Reports what this node knows about the replicated log.
+    pub fn log_changed(&self, claim: Box<LogClaim>) {
+        self.send(Command::Log(claim));
+    }
+
+    /// Returns a function with which another thread reports the votes of the quorum device.
+    pub fn device_answers(&self) -> std::io::Result<impl Fn(DeviceAnswer) + Send + use<>> {
+        let (commands, wake) = (self.commands.clone(), self.wake.try_clone()?);
+        Ok(move |answer| send(&commands, &wake, Command::Device(answer)))
     }
 
     /// Overrides the expected votes until corosync.conf next changes them.
@@ -349,13 +371,7 @@ impl Handle {
     }
 
     fn send(&self, command: Command) {
-        // Wake the thread after queuing the command. If the thread has exited, the command no
-        // longer matters.
-        if self.commands.send(command).is_ok() {
-            // Ignore write errors, because a full socket buffer means that a wake-up is already
-            // pending.
-            drop((&self.wake).write(&[0]));
-        }
+        send(&self.commands, &self.wake, command);
     }
 
     /// Retries unresolved names until all resolve or the configuration changes. Uses a separate

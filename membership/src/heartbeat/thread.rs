@@ -282,6 +282,8 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
                 }
                 Effect::Peer { node, change } => Notice::Peer { node, change },
                 Effect::LinkChange { node, link, up } => Notice::LinkChange { node, link, up },
+                Effect::AskDevice(question) => Notice::AskDevice(question),
+                Effect::SmallestQuorum(nodes) => Notice::SmallestQuorum(nodes),
                 Effect::Listen { ms } => Notice::Listen { ms },
                 Effect::Warning(warning) => Notice::Warning(warning),
                 Effect::Left => {
@@ -428,9 +430,8 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
                 }
                 Ok(Command::Leave) => self.handle_event(Event::LeaveRequested),
                 Ok(Command::WaitForAllSatisfied) => self.handle_event(Event::WaitForAllSatisfied),
-                Ok(Command::HoldsTieBreaker(holds)) => {
-                    self.handle_event(Event::HoldsTieBreaker(holds))
-                }
+                Ok(Command::Log(claim)) => self.handle_event(Event::Log(claim)),
+                Ok(Command::Device(answer)) => self.handle_event(Event::Device(answer)),
                 Ok(Command::ExpectedVotes(votes)) => self.handle_event(Event::ExpectedVotes(votes)),
                 Ok(Command::ServesWithoutQuorum(serves)) => {
                     self.handle_event(Event::ServesWithoutQuorum(serves));

@@ -1,7 +1,8 @@
 //! The state machine of the replicated Raft log: its state, event dispatch and queries.
 //!
 //! The rest of its implementation is in `pump` (raft's output), `peers` (handshakes and sessions),
-//! `election` (leadership), `voters` (adding and removing voters) and `snapshots` (compaction).
+//! `election` (leadership), `voters` (adding and removing voters), `half` (continuing with half of
+//! the voters) and `snapshots` (compaction).
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -11,8 +12,10 @@ use raft::eraftpb;
 use raft::{RawNode, StateRole};
 
 use crate::core::STUCK_MS;
+use crate::core::log_claim::LogClaim;
 
-use super::event::{Config, Effect, Event, Leadership, Licence, Rejection, RequestId};
+use super::event::{Config, Dispensable, Effect, Event, Leadership, Licence, Rejection, RequestId};
+use super::half::Half;
 use super::lineage;
 use super::memory::MemoryLog;
 use super::peers::Replica;
@@ -191,6 +194,13 @@ pub struct Consensus {
     pub(super) recovery: Option<RecoveryAttempt>,
     pub(super) recoveries: u64,
 
+    /// The running attempt of half of the voters to continue without the others, if any.
+    pub(super) half: Option<Half>,
+    /// The voters that a half has continued without, until they return.
+    pub(super) left_behind: BTreeSet<NodeId>,
+    /// See `Event::Dispensable`.
+    pub(super) dispensable: Dispensable,
+
     pub(super) leadership: Leadership,
     pub(super) campaign_at: Option<Monotonic>,
     pub(super) attempts: u32,
@@ -271,6 +281,9 @@ impl Consensus {
             unconfirmed: false,
             recovery: None,
             recoveries: 0,
+            half: None,
+            left_behind: BTreeSet::new(),
+            dispensable: Dispensable::default(),
             leadership: Leadership::default(),
             campaign_at: None,
             attempts: 0,
@@ -381,6 +394,7 @@ impl Consensus {
                 }
                 self.desired_nodes = nodes;
             }
+            Event::Dispensable(dispensable) => self.dispensable = dispensable,
             Event::Change { id, changes } => self.change_voters(id, &changes, out),
             Event::TransferLeadership { id, to } => self.transfer(id, to, out),
             Event::Leave { id, node } => self.leave(id, node, out),
@@ -418,7 +432,10 @@ impl Consensus {
             }
             self.report_leadership(out);
             self.note_candidacy();
-            let again = self.elect() || self.adjust_voters(out) || self.deliver_failures();
+            let again = self.continue_half(out)
+                || self.elect()
+                || self.adjust_voters(out)
+                || self.deliver_failures();
             if !again {
                 break;
             }
@@ -435,7 +452,7 @@ impl Consensus {
         self.tick_seen = self.now;
         let due = self.now.since(self.ticked) / TICK_MS;
         self.ticked = if due > CATCH_UP_TICKS { self.now } else { self.ticked + due * TICK_MS };
-        let may_lead = self.has_voter_quorum();
+        let may_lead = self.has_voter_quorum() || self.may_lead_half();
         self.mark_recent_peers_active();
         for _ in 0..due.min(CATCH_UP_TICKS) {
             let Some(raw) = &mut self.raw else { break };
@@ -532,6 +549,7 @@ impl Consensus {
     /// Stops participating in the log. This node no longer votes or acknowledges entries.
     pub(super) fn stop(&mut self, reason: String, out: &mut Vec<Effect>) {
         self.abort_recovery(&reason, out);
+        self.abandon_half(out);
         self.last_voters = self.voters_now();
         self.last_term = self.authority().1;
         self.raw = None;
@@ -661,6 +679,24 @@ impl Consensus {
         self.peers.get(&node).is_some_and(|peer| peer.met)
     }
 
+    /// Returns the voters, and those of them that this node could continue without after their
+    /// fencing. Returns `None` while the log is being replaced.
+    pub fn claim(&self) -> Option<LogClaim> {
+        if self.replacing.is_some() {
+            return None;
+        }
+        if self.blank || self.own.lineage.is_empty() {
+            return Some(LogClaim::default());
+        }
+        let voters = self.voters();
+        let may_hold_licence = voters.contains(&self.config.node)
+            && self.stopped.is_none()
+            && (voters.len() != 2 || self.has_all_entries_of_pair());
+        let met = voters.iter().copied().filter(|node| may_hold_licence && self.has_met(*node));
+        let position = (self.generation().0, self.applied);
+        Some(LogClaim { position, met: met.collect(), voters, indispensable: None })
+    }
+
     pub(super) fn known_leader(&self) -> Option<NodeId> {
         let leader = self.raw.as_ref().map_or(0, |raw| raw.raft.leader_id);
         node_id(leader)
@@ -746,6 +782,7 @@ fn request_of(event: &Event) -> Option<RequestId> {
         | Event::View(_)
         | Event::Token(_)
         | Event::DesiredNodes(_)
+        | Event::Dispensable(_)
         | Event::Condemned { .. }
         | Event::Version { .. }
         | Event::Snapshot { .. }

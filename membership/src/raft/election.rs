@@ -85,7 +85,7 @@ impl Consensus {
     /// Starts a campaign if one is due, or steps down if this node may not lead. Returns `true` if
     /// raft's state changed.
     pub(super) fn elect(&mut self) -> bool {
-        let may_lead = self.has_voter_quorum();
+        let may_lead = self.has_voter_quorum() || self.may_lead_half();
         let Some(raw) = &self.raw else {
             self.campaign_at = None;
             return false;
@@ -172,7 +172,9 @@ impl Consensus {
                     .and_then(|node| self.peers.get(&node))
                     .is_some_and(super::peers::Replica::is_usable)
         };
-        let enough = |voters: &[u64]| voters.iter().filter(reach).count() * 2 > voters.len();
+        let in_place = usize::from(self.half.is_some());
+        let enough =
+            |voters: &[u64]| (voters.iter().filter(reach).count() + in_place) * 2 > voters.len();
         enough(&conf.voters) && (conf.voters_outgoing.is_empty() || enough(&conf.voters_outgoing))
     }
 

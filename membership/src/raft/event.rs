@@ -60,7 +60,7 @@ pub enum VoterChange {
     Remove(NodeId),
 }
 
-/// The reason that a node may make itself the only Raft voter without the consent of the other
+/// The reason that a node, or half of the voters, may continue without the consent of the other
 /// voters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Licence {
@@ -79,6 +79,14 @@ pub enum Licence {
     /// All other voters have returned without their copy of the log, so this node has the only one.
     /// The state machine detects this case by itself.
     Wiped,
+}
+
+/// Absent voters that the leader removes, so that a small quorum still has a majority of the voters.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Dispensable {
+    pub nodes: BTreeSet<NodeId>,
+    /// The leader keeps at least this many voters, and never fewer than two.
+    pub keep: usize,
 }
 
 /// An input to the replicated log.
@@ -101,6 +109,8 @@ pub enum Event {
     /// caught up. If there are more than two voters, the leader also removes voters that are
     /// neither present nor listed.
     DesiredNodes(BTreeSet<NodeId>),
+    /// The voters that may lose their vote while they are absent have changed.
+    Dispensable(Dispensable),
     /// Change the voters or learners. The response is `Done` or `Rejected`.
     Change { id: RequestId, changes: Vec<VoterChange> },
     /// Transfer leadership to a voter. The response is `Done` once this node is no longer the
@@ -116,8 +126,8 @@ pub enum Event {
     /// voter is present, it transfers leadership and responds with `Rejected(NotLeader)`. Repeat
     /// the request on the new leader.
     Leave { id: RequestId, node: NodeId },
-    /// Make this node the only voter. Requires exactly two voters, except with
-    /// `Licence::Recovered`. The response is `Done` or `Rejected(Refused)`.
+    /// Continue without the absent voters, which must be exactly half of the voters. With
+    /// `Licence::Recovered`, make this node the only voter. The response is `Done` or `Rejected`.
     GoAlone { id: RequestId, licence: Licence },
     /// Fencing of `node` has been requested. Its messages are ignored until this event is sent with
     /// `condemned: false`.
@@ -186,7 +196,7 @@ pub enum Effect {
     /// The `Persist` that follows archives the log's own files. A `Restore` follows once a leader
     /// admits this node.
     ArchiveAndReset { winner: NodeId, reason: ResetReason },
-    /// This node has forcibly become the only voter.
+    /// This node, or its half of the voters, has continued without the others.
     WentAlone { generation: Generation, licence: Licence },
     /// This node has stopped participating in the log until the node daemon restarts. Resources
     /// keep running.

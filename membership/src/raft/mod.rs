@@ -1,6 +1,6 @@
 //! The replicated log, built on raft. Entries are opaque bytes.
 //!
-//! Unlike plain Raft, the voters can be changed by force, for example when one node of two is
+//! Unlike plain Raft, the voters can be changed by force, for example when half of them are
 //! fenced. Each such change starts a new *generation*, and the list of a log's generations is its
 //! *lineage*.
 //!
@@ -20,6 +20,7 @@ mod convert;
 pub mod durable;
 mod election;
 pub mod event;
+mod half;
 mod lineage;
 pub mod log_store;
 mod logging;
@@ -39,7 +40,7 @@ mod tests;
 pub use consensus::{CommitBlocker, Consensus, ENTRY_BYTES_MAX, LogRole, TICK_MS};
 
 pub use event::{
-    Config, Effect, Event, Leadership, Licence, Objection, Offer, Rejection, RequestId,
-    ResetReason, VoterChange,
+    Config, Dispensable, Effect, Event, Leadership, Licence, Objection, Offer, Rejection,
+    RequestId, ResetReason, VoterChange,
 };
 pub use warning::LogWarning;

@@ -14,6 +14,7 @@ use raft::eraftpb;
 use super::consensus::{Consensus, node_id};
 use super::convert;
 use super::event::{Effect, Offer, ResetReason};
+use super::half::Grant;
 use super::lineage::{self, Relation, Weight};
 use super::record::{Ancestor, Context};
 use super::recovery::Inquiry;
@@ -44,7 +45,7 @@ pub(super) struct Packet {
     /// the message is fresh.
     #[prost(message, optional, tag = "2")]
     pub(super) to: Option<SessionToken>,
-    #[prost(oneof = "Body", tags = "3, 4, 6")]
+    #[prost(oneof = "Body", tags = "3, 4, 6, 7")]
     pub(super) body: Option<Body>,
     /// The digest of the log history (`Greeting::lineage`) that both nodes had when the session
     /// began.
@@ -60,6 +61,8 @@ pub(super) enum Body {
     Raft(Vec<u8>),
     #[prost(message, tag = "6")]
     Inquiry(Inquiry),
+    #[prost(message, tag = "7")]
+    Grant(Grant),
 }
 
 /// The handshake message, which describes the sender's log.
@@ -153,6 +156,8 @@ impl Consensus {
         let before = std::mem::replace(&mut self.view, view);
         if before.members != self.view.members {
             self.abort_recovery("a node came or went meanwhile; nothing was done, try again", out);
+            self.abandon_half(out);
+            self.left_behind.retain(|node| !self.view.members.contains_key(node));
         }
         for node in before.members.keys().filter(|node| **node != me) {
             if !self.view.members.contains_key(node) {
@@ -180,7 +185,8 @@ impl Consensus {
     }
 
     /// Ends the session with a peer, which invalidates its messages in flight.
-    fn end_session(&mut self, node: NodeId) {
+    pub(super) fn end_session(&mut self, node: NodeId) {
+        self.revoke_grant(node);
         self.peer(node).lose();
         self.heard.remove(&node);
         if let Some(raw) = &mut self.raw {
@@ -261,6 +267,16 @@ impl Consensus {
         out.push(Effect::Send { to, bytes: packet.encode_to_vec(), snapshot: false });
     }
 
+    /// Sends a packet if there is a session with the peer. The caller must repeat it.
+    pub(super) fn send_in_session(&mut self, to: NodeId, body: Body, out: &mut Vec<Effect>) {
+        let from = Some(self.my_token(to));
+        let peer = self.peer(to);
+        if peer.is_usable() {
+            let packet = Packet { from, to: peer.theirs, body: Some(body), lineage: peer.lineage };
+            out.push(Effect::Send { to, bytes: packet.encode_to_vec(), snapshot: false });
+        }
+    }
+
     /// Wraps a raft message in a packet. Returns `None` if there is no usable session with the
     /// peer.
     pub(super) fn wrap_raft_message(
@@ -327,6 +343,11 @@ impl Consensus {
                     self.on_inquiry(from, inquiry, out);
                 }
             }
+            Body::Grant(grant) => {
+                if self.check_session(from, token, to, lineage, out) {
+                    self.on_grant(from, grant);
+                }
+            }
         }
     }
 
@@ -377,7 +398,7 @@ impl Consensus {
             }
             return;
         }
-        self.commit_forgotten_generation(&greeting.lineage, out);
+        while self.commit_forgotten_generation(&greeting.lineage, out) {}
         match lineage::relate(&self.own.lineage, &greeting.lineage) {
             Relation::Equal => self.establish(from, token, !greeting.has_session, out),
             Relation::Behind if greeting.blank && !self.blank => {
@@ -406,18 +427,17 @@ impl Consensus {
         }
     }
 
-    /// Commits the entry that made this node the only voter, if a restart lost its commit status
-    /// and the peer's log history `theirs` shows that it was committed.
+    /// Commits the entry that starts the next generation in the peer's log history `theirs`, if
+    /// this node has it and belongs to that generation. Returns `true` if it was applied.
     ///
-    /// The entry is still in the local log. Otherwise this node would discard its log as outdated,
-    /// and the cluster would lose its only voter.
-    fn commit_forgotten_generation(&mut self, theirs: &[Ancestor], out: &mut Vec<Effect>) {
-        let known = self.own.lineage.len();
+    /// The peer may have learned of the commit first, or a restart may have lost it here. Otherwise
+    /// this node would discard its log as outdated, and the cluster would lose a voter that it needs.
+    fn commit_forgotten_generation(&mut self, theirs: &[Ancestor], out: &mut Vec<Effect>) -> bool {
+        let (known, me) = (self.own.lineage.len(), self.config.node.0);
         let mine = theirs.starts_with(&self.own.lineage).then(|| theirs.get(known)).flatten();
-        let Some(next) = mine.filter(|next| next.by == self.config.node.0 && !self.blank) else {
-            return;
-        };
-        let Some(raw) = &mut self.raw else { return };
+        let includes_me = |next: &&Ancestor| next.by == me || !next.witnesses.is_empty();
+        let Some(next) = mine.filter(includes_me).filter(|_| !self.blank) else { return false };
+        let Some(raw) = &mut self.raw else { return false };
         let made_it = |entry: &&eraftpb::Entry| {
             let context = Context::decode(entry.context.as_slice()).unwrap_or_default();
             context.ancestor.is_some_and(|ancestor| {
@@ -427,12 +447,11 @@ impl Consensus {
         };
         let found = raw.store().after(self.applied).find(made_it).map(|entry| entry.index);
         if let Some(index) = found {
-            tracing::info!(
-                "the other node confirms that this node had continued alone before it restarted"
-            );
+            tracing::info!("another node confirms that the log has continued with fewer voters");
             raw.raft.raft_log.commit_to(index);
             self.pump(out);
         }
+        self.own.lineage.len() > known
     }
 
     fn greet_if(&mut self, new: bool, to: NodeId, token: SessionToken, out: &mut Vec<Effect>) {
@@ -480,6 +499,7 @@ impl Consensus {
         let digest = lineage::digest(&self.own.lineage);
         let peer = self.peer(from);
         peer.met = true;
+        peer.lineage = digest;
         if peer.theirs == Some(token) {
             if must_answer {
                 // Resend this node's handshake response. The peer still asks for one, so the
@@ -490,7 +510,7 @@ impl Consensus {
         }
         let reborn = peer.theirs.is_some_and(|old| old.incarnation != token.incarnation);
         peer.theirs = Some(token);
-        peer.lineage = digest;
+        self.revoke_grant(from);
         if let Some(raw) = &mut self.raw {
             // Tell raft that any messages sent in an earlier session are lost.
             raw.report_unreachable(u64::from(from.0));

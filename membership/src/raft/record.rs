@@ -217,11 +217,12 @@ pub struct Ancestor {
     /// forced.
     #[prost(uint64, tag = "4")]
     pub writes: u64,
-    /// `true` if one node of two made itself the only voter without fencing the other.
+    /// `true` if half of the voters continued without fencing the others.
     #[prost(bool, tag = "5")]
     pub unlicensed: bool,
-    /// The daemon run ID of each node that took part in creating the log. Empty for later forced
-    /// changes of voters, and if the log was created from the marker of `pcs cluster setup`.
+    /// The daemon run ID of each node that took part in creating the log, unless it was created from
+    /// the marker of `pcs cluster setup`. If several voters continued as a half, they are listed
+    /// with the value 0.
     #[prost(btree_map = "uint32, uint64", tag = "6")]
     pub witnesses: BTreeMap<u32, u64>,
 }

@@ -9,11 +9,10 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use model::{Monotonic, NodeId};
-use prost::Message as _;
 
 use super::consensus::Consensus;
 use super::event::{Effect, Licence, Objection, Rejection, RequestId};
-use super::peers::{Body, Packet};
+use super::peers::Body;
 
 /// The time within which all voters must respond, in milliseconds.
 const RESPONSE_TIMEOUT_MS: u64 = 3_000;
@@ -93,19 +92,8 @@ impl Consensus {
         let Some(attempt) = &self.recovery else { return };
         let inquiry = self.inquiry(attempt.number);
         for node in attempt.waits_for.clone() {
-            self.send_inquiry(node, inquiry, out);
+            self.send_in_session(node, Body::Inquiry(inquiry), out);
         }
-    }
-
-    fn send_inquiry(&mut self, to: NodeId, inquiry: Inquiry, out: &mut Vec<Effect>) {
-        let from = Some(self.my_token(to));
-        let peer = self.peers.get(&to);
-        let Some((theirs, lineage)) = peer.and_then(|peer| Some((peer.theirs?, peer.lineage)))
-        else {
-            return; // it is asked again when there is a session
-        };
-        let packet = Packet { from, to: Some(theirs), body: Some(Body::Inquiry(inquiry)), lineage };
-        out.push(Effect::Send { to, bytes: packet.encode_to_vec(), snapshot: false });
     }
 
     /// Handles a recovery query or response from another voter.
@@ -118,7 +106,7 @@ impl Consensus {
                 self.give_recovery_up(from, Objection::Rival, out);
             }
             let answer = Inquiry { answer: true, objects, ..self.inquiry(theirs.number) };
-            return self.send_inquiry(from, answer, out);
+            return self.send_in_session(from, Body::Inquiry(answer), out);
         }
         let newer = entry > self.last_entry();
         let Some(attempt) = self.recovery.as_mut().filter(|it| it.number == theirs.number) else {

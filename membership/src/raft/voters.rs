@@ -72,6 +72,7 @@ impl Consensus {
         out: &mut Vec<Effect>,
     ) {
         self.abort_recovery("another node has gone on meanwhile; nothing was done here", out);
+        self.abandon_half(out);
         self.raw = None;
         self.in_flight.clear();
         self.deferred_timeout_now = None;
@@ -288,12 +289,12 @@ impl Consensus {
         false
     }
 
-    /// Removes a node that is absent and no longer in the nodelist, so that it does not count
-    /// toward the required majority.
+    /// Removes an absent node that should no longer count toward the required majority.
     fn shrink(&mut self) -> bool {
         let busy = self.raw.as_ref().is_none_or(|raw| raw.raft.has_pending_conf());
-        let Some(node) = self.removable_node().filter(|_| !busy) else { return false };
-        tracing::debug!(%node, "removing a voter that is absent and not in the nodelist");
+        let node = self.removable_node().or_else(|| self.dispensable_voter());
+        let Some(node) = node.filter(|_| !busy) else { return false };
+        tracing::debug!(%node, "removing an absent node from the log");
         self.propose_change(
             None,
             &[VoterChange::Remove(node)],
@@ -315,6 +316,19 @@ impl Consensus {
         let voters = conf.voters.iter().filter(|_| conf.voters.len() > 2);
         let all = voters.chain(&conf.learners).filter_map(|id| super::consensus::node_id(*id));
         all.filter(|node| !self.desired_nodes.contains(node) && !self.is_present(*node)).min()
+    }
+
+    /// Returns an absent voter that a half has continued without, or that the caller has declared
+    /// dispensable.
+    fn dispensable_voter(&self) -> Option<NodeId> {
+        if self.left_behind.is_empty() && self.dispensable.nodes.is_empty() {
+            return None;
+        }
+        let others = self.other_voters().filter(|others| others.len() >= 2)?;
+        let has_spare = others.len() >= self.dispensable.keep;
+        others.into_iter().filter(|node| !self.is_present(*node)).find(|node| {
+            self.left_behind.contains(node) || (has_spare && self.dispensable.nodes.contains(node))
+        })
     }
 
     /// Returns `true` if `node` has left the log cleanly, has not restarted its daemon since, and
@@ -441,17 +455,20 @@ impl Consensus {
         takes_part.then(|| others.filter_map(|id| super::consensus::node_id(*id)).collect())
     }
 
-    /// Returns the reason that this node may not become the only voter, or `None` if it may.
+    /// Returns `true` if this node, as one of two voters, is known to have all committed entries:
+    /// it has started the generation, or has applied its marker.
+    pub(super) fn has_all_entries_of_pair(&self) -> bool {
+        let last = self.own.lineage.last();
+        last.is_some_and(|last| last.by == self.config.node.0 || self.own.marker == last.generation)
+    }
+
+    /// Returns the reason that this node may not continue without the absent voters, or `None` if
+    /// it may.
     pub fn why_not_alone(&self, licence: Licence) -> Option<String> {
         if licence == Licence::Recovered {
             return self.why_not_recovered();
         }
-        let Some(other) = self.other_of_pair() else {
-            return Some("only one of exactly two voters can go on alone".to_owned());
-        };
-        let last = self.own.lineage.last();
-        let generation = lineage::generation(&self.own.lineage);
-        let made_it = last.is_some_and(|a| a.by == self.config.node.0);
+        let Some(other) = self.other_of_pair() else { return self.why_not_half(licence) };
         if licence != Licence::Wiped && self.is_present(other) {
             return Some(format!("node {other} is here"));
         }
@@ -468,7 +485,7 @@ impl Consensus {
                  it, or run 'pcs quorum unblock' if it is certainly off"
             ));
         }
-        if self.own.marker != generation && !made_it && !by_an_operator {
+        if !self.has_all_entries_of_pair() && !by_an_operator {
             return Some(format!(
                 "node {other} may hold acknowledged changes that this node does not; start it"
             ));
@@ -499,6 +516,8 @@ impl Consensus {
             Self::refuse(id, why, out);
         } else if licence == Licence::Recovered {
             self.begin_recovery(id, out);
+        } else if self.other_of_pair().is_none() {
+            self.begin_half(id, licence, out);
         } else {
             self.force_sole_voter(licence, Some(id), out);
         }
@@ -516,6 +535,7 @@ impl Consensus {
         out: &mut Vec<Effect>,
     ) {
         let Some(others) = self.other_voters() else { return };
+        self.abandon_half(out);
         let Some(mut raw) = self.raw.take() else { return };
         self.forget_requests(None, out);
         let conf = raw.raft.prs().conf().to_conf_state();
@@ -578,7 +598,7 @@ impl Consensus {
     }
 }
 
-fn conf_change(changes: &[VoterChange]) -> eraftpb::ConfChangeV2 {
+pub(super) fn conf_change(changes: &[VoterChange]) -> eraftpb::ConfChangeV2 {
     let single = |change: &VoterChange| {
         let (kind, node) = match change {
             VoterChange::AddLearner(node) => (eraftpb::ConfChangeType::AddLearnerNode, node),

@@ -57,7 +57,10 @@ impl NodeCore {
             raft::Effect::Rejected { id, reason } => self.request_rejected(now, id, reason, out),
             raft::Effect::Born => out.push(Output::LogCreated),
             raft::Effect::WentAlone { generation: _, licence } => {
+                let is_half = !self.consensus.is_sole_voter();
                 let how = match licence {
+                    raft::Licence::Fenced if is_half => "they are confirmed off",
+                    raft::Licence::Unlicensed if is_half => "nobody made sure that they are off",
                     raft::Licence::Unlicensed => "nobody made sure that the other node is off",
                     raft::Licence::Confirmed => "an operator says that the other node is off",
                     raft::Licence::Fenced => "the other node is confirmed off",
@@ -71,7 +74,8 @@ impl NodeCore {
                     self.going_alone.begin(Arc::clone(self.store.committed()));
                     out.push(Output::KeepBeforeSplit(Arc::clone(self.store.committed())));
                 }
-                self.record_local_warning(now, format!("goes on alone from now on: {how}"), out);
+                let what = if is_half { "without the missing nodes" } else { "alone from now on" };
+                self.record_local_warning(now, format!("goes on {what}: {how}"), out);
             }
             raft::Effect::Stopped { reason } => self.stop_log(now, &reason, out),
             raft::Effect::Warn(warning) => self.handle_log_warning(now, &warning, out),
@@ -197,6 +201,7 @@ impl NodeCore {
             }
             Ok(Applied::Node(_)) => self.publish_node_records(now),
             Ok(Applied::Level) => {}
+            Ok(Applied::Ticket(transition)) => self.handle_ticket_applied(now, *transition, out),
             Err(error) => {
                 self.stop_log(now, &error.to_string(), out);
                 return;
@@ -245,6 +250,7 @@ impl NodeCore {
         self.notify_controller(now, controller::Event::NodeRecords(records));
         self.publish_recorded_watchdogs(now);
         self.publish_readmissions(now);
+        self.publish_own_role(now);
     }
 
     fn request_done(&mut self, now: Now, id: RequestId, out: &mut Vec<Output>) {
@@ -257,6 +263,7 @@ impl NodeCore {
             }
             Some(Pending::Leave(node)) => self.complete_departure(now, node, out),
             Some(Pending::HandOver) => self.leaving.hand_over_ended(false),
+            Some(Pending::Succession) => self.succession.end(),
             Some(Pending::OperatorContinue(wanted)) => self.complete_continue(now, wanted, out),
             Some(Pending::Record | Pending::GoAlone) | None => {}
         }
@@ -278,12 +285,17 @@ impl NodeCore {
                 }
             }
             Some(Pending::Leave(node)) => self.leave_refused(now, node, &reason),
+            Some(Pending::Succession) => self.succession.end(),
             Some(Pending::HandOver) => {
                 self.leaving.hand_over_ended(matches!(reason, Rejection::Refused(_)));
             }
+            Some(Pending::GoAlone) if reason == Rejection::Busy => {
+                self.going_alone.retry(now.monotonic);
+            }
             Some(Pending::GoAlone) => {
                 let why = format!(
-                    "cannot go on without the other node yet: {}",
+                    "cannot go on without the other {} yet: {}",
+                    if self.consensus.voters().len() > 2 { "nodes" } else { "node" },
                     describe_rejection(&reason)
                 );
                 if self.going_alone.record_rejection(&why) {
@@ -441,7 +453,7 @@ impl NodeCore {
         }
         let log = (self.leadership.generation, self.leadership.term);
         // A new DC must first have applied every committed log entry.
-        let knows = self.mandate.is_of(log) || !self.jobs.is_behind();
+        let knows = self.mandate.is_of(log) || !(self.jobs.is_behind() || self.awaits_successor());
         // Do not start acting for the cluster just after this node was stalled. The other node of a
         // two-node cluster may only seem lost.
         let may_judge =
@@ -449,14 +461,17 @@ impl NodeCore {
         let (duty, mandate) =
             if self.leadership.acting && self.leadership.is_leader && self.view.quorate && knows {
                 (Duty::Dc, Some(log))
-            } else if (self.is_survivor() && may_judge && self.withdrawal == Withdrawal::None)
+            } else if (self.first_survivor() == Some(self.settings.me)
+                && may_judge
+                && self.withdrawal == Withdrawal::None)
                 || (!self.view.quorate && self.view.lowest() == Some(self.settings.me))
+                || self.ticket_stand_in() == Some(self.settings.me)
             {
                 (Duty::Coordinator, None)
             } else {
                 (Duty::Member, None)
             };
-        let changed = self.mandate.change(duty, mandate);
+        let changed = self.mandate.change(duty, mandate, self.view.quorate);
         self.handle_dc_change(now, out);
         if !changed {
             return;

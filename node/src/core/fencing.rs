@@ -1,8 +1,7 @@
 //! Connects the fencer to the controller, the tools and the replicated log.
 //!
-//! The survivor of a two-node cluster cannot write the log, which needs both voters. It stands in
-//! for the DC and schedules the fencing of the other node, whose raft messages it ignores while the
-//! fencing is pending. After the fencing succeeds, the survivor becomes the only voter and the DC.
+//! Survivors that are only half of the log's voters ignore the raft messages of a node while its
+//! fencing is pending. See [`super::survivors`].
 
 use std::collections::BTreeSet;
 
@@ -63,7 +62,7 @@ impl NodeCore {
         let targets: BTreeSet<NodeId> = self.fencer.targets().filter_map(|one| one.node).collect();
         let is_target = |node| targets.contains(&node);
         let view = self.admitted.filter(self.view.clone(), self.settings.me, is_target);
-        if self.consensus.voters().len() == 2 {
+        if self.consensus.voters().len() == 2 || self.small_quorum.size().is_some() {
             // Block the raft messages of a member that is hidden from the controller because it is
             // being fenced. Otherwise it could sync with this log and continue alone, and this node
             // would not fence it.
@@ -318,12 +317,12 @@ impl NodeCore {
         }
         let event = match &record.state {
             State::Done if ends_boot => {
-                let is_partner = self.is_survivor() && boot == self.controller.boot_to_fence(node);
+                let is_partner = self.is_survivor()
+                    && self.consensus.voters().contains(&node)
+                    && boot == self.controller.boot_to_fence(node);
                 // Do not continue alone if the other node has fenced this node from its storage.
                 // That node has then continued alone itself and may have newer changes.
-                let me = self.target(&self.name_of(self.settings.me));
-                let has_lost =
-                    record.request.by_cluster && self.fencer.storage_fencing(&me).is_some();
+                let has_lost = record.request.by_cluster && self.is_fenced_from_storage();
                 if is_partner && !has_lost && !self.view.members.contains_key(&node) {
                     // Block the other node's raft messages. If an operator confirmed it off, no
                     // fencing request has blocked them yet.
@@ -400,8 +399,8 @@ impl NodeCore {
         }
     }
 
-    /// Accepts raft messages from all nodes again. Called when the survivor of a two-node cluster
-    /// has become the only voter, so that the fenced node can rejoin as a new member.
+    /// Accepts raft messages from all nodes again. Called when the survivors have become the only
+    /// voters, so that the fenced nodes can rejoin as new members.
     pub(super) fn clear_all_condemned(&mut self, now: Now) {
         let nodes: Vec<NodeId> = self.settings.nodelist.keys().copied().collect();
         for node in nodes {
@@ -425,15 +424,5 @@ impl NodeCore {
         for node in free {
             self.notify_consensus(now, raft::Event::Condemned { node, condemned: false });
         }
-    }
-
-    /// Returns `true` if this node is the survivor of a two-node cluster and cannot write the
-    /// replicated log until the other node is confirmed off. Returns `false` while this node is
-    /// leaving.
-    pub(super) fn is_survivor(&self) -> bool {
-        self.policy.fencing
-            && self.is_alone_of_pair()
-            && !self.leadership.acting
-            && !self.is_leaving()
     }
 }

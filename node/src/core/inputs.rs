@@ -5,14 +5,13 @@ use std::sync::Arc;
 use crmd::core::attributes;
 use crmd::core::interface::Duty;
 use crmd::core::{self as controller, Now};
-use membership::raft::{self, Licence};
+use membership::raft;
 use model::{ExecutorCommand, ExecutorPolicy, ExecutorReport, NodeId, View};
 
 use super::alerts::AlertEvent;
 use super::interface::Output;
 use super::message::{PING_ID, PeerMessage, ReunionMessage};
 use super::node_core::NodeCore;
-use super::state::Pending;
 use super::work::StoreOperation;
 
 impl NodeCore {
@@ -53,6 +52,7 @@ impl NodeCore {
         self.clear_condemned_members(now);
         for node in self.others() {
             self.send_decisions(node, out);
+            self.send_leases(now, node, out);
         }
         self.plan_going_alone(now);
     }
@@ -92,7 +92,7 @@ impl NodeCore {
         for node in self.others().into_iter().filter(|node| !known.members.contains_key(node)) {
             self.exchange_events(node, out);
         }
-        if self.view.members.len() > 1 {
+        if self.consensus.missing_half().is_none() {
             self.going_alone.mark_other_present();
         }
         out.push(Output::Executor(self.executor_quorum()));
@@ -104,47 +104,6 @@ impl NodeCore {
         self.admit_members(now);
         self.confirm_rebooted(now, &known);
         self.publish_watchdogs(now);
-    }
-
-    /// Schedules the time at which this node, as the survivor of a two-node cluster, continues
-    /// alone. It does so once the other node is confirmed off or, with `stonith-enabled=false`, as
-    /// soon as the other node is lost.
-    pub(super) fn plan_going_alone(&mut self, now: Now) {
-        self.going_alone.plan(self.must_go_alone().then_some(now.monotonic));
-        self.go_alone_when_due(now);
-    }
-
-    fn must_go_alone(&self) -> bool {
-        let needs_no_proof = !self.policy.fencing && self.settings.may_go_alone;
-        self.is_alone_of_pair() && (needs_no_proof || self.going_alone.other_is_fenced())
-    }
-
-    /// Returns `true` if this node is the only voter and the other node has left gracefully or is
-    /// confirmed off.
-    pub fn is_safe_sole_voter(&self) -> bool {
-        self.consensus.is_sole_voter() && !self.consensus.is_unlicensed()
-    }
-
-    /// Returns `true` if this node is one of two voters, is the only member, and has quorum.
-    pub(super) fn is_alone_of_pair(&self) -> bool {
-        let voters = self.consensus.voters();
-        let is_alone = self.view.members.len() == 1 && self.view.quorate;
-        is_alone
-            && self.log_stopped().is_none()
-            && voters.len() == 2
-            && voters.contains(&self.settings.me)
-    }
-
-    pub(super) fn go_alone_when_due(&mut self, now: Now) {
-        if self.listening.is_active(now.monotonic) {
-            return;
-        }
-        if self.going_alone.take_due(now.monotonic) && self.must_go_alone() {
-            let id = self.requests.open(Pending::GoAlone);
-            let is_fenced = self.going_alone.other_is_fenced();
-            let licence = if is_fenced { Licence::Fenced } else { Licence::Unlicensed };
-            self.notify_consensus(now, raft::Event::GoAlone { id, licence });
-        }
     }
 
     pub(super) fn handle_peer_message(
@@ -159,7 +118,14 @@ impl NodeCore {
             PeerMessage::Raft(bytes) => {
                 self.notify_consensus(now, raft::Event::Step { from, bytes })
             }
-            PeerMessage::Command(command) => self.handle_executor_command(from, command, out),
+            PeerMessage::Command(command) => {
+                if matches!(command, ExecutorCommand::Join { .. }) {
+                    // A DC treats a lease as forgotten if no member that has joined knows it.
+                    self.send_leases(now, from, out);
+                }
+                self.handle_executor_command(from, command, out);
+            }
+            PeerMessage::TicketLeases(leases) => self.merge_leases(now, leases, out),
             PeerMessage::Report(report) => {
                 if matches!(report, ExecutorReport::History { .. }) {
                     // An executor sends its history in response to this node's join command, so the
@@ -289,6 +255,7 @@ impl NodeCore {
     pub(super) fn handle_peer_up(&mut self, now: Now, node: NodeId, out: &mut Vec<Output>) {
         self.links.insert(node);
         self.send(node, PeerMessage::ping(), out);
+        self.send_leases(now, node, out);
         self.notify_fencer(now, stonithd::core::Event::Connected { node });
         self.resend_responses(node, out);
         match self.duty() {

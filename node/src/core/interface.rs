@@ -1,6 +1,6 @@
 //! The inputs, outputs and settings of the node daemon's state machine.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cib::Element;
@@ -19,6 +19,7 @@ use super::alerts::AlertCall;
 use super::host_facts::{HostFacts, Incident};
 use super::message::{Outcome, PeerMessage, ToolId, ToolRequest};
 use super::names::Nodelist;
+use super::tickets::TicketFile;
 use super::work::{Job, JobDone};
 
 /// The position of a node's configuration in the replicated log.
@@ -39,6 +40,8 @@ pub struct DocumentParts {
     /// The committed configuration, overlaid with the configuration changes made without quorum.
     pub committed: Arc<Element>,
     pub status: Arc<Element>,
+    /// The `<tickets>` element of the status section, if any ticket has a state.
+    pub tickets: Option<Arc<Element>>,
     /// The current DC, or the node that stands in for it in a partition without one, if known.
     pub dc: Option<NodeId>,
     /// `true` if this node's partition has quorum.
@@ -49,6 +52,7 @@ impl PartialEq for DocumentParts {
     fn eq(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.committed, &other.committed)
             && Arc::ptr_eq(&self.status, &other.status)
+            && self.tickets.as_ref().map(Arc::as_ptr) == other.tickets.as_ref().map(Arc::as_ptr)
             && (self.dc, self.quorate) == (other.dc, other.quorate)
     }
 }
@@ -62,6 +66,9 @@ impl DocumentParts {
             document.set("dc-uuid", dc.to_string());
         }
         document.push(Arc::clone(&self.status));
+        if let Some(tickets) = &self.tickets {
+            document.child_or_insert("status").push(Arc::clone(tickets));
+        }
         document
     }
 }
@@ -79,6 +86,8 @@ pub struct Settings {
     pub nodelist: BTreeMap<NodeId, NodeName>,
     /// The nodes without a name in corosync.conf, with their self-reported names if known.
     pub unnamed: BTreeMap<NodeId, Option<NodeName>>,
+    /// The nodes that corosync.conf makes arbitrators.
+    pub arbitrators: BTreeSet<NodeId>,
     pub cluster_name: String,
     /// A random UUID that identifies this run of the daemon in transition keys.
     pub uuid: String,
@@ -114,6 +123,8 @@ pub struct Settings {
 pub enum Input {
     /// A new membership view was installed.
     View(View),
+    /// The fewest nodes that can have quorum, or `None` if only a majority can.
+    SmallestQuorum(Option<usize>),
     /// This node was paused, or its peers dropped it from the membership. For `ms` milliseconds, it
     /// must neither fence them nor continue without them.
     Listen { ms: u64 },
@@ -206,6 +217,8 @@ pub enum Output {
     /// Save this node's transient attributes for the next run of the daemon. They are discarded if
     /// this node leaves gracefully.
     KeepAttributes(String),
+    /// Replace a file with ticket state for the next run of the daemon.
+    KeepTickets { file: TicketFile, text: String },
     /// Remove the marker file that `pcs cluster setup` left, because the replicated log has now
     /// been created.
     LogCreated,
@@ -242,8 +255,8 @@ pub enum Output {
     /// Record that this node is the only voter, so that `wait_for_all` stays satisfied even after a
     /// reboot.
     SoleVoter,
-    /// Set whether this node holds the tie breaker of a two-node cluster.
-    HoldsTieBreaker(bool),
+    /// Tell membership how this node stands in the replicated log.
+    LogChanged(Box<membership::core::log_claim::LogClaim>),
     /// Set the number of expected votes.
     ExpectVotes(u32),
     /// Announce these IP addresses to the network. Skip any address that this host does not have.

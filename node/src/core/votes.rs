@@ -3,14 +3,10 @@
 //! A partition can act only if it has quorum and contains a majority of the log's voters. Requests
 //! that would give it quorum without that majority are rejected. In a two-node cluster, one node
 //! can continue alone if an operator confirms that the other is off.
-//!
-//! With `auto_tie_breaker` and two nodes, a node that is the only voter has quorum alone while the
-//! log records that the other node runs nothing. Otherwise a clean stop of the tie-breaker node
-//! would make the watchdog reset the remaining node.
 
 use crmd::core::Now;
 use membership::raft::{self, Licence, Objection, Rejection};
-use model::{ExitCode, NodeId, Safeguard};
+use model::{ExitCode, NodeId};
 
 use super::interface::Output;
 use super::message::{Caller, Outcome, PeerMessage, ToolId};
@@ -18,30 +14,6 @@ use super::node_core::NodeCore;
 use super::state::{ContinueRequest, Pending};
 
 impl NodeCore {
-    /// Gives this node the tie breaker of a two-node cluster while the other node is fenced or has
-    /// left gracefully.
-    ///
-    /// The other node could rejoin, lose contact again, and then win the tie by its node ID. That
-    /// is harmless only while it runs no resources and is not a voter. This node therefore gives
-    /// the tie breaker back as soon as the other node may run resources or becomes a voter.
-    pub(super) fn update_tie_breaker(&mut self, out: &mut Vec<Output>) {
-        let mut others = self.settings.nodelist.keys().filter(|node| **node != self.settings.me);
-        let runs_nothing =
-            |node: &NodeId| self.store.records().get(node).is_some_and(|record| !record.may_run());
-        let holds = Safeguard::TieBreakerHandover.is_enabled()
-            && self.settings.nodelist.len() == 2
-            && self.is_safe_sole_voter()
-            && others.all(runs_nothing);
-        // Do not take the tie breaker while log entries wait to be applied, because they may say
-        // that the other node runs resources again.
-        if holds && self.jobs.is_behind() {
-            return;
-        }
-        if self.going_alone.note_tie_breaker(holds) {
-            out.push(Output::HoldsTieBreaker(holds));
-        }
-    }
-
     /// Sets the expected votes on all members.
     pub(super) fn expect_votes(&self, votes: u32, out: &mut Vec<Output>) -> Outcome {
         if let Some(why) = self.missing_voters_error() {

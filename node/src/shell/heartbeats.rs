@@ -3,12 +3,14 @@
 use std::time::Duration;
 
 use corosync_conf::Conf;
+use membership::core::log_claim::LogClaim;
 use membership::core::{Identity, PeerChange, Warning};
 use membership::heartbeat::{
     self, Addresses, Config, Handle, LinkError, Notice, Silence, StartError,
 };
 use membership::seal::AuthKey;
 use model::group::GroupStatus;
+use model::quorum_device::{DeviceAnswer, DeviceQuestion};
 use model::{NodeId, NodeName, View};
 use tokio::sync::mpsc;
 
@@ -30,6 +32,10 @@ pub(super) enum GroupInput {
     Restarted(NodeId),
     /// This node must not act against missing peers for `ms` milliseconds.
     Listen { ms: u64 },
+    /// The quorum device, if there is one, must be asked for its vote on a new view.
+    AskDevice(DeviceQuestion),
+    /// The fewest nodes that can have quorum, if they are no majority.
+    SmallestQuorum(Option<usize>),
     /// A warning for the administrator.
     Warning(Warning),
     /// A message about a change in connectivity to a peer. It is logged and sent to the tools that
@@ -151,9 +157,14 @@ impl Heartbeats {
         self.handle.serves_without_quorum(serves);
     }
 
-    /// Sets whether this node holds the tie breaker of a two-node cluster.
-    pub(super) fn set_holds_tie_breaker(&self, holds: bool) {
-        self.handle.holds_tie_breaker(holds);
+    /// Reports what this node knows about the replicated log.
+    pub(super) fn log_changed(&self, claim: Box<LogClaim>) {
+        self.handle.log_changed(claim);
+    }
+
+    /// Returns a function with which another thread reports the votes of the quorum device.
+    pub(super) fn device_answers(&self) -> std::io::Result<impl Fn(DeviceAnswer) + Send + use<>> {
+        self.handle.device_answers()
     }
 
     /// Sets the number of expected votes.
@@ -186,6 +197,8 @@ fn input(notice: Notice, name: &impl Fn(&NodeId) -> String) -> GroupInput {
         }
         Notice::Warning(warning) => GroupInput::Warning(warning),
         Notice::Listen { ms } => GroupInput::Listen { ms },
+        Notice::AskDevice(question) => GroupInput::AskDevice(question),
+        Notice::SmallestQuorum(nodes) => GroupInput::SmallestQuorum(nodes),
         Notice::Left => GroupInput::Left,
     }
 }

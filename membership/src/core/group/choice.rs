@@ -27,7 +27,9 @@ impl Group {
 
     /// Collects the candidates for the next view, with their votes, views and connectivity.
     fn candidates(&self, now: Monotonic) -> Candidates {
-        let mut all = Candidates::default();
+        let arbitrators = self.conf.nodes.iter().filter(|(_, node)| node.arbitrator);
+        let arbitrators = arbitrators.map(|(id, _)| *id).collect();
+        let mut all = Candidates { arbitrators, ..Candidates::default() };
         let me = self.me.node;
         all.votes.insert(me, self.own_votes());
         if let Some(installed) = &self.installed {

@@ -46,7 +46,13 @@ impl Net {
                 (0..links).map(|link| (LinkId(link), format!("10.0.{link}.{id}"))).collect();
             (
                 NodeId(id),
-                NodeConf { name: format!("n{id}").into(), named: true, votes: 1, addresses },
+                NodeConf {
+                    name: format!("n{id}").into(),
+                    named: true,
+                    votes: 1,
+                    arbitrator: false,
+                    addresses,
+                },
             )
         };
         let conf = GroupConf {

@@ -3,10 +3,12 @@
 use model::group::Quorum;
 use std::collections::BTreeMap;
 
+use model::quorum_device::{DeviceAnswer, DeviceVote};
 use model::{Monotonic, NodeId};
 
 use super::super::event::Effect;
-use super::super::quorum::{VoteClaim, compute_quorum};
+use super::super::log_claim::LogVerdict;
+use super::super::quorum::{Support, VoteClaim, compute_quorum};
 use super::Group;
 
 impl Group {
@@ -71,24 +73,114 @@ impl Group {
             self.history.set_expected(staying);
         }
         self.apply_last_man_standing(now, total);
-        self.update_quorum(stamp.number, &claims);
-        if let Some(installed) = &mut self.installed
-            && installed.view.quorate != self.quorum.quorate
-        {
+        self.update_quorum(now, &claims, out);
+    }
+
+    /// Computes the quorum of the current view from what its members announce. Emits the view if it
+    /// is new or `quorate` has changed, unless it must wait for the quorum device.
+    ///
+    /// A node that was removed from the cluster never has quorum, because the remaining nodes take
+    /// over its resources.
+    pub(super) fn update_quorum(
+        &mut self,
+        now: Monotonic,
+        claims: &BTreeMap<NodeId, VoteClaim>,
+        out: &mut Vec<Effect>,
+    ) {
+        self.collect_reports();
+        let Some(installed) = &mut self.installed else { return };
+        let (rules, votes, number) = (&self.conf.rules, self.conf.votes(), installed.stamp.number);
+        let log = self.smallest_quorum.and_then(|_| installed.ballot.share());
+        let support = Support { device: installed.ballot.vote(), log };
+        let quorum = compute_quorum(rules, &votes, number, claims, support, &mut self.history);
+        let removed = !self.removed_by.is_empty();
+        self.quorum = Quorum { quorate: quorum.quorate && !removed, removed, ..quorum };
+
+        let may_wait = installed.held_until.is_some_and(|until| now < until);
+        if may_wait && !self.quorum.quorate && support.device.is_none() {
+            let granted = Support { device: Some(DeviceVote::Granted), log };
+            let mut history = self.history.clone();
+            if compute_quorum(rules, &votes, number, claims, granted, &mut history).quorate {
+                return;
+            }
+        }
+        if installed.held_until.take().is_some() || installed.view.quorate != self.quorum.quorate {
             installed.view.quorate = self.quorum.quorate;
             out.push(Effect::View(installed.view.clone()));
         }
     }
 
-    /// Computes the quorum of membership `number` from the votes that its members announce.
+    /// Ends the hold of the current view, because a view of `members` replaces it. Returns the time
+    /// until which that view may wait for the quorum device.
     ///
-    /// A node that was removed from the cluster never has quorum, because the remaining nodes take
-    /// over its resources.
-    pub(super) fn update_quorum(&mut self, number: u64, claims: &BTreeMap<NodeId, VoteClaim>) {
-        let votes = self.conf.votes();
-        let quorum = compute_quorum(&self.conf.rules, &votes, number, claims, &mut self.history);
-        let removed = !self.removed_by.is_empty();
-        self.quorum = Quorum { quorate: quorum.quorate && !removed, removed, ..quorum };
+    /// The wait spares a partition that the device will choose a moment without quorum. A partition
+    /// that has no quorum anyway does not wait, and views that only shrink share one wait.
+    pub(super) fn end_hold(
+        &self,
+        now: Monotonic,
+        members: &[NodeId],
+        out: &mut Vec<Effect>,
+    ) -> Monotonic {
+        let timeout_ms = self.conf.rules.device.map_or(0, |device| device.sync_timeout_ms);
+        let Some(former) = &self.installed else { return now + timeout_ms };
+        let has_shrunk = members.iter().all(|node| former.stamp.members.contains(node));
+        match former.held_until {
+            Some(until) if has_shrunk => until,
+            Some(_) => {
+                // The controller must see that the returning nodes were away.
+                out.push(Effect::View(former.view.clone()));
+                now
+            }
+            None if former.view.quorate => now + timeout_ms,
+            None => now,
+        }
+    }
+
+    /// Copies into the ballot what each member currently announces about the installed view.
+    fn collect_reports(&mut self) {
+        let Some(installed) = &self.installed else { return };
+        let verdict = self.judge_by_log(&installed.stamp.members);
+        let Some(installed) = &mut self.installed else { return };
+        installed.ballot.set_verdict(self.me.node, verdict);
+        for (node, peer) in &self.peers {
+            let Some(last) = peer.contact.as_ref().map(|contact| &contact.last) else { continue };
+            if last.proposal.digest == installed.stamp.digest {
+                installed.ballot.set_verdict(*node, last.log);
+            }
+            if last.installed.as_ref() == Some(&installed.stamp) {
+                installed.ballot.set_vote(*node, last.device);
+            }
+        }
+    }
+
+    /// Records the device's vote, unless it is about an earlier view.
+    pub(super) fn device_answered(&mut self, answer: DeviceAnswer) {
+        if let Some(installed) = self.installed.as_mut().filter(|i| i.stamp.number == answer.view) {
+            installed.ballot.set_vote(self.me.node, Some(answer.vote));
+            self.has_changes = true;
+        }
+    }
+
+    /// Returns the value for `Heartbeat::device`.
+    pub(super) fn own_device_vote(&self) -> Option<DeviceVote> {
+        match self.conf.rules.device {
+            Some(_) => self.installed.as_ref()?.ballot.vote_of(self.me.node),
+            None => Some(DeviceVote::Unreachable),
+        }
+    }
+
+    /// Returns how `members` stand in the replicated log, if that matters for quorum.
+    pub(super) fn judge_by_log(&self, members: &[NodeId]) -> Option<LogVerdict> {
+        self.smallest_quorum?;
+        Some(self.log.as_ref()?.judge(members))
+    }
+
+    /// Emits `Effect::SmallestQuorum` if corosync.conf has changed its value.
+    pub(super) fn announce_smallest_quorum(&mut self, out: &mut Vec<Effect>) {
+        let nodes = self.conf.rules.smallest_quorum(&self.conf.votes());
+        if std::mem::replace(&mut self.smallest_quorum, nodes) != nodes {
+            out.push(Effect::SmallestQuorum(nodes));
+        }
     }
 
     fn is_leaving(&self, node: NodeId) -> bool {
@@ -124,3 +216,6 @@ impl Group {
         self.history.set_expected(lowered);
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -4,6 +4,7 @@ mod chance;
 mod device;
 mod disk;
 mod faults;
+mod halves;
 mod packets;
 mod pair;
 mod record_stories;

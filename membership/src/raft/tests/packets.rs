@@ -48,6 +48,7 @@ pub(super) fn describe(bytes: &[u8]) -> String {
                 m.reject_hint
             )
         }
+        Some(Body::Grant(grant)) => format!("{grant:?}"),
         Some(Body::Inquiry(inquiry)) => format!("{inquiry:?}"),
         None => "nothing".to_owned(),
     }

@@ -93,6 +93,8 @@ pub(super) struct World {
     pub(super) makers: BTreeMap<u64, NodeId>,
     /// `true` if the disk reports all completed batches in a single event.
     pub(super) coalesce_completions: bool,
+    /// `true` if each half of the nodes has quorum, as each node of a pair does.
+    pub(super) halves_have_quorum: bool,
     /// A node and a log index. Entries sent to that node are dropped from that index onward.
     pub(super) withheld: Option<(NodeId, u64)>,
     /// The last packet with entries sent to each node.
@@ -147,6 +149,7 @@ impl World {
             violation: None,
             makers: BTreeMap::new(),
             coalesce_completions: false,
+            halves_have_quorum: count == 2,
             withheld: None,
             last_append: BTreeMap::new(),
             last_greeting: BTreeMap::new(),
@@ -252,7 +255,7 @@ impl World {
             let members: BTreeMap<NodeId, Member> =
                 members.map(|node| (node.id, member(node))).collect();
             let votes = members.len();
-            let quorate = votes * 2 > self.nodes.len() || (self.nodes.len() == 2 && votes == 1);
+            let quorate = votes * 2 + usize::from(self.halves_have_quorum) > self.nodes.len();
             let view = View { number: self.views, members, quorate };
             let delay = self.chance.below(self.faults.detection_ms + 1);
             self.nodes[index].next_view = Some((self.now + delay, view));
@@ -336,7 +339,7 @@ impl World {
                 Effect::WentAlone { generation, licence } => {
                     self.nodes[index].went_alone += 1;
                     self.note(|| format!("{id} alone in {generation:?} by {licence:?}"));
-                    if licence == Licence::Fenced {
+                    if licence == Licence::Fenced && self.core(index).is_sole_voter() {
                         self.check_survivor(index);
                     }
                 }

@@ -1,5 +1,4 @@
-//! The state of a node that continues as the only voter after it has lost its peer in a two-node
-//! cluster.
+//! The state of a node that continues after it has lost half of the log's voters.
 
 use std::sync::Arc;
 
@@ -9,19 +8,16 @@ use model::Monotonic;
 /// The delay before a rejected attempt to continue alone is retried.
 const RETRY_MS: u64 = 500;
 
-/// Tracks this node's attempts to become the only raft voter after it has lost the other node of a
-/// two-node cluster.
+/// Tracks this node's attempts to continue without the missing half of the voters.
 #[derive(Debug, Default)]
 pub(in crate::core) struct GoingAlone {
     at: Option<Monotonic>,
     /// The reason why the last attempt was rejected.
     why_not: Option<String>,
-    /// `true` if the other node was fenced and has not been seen since.
+    /// `true` if the other of two voters was fenced and has not been seen since.
     other_is_fenced: bool,
     /// `true` if the membership layer has been notified that this node is the only voter.
     reported_sole_voter: bool,
-    /// `true` if the membership layer has been notified that this node holds the tie breaker.
-    holds_tie_breaker: bool,
     /// The CIB at the time when this node started to run without the other node.
     before: Option<Arc<Element>>,
 }
@@ -84,10 +80,5 @@ impl GoingAlone {
     pub(in crate::core) fn note_sole_voter(&mut self, is_sole_voter: bool) -> bool {
         let was_reported = std::mem::replace(&mut self.reported_sole_voter, is_sole_voter);
         is_sole_voter && !was_reported
-    }
-
-    /// Records whether this node holds the tie breaker. Returns `true` if the value changed.
-    pub(in crate::core) fn note_tie_breaker(&mut self, holds: bool) -> bool {
-        std::mem::replace(&mut self.holds_tie_breaker, holds) != holds
     }
 }

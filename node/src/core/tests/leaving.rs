@@ -1,5 +1,6 @@
 //! Scenario tests for graceful shutdown.
 
+use membership::core::log_claim::Share;
 use model::{ExitCode, NodeId};
 
 use super::cluster::attribute;
@@ -119,8 +120,13 @@ fn a_dc_leaves_only_once_a_returning_peer_can_continue_alone() {
 fn the_node_that_stays_holds_the_tie_breaker_until_the_other_one_is_back() {
     for (goes, stays) in [(1, 2), (2, 1)].map(|(goes, stays)| (NodeId(goes), NodeId(stays))) {
         let mut cluster = Cluster::with(2, FENCED, &["a"]);
-        let holders =
-            |cluster: &mut Cluster| [goes, stays].map(|node| cluster.host(node).holds_tie_breaker);
+        let holders = |cluster: &mut Cluster| {
+            [goes, stays].map(|node| {
+                cluster.input(node, Input::SmallestQuorum(Some(1)));
+                let claim = cluster.host(node).log_claim.as_ref();
+                claim.is_some_and(|claim| claim.judge(&[node]).share == Share::Everything)
+            })
+        };
         assert_eq!(holders(&mut cluster), [false, false]);
         cluster.act(goes, Action::Leave { all: false });
         cluster.run(5_000);

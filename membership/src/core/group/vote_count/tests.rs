@@ -1,0 +1,103 @@
+//! Tests how views wait for a quorum device.
+
+use model::NodeId;
+use model::quorum_device::{DeviceAnswer, DeviceVote};
+
+use crate::core::event::Event;
+use crate::core::group::simulation::Net;
+use crate::core::log_claim::LogClaim;
+use crate::core::quorum::{DeviceRules, VoteRules};
+
+const SYNC_TIMEOUT_MS: u64 = 5_000;
+
+fn with_device(nodes: u32) -> Net {
+    let device = Some(DeviceRules { votes: 1, sync_timeout_ms: SYNC_TIMEOUT_MS });
+    let mut net = Net::new(nodes, 1, VoteRules { device, ..VoteRules::default() }, 3);
+    net.start_all();
+    net.run(2_000);
+    for id in 1..=nodes {
+        assert!(net.full_view(id).quorate, "all nodes need no device");
+        net.take_effects(id);
+    }
+    net
+}
+
+fn answer(net: &mut Net, id: u32, vote: DeviceVote) {
+    let view = net.full_view(id).number;
+    net.handle_event(id, Event::Device(DeviceAnswer { view, vote }));
+    net.run(20);
+}
+
+/// Returns the size and quorum of each view that a node has emitted since the last call.
+fn emitted(net: &mut Net, id: u32) -> Vec<(usize, bool)> {
+    net.views_seen(id).iter().map(|(_, view)| (view.members.len(), view.quorate)).collect()
+}
+
+#[test]
+fn a_half_emits_its_view_with_the_answer_of_the_device() {
+    for vote in [DeviceVote::Granted, DeviceVote::Denied, DeviceVote::Unreachable] {
+        let mut net = with_device(2);
+        let former = net.full_view(1).number;
+        net.crash(2);
+        net.run(1_500);
+        net.handle_event(
+            1,
+            Event::Device(DeviceAnswer { view: former, vote: DeviceVote::Granted }),
+        );
+        assert_eq!((net.view(1), emitted(&mut net, 1)), (vec![1], Vec::new()));
+        answer(&mut net, 1, vote);
+        assert_eq!(emitted(&mut net, 1), [(1, vote == DeviceVote::Granted)]);
+    }
+}
+
+#[test]
+fn a_silent_device_costs_the_quorum_until_it_answers() {
+    let mut net = with_device(2);
+    net.crash(2);
+    net.run(1_500 + SYNC_TIMEOUT_MS);
+    answer(&mut net, 1, DeviceVote::Granted);
+    answer(&mut net, 1, DeviceVote::Unreachable);
+    assert_eq!(emitted(&mut net, 1), [(1, false), (1, true), (1, false)]);
+}
+
+#[test]
+fn one_member_with_the_vote_gives_quorum_to_its_whole_half() {
+    let mut net = with_device(4);
+    net.crash(4);
+    net.run(1_500);
+    assert_eq!(emitted(&mut net, 1), [(3, true)], "a majority does not wait");
+    net.crash(3);
+    net.run(1_500);
+    answer(&mut net, 1, DeviceVote::Unreachable);
+    assert_eq!(emitted(&mut net, 1), []);
+    answer(&mut net, 2, DeviceVote::Granted);
+    assert_eq!(emitted(&mut net, 1), [(2, true)]);
+}
+
+#[test]
+fn a_node_that_returns_during_the_wait_is_seen_to_have_been_away() {
+    let mut net = with_device(2);
+    net.cut_both(1, 2);
+    net.run(1_500);
+    net.heal();
+    net.run(3_500);
+    assert_eq!(emitted(&mut net, 1), [(1, false), (2, true)]);
+}
+
+#[test]
+fn a_half_that_has_not_seen_the_other_has_no_quorum_despite_the_device() {
+    let mut net = with_device(4);
+    let voters = (1..=4).map(NodeId).collect();
+    let claim = Box::new(LogClaim { voters, ..LogClaim::default() });
+    for id in 1..=4 {
+        net.handle_event(id, Event::Log(claim.clone()));
+    }
+    net.crash(3);
+    net.crash(4);
+    net.run(1_500);
+    answer(&mut net, 1, DeviceVote::Granted);
+    assert!(!net.full_view(1).quorate && !net.full_view(2).quorate);
+    net.handle_event(2, Event::Log(Box::new(LogClaim { met: claim.voters.clone(), ..*claim })));
+    net.run(20);
+    assert!(net.full_view(1).quorate && net.full_view(2).quorate);
+}

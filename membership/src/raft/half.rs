@@ -1,0 +1,319 @@
+//! Lets exactly half of the voters continue after the other half is confirmed off.
+//!
+//! Half of the voters overlap every majority. So one of them has every committed entry, and what
+//! all of them accept is known to every later majority. They may therefore act as a quorum, provided
+//! that the other half never does the same.
+//!
+//! 1. One node, the holder, gets a [`Licence`]. It must have seen every missing voter since it
+//!    started. They cannot have continued alone then, because that needs this node to be off.
+//! 2. The holder grants its licence to the other present voters. A grant ends with the session in
+//!    which it was given, and the holder ends its sessions when it gives the licence up.
+//! 3. They elect a leader, who needs all their votes. The newest log wins, as always in Raft.
+//! 4. The leader proposes one entry, which removes a missing voter and starts a new generation. It
+//!    is committed once all present voters have stored it, and nothing is committed before it.
+//! 5. The present voters are now a majority, and remove the other missing voters in the usual way.
+//!
+//! No node discards its log, so a crash at any step loses nothing. A missing voter that returns
+//! finds itself in an old generation and joins as a learner.
+
+use std::collections::BTreeSet;
+
+use model::{Monotonic, NodeId, Safeguard};
+use prost::Message as _;
+use raft::StateRole;
+use raft::eraftpb::{self, ConfChangeType, MessageType};
+
+use super::consensus::{Consensus, node_id};
+use super::convert;
+use super::event::{Effect, Licence, Rejection, RequestId, VoterChange};
+use super::lineage;
+use super::peers::Body;
+use super::record::{Ancestor, Context};
+use super::voters::conf_change;
+
+/// The interval at which the holder repeats its grant, in milliseconds.
+const GRANT_INTERVAL_MS: u64 = 50;
+
+/// The message with which the holder of a licence lets the other present voters use it.
+#[derive(Clone, PartialEq, Eq, prost::Message)]
+pub(super) struct Grant {
+    #[prost(uint32, repeated, tag = "1")]
+    present: Vec<u32>,
+    #[prost(uint32, repeated, tag = "2")]
+    missing: Vec<u32>,
+    /// `true` if the missing voters are not confirmed off, because fencing is disabled.
+    #[prost(bool, tag = "3")]
+    unlicensed: bool,
+}
+
+/// An attempt of half of the voters to continue without the other half.
+#[derive(Clone, Debug)]
+pub(super) struct Half {
+    grant: Grant,
+    source: Source,
+    /// The generation in which the attempt began.
+    generation: u64,
+    /// The term and index of the entry that this node has proposed as leader.
+    proposed: Option<(u64, u64)>,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Source {
+    /// This node holds the licence, and last granted it at `granted`.
+    Own { id: RequestId, licence: Licence, granted: Option<Monotonic> },
+    /// Another node has granted its licence.
+    Granted { by: NodeId },
+}
+
+impl Consensus {
+    /// Returns the absent voters if they are exactly half of the voters, and this node is one of
+    /// the others.
+    pub fn missing_half(&self) -> Option<BTreeSet<NodeId>> {
+        let voters = self.voters();
+        let missing: BTreeSet<NodeId> =
+            voters.iter().copied().filter(|node| !self.is_present(*node)).collect();
+        (2 * missing.len() == voters.len() && voters.contains(&self.config.node)).then_some(missing)
+    }
+
+    /// Returns `true` while this node and the other present voters try to continue as a half.
+    pub fn is_continuing_as_half(&self) -> bool {
+        self.half.is_some()
+    }
+
+    /// Describes the two halves, if the present voters could continue as one.
+    fn halves(&self, unlicensed: bool) -> Option<Grant> {
+        self.other_voters()?;
+        let missing = self.missing_half().filter(|_| self.view.quorate)?;
+        let present: Vec<NodeId> = self.voters().difference(&missing).copied().collect();
+        present.iter().all(|node| self.can_vote(*node)).then(|| Grant {
+            present: present.iter().map(|node| node.0).collect(),
+            missing: missing.iter().map(|node| node.0).collect(),
+            unlicensed,
+        })
+    }
+
+    /// Returns the reason that this node may not hold a licence for its half, or `None` if it may.
+    pub(super) fn why_not_half(&self, licence: Licence) -> Option<String> {
+        let grant = self.halves(false);
+        let Some(grant) =
+            grant.filter(|_| matches!(licence, Licence::Fenced | Licence::Unlicensed))
+        else {
+            return Some(
+                "only exactly half of the voters, with quorum, can go on alone".to_owned(),
+            );
+        };
+        for node in grant.missing.iter().copied().map(NodeId) {
+            if licence == Licence::Fenced && !self.condemned.contains(&node) {
+                return Some(format!("node {node} is not confirmed off"));
+            }
+            if !self.has_met(node) && Safeguard::HalfHasMetOthers.is_enabled() {
+                return Some(format!(
+                    "node {node} was not seen since this node started, and may have gone on; start \
+                     it, or run 'pcs quorum recover' if the missing nodes are certainly off"
+                ));
+            }
+        }
+        self.voter_to_remove(&grant).is_none().then(|| {
+            "the voters were being changed when half of them were lost, and the change may have \
+             taken effect there; start one of them"
+                .to_owned()
+        })
+    }
+
+    /// Returns the missing voter whose removal starts the new generation.
+    ///
+    /// Returns `None` if the log ends with a change of the voters that would give the missing half
+    /// a majority. They may have committed that change, and further entries after it.
+    fn voter_to_remove(&self, grant: &Grant) -> Option<NodeId> {
+        let voters = self.voters();
+        let mut removed = None;
+        for entry in self.raw.as_ref()?.store().after(self.applied) {
+            for change in convert::conf_change(entry).map(|c| c.changes).unwrap_or_default() {
+                let node = node_id(change.node_id)?;
+                let kind = ConfChangeType::try_from(change.change_type).ok()?;
+                if kind != ConfChangeType::AddNode && !voters.contains(&node) {
+                    continue;
+                }
+                // Repeat a pending removal, so that both entries together change only one voter.
+                let is_repeatable = kind == ConfChangeType::RemoveNode
+                    && grant.missing.contains(&node.0)
+                    && *removed.get_or_insert(node) == node;
+                if !is_repeatable {
+                    return None;
+                }
+            }
+        }
+        removed.or(grant.missing.first().copied().map(NodeId))
+    }
+
+    /// Makes this node the holder of a licence for its half.
+    pub(super) fn begin_half(&mut self, id: RequestId, licence: Licence, out: &mut Vec<Effect>) {
+        match self.halves(licence == Licence::Unlicensed).filter(|_| self.half.is_none()) {
+            Some(grant) => self.enter_half(grant, Source::Own { id, licence, granted: None }),
+            None => out.push(Effect::Rejected { id, reason: Rejection::Busy }),
+        }
+    }
+
+    /// Accepts the holder's grant if this node sees the same two halves.
+    pub(super) fn on_grant(&mut self, by: NodeId, grant: Grant) {
+        if self.half.is_none() && self.halves(grant.unlicensed).as_ref() == Some(&grant) {
+            self.enter_half(grant, Source::Granted { by });
+        }
+    }
+
+    fn enter_half(&mut self, grant: Grant, source: Source) {
+        let generation = lineage::generation(&self.own.lineage);
+        self.half = Some(Half { grant, source, generation, proposed: None });
+        // Drop a candidacy, which may count the vote of a node that is missing now.
+        if self.known_leader().is_none() {
+            self.forget_leader();
+        }
+    }
+
+    /// Ends a grant of `node`, because the session with it has ended.
+    pub(super) fn revoke_grant(&mut self, node: NodeId) {
+        let is_from = |half: &mut Half| matches!(half.source, Source::Granted { by } if by == node);
+        if self.half.take_if(is_from).is_some() {
+            self.forget_leader();
+        }
+    }
+
+    /// Ends the attempt without success.
+    pub(super) fn abandon_half(&mut self, out: &mut Vec<Effect>) {
+        let Some(half) = self.half.take() else { return };
+        self.forget_leader();
+        if let Source::Own { id, .. } = half.source {
+            for node in half.grant.present {
+                self.end_session(NodeId(node));
+            }
+            out.push(Effect::Rejected { id, reason: Rejection::Busy });
+        }
+    }
+
+    /// Returns `true` if the present voters count as a quorum in an election.
+    pub(super) fn may_lead_half(&self) -> bool {
+        self.half.as_ref().is_some_and(|half| self.voter_to_remove(&half.grant).is_some())
+    }
+
+    /// Takes the next step of the attempt, if there is one. Returns `true` if raft's state changed.
+    pub(super) fn continue_half(&mut self, out: &mut Vec<Effect>) -> bool {
+        let Some(half) = &self.half else { return false };
+        if half.generation != lineage::generation(&self.own.lineage) && self.has_voter_quorum() {
+            self.complete_half(out);
+            return true;
+        }
+        if self.halves(half.grant.unlicensed).as_ref() != Some(&half.grant) {
+            self.abandon_half(out);
+            return true;
+        }
+        let Some(missing) = self.voter_to_remove(&half.grant) else { return false };
+        self.send_grants(out);
+        match self.raw.as_ref().map(|raw| raw.raft.state) {
+            Some(StateRole::PreCandidate | StateRole::Candidate) => self.vote_in_place_of(missing),
+            Some(StateRole::Leader) => self.propose_generation(missing) || self.commit_generation(),
+            Some(StateRole::Follower) | None => false,
+        }
+    }
+
+    fn send_grants(&mut self, out: &mut Vec<Effect>) {
+        let (now, me) = (self.now, self.config.node);
+        let Some(Half { grant, source: Source::Own { granted, .. }, .. }) = &mut self.half else {
+            return;
+        };
+        if granted.is_some_and(|at| now.since(at) < GRANT_INTERVAL_MS) {
+            return;
+        }
+        *granted = Some(now);
+        let grant = grant.clone();
+        for to in grant.present.iter().copied().map(NodeId).filter(|node| *node != me) {
+            self.send_in_session(to, Body::Grant(grant.clone()), out);
+        }
+    }
+
+    /// Gives this candidate the vote of one missing voter. It then has a majority exactly if all
+    /// present voters vote for it. Returns `true` if that has decided the round.
+    fn vote_in_place_of(&mut self, missing: NodeId) -> bool {
+        let Some(raw) = &mut self.raw else { return false };
+        let state = raw.raft.state;
+        let (kind, term) = if state == StateRole::PreCandidate {
+            (MessageType::MsgRequestPreVoteResponse, raw.raft.term + 1)
+        } else {
+            (MessageType::MsgRequestVoteResponse, raw.raft.term)
+        };
+        let vote = eraftpb::Message {
+            msg_type: kind as i32,
+            from: u64::from(missing.0),
+            to: raw.raft.id,
+            term,
+            ..eraftpb::Message::default()
+        };
+        raw.step(vote).is_ok() && raw.raft.state != state
+    }
+
+    /// Proposes the entry that removes `missing` and starts a new generation, once in each term.
+    fn propose_generation(&mut self, missing: NodeId) -> bool {
+        let (Some(half), Some(raw)) = (&mut self.half, &mut self.raw) else { return false };
+        let term = raw.raft.term;
+        if half.proposed.is_some_and(|(proposed_in, _)| proposed_in == term) {
+            return false;
+        }
+        let starts_generation = |entry: &&eraftpb::Entry| {
+            Context::decode(entry.context.as_slice()).is_ok_and(|c| c.ancestor.is_some())
+        };
+        let pending = raw.store().after(self.applied).filter(starts_generation).count();
+        let ancestor = Ancestor {
+            generation: half.generation + pending as u64 + 1,
+            by: self.config.node.0,
+            salt: term,
+            unlicensed: half.grant.unlicensed,
+            witnesses: half.grant.present.iter().map(|node| (*node, 0)).collect(),
+            ..Ancestor::default()
+        };
+        let context = Context { ancestor: Some(ancestor), ..Context::default() };
+        // A new leader normally changes the voters only after it has committed its whole log.
+        // `voter_to_remove` has checked that the log holds no conflicting change.
+        raw.raft.pending_conf_index = 0;
+        let change = conf_change(&[VoterChange::Remove(missing)]);
+        if raw.propose_conf_change(context.encode_to_vec(), change).is_err() {
+            return false;
+        }
+        half.proposed = Some((term, raw.raft.raft_log.last_index()));
+        true
+    }
+
+    /// Commits the proposed entry once all present voters have stored it.
+    fn commit_generation(&mut self) -> bool {
+        let (Some(half), Some(raw)) = (&self.half, &mut self.raw) else { return false };
+        let Some((term, index)) = half.proposed else { return false };
+        for node in &half.grant.missing {
+            // Keep raft from stepping down for lack of a majority while a disk is slow.
+            if let Some(progress) = raw.raft.mut_prs().get_mut(u64::from(*node)) {
+                progress.recent_active = true;
+            }
+        }
+        let has_stored = |node: &u32| {
+            raw.raft.prs().get(u64::from(*node)).is_some_and(|progress| progress.matched >= index)
+        };
+        if !half.grant.present.iter().all(has_stored)
+            || !raw.raft.raft_log.maybe_commit(index, term)
+        {
+            return false;
+        }
+        raw.raft.bcast_append();
+        true
+    }
+
+    fn complete_half(&mut self, out: &mut Vec<Effect>) {
+        let Some(Half { grant, source, .. }) = self.half.take() else { return };
+        self.left_behind = grant.missing.into_iter().map(NodeId).collect();
+        let licence = match source {
+            Source::Own { id, licence, .. } => {
+                out.push(Effect::Done { id });
+                licence
+            }
+            Source::Granted { .. } if grant.unlicensed => Licence::Unlicensed,
+            Source::Granted { .. } => Licence::Fenced,
+        };
+        out.push(Effect::WentAlone { generation: self.generation(), licence });
+    }
+}

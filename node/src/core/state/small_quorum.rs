@@ -1,0 +1,66 @@
+//! The state that a node keeps if half of the nodes or fewer can have quorum.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use membership::core::log_claim::LogClaim;
+use membership::raft::Dispensable;
+use model::{Monotonic, NodeId};
+
+/// The time for which a node that was stopped in order keeps its vote in the log. If the whole
+/// cluster is being stopped, all nodes then keep theirs, and any majority can start it again.
+const STOPPED_VOTER_MS: u64 = 5_000;
+
+/// The size of the smallest quorum, and what membership and the log were last told because of it.
+#[derive(Debug, Default)]
+pub(in crate::core) struct SmallQuorum {
+    size: Option<usize>,
+    claim: Option<LogClaim>,
+    dispensable: Dispensable,
+    stopped_since: BTreeMap<NodeId, Monotonic>,
+}
+
+impl SmallQuorum {
+    /// Returns the fewest nodes that can have quorum, or `None` if only a majority can.
+    pub(in crate::core) fn size(&self) -> Option<usize> {
+        self.size
+    }
+
+    pub(in crate::core) fn set_size(&mut self, size: Option<usize>) {
+        self.size = size;
+    }
+
+    /// Returns the nodes that the last claim named as indispensable.
+    pub(in crate::core) fn indispensable(&self) -> Option<&BTreeSet<NodeId>> {
+        self.claim.as_ref()?.indispensable.as_ref()
+    }
+
+    /// Records a claim. Returns `true` if more has changed than the index at which it was read.
+    pub(in crate::core) fn note_claim(&mut self, claim: &LogClaim) -> bool {
+        let is_known = self.claim.as_ref().is_some_and(|known| {
+            (known.position.0, &known.voters, &known.met, &known.indispensable)
+                == (claim.position.0, &claim.voters, &claim.met, &claim.indispensable)
+        });
+        if !is_known {
+            self.claim = Some(claim.clone());
+        }
+        !is_known
+    }
+
+    /// Records the dispensable voters. Returns `true` if they have changed.
+    pub(in crate::core) fn note_dispensable(&mut self, dispensable: &Dispensable) -> bool {
+        std::mem::replace(&mut self.dispensable, dispensable.clone()) != *dispensable
+    }
+
+    /// Records the voters that are stopped now, and returns those that may lose their vote.
+    pub(in crate::core) fn long_stopped(
+        &mut self,
+        now: Monotonic,
+        stopped: &BTreeSet<NodeId>,
+    ) -> Vec<NodeId> {
+        self.stopped_since.retain(|node, _| stopped.contains(node));
+        let is_long = |node: &NodeId| {
+            now.since(*self.stopped_since.entry(*node).or_insert(now)) >= STOPPED_VOTER_MS
+        };
+        stopped.iter().copied().filter(is_long).collect()
+    }
+}
