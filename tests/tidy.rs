@@ -12,7 +12,7 @@ const LAYERS: &[&[&str]] = &[
     &["exec", "pengine"],
     &["director"],
     &["agents"],
-    &["membership", "lrmd", "crmd", "stonithd", "sbd"],
+    &["membership", "lrmd", "crmd", "stonithd", "sbd", "qdevice"],
     &["status"],
     &["pcs"],
     &["client", "import"],
@@ -60,6 +60,7 @@ const CORES: &[&str] = &[
     "lrmd/src/core",
     "stonithd/src/core",
     "sbd/src/core",
+    "qdevice/src/core",
     "node/src/core",
     "director/src/core",
 ];

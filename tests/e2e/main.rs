@@ -17,6 +17,8 @@ mod alerts;
 mod answers;
 mod answers_page;
 mod api;
+mod arbitrator;
+mod bad_devices;
 mod bad_input;
 mod balancer;
 mod clients;
@@ -51,11 +53,15 @@ mod plans;
 #[path = "../common/program.rs"]
 mod program;
 mod quorum;
+mod quorum_device;
 mod reported_problems;
 mod shared_disk;
+mod sites;
+mod splits;
 mod status_problems;
 mod steps;
 mod stopping;
+mod tickets;
 mod tutorial;
 mod watchdog;
 mod web;
@@ -76,8 +82,9 @@ use world::TestResult;
 const TEST_TIME_MAX: Duration = Duration::from_secs(420);
 const ROUND_TIME_MAX: Duration = Duration::from_secs(20);
 
-/// The replacement of `TEST_TIME_MAX` for a scenario that makes some hundred screenshots.
-const SCREENSHOTS_TIME_MAX: Duration = Duration::from_secs(1800);
+/// The replacement of `TEST_TIME_MAX` for a scenario that makes some hundred screenshots, or injects
+/// all faults into a cluster of two halves.
+const LONG_TIME_MAX: Duration = Duration::from_secs(1800);
 
 /// The command-line option with which this program calls itself to run one test inside new Linux
 /// namespaces.
@@ -93,6 +100,7 @@ fn stories() -> Vec<TestCase> {
     let modules = [
         migration::TESTS,
         tutorial::TESTS,
+        arbitrator::TESTS,
         clients::TESTS,
         commands::TESTS,
         absent_steps::TESTS,
@@ -110,6 +118,7 @@ fn stories() -> Vec<TestCase> {
         fencing::TESTS,
         half_alive::TESTS,
         quorum::TESTS,
+        quorum_device::TESTS,
         access::TESTS,
         web_access::TESTS,
         alerts::TESTS,
@@ -126,8 +135,12 @@ fn stories() -> Vec<TestCase> {
         keepalived::stories(),
         shared_disk::TESTS,
         status_problems::TESTS,
+        tickets::TESTS,
         watchdog::TESTS,
         partition::TESTS,
+        sites::TESTS,
+        splits::TESTS,
+        bad_devices::TESTS,
         reported_problems::TESTS,
         absence::TESTS,
         fields::TESTS,
@@ -188,6 +201,10 @@ fn main() -> ExitCode {
                     .or_else(|| keepalived::missing(name))
                     .or_else(|| own_agents::missing(name))
                     .or_else(|| migration::missing(name))
+                    .or_else(|| quorum_device::missing(name))
+                    .or_else(|| sites::missing(name))
+                    .or_else(|| splits::missing(name))
+                    .or_else(|| bad_devices::missing(name))
                     .or_else(|| web::missing(name))
             };
             let missing = missing.clone().or_else(needed);
@@ -249,7 +266,8 @@ fn inside(name: &str) -> ExitCode {
     };
     let rounds = u32::try_from(crashes::round_count()).unwrap_or(u32::MAX);
     let makes_screenshots = web::screenshot_tests().iter().any(|(other, _)| *other == name);
-    let time = if makes_screenshots { SCREENSHOTS_TIME_MAX } else { TEST_TIME_MAX };
+    let is_long = makes_screenshots || splits::is_complete();
+    let time = if is_long { LONG_TIME_MAX } else { TEST_TIME_MAX };
     world::start_test_timeout(time.saturating_add(ROUND_TIME_MAX.saturating_mul(rounds)), report);
     match (story.function)() {
         Ok(()) => ExitCode::SUCCESS,

@@ -150,6 +150,8 @@ impl Known {
             | JournalEvent::Warned { .. }
             | JournalEvent::LeaveAsked { .. }
             | JournalEvent::SplitHealed { .. }
+            | JournalEvent::Ticket { .. }
+            | JournalEvent::QuorumDevice { .. }
             | JournalEvent::AlertFailed { .. } => true,
         }
     }

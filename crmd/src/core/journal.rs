@@ -1,6 +1,7 @@
 //! The entries of the cluster's event journal. They are structured for searching, and `Display`
 //! formats them for users.
 
+mod quorum_device;
 mod text;
 
 use std::collections::BTreeMap;
@@ -9,6 +10,9 @@ use serde::{Deserialize, Serialize};
 
 use model::{BootId, ExecStatus, NodeName, ResourceId, WallTime};
 
+use super::ticket_entry::TicketEvent;
+
+pub use quorum_device::DeviceEvent;
 pub use text::list_within;
 
 /// The reason given for a plan that a configuration change ([`JournalEvent::Changed`]) triggered.
@@ -170,8 +174,20 @@ pub enum JournalEvent {
     Link { node: NodeName, peer: NodeName, link: u32, up: bool },
     /// The load balancer `resource` on `node` has found a real server up or down.
     Server { resource: ResourceId, node: NodeName, server: String, up: bool, reason: String },
+    /// The connection of `node` to the quorum device on the host `device` has changed, or the
+    /// device's vote. `reason` is empty unless something has failed.
+    QuorumDevice { node: NodeName, device: String, change: DeviceEvent, reason: String },
     /// An alert agent failed on `node`.
     AlertFailed { alert: String, node: NodeName, reason: String },
+    /// The state of a ticket has changed.
+    Ticket {
+        ticket: String,
+        change: TicketEvent,
+        /// The user who made the change. Empty if the cluster has ended a grant by itself.
+        user: String,
+        /// The originating node and tool, such as `ser1/crm_ticket`.
+        client: String,
+    },
 }
 
 /// An operation in the action list of a [`JournalEvent::Plan`], stored as `start web:1 on ser2`.
@@ -255,11 +271,13 @@ impl JournalEvent {
             | Self::SplitHealed { node, .. }
             | Self::Link { node, .. }
             | Self::Server { node, .. }
+            | Self::QuorumDevice { node, .. }
             | Self::AlertFailed { node, .. } => Some(node),
             Self::Plan { .. }
             | Self::Aborted { .. }
             | Self::Finished { .. }
             | Self::PlanFailed { .. }
+            | Self::Ticket { .. }
             | Self::Changed { .. } => None,
         }
     }
@@ -289,7 +307,9 @@ impl JournalEvent {
                 }
                 Self::Link { peer, .. } => peer.as_str() == name,
                 Self::Server { server, .. } => server == name || mentions(server, name),
+                Self::QuorumDevice { device, .. } => device == name,
                 Self::AlertFailed { alert, .. } => alert == name,
+                Self::Ticket { ticket, user, .. } => ticket == name || user == name,
                 Self::TookOver { .. }
                 | Self::Joined { .. }
                 | Self::Silent { .. }

@@ -7,6 +7,7 @@ use corosync_conf::{Conf, TieBreaker};
 use membership::core::Warning;
 use model::NodeId;
 use model::group::{ContactState, GroupStatus, LinkId};
+use model::quorum_device::DeviceStatus;
 use serde::{Deserialize, Serialize};
 
 /// The interval at which the I/O layer reports [`HostFacts`], in milliseconds.
@@ -18,6 +19,8 @@ pub struct HostFacts {
     /// The current warnings of the membership layer.
     pub membership_warnings: Vec<Warning>,
     pub links: Links,
+    /// The connection to the quorum device, if there is one.
+    pub device: Option<DeviceStatus>,
     pub write_failures: Vec<WriteFailure>,
     /// The corosync.conf that this node runs with.
     pub conf: ConfSummary,

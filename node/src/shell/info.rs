@@ -21,6 +21,7 @@ pub(super) fn live(core: &NodeCore, network: &Network, now: Now) -> LiveInfo {
     let mut membership = network.heartbeats().snapshot();
     let warnings = core.membership_problems(&network.heartbeats().warnings());
     membership.warnings = warnings.iter().map(ToString::to_string).collect();
+    membership.device = network.device().status();
     let is_removed = membership.quorum.removed;
     let (obstacle_kind, obstacle) = core.log_obstacle(is_removed).unzip();
     let mut info = LiveInfo {
@@ -28,6 +29,7 @@ pub(super) fn live(core: &NodeCore, network: &Network, now: Now) -> LiveInfo {
         local_node: name(settings.me),
         local_id: settings.me.0,
         version: settings.version.clone(),
+        features: status::live::feature::all(),
         view: core.view().number,
         quorate: core.view().quorate,
         dc: core.dc().map(name),

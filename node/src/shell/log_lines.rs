@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use crmd::core::journal::JournalEvent;
+use crmd::core::ticket_entry::TicketEvent;
 use model::{AgentAction, ExecStatus, ExecutorReport, OcfCode, View};
 
 /// The maximum number of characters for the list of a transition's reasons or actions in one log
@@ -31,7 +32,11 @@ pub(super) fn event(event: &JournalEvent, me: &str) {
         | JournalEvent::FencingFailed { .. }
         | JournalEvent::Fenced { .. }
         | JournalEvent::SplitHealed { .. }
+        | JournalEvent::Ticket { change: TicketEvent::Expired | TicketEvent::Forgotten, .. }
         | JournalEvent::TookOver { quorate: false, .. } => tracing::warn!("{event}"),
+        JournalEvent::QuorumDevice { change, .. } if change.is_warning() => {
+            tracing::warn!("{event}");
+        }
         JournalEvent::PlanFailed { .. } => tracing::error!("{event}"),
         JournalEvent::Finished { skipped: 0, .. } => tracing::debug!("{event}"),
         JournalEvent::Plan { actions, .. } if actions.is_empty() => tracing::debug!("{event}"),

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use corosync_conf::Conf;
 use membership::heartbeat::{Addresses, LinkError};
+use model::quorum_device::DeviceQuestion;
 use model::{NodeId, Paths, View};
 use tokio::sync::mpsc;
 
@@ -14,12 +15,14 @@ use super::absent::PcsdProbes;
 use super::conf;
 use super::heartbeats::{GroupInput, Heartbeats};
 use super::peers::{PeerInput, Peers};
+use super::quorum_device::QuorumDevice;
 
 /// An event from the network.
 #[allow(clippy::large_enum_variant, reason = "passed by value once, never kept")]
 pub(super) enum NetworkInput {
     Group(GroupInput),
     Peer(PeerInput),
+    Device(qdevice::core::Notice),
 }
 
 /// Keeps the connections in line with the membership view and with corosync.conf.
@@ -32,6 +35,7 @@ pub(super) struct Network {
     peers: Peers,
     peer_inputs: mpsc::Receiver<PeerInput>,
     pcsd_probes: PcsdProbes,
+    device: QuorumDevice,
     conf: ConfSummary,
 }
 
@@ -43,15 +47,18 @@ impl Network {
         heartbeats: Heartbeats,
         (peers, peer_inputs): (Peers, mpsc::Receiver<PeerInput>),
     ) -> Self {
+        let mut device = QuorumDevice::new(me, paths);
+        device.configure(conf, &heartbeats);
         let (pcsd_probes, conf) = (PcsdProbes::new(paths), ConfSummary::of(conf));
-        Self { me, heartbeats, is_suspended: false, peers, peer_inputs, pcsd_probes, conf }
+        Self { me, heartbeats, is_suspended: false, peers, peer_inputs, pcsd_probes, device, conf }
     }
 
-    /// Waits for the next event. Returns `None` if both sources have ended.
+    /// Waits for the next event. Returns `None` if all sources have ended.
     pub(super) async fn next(&mut self) -> Option<NetworkInput> {
         tokio::select! {
             Some(input) = self.heartbeats.next() => Some(NetworkInput::Group(input)),
             Some(input) = self.peer_inputs.recv() => Some(NetworkInput::Peer(input)),
+            Some(notice) = self.device.next() => Some(NetworkInput::Device(notice)),
             else => None,
         }
     }
@@ -63,6 +70,15 @@ impl Network {
 
     pub(super) fn heartbeats(&self) -> &Heartbeats {
         &self.heartbeats
+    }
+
+    pub(super) fn device(&self) -> &QuorumDevice {
+        &self.device
+    }
+
+    /// Asks the quorum device, if there is one, for its vote on a new view.
+    pub(super) fn ask_device(&mut self, question: DeviceQuestion) {
+        self.device.ask(question);
     }
 
     pub(super) fn peers(&mut self) -> &mut Peers {
@@ -105,6 +121,7 @@ impl Network {
     /// offline nodes. `now` is the time since the daemon's start.
     pub(super) fn probe(&mut self, now: Duration, core: &NodeCore) {
         self.update_addresses(core.view());
+        self.device.follow_token(&self.heartbeats);
         let nodes = core.settings().nodelist.iter();
         let absent = nodes.filter(|(node, _)| !core.view().members.contains_key(node));
         let absent = absent.map(|(node, name)| {
@@ -125,6 +142,7 @@ impl Network {
     pub(super) fn reload(&mut self, file: &Conf, resolved: (Addresses, Vec<LinkError>)) {
         let addresses = self.heartbeats.reload(file.clone(), resolved);
         self.peers.configure(&conf::peer_addresses(file, self.me, &addresses));
+        self.device.configure(file, &self.heartbeats);
         self.conf = ConfSummary::of(file);
     }
 
@@ -134,6 +152,7 @@ impl Network {
         HostFacts {
             membership_warnings: self.heartbeats.warnings(),
             links: Links::of(&self.heartbeats.snapshot()),
+            device: self.device.status(),
             conf: self.conf.clone(),
             write_failures: Vec::new(),
         }
@@ -143,6 +162,6 @@ impl Network {
     /// membership.
     pub(super) async fn leave(&mut self) {
         self.peers.finish().await;
-        self.heartbeats.leave().await;
+        tokio::join!(self.heartbeats.leave(), self.device.close());
     }
 }

@@ -119,6 +119,7 @@ impl Daemon {
                         self.handle_membership_input(input);
                         self.announce_watchdog();
                     }
+                    NetworkInput::Device(notice) => self.record_device_event(notice),
                     NetworkInput::Peer(input) => {
                         self.handle_peer_input(input);
                         for _ in 0..INPUT_BATCH_MAX {
@@ -242,6 +243,8 @@ impl Daemon {
                 tracing::info!(target: exec::log::MEMBERSHIP, "the node daemon of {} has restarted", self.core.name_of(node));
                 self.io.network.peers().reconnect(node);
             }
+            GroupInput::SmallestQuorum(nodes) => self.step(Input::SmallestQuorum(nodes)),
+            GroupInput::AskDevice(question) => self.io.network.ask_device(question),
             GroupInput::Listen { ms } => self.step(Input::Listen { ms }),
             GroupInput::Warning(warning) => {
                 self.step(Input::Incident(Incident::Membership(warning)))
@@ -265,6 +268,13 @@ impl Daemon {
                 self.step(Input::Observed(JournalEvent::Link { node, peer, link, up }));
             }
             GroupInput::Left => {}
+        }
+    }
+
+    fn record_device_event(&mut self, notice: qdevice::core::Notice) {
+        let node = self.core.name_of(self.core.settings().me).as_str().into();
+        if let Some(event) = self.io.network.device().event(node, notice) {
+            self.step(Input::Observed(event));
         }
     }
 
@@ -414,6 +424,7 @@ impl Daemon {
                     self.io.storage.write(FileWrite::BeforeSplit(document))
                 }
                 Output::KeepAttributes(text) => self.io.storage.write(FileWrite::Attributes(text)),
+                Output::KeepTickets { file, text } => self.io.storage.save_tickets(file, text),
                 Output::KeepDecisions(text) => self.io.storage.write(FileWrite::Decisions(text)),
                 Output::Archive { document, why } => {
                     self.io.storage.write(FileWrite::Archive { document, why })
@@ -458,9 +469,7 @@ impl Daemon {
                 Output::Alert(calls) => self.io.alerts.dispatch(calls),
                 Output::Warn(text) => tracing::warn!("{text}"),
                 Output::SoleVoter => self.io.network.heartbeats().wait_for_all_satisfied(),
-                Output::HoldsTieBreaker(holds) => {
-                    self.io.network.heartbeats().set_holds_tie_breaker(holds)
-                }
+                Output::LogChanged(claim) => self.io.network.heartbeats().log_changed(claim),
                 Output::ExpectVotes(votes) => {
                     tracing::info!("an operator has set the expected votes to {votes}");
                     self.io.network.heartbeats().set_expected_votes(votes);

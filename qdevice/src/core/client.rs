@@ -31,6 +31,9 @@ const RETRY_MS_MAX: u64 = 2_000;
 /// The time after which a client that `lms` has denied asks again.
 const ASK_AGAIN_MS: u64 = 2_000;
 
+/// The additional time for a TLS handshake, which may first have to read the key on a busy host.
+const KEY_LOAD_MS: u64 = 7_000;
+
 const PREINIT_SEQ: u32 = 1;
 const START_TLS_SEQ: u32 = 2;
 
@@ -473,7 +476,8 @@ impl Link {
         };
         self.client_certificate = self.tls && client_certificate_required;
         if self.tls {
-            self.stage = Stage::Securing { deadline: now + self.settings.connect_timeout_ms() };
+            let deadline = now + KEY_LOAD_MS + self.settings.connect_timeout_ms();
+            self.stage = Stage::Securing { deadline };
             out.push(Effect::Send(ClientMessage::StartTls { seq: START_TLS_SEQ }));
             out.push(Effect::StartTls { client_certificate_required });
         } else {

@@ -48,6 +48,8 @@ pub(super) struct Session {
     seq: u32,
     requests: VecDeque<Request>,
     last_sent: Monotonic,
+    /// The heartbeat interval from which the lease of the last request was computed.
+    last_sent_heartbeat_ms: u64,
     /// The recent maximum of the round-trip time.
     round_trip_ms: u64,
     pub(super) lease_end: Monotonic,
@@ -83,6 +85,7 @@ impl Session {
             seq,
             requests: VecDeque::new(),
             last_sent: now,
+            last_sent_heartbeat_ms: heartbeat_ms,
             round_trip_ms: 0,
             lease_end: lease_end(now, heartbeat_ms),
             accepted: None,
@@ -114,7 +117,7 @@ impl Session {
         message: impl FnOnce(u32) -> ClientMessage,
     ) {
         self.seq = self.seq.wrapping_add(1);
-        self.last_sent = now;
+        (self.last_sent, self.last_sent_heartbeat_ms) = (now, self.heartbeat_ms);
         let lease_end = lease_end(now, self.heartbeat_ms);
         self.requests.push_back(Request { seq: self.seq, sent_at: now, lease_end });
         out.push(Effect::Send(message(self.seq)));
@@ -170,10 +173,11 @@ impl Session {
         question: &DeviceQuestion,
         out: &mut Vec<Effect>,
     ) {
+        let has_lasted = |since| now >= since + LENGTHEN_AFTER_MS;
         let is_long = !self.is_long_refused
             && self.ring == Some(RingId::of(question))
             && settings.is_smallest_partition(question.members.len())
-            && matches!(self.decision, Decision::Granted { since } if now >= since + LENGTHEN_AFTER_MS);
+            && matches!(self.decision, Decision::Granted { since } if has_lasted(since));
         let wanted_ms =
             if is_long { settings.long_heartbeat_ms() } else { settings.heartbeat_ms() };
         if wanted_ms != self.requested_ms {
@@ -250,7 +254,8 @@ impl Session {
         let wait_ms = if self.is_polling(settings, question) && self.requests.is_empty() {
             POLL_MS
         } else {
-            settings.echo_ms(self.heartbeat_ms, question.members.len(), self.round_trip_ms)
+            let heartbeat_ms = self.heartbeat_ms.min(self.last_sent_heartbeat_ms);
+            settings.echo_ms(heartbeat_ms, question.members.len(), self.round_trip_ms)
         };
         Some(self.last_sent + wait_ms.max(1))
     }

@@ -11,7 +11,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use model::quorum_device::{DeviceAnswer, DeviceQuestion, DeviceStatus, DeviceTls, HeuristicsMode};
+use model::quorum_device::{
+    DeviceAnswer, DeviceQuestion, DeviceStatus, DeviceTls, DeviceVote, HeuristicsMode,
+};
 use model::{Monotonic, WallTime};
 use nix::time::ClockId;
 use tokio::sync::{mpsc, oneshot, watch};
@@ -49,6 +51,7 @@ impl Handle {
             heuristics: JoinSet::new(),
             cancel_heuristics: None,
             on_answer: Box::new(on_answer),
+            answered_view: None,
             notices,
             status: status_sender,
         };
@@ -103,6 +106,7 @@ struct Driver {
     /// Dropping this kills the commands of the latest run.
     cancel_heuristics: Option<watch::Sender<()>>,
     on_answer: Box<dyn Fn(DeviceAnswer) + Send>,
+    answered_view: Option<u64>,
     notices: mpsc::UnboundedSender<Notice>,
     status: watch::Sender<Option<DeviceStatus>>,
 }
@@ -117,6 +121,15 @@ async fn next_of(connection: &mut Option<Connection>) -> Event {
     match connection {
         Some(connection) => connection.next().await,
         None => std::future::pending().await,
+    }
+}
+
+impl Drop for Driver {
+    /// Withdraws the vote after a panic, because nothing would end its lease.
+    fn drop(&mut self) {
+        if let Some(view) = self.answered_view.filter(|_| std::thread::panicking()) {
+            (self.on_answer)(DeviceAnswer { view, vote: DeviceVote::Unreachable });
+        }
     }
 }
 
@@ -168,7 +181,10 @@ impl Driver {
 
     fn apply(&mut self, effect: Effect) {
         match effect {
-            Effect::Answer(answer) => (self.on_answer)(answer),
+            Effect::Answer(answer) => {
+                self.answered_view = Some(answer.view);
+                (self.on_answer)(answer);
+            }
             Effect::Notify(notice) => {
                 // Without a receiver, the daemon is ending.
                 let _sent = self.notices.send(notice);

@@ -45,6 +45,12 @@ pub enum ProblemKind {
     PartialConnectivity,
     /// One of the links between the nodes does not work.
     LinkDown,
+    /// A node has no connection to the quorum device.
+    QuorumDeviceUnreachable,
+    /// The quorum device reports an error, or sends malformed messages.
+    QuorumDeviceError,
+    /// The heuristics for the quorum device fail on a node.
+    HeuristicsFailed,
     /// Two nodes have different cluster keys.
     KeyMismatch,
     /// Two nodes have different values of `cluster_name`.
@@ -139,6 +145,10 @@ pub enum ProblemKind {
     FenceDeviceOption,
     /// A real server of a load balancer fails its checks.
     ServerDown,
+    /// The holder of a ticket has not renewed it in time, and no new holder is known.
+    TicketExpired,
+    /// This site holds a ticket in standby, so no site runs the resources that need it.
+    TicketInStandby,
 
     // The following kinds are found by `pcs cluster doctor`.
     /// `stonith-enabled` is false.
@@ -162,6 +172,12 @@ pub enum ProblemKind {
     ShortToken,
     /// A setting of sbd or of its watchdog is risky or has no effect.
     SbdSetting,
+    /// The quorum device has no TLS, does not fit the number of nodes, or runs on a node.
+    QuorumDeviceSetting,
+    /// A node's certificate for the quorum device is missing, is for another cluster, or expires.
+    QuorumDeviceCertificate,
+    /// The nodes have an even number of votes, and no quorum device decides between two halves.
+    EvenVotes,
     /// Only one network link connects the nodes.
     SingleLink,
     /// The pcsd of a host did not respond, so the host was not checked.
@@ -191,6 +207,20 @@ pub enum ProblemKind {
     NoFailover,
     /// A firewall drops the connections of a load balancer.
     DirectorBlocked,
+    /// Another site may start the resources of a ticket before this site has stopped them.
+    TicketOverlap,
+    /// A constraint names a ticket that booth does not manage.
+    TicketUnmanaged,
+    /// booth's configuration is invalid, has no key, or cannot move a ticket when a site is lost.
+    BoothSetting,
+    /// A file of booth is missing on a node, differs between nodes, or has wrong permissions.
+    BoothFiles,
+    /// A site or an arbitrator does not respond.
+    BoothUnreachable,
+    /// A site or an arbitrator has another key.
+    BoothKeyMismatch,
+    /// A site or an arbitrator sends malformed messages, or has other tickets.
+    BoothInvalidMessages,
     /// A problem that was reported by another version and whose kind this version does not know.
     #[serde(other)]
     Other,

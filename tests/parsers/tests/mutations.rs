@@ -99,6 +99,11 @@ fn check(target: Target) {
 }
 
 #[test]
+fn quorum_device_parsers_survive_mutations() {
+    check(parsers::QUORUM_DEVICE);
+}
+
+#[test]
 fn heartbeat_parsers_survive_mutations() {
     check(parsers::HEARTBEAT);
 }

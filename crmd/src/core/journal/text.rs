@@ -185,9 +185,15 @@ impl fmt::Display for JournalEvent {
                 let state = if *up { "up again" } else { "down" };
                 write!(f, "link {link} from {node} to {peer} is {state}")
             }
+            Self::QuorumDevice { node, device, change, reason } => {
+                change.describe(f, node.as_str(), device, reason)
+            }
             Self::Server { resource, node, server, up, reason } => {
                 let state = if *up { "up" } else { "down" };
                 write!(f, "server {server} of {resource} is {state}, checked from {node}: {reason}")
+            }
+            Self::Ticket { ticket, change, user, client } => {
+                change.describe(f, ticket, (user, client))
             }
             Self::AlertFailed { alert, node, reason } => {
                 write!(f, "alert {alert} failed on {node}: {reason}")

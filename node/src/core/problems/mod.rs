@@ -10,6 +10,7 @@ mod conf_mismatch;
 mod incidents;
 mod network;
 mod obstacle;
+mod quorum_device;
 mod sharing;
 mod splits;
 mod update;

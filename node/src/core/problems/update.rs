@@ -7,6 +7,7 @@ use crmd::core::attributes::{self, SetAttribute};
 use model::{NodeId, Safeguard};
 use status::problem::Problem;
 
+use super::quorum_device::device_conditions;
 use super::sharing::{self, SharedProblem};
 use crate::core::host_facts::HostFacts;
 use crate::core::node_core::NodeCore;
@@ -17,6 +18,9 @@ impl NodeCore {
     pub(in crate::core) fn update_problems(&mut self, now: Now, facts: &HostFacts) {
         let mut of_host = self.host_conditions(facts);
         of_host.extend(self.network_conditions(facts));
+        if let Some(device) = &facts.device {
+            of_host.extend(device_conditions(&self.name_of(self.settings.me), device));
+        }
         self.problems.host.update(now, of_host);
         self.expire_alert_failures(now);
 

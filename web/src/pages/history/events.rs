@@ -2,6 +2,7 @@
 
 use admin::history::{Entry, HistoryError};
 use crmd::core::journal::JournalEvent;
+use crmd::core::ticket_entry::TicketEvent;
 use maud::{Markup, html};
 use status::time::Time;
 
@@ -79,8 +80,12 @@ fn alarm(event: &JournalEvent) -> Option<(State, &'static str)> {
         JournalEvent::Warned { .. }
         | JournalEvent::Silent { .. }
         | JournalEvent::AlertFailed { .. }
+        | JournalEvent::Ticket { change: TicketEvent::Expired, .. }
         | JournalEvent::SplitHealed { .. }
         | JournalEvent::Link { up: false, .. } => Some((State::Warning, "Warning")),
+        JournalEvent::QuorumDevice { change, .. } if change.is_warning() => {
+            Some((State::Warning, "Warning"))
+        }
         _ => None,
     }
 }
