@@ -1,35 +1,35 @@
 //! `pcs qdevice`: manages the quorum device server on this host, the external program
 //! `corosync-qnetd`.
 
-use std::io::ErrorKind;
-use std::process::Command;
+use admin::qnetd::{Qnetd, QnetdError};
+use pcs::cluster::service::{Service, ServiceAction};
 
 use crate::context::{Cli, Context, Failure, fail};
 use crate::hosts::progress;
-
-const UNIT: &str = "corosync-qnetd";
 
 fn usage<T>(command: &'static str) -> Cli<T> {
     Err(Failure::Usage { area: "qdevice", command })
 }
 
+impl From<QnetdError> for Failure {
+    fn from(error: QnetdError) -> Self {
+        error.to_string().into()
+    }
+}
+
 /// Runs `pcs qdevice …`.
-pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
-    let words: Vec<&str> = words.iter().map(String::as_str).collect();
+pub(crate) fn run(context: &mut Context, all: &[String]) -> Cli {
+    let words: Vec<&str> = all.iter().map(String::as_str).collect();
     match words[..] {
-        ["status", ..] => {
-            let rest: Vec<String> = words[1..].iter().map(|&word| word.to_owned()).collect();
-            status(context, &rest)
-        }
+        ["status", ..] => status(context, &all[1..]),
         ["setup", "model", model] => setup(context, model),
         ["setup", ..] => usage("setup"),
         ["destroy", model] => destroy(context, model),
         ["destroy", ..] => usage("destroy"),
-        [verb @ ("start" | "stop" | "kill" | "enable" | "disable"), model] => {
-            context.supports(&["--force"])?;
-            check_model(model)?;
-            control_unit(verb)
-        }
+        [verb, model] => match ServiceAction::named(verb) {
+            Some(action) => control(context, model, action),
+            None => usage(""),
+        },
         ["start", ..] => usage("start"),
         ["stop", ..] => usage("stop"),
         ["kill", ..] => usage("kill"),
@@ -39,44 +39,27 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     }
 }
 
-fn check_model(model: &str) -> Cli {
-    if model == "net" {
-        return Ok(());
+fn server(context: &Context, model: &str) -> Cli<Qnetd> {
+    if model != "net" {
+        return fail(format!("'{model}' is not a valid model value, use 'net'"));
     }
-    fail(format!("'{model}' is not a valid model value, use 'net'"))
+    Ok(Qnetd::new(&context.session.host().paths))
 }
 
-/// Runs an external program and returns its stdout.
-fn run_program(program: &str, arguments: &[&str]) -> Cli<String> {
-    let line = format!("{program} {}", arguments.join(" "));
-    match Command::new(program).args(arguments).output() {
-        Ok(output) if output.status.success() => {
-            Ok(String::from_utf8_lossy(&output.stdout).into_owned())
-        }
-        Ok(output) => {
-            fail(format!("'{line}' failed: {}", String::from_utf8_lossy(&output.stderr).trim()))
-        }
-        Err(error) if error.kind() == ErrorKind::NotFound => fail(format!(
-            "unable to run command {line}: No such file or directory; '{program}' comes with the \
-             package corosync-qnetd"
-        )),
-        Err(error) => fail(format!("unable to run command {line}: {error}")),
+fn control(context: &Context, model: &str, action: ServiceAction) -> Cli {
+    context.supports(&["--force"])?;
+    let server = server(context, model)?;
+    match action {
+        ServiceAction::Start if !server.is_initialized() => Err(QnetdError::NotInitialized)?,
+        ServiceAction::Stop if !context.force() => server.require_unused()?,
+        _ => {}
     }
+    carry_out(context, action)
 }
 
-fn control_unit(verb: &str) -> Cli {
-    let arguments: &[&str] = match verb {
-        "kill" => &["kill", "--signal=SIGKILL", UNIT],
-        _ => &[verb, UNIT],
-    };
-    run_program("systemctl", arguments)?;
-    progress(match verb {
-        "start" => "quorum device started",
-        "stop" => "quorum device stopped",
-        "kill" => "quorum device killed",
-        "enable" => "quorum device enabled",
-        _ => "quorum device disabled",
-    });
+fn carry_out(context: &Context, action: ServiceAction) -> Cli {
+    context.session.host().control_service(&Service::Qnetd, action)?;
+    progress(&format!("quorum device {}", action.participle()));
     Ok(())
 }
 
@@ -85,32 +68,27 @@ pub(crate) fn status(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--full"])?;
     let (model, cluster) = match words {
         [model] => (model, None),
-        [model, cluster] => (model, Some(cluster)),
+        [model, cluster] => (model, Some(cluster.as_str())),
         _ => return usage("status"),
     };
-    check_model(model)?;
-    let mut list = vec!["-l"];
-    if context.has("--full") {
-        list.push("-v");
-    }
-    if let Some(cluster) = cluster {
-        list.extend(["-c", cluster]);
-    }
-    let own = if context.has("--full") { &["-s", "-v"][..] } else { &["-s"] };
-    let text =
-        run_program("corosync-qnetd-tool", own)? + &run_program("corosync-qnetd-tool", &list)?;
+    let text = server(context, model)?.status(context.has("--full"), cluster)?;
     context.print(text.trim_end());
     Ok(())
 }
 
 fn setup(context: &mut Context, model: &str) -> Cli {
     context.supports(&["--enable", "--start"])?;
-    check_model(model)?;
-    run_program("corosync-qnetd-certutil", &["-i"])?;
-    progress("Quorum device 'net' initialized");
-    for (option, verb) in [("--enable", "enable"), ("--start", "start")] {
+    let server = server(context, model)?;
+    if server.is_initialized() {
+        progress("Quorum device 'net' is already initialized, and keeps its certificates");
+    } else {
+        server.initialize()?;
+        progress("Quorum device 'net' initialized");
+    }
+    for (option, action) in [("--enable", ServiceAction::Enable), ("--start", ServiceAction::Start)]
+    {
         if context.has(option) {
-            control_unit(verb)?;
+            carry_out(context, action)?;
         }
     }
     Ok(())
@@ -118,17 +96,13 @@ fn setup(context: &mut Context, model: &str) -> Cli {
 
 fn destroy(context: &mut Context, model: &str) -> Cli {
     context.supports(&["--force"])?;
-    check_model(model)?;
-    for verb in ["stop", "disable"] {
-        control_unit(verb)?;
+    let server = server(context, model)?;
+    if !context.force() {
+        server.require_unused()?;
     }
-    let directory = crate::hosts::paths().at("/etc/corosync/qnetd/nssdb");
-    match std::fs::remove_dir_all(&directory) {
-        Err(error) if error.kind() != ErrorKind::NotFound => {
-            return fail(format!("Unable to remove '{}': {error}", directory.display()));
-        }
-        _ => {}
-    }
+    carry_out(context, ServiceAction::Stop)?;
+    carry_out(context, ServiceAction::Disable)?;
+    server.remove_certificates()?;
     progress("Quorum device 'net' configuration files removed");
     Ok(())
 }

@@ -20,22 +20,26 @@ pub(crate) fn collect(paths: &Paths, agents: &str) -> HostFacts {
     let missing = agents.split(' ').filter(|name| !name.is_empty()).filter(|name| {
         AgentName::parse(name).is_some_and(|name| !client::agent_files::is_installed(&name))
     });
+    let conf = std::fs::read(paths.corosync_conf()).ok();
+    let conf = conf.and_then(|bytes| corosync_conf::load(bytes, "").ok());
+    let has_device = conf.as_ref().is_some_and(|conf| conf.quorum.device.is_some());
     HostFacts {
         time_ms: i64::try_from(since.as_millis()).unwrap_or(i64::MAX),
         free_percent,
         missing_agents: missing.map(str::to_owned).collect(),
         sbd: crate::sbd_state::facts(paths),
-        key_digest: key_digest(paths),
+        key_digest: conf.and_then(|conf| key_digest(paths, &conf)),
         slow_operations: Vec::new(),
         host_name: nix::unistd::gethostname().ok().and_then(|name| name.into_string().ok()),
         addresses: admin::hosts::local_addresses(),
         has_nftables: Some(admin::director::has_nftables()),
+        device_certificate: has_device.then(|| admin::hosts::device_certificate(paths)),
+        booth: Some(crate::booth::facts(paths)),
     }
 }
 
 /// Returns a short digest of the cluster key. The digest is too short to identify the key.
-fn key_digest(paths: &Paths) -> Option<String> {
-    let conf = corosync_conf::load(&std::fs::read(paths.corosync_conf()).ok()?, "").ok()?;
+fn key_digest(paths: &Paths, conf: &corosync_conf::Conf) -> Option<String> {
     let file = match (&conf.totem.keyfile, &conf.totem.key) {
         (Some(file), _) => paths.at(file),
         (None, Some(_)) => return None,

@@ -5,6 +5,8 @@ use std::time::Duration;
 
 use cib::Element;
 use corosync_conf::Conf;
+use model::group::DeviceCount;
+use model::quorum_device::DeviceVote;
 use model::{ExitCode, NodeId, Paths};
 use pcs::cluster::protocol::{JoinState, QuorumState};
 use status::live::LiveInfo;
@@ -124,7 +126,8 @@ pub(crate) async fn join_state(paths: &Paths, user: &str) -> JoinState {
     match known.await {
         Ok((info, status)) => compute_join_state(&info, &status),
         Err(error) => {
-            JoinState { online: false, pending: false, waiting_for: Some(error.to_string()) }
+            let (waiting_for, features) = (Some(error.to_string()), status::live::feature::all());
+            JoinState { online: false, pending: false, waiting_for, features }
         }
     }
 }
@@ -145,7 +148,8 @@ fn compute_join_state(info: &LiveInfo, status: &Element) -> JoinState {
             (!info.executor_connected).then(|| "its executor is not connected".to_owned());
         info.log.obstacle.clone().or_else(|| info.waiting.first().cloned()).or(executor)
     };
-    JoinState { online, pending: !online && !info.leaving, waiting_for }
+    let features = info.features.clone();
+    JoinState { online, pending: !online && !info.leaving, waiting_for, features }
 }
 
 /// Returns the quorum state, based on the current membership and the votes in corosync.conf.
@@ -163,7 +167,16 @@ pub(crate) async fn quorum_state(paths: &Paths) -> Result<QuorumState, RequestEr
 fn votes(info: &LiveInfo, conf: &Conf) -> QuorumState {
     let all: u32 = conf.nodes.values().map(|node| node.votes).sum();
     let expected = conf.quorum.expected_votes.unwrap_or(all).max(1);
-    let quorum = if conf.quorum.two_node { 1 } else { expected / 2 + 1 };
+    let counted = &info.membership.quorum;
+    let quorum = match (counted.device, conf.quorum.two_node) {
+        (Some(DeviceCount { votes, vote: Some(DeviceVote::Granted) }), _) => {
+            counted.needed.saturating_sub(votes).max(1)
+        }
+        // A majority of the nodes does not need the device.
+        (Some(_), _) => all / 2 + 1,
+        (None, true) => 1,
+        (None, false) => expected / 2 + 1,
+    };
     let members = info
         .nodes
         .iter()
@@ -176,7 +189,8 @@ fn votes(info: &LiveInfo, conf: &Conf) -> QuorumState {
     let takes_tie_breaker =
         conf.quorum.auto_tie_breaker.is_some() && conf.nodes.len() == 2 && expected == 2;
     let local = Some(info.local_node.clone());
-    QuorumState { quorate: info.quorate, quorum, local, members, takes_tie_breaker }
+    let device = info.membership.device.clone();
+    QuorumState { quorate: info.quorate, quorum, local, members, takes_tie_breaker, device }
 }
 
 /// Reloads corosync.conf on this host, or on every host if `all` is set. Returns an empty string if

@@ -30,7 +30,8 @@ use crate::users::permissions::{self, Caller};
 use crate::users::throttle::Source;
 use crate::users::tokens::{Tokens, TokensError};
 use crate::{
-    booth, certificate, disks, executor, files, host_facts, node_daemon, report, sbd_state,
+    booth, certificate, disks, executor, files, host_facts, node_daemon, quorum_device, report,
+    sbd_state,
 };
 
 /// The body size limits in bytes for authorized requests, which can carry key files or a CIB of
@@ -283,6 +284,19 @@ impl Remote {
             // is safe, because a node without sbd is never assumed to have fenced itself.
             Request::ZeroWatchdogTimeout => Ok(String::new()),
             Request::RemoveWatchdogTimeout => self.remove_watchdog_timeout(user).await,
+            Request::GetDeviceCa => quorum_device::ca_certificate(&self.paths),
+            Request::SignDeviceRequest => self.on_disk(form, quorum_device::sign).await,
+            Request::InitDeviceStorage => self.on_disk(form, quorum_device::trust).await,
+            Request::ImportDeviceCertificate => self.on_disk(form, quorum_device::import).await,
+            Request::DestroyDeviceStorage => self.on_disk(form, quorum_device::destroy).await,
+            Request::EnableDeviceClient
+            | Request::DisableDeviceClient
+            | Request::StartDeviceClient
+            | Request::StopDeviceClient => Ok(quorum_device::CLIENT_IS_BUILT_IN.to_owned()),
+            Request::ControlService => {
+                self.services.control(form.get("service"), form.get("action")).await?;
+                Ok(String::new())
+            }
             Request::ClusterStatus => {
                 let layout =
                     Layout { full: form.flag("full"), hide_inactive: form.flag("hide_inactive") };
@@ -295,6 +309,13 @@ impl Remote {
             Request::DropTokens => self.drop_tokens(source, form).await,
             Request::SetPassword => self.set_password(source, form).await,
         }
+    }
+
+    /// Runs a blocking handler that changes files.
+    async fn on_disk(&self, form: &Form, handler: fn(&Paths, &Form) -> Handled) -> Handled {
+        let _held = self.files.lock().await;
+        let (paths, form) = (self.paths.clone(), form.clone());
+        blocking(move || handler(&paths, &form)).await?
     }
 
     async fn scheduler_input(&self, form: &Form) -> Handled {
@@ -406,6 +427,10 @@ impl Remote {
             }
         }
         files::destroy(&self.paths)?;
+        // A backup of the original pcs has no certificate for the quorum device.
+        if !form.flag("restores") {
+            store::remove(&self.paths.qdevice_nssdb())?;
+        }
         Ok("Cluster destroyed".to_owned())
     }
 

@@ -6,7 +6,10 @@ use std::time::Duration;
 use model::Paths;
 use pcs::cluster::protocol::ServiceState;
 use pcs::cluster::sbd_settings::SbdService;
+use pcs::cluster::service::{Service, ServiceAction};
 
+use crate::error::RequestError;
+use crate::external::ExternalServices;
 use crate::sbd_daemon::SbdDaemon;
 use crate::store::{self, PUBLIC, StoreError};
 use crate::supervisor::Supervisor;
@@ -24,7 +27,7 @@ pub(crate) enum Services {
     /// systemd is PID 1.
     Systemd(Systemd),
     /// pcsd supervises the daemons itself.
-    Supervised(Supervisor, SbdDaemon),
+    Supervised(Supervisor, SbdDaemon, ExternalServices),
 }
 
 impl Services {
@@ -41,8 +44,11 @@ impl Services {
             .map_err(|source| StoreError::Read { path: "/proc/self/exe".into(), source })?;
         let sbd = SbdDaemon::new(paths.clone(), program.clone());
         sbd.take_over();
+        let external = ExternalServices::new(paths.clone(), program.clone());
+        let resumed = external.clone();
+        tokio::spawn(async move { resumed.resume().await });
         let supervisor = Supervisor::launch(paths.clone(), program)?;
-        Ok(Self::Supervised(supervisor, sbd))
+        Ok(Self::Supervised(supervisor, sbd, external))
     }
 
     /// Starts the cluster on this host and waits until its daemons are ready.
@@ -56,7 +62,7 @@ impl Services {
                     Err(note.unwrap_or(error))
                 }
             },
-            Self::Supervised(supervisor, sbd) => {
+            Self::Supervised(supervisor, sbd, _) => {
                 let stops = supervisor.stops();
                 sbd.start().await?;
                 if supervisor.stops() != stops {
@@ -84,7 +90,7 @@ impl Services {
                 }
                 systemd.run(&["stop", UNIT, EXECUTOR_UNIT]).await.map(drop)
             }
-            Self::Supervised(supervisor, sbd) => {
+            Self::Supervised(supervisor, sbd, _) => {
                 supervisor.stop(all, force).await?;
                 sbd.stop().await;
                 Ok(())
@@ -120,9 +126,26 @@ impl Services {
                 let verb = if enabled { "enable" } else { "disable" };
                 systemd.run(&[verb, SBD_UNIT]).await.map(drop)
             }
-            Self::Supervised(_, sbd) => {
+            Self::Supervised(_, sbd, _) => {
                 sbd.enable(enabled).map_err(|error| model::with_causes(&error))
             }
+        }
+    }
+
+    /// Carries out an action on a daemon of another package. With systemd, `pcs` runs `systemctl`
+    /// itself.
+    pub(crate) async fn control(&self, unit: &str, verb: &str) -> Result<(), RequestError> {
+        let (Some(service), Some(action)) = (Service::named(unit), ServiceAction::named(verb))
+        else {
+            return Err(RequestError::Invalid(format!(
+                "pcsd cannot '{verb}' the service '{unit}'"
+            )));
+        };
+        match self {
+            Self::Systemd(_) => Err(RequestError::Refused(format!(
+                "systemd manages {service} on this host, use 'systemctl {action} {service}'"
+            ))),
+            Self::Supervised(.., external) => external.control(&service, action).await,
         }
     }
 
@@ -136,7 +159,7 @@ impl Services {
             Self::Systemd(systemd) => {
                 systemd.states(&[SBD_UNIT]).await?.into_values().any(|state| state.enabled)
             }
-            Self::Supervised(_, sbd) => sbd.is_enabled(),
+            Self::Supervised(_, sbd, _) => sbd.is_enabled(),
         };
         Ok(SbdService { installed: true, enabled, running })
     }
@@ -146,7 +169,7 @@ impl Services {
     /// A freshly booted host may not have its addresses yet, so a failed start is retried for a
     /// while. A stop request ends the retries.
     pub(crate) async fn autostart(&self, paths: &Paths) {
-        let Self::Supervised(supervisor, _) = self else { return };
+        let Self::Supervised(supervisor, ..) = self else { return };
         for _ in 0..AUTOSTART_ATTEMPTS {
             if !paths.pcsd_autostart().exists() || supervisor.stops() > 0 {
                 return;
@@ -167,7 +190,7 @@ impl Services {
     /// Returns a message naming a daemon that has been signalled to stop but has not exited, if
     /// there is one.
     pub(crate) async fn pending_exit(&self) -> Option<String> {
-        let Self::Supervised(supervisor, _) = self else { return None };
+        let Self::Supervised(supervisor, ..) = self else { return None };
         let status = supervisor.status().await.ok()?;
         let mut daemons = Daemon::ALL.into_iter().zip(status.daemons);
         let (daemon, _) = daemons.find(|(_, state)| state.ending)?;
@@ -198,7 +221,7 @@ impl Services {
                     [None, daemon.note],
                 )
             }
-            Self::Supervised(supervisor, _) => {
+            Self::Supervised(supervisor, ..) => {
                 let status = supervisor.status().await?;
                 let [executor, daemon] = status.daemons;
                 let [executor_note, daemon_note] = status.notes;
@@ -239,7 +262,7 @@ mod tests {
 
     use model::Paths;
 
-    use super::{SbdDaemon, Services, Supervisor};
+    use super::{ExternalServices, SbdDaemon, Services, Supervisor};
 
     #[tokio::test]
     async fn a_cluster_that_is_stopped_while_it_starts_with_the_host_stays_stopped() {
@@ -256,8 +279,9 @@ mod tests {
         exec::files::write_program(&program, script).unwrap();
         let count = || std::fs::read_to_string(&begun).unwrap_or_default().lines().count();
         let sbd = SbdDaemon::new(paths.clone(), program.clone());
+        let external = ExternalServices::new(paths.clone(), program.clone());
         let supervisor = Supervisor::launch(paths.clone(), program).unwrap();
-        let services = Services::Supervised(supervisor, sbd);
+        let services = Services::Supervised(supervisor, sbd, external);
         let stopped_early = async {
             while count() < 2 {
                 tokio::time::sleep(Duration::from_millis(10)).await;

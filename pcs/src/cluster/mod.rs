@@ -3,6 +3,7 @@
 //!
 //! This module performs no I/O. `pcs-cli` interacts with the user, and `pcsd` changes the host.
 
+pub mod arbitrator;
 pub mod config;
 pub mod device;
 pub mod members;
@@ -10,6 +11,7 @@ mod message;
 pub mod options;
 pub mod protocol;
 pub mod sbd_settings;
+pub mod service;
 pub mod setup;
 mod setup_check;
 

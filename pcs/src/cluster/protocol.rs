@@ -116,6 +116,27 @@ requests! {
     ZeroWatchdogTimeout = "set_stonith_watchdog_timeout_to_zero" needs Write;
     /// Unsets `stonith-watchdog-timeout`, so that it is derived from the watchdog timeouts.
     RemoveWatchdogTimeout = "remove_stonith_watchdog_timeout" needs Write;
+    /// Returns the CA certificate of the quorum device on the host, as base64.
+    GetDeviceCa = "qdevice_net_get_ca_certificate" needs Read;
+    /// Makes the quorum device on the host sign the field `certificate_request` for the cluster in
+    /// the field `cluster_name`. The request and the returned certificate are base64.
+    SignDeviceRequest = "qdevice_net_sign_node_certificate" needs Full;
+    /// Makes a node trust the quorum device's CA in the field `ca_certificate`, which is base64.
+    InitDeviceStorage = "qdevice_net_client_init_certificate_storage" needs Full;
+    /// Stores a node's key and certificate for the quorum device. The field `certificate` is
+    /// PKCS#12 as base64.
+    ImportDeviceCertificate = "qdevice_net_client_import_certificate" needs Full;
+    /// Removes a node's key and certificates for the quorum device.
+    DestroyDeviceStorage = "qdevice_net_client_destroy" needs Full;
+    /// Does nothing, because the client of the quorum device is a part of the node daemon. The
+    /// original pcs sends this request and the next three.
+    EnableDeviceClient = "qdevice_client_enable" needs Write;
+    DisableDeviceClient = "qdevice_client_disable" needs Write;
+    StartDeviceClient = "qdevice_client_start" needs Write;
+    StopDeviceClient = "qdevice_client_stop" needs Write;
+    /// Carries out the [`ServiceAction`](super::service::ServiceAction) in the field `action` on the
+    /// unit in the field `service`, on a host without systemd. Systole extension.
+    ControlService = "control_service" needs Write;
     /// Returns the output of `pcs status` on the host.
     ClusterStatus = "cluster_status_plaintext" needs Read;
     /// Returns the host's data for `pcs cluster report`, as base64. Systole extension.
@@ -214,6 +235,30 @@ pub struct HostFacts {
     /// `true` if the program `nft` is installed.
     #[serde(default)]
     pub has_nftables: Option<bool>,
+    /// The certificate for the quorum device, if corosync.conf has one.
+    #[serde(default)]
+    pub device_certificate: Option<DeviceCertificate>,
+    /// The files of booth, by the name of the instance.
+    #[serde(default)]
+    pub booth: Option<BTreeMap<String, BoothFacts>>,
+}
+
+/// The files of one instance of booth on a host.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BoothFacts {
+    pub config_digest: String,
+    /// A short digest of the key, or `None` if there is no key.
+    pub key_digest: Option<String>,
+    /// `true` if others than the owner have access to the key, which booth refuses.
+    pub is_key_exposed: bool,
+}
+
+/// The state of a node's certificate for the quorum device.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum DeviceCertificate {
+    Unusable { reason: String },
+    Present { cluster_name: String, expires: Option<model::WallTime> },
 }
 
 /// An address of a network interface.
@@ -275,6 +320,10 @@ pub struct JoinState {
     /// A description of what the node is waiting for before it can join. Systole extension.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub waiting_for: Option<String>,
+    /// The features of the running node daemon, or of the installed program if none runs. Systole
+    /// extension.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub features: Vec<String>,
 }
 
 /// The response to [`Request::ReloadCorosyncConf`] and [`Request::RemoveNodesFromCib`] for the
@@ -306,7 +355,8 @@ pub enum OutcomeCode {
 pub struct QuorumState {
     /// `true` if the responding node's partition has quorum.
     pub quorate: bool,
-    /// The number of votes required for quorum.
+    /// The number of votes that the members need for quorum, besides those that a quorum device
+    /// gives now.
     pub quorum: u32,
     /// The name of the responding node.
     #[serde(default)]
@@ -318,6 +368,9 @@ pub struct QuorumState {
     /// field.
     #[serde(default)]
     pub takes_tie_breaker: bool,
+    /// The responding node's connection to the quorum device.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub device: Option<model::quorum_device::DeviceStatus>,
 }
 
 /// A kind of cluster file that pcsd can write and remove.

@@ -29,7 +29,8 @@ impl Host {
         let paths = Paths::under(Some(root.path().into()));
         let supervisor = Supervisor::launch(paths.clone(), "/bin/false".into()).unwrap();
         let sbd = crate::sbd_daemon::SbdDaemon::new(paths.clone(), "/bin/false".into());
-        let services = Services::Supervised(supervisor, sbd);
+        let external = crate::external::ExternalServices::new(paths.clone(), "/bin/false".into());
+        let services = Services::Supervised(supervisor, sbd, external);
         let certificate = crate::certificate::load(&paths, "n1").unwrap();
         let remote = Arc::new(Remote::new(paths.clone(), services, certificate).unwrap());
         let web = Web::new(Arc::clone(&remote), "n1".to_owned(), Default::default());

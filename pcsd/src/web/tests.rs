@@ -27,9 +27,11 @@ impl Server {
         let paths = Paths::under(Some(root.path().into()));
         let supervisor = Supervisor::launch(paths.clone(), "/bin/false".into()).unwrap();
         let sbd = crate::sbd_daemon::SbdDaemon::new(paths.clone(), "/bin/false".into());
+        let external = crate::external::ExternalServices::new(paths.clone(), "/bin/false".into());
         let certificate = crate::certificate::load(&paths, "n1").unwrap();
         let remote =
-            Remote::new(paths, Services::Supervised(supervisor, sbd), certificate).unwrap();
+            Remote::new(paths, Services::Supervised(supervisor, sbd, external), certificate)
+                .unwrap();
         Self { _root: root, web: Web::new(Arc::new(remote), "n1".to_owned(), settings) }
     }
 
