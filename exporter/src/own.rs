@@ -5,15 +5,19 @@ use std::collections::BTreeMap;
 use admin::director::{DirectorReport, ServerState};
 use admin::status::{ClusterState, ClusterStatus};
 use cib::Element;
+use model::quorum_device::{DeviceConnection, DeviceStatus, DeviceVote, HeuristicsResult};
 use serde_json::json;
 use status::fencings::Outcome;
 use status::history_text::primitive_limit_ms;
+use status::tickets::TicketState;
 
-use crate::family::Family;
+use crate::family::{Family, flag};
 
 pub(crate) fn cluster(status: &ClusterStatus) -> Vec<Family> {
     let mut all = vec![problems(status), links(&status.state), fencings(&status.state)];
     all.extend(operations(&status.state.cib));
+    all.extend(status.state.quorum_device().into_iter().flat_map(quorum_device));
+    all.extend(tickets(&status.state));
     all
 }
 
@@ -38,6 +42,29 @@ fn links(state: &ClusterState) -> Family {
     family
 }
 
+fn quorum_device(device: &DeviceStatus) -> Vec<Family> {
+    let address = device.address();
+    let labels = [("device", address.as_str())];
+    let connected = Family::gauge(
+        "systole_quorum_device_connected",
+        "1 if this node is connected to the quorum device.",
+    )
+    .with(&labels, device.connection == DeviceConnection::Connected);
+    let voting = Family::gauge(
+        "systole_quorum_device_voting",
+        "1 if the quorum device votes for this node.",
+    )
+    .with(&labels, device.vote == Some(DeviceVote::Granted));
+    let heuristics = device.heuristics.result.map(|result| {
+        Family::gauge(
+            "systole_quorum_device_heuristics_pass",
+            "1 if the last run of this node's heuristics has passed.",
+        )
+        .with(&labels, result == HeuristicsResult::Pass)
+    });
+    [connected, voting].into_iter().chain(heuristics).collect()
+}
+
 fn fencings(state: &ClusterState) -> Family {
     let mut family = Family::counter(
         "systole_fencings_total",
@@ -58,6 +85,33 @@ fn fencings(state: &ClusterState) -> Family {
         family.count(&[("node", &fencing.target), ("result", result)], 1);
     }
     family
+}
+
+fn tickets(state: &ClusterState) -> [Family; 4] {
+    let mut granted = Family::gauge("systole_ticket_granted", "1 if this site holds the ticket.");
+    let mut standby =
+        Family::gauge("systole_ticket_standby", "1 if the ticket is in standby on this site.");
+    let mut holders =
+        Family::gauge("systole_ticket_holder", "1 for the site that is known to hold the ticket.");
+    let mut remaining = Family::gauge(
+        "systole_ticket_remaining_seconds",
+        "The time until the ticket expires, or 0 if it has expired.",
+    );
+    for ticket in &state.snapshot.tickets {
+        let label = ("ticket", ticket.id.as_str());
+        granted.add(&[label], ticket.granted);
+        standby.add(&[label], ticket.standby);
+        if let Some(holder) =
+            ticket.holder.as_ref().filter(|_| ticket.state != TicketState::Expired)
+        {
+            let site = holder.address.as_deref().unwrap_or_default();
+            holders.add(&[label, ("site", site), ("local", flag(holder.local))], true);
+        }
+        if let Some(seconds) = ticket.remaining_seconds {
+            remaining.add(&[label], seconds.max(0) as f64);
+        }
+    }
+    [granted, standby, holders, remaining]
 }
 
 /// A finished operation in the status section.

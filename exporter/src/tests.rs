@@ -6,6 +6,7 @@ use std::time::Duration;
 use admin::director::{DirectorReport, DirectorStatus, ServerState, ServerStatus};
 use admin::{Host, Session, Source};
 use model::group::{ContactState, LinkId, LinkStatus, NodeStatus};
+use model::quorum_device::{DeviceConnection, DeviceStatus, DeviceVote};
 use status::live::LiveInfo;
 use status::problem::{Problem, ProblemKind, Severity, Subject};
 
@@ -59,6 +60,13 @@ fn observation() -> Observation {
         joins: 1,
         links: vec![LinkStatus { link: LinkId(0), address: "10.0.0.1".to_owned(), up: false }],
     });
+    info.membership.device = Some(DeviceStatus {
+        host: "q".to_owned(),
+        port: 5403,
+        connection: DeviceConnection::Connected,
+        vote: Some(DeviceVote::Denied),
+        ..DeviceStatus::default()
+    });
     let status = all.status.value.as_mut().unwrap();
     status.state.live = Some(info);
     let problem = Problem::new(ProblemKind::LinkDown, Severity::Warning, Subject::Cluster, "");
@@ -97,6 +105,8 @@ fn series_have_the_labels_and_values_of_ha_cluster_exporter() {
         r#"ha_cluster_sbd_devices{device="/dev/b",status="unhealthy"} 1"#,
         r#"ha_cluster_sbd_timeouts{device="/dev/a",type="msgwait"} 10"#,
         r#"systole_problems{kind="link_down",severity="warning"} 2"#,
+        r#"systole_quorum_device_connected{device="q:5403"} 1"#,
+        r#"systole_quorum_device_voting{device="q:5403"} 0"#,
         "# TYPE systole_fencings_total counter",
         r#"systole_fencings_total{node="n1",result="done"} 0"#,
         r#"systole_operation_duration_seconds{resource="web",action="start"} 1.5"#,

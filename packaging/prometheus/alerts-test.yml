@@ -48,6 +48,19 @@ tests:
               summary: "ser1:2224 has no quorum. See: pcs status quorum"
   - interval: 1m
     input_series:
+      - series: 'systole_quorum_device_voting{job="shop",instance="ser1:2224",device="q:5403"}'
+        values: '1 0x10'
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: ClusterQuorumDeviceNotVoting
+      - eval_time: 3m
+        alertname: ClusterQuorumDeviceNotVoting
+        exp_alerts:
+          - exp_labels: {job: "shop", severity: "warning", instance: "ser1:2224", device: "q:5403"}
+            exp_annotations:
+              summary: "The quorum device q:5403 does not vote for ser1:2224. See: pcs status"
+  - interval: 1m
+    input_series:
       - series: 'systole_problems{job="shop",instance="ser1:2224",kind="node_lost",severity="critical"}'
         values: '_ 1x10'
       - series: 'systole_problems{job="shop",instance="ser1:2224",kind="link_down",severity="warning"}'

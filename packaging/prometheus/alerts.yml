@@ -23,6 +23,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has no quorum. See: pcs status quorum"
+      - alert: ClusterQuorumDeviceNotVoting
+        expr: systole_quorum_device_voting == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The quorum device {{ $labels.device }} does not vote for {{ $labels.instance }}. See: pcs status"
       - alert: ClusterCriticalProblem
         expr: max by (job, kind) (systole_problems{severity="critical"}) > 0
         for: 1m

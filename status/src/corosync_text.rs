@@ -7,6 +7,7 @@ use std::fmt::Write as _;
 
 use corosync_conf::{Conf, Section};
 use model::group::{ContactState, GroupStatus, LinkId, NodeStatus};
+use model::quorum_device::DeviceVote;
 
 /// Returns the output of `corosync-cfgtool -s`.
 pub fn links(status: &GroupStatus) -> String {
@@ -110,7 +111,9 @@ pub struct MemberStyle {
 pub fn quorum(status: &GroupStatus, style: MemberStyle, date: &str) -> String {
     let votes = &status.quorum;
     let blocked = if votes.quorate { " " } else { "Activity blocked" };
-    let flags: String = votes.flags().split_whitespace().map(|flag| format!("{flag} ")).collect();
+    let flags = votes.flags();
+    let flags = flags.split_whitespace().chain(votes.device.map(|_| "Qdevice"));
+    let flags: String = flags.map(|flag| format!("{flag} ")).collect();
     let yes = if votes.quorate { "Yes" } else { "No" };
     let id = number(status.local, style);
     let mut out = String::new();
@@ -149,20 +152,41 @@ pub fn quorum(status: &GroupStatus, style: MemberStyle, date: &str) -> String {
 pub fn members_table(status: &GroupStatus, style: MemberStyle) -> String {
     let mut out = String::from("\nMembership information\n----------------------\n");
     out.push_str("    Nodeid      Votes ");
-    if style.machine {
+    let device = status.quorum.device;
+    let has_column = style.machine || device.is_some();
+    if has_column {
         out.push_str("   Qdevice ");
     }
     out.push_str("Name\n");
     for node in status.members() {
         let id = number(node.id.0, style);
         push(&mut out, format_args!("{id:>10} {:>10} ", node.votes));
-        if style.machine {
-            out.push_str("        NR ");
+        if has_column {
+            push(&mut out, format_args!("{:>10} ", device_flags(status, node)));
         }
         let local = if node.id.0 == status.local { " (local)" } else { "" };
         push(&mut out, format_args!("{}{local}\n", display_name(node, style)));
     }
+    if let Some(device) = device {
+        let (given, name) = match device.vote {
+            Some(DeviceVote::Granted) => (device.votes, "Qdevice".to_owned()),
+            _ => (0, format!("Qdevice (votes {})", device.votes)),
+        };
+        push(&mut out, format_args!("{:>10} {given:>10} {:>10} {name}\n", number(0, style), ""));
+    }
     out
+}
+
+/// Returns the `Qdevice` column: whether the device is alive, whether it votes, and that
+/// `master_wins` is off. Another member is shown with the vote of the whole partition.
+fn device_flags(status: &GroupStatus, node: &NodeStatus) -> &'static str {
+    let Some(partition) = status.quorum.device else { return "NR" };
+    let own = status.device.as_ref().filter(|_| node.id.0 == status.local);
+    match own.map_or(partition.vote, |own| own.vote) {
+        Some(DeviceVote::Granted) => "A,V,NMW",
+        Some(DeviceVote::Denied) => "A,NV,NMW",
+        Some(DeviceVote::Unreachable) | None => "NA,NV,NMW",
+    }
 }
 
 fn number(id: u32, style: MemberStyle) -> String {

@@ -14,6 +14,20 @@ use crate::fencings::{FencerInfo, Fencing};
 use crate::problem::{Problem, ProblemKind, Severity, Subject};
 use crate::time::Time;
 
+/// The names of features that every node must support before a command may enable them.
+pub mod feature {
+    /// Nodes that vote but run no resources.
+    pub const ARBITRATORS: &str = "arbitrators";
+
+    /// The vote of a quorum device.
+    pub const QUORUM_DEVICES: &str = "quorum-devices";
+
+    /// Returns the features of this version.
+    pub fn all() -> Vec<String> {
+        [ARBITRATORS, QUORUM_DEVICES].map(str::to_owned).into()
+    }
+}
+
 /// The runtime state of the cluster, as seen by one node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct LiveInfo {
@@ -25,6 +39,9 @@ pub struct LiveInfo {
     pub local_id: u32,
     /// The program's version.
     pub version: String,
+    /// The [`feature`]s that the node daemon supports. Older versions send none.
+    #[serde(default)]
+    pub features: Vec<String>,
     /// The membership view number, which tools show as the sequence part of the ring ID.
     pub view: u64,
     /// `true` if this partition has quorum.

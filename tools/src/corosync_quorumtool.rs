@@ -63,7 +63,10 @@ fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     if options.has("force-unregister") {
         return Err(ToolOutput::fail(
             ExitCode::Error,
-            format!("{TOOL}: no quorum device is registered on this node"),
+            format!(
+                "{TOOL}: a quorum device is registered as long as corosync.conf has one; remove it \
+                 with `pcs quorum device remove`"
+            ),
         ));
     }
     let order = order(&options)?;

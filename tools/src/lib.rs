@@ -5,11 +5,14 @@ pub(crate) mod answer;
 mod attrd_updater;
 mod attribute_selector;
 mod attribute_wrappers;
+mod booth_handler;
+mod booth_mode;
 mod cibadmin;
 mod cibsecret;
 mod corosync_cfgtool;
 mod corosync_cmapctl;
 mod corosync_keygen;
+mod corosync_qdevice_tool;
 mod corosync_quorumtool;
 mod crm_attribute;
 mod crm_diff;
@@ -67,6 +70,7 @@ const TOOLS: &[(&str, Tool)] = &[
     ("corosync-cfgtool", corosync_cfgtool::run),
     ("corosync-cmapctl", corosync_cmapctl::run),
     ("corosync-keygen", corosync_keygen::run),
+    ("corosync-qdevice-tool", corosync_qdevice_tool::run),
     ("corosync-quorumtool", corosync_quorumtool::run),
     ("crm_attribute", crm_attribute::run),
     ("crm_diff", crm_diff::run),

@@ -1,6 +1,7 @@
 //! The JSON view of the status. docs/json.md lists its fields.
 
-use pengine::status::{NodeStatus, ResourceStatus, TicketStatus};
+use model::quorum_device::DeviceStatus;
+use pengine::status::{NodeStatus, ResourceStatus};
 use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
@@ -11,6 +12,7 @@ use status::live::{LiveInfo, LiveNode};
 use status::problem::Problem;
 use status::summary::Summary;
 use status::summary_text;
+use status::tickets::Ticket;
 use status::time::Time;
 
 use super::value::{ClusterState, ClusterStatus, Service};
@@ -27,7 +29,8 @@ pub struct StatusView<'a> {
     failed_actions: Vec<FailedActionView>,
     failcounts: Vec<FailCountView>,
     fencings: Vec<FencingView<'a>>,
-    tickets: Vec<TicketView<'a>>,
+    tickets: &'a [Ticket],
+    quorum_device: Option<&'a DeviceStatus>,
     services: &'a [Service],
     live: Option<LiveView<'a>>,
 }
@@ -66,13 +69,6 @@ struct FencingView<'a> {
     resolution: Option<Resolution>,
 }
 
-#[derive(Debug, Serialize, JsonSchema)]
-struct TicketView<'a> {
-    #[serde(flatten)]
-    ticket: &'a TicketStatus,
-    granted_time: Option<Time>,
-}
-
 /// The membership, and the conditions for which the controller is waiting.
 #[derive(Debug, Serialize, JsonSchema)]
 struct LiveView<'a> {
@@ -96,9 +92,6 @@ impl Serialize for ClusterStatus {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let state = &self.state;
         let status = &state.snapshot.status;
-        let tickets = status.tickets.iter();
-        let tickets =
-            tickets.map(|ticket| TicketView { ticket, granted_time: time(ticket.last_granted) });
         let view = StatusView {
             cluster_name: &self.cluster_name,
             time: state.time,
@@ -112,7 +105,8 @@ impl Serialize for ClusterStatus {
             failed_actions: failed_actions(state),
             failcounts: fail_counts(state),
             fencings: state.snapshot.fencings.iter().map(|one| fencing(one, state)).collect(),
-            tickets: tickets.collect(),
+            tickets: &state.snapshot.tickets,
+            quorum_device: state.quorum_device(),
             services: &self.services,
             live: state.live.as_ref().map(live),
         };

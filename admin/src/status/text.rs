@@ -5,6 +5,7 @@ use status::monitor_text::{self, DisplayOptions};
 use status::node_text::node_lines;
 use status::scope::Scope;
 use status::summary_text;
+use status::tickets::Ticket;
 
 use super::value::{ClusterStatus, Service};
 
@@ -26,7 +27,15 @@ impl ClusterStatus {
         let options = DisplayOptions::for_pcs(layout.full, layout.hide_inactive);
         let screen = monitor_text::screen(&self.state.cib, &self.state.snapshot, &options);
         lines.push(screen.trim_end().to_owned());
-        if layout.full {
+        if let Some(device) = self.state.quorum_device() {
+            lines.push("\nQuorum Device:".to_owned());
+            lines.extend(status::device_text::summary(device));
+        }
+        let tickets = &self.state.snapshot.tickets;
+        if self.state.live.is_some() && !tickets.is_empty() {
+            lines.push("\nTickets:".to_owned());
+            lines.extend(tickets.iter().flat_map(live_ticket_lines));
+        } else if layout.full {
             lines.push("\nTickets:".to_owned());
             let states = self.state.cib.at(&["status", "tickets"]).into_iter();
             lines.extend(states.flat_map(Element::children).map(ticket_line));
@@ -53,6 +62,13 @@ impl ClusterStatus {
         lines.extend(nodes.iter().map(|line| format!("   * {line}")));
         lines
     }
+}
+
+fn live_ticket_lines(ticket: &Ticket) -> impl Iterator<Item = String> {
+    let granted = if ticket.granted { "granted" } else { "revoked" };
+    let standby = if ticket.standby { " [standby]" } else { "" };
+    let line = format!("  * {}\t{granted}{standby}: {}", ticket.id, ticket.summary());
+    std::iter::once(line).chain(ticket.stopped_line().map(|line| format!("    * {line}")))
 }
 
 fn ticket_line(ticket: &Element) -> String {

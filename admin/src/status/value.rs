@@ -23,6 +23,11 @@ pub struct ClusterState {
 }
 
 impl ClusterState {
+    /// Returns this node's connection to the quorum device, if the running cluster has one.
+    pub fn quorum_device(&self) -> Option<&model::quorum_device::DeviceStatus> {
+        self.live.as_ref()?.membership.device.as_ref()
+    }
+
     /// Returns the lost nodes that must be fenced before their resources can start elsewhere.
     pub fn nodes_to_fence(&self) -> Vec<&str> {
         let lost = status::facts::lost_nodes(&self.snapshot.status).into_iter();

@@ -7,8 +7,10 @@ mod history;
 mod nodes;
 mod overview;
 mod placement;
+mod quorum_device;
 mod resources;
 mod setup;
+mod tickets;
 
 use maud::html;
 

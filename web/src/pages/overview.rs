@@ -5,7 +5,7 @@ use admin::status::ClusterStatus;
 use maud::{Markup, html};
 use status::problem::Severity;
 
-use super::{history, placement, setup};
+use super::{history, placement, quorum_device, setup, tickets};
 use crate::context::Context;
 use crate::failure::{FailureKind, Result};
 use crate::reply::{Page, Reply, Section};
@@ -39,8 +39,10 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
             (problems::list(context, &status.problems))
         }
         @if instances.is_empty() && !is_filtered { (first_steps(context)) }
+        (tickets::render(&status.state.snapshot.tickets))
         (placement::render(context, &status.state, &instances))
         (not_running)
+        (quorum_device::render(status.state.live.as_ref()))
         (ui::section("events", "Last events", &html! { a href="/history" { "All events" } }, &events))
     };
     Ok(Page::new(Section::Overview, "Overview", content).into())
@@ -56,6 +58,11 @@ fn headline(status: &ClusterStatus, instances: &[Instance<'_>], is_filtered: boo
     let down = instances.iter().filter(|one| one.state == State::Warning && one.is_inactive());
     let down = down.count();
     let running = instances.len() - failed - unknown - changing - disabled - down;
+    let is_passive = |one: &&Instance<'_>| {
+        let is_disabled = one.status.target_role.as_deref() == Some("Stopped");
+        one.state == State::Stopped && one.status.missing_ticket.is_some() && !is_disabled
+    };
+    let passive = instances.iter().filter(is_passive).count();
     let (state, verdict) = match (urgent().map(|one| one.severity).max(), urgent().count()) {
         (Some(worst), 1) => (State::of_severity(worst), "1 problem needs attention".to_owned()),
         (Some(worst), count) => {
@@ -79,7 +86,8 @@ fn headline(status: &ClusterStatus, instances: &[Instance<'_>], is_filtered: boo
         (failed, "failed"),
         (unknown, "unknown"),
         (down, "stopped"),
-        (disabled, "disabled"),
+        (disabled - passive, "disabled"),
+        (passive, "waiting for a ticket"),
     ];
     let counts: Vec<String> = counts
         .iter()
