@@ -18,14 +18,17 @@ Requires(posttrans): /usr/sbin/useradd
 Recommends:     resource-agents
 Recommends:     iproute
 Recommends:     dbus
+Recommends:     (nss-tools or mozilla-nss-tools)
 Recommends:     (fence-agents-all or fence-agents)
 # Agents and tools ask for these. There is no Obsoletes: an update of the system must not exchange a running cluster.
 Provides:       corosync = 3.1.9
+Provides:       corosync-qdevice = 3.0.3
 Provides:       pacemaker = 3.0.1
 Provides:       pacemaker-cli = 3.0.1
 Provides:       pcs = 0.12.0
 Provides:       sbd = 1.5.2
 Conflicts:      corosync
+Conflicts:      corosync-qdevice
 Conflicts:      pacemaker
 Conflicts:      pacemaker-cli
 Conflicts:      pacemaker-remote

@@ -3,16 +3,20 @@
 
 use std::path::Path;
 
+use lab::qnetd::Qnetd;
+
 use crate::world::{TestResult, World, ensure};
 
 pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
     (MOVE, || World::with_hosts(2, 1, there_and_back)),
+    (DEVICE, || World::with_hosts(2, 1, with_quorum_device)),
     ("a_move_without_preparation_stays_in_maintenance_mode", || {
         World::with_hosts(2, 1, unprepared)
     }),
 ];
 
 const MOVE: &str = "a_pacemaker_cluster_moves_over_and_back_without_a_stop";
+const DEVICE: &str = "a_quorum_device_and_its_certificates_move_over_and_back";
 
 /// A shell prefix that makes a command use the distribution's tools.
 const USE_DISTRIBUTION_TOOLS: &str = "export PATH=/usr/sbin:/usr/bin:/sbin:/bin;";
@@ -31,7 +35,13 @@ pub(crate) fn missing(story: &str) -> Option<String> {
     let is_installed = ["/usr/sbin/pacemakerd", "/usr/sbin/corosync"]
         .iter()
         .all(|path| Path::new(path).is_file() && !Path::new(path).is_symlink());
-    (story == MOVE && !is_installed).then(|| {
+    if story == DEVICE && is_installed {
+        let advice =
+            "corosync-qdevice is not installed; on Debian: apt-get install corosync-qdevice";
+        let is_missing = !Path::new("/usr/sbin/corosync-qdevice").exists();
+        return is_missing.then(|| advice.to_owned()).or_else(lab::qnetd::missing);
+    }
+    ([MOVE, DEVICE].contains(&story) && !is_installed).then(|| {
         "Pacemaker is not installed; on Debian: apt-get install pacemaker pacemaker-cli-utils"
             .to_owned()
     })
@@ -52,12 +62,12 @@ fn start_pacemaker(world: &World) -> TestResult {
     Ok(())
 }
 
-fn move_over(world: &mut World) -> TestResult {
-    world.expect_output(
-        0,
-        &unpacked("move-over prepare"),
-        &["Nothing blocks the move", "The cluster is ready"],
-    )?;
+/// Makes the resources depend on a ticket as booth grants it, and on one that was granted by hand.
+const NEED_TICKETS: &str = r#"crm_ticket -t auto -g -f -S expires -v $(($(date +%s) + 3600)) -S owner -v 7 &&
+    crm_ticket -t hand -g -f && cibadmin -C -o constraints -X '<constraints>
+    <rsc_ticket id="t1" rsc="ruled" ticket="auto"/><rsc_ticket id="t2" rsc="failed" ticket="hand"/></constraints>'"#;
+
+fn stop_pacemaker(world: &World) -> TestResult {
     for daemon in ["pacemakerd", "corosync"] {
         for node in 0..2 {
             world.run_ok(node, &format!("pkill -x {daemon}"))?;
@@ -65,15 +75,27 @@ fn move_over(world: &mut World) -> TestResult {
                 .until(node, &format!("pgrep -x {daemon}"), "its end", |output| output.code == 1)?;
         }
     }
+    Ok(())
+}
+
+fn move_over(world: &mut World) -> TestResult {
+    world.expect_output(
+        0,
+        &unpacked("move-over prepare"),
+        &["Nothing blocks the move", "The cluster is ready"],
+    )?;
+    stop_pacemaker(world)?;
     world.cluster.start_all()?;
     world.until_output(1, "pcs resource config", &["ruled"])?;
     world.run_ok(1, "pcs property set maintenance-mode=false")?;
     world.until_idle(0)?;
+    world.expect_output(0, "crm_ticket -L", &["auto\tgranted", "valid-until", "hand\tgranted"])?;
     world.until_output(0, "pcs resource failcount", &["failed", "ser1"])?;
     world.until_absent(0, "pcs property", "systole-move")
 }
 
-fn there_and_back(world: &mut World) -> TestResult {
+/// Gives both hosts the files of a Pacemaker cluster, whose resources are stopped.
+fn set_up_pacemaker(world: &World) -> TestResult {
     world.cluster.set_up("mycluster")?;
     let schema = r#"<cib validate-with="pacemaker-3.5" epoch="1" num_updates="0" admin_epoch="0">"#;
     for node in 0..2 {
@@ -85,6 +107,11 @@ fn there_and_back(world: &mut World) -> TestResult {
         )?;
         world.run_ok(node, "mkdir -p /var/log/corosync /var/log/pacemaker /var/lib/corosync /var/lib/pacemaker/pengine /var/lib/pacemaker/cores && chown -R hacluster:haclient /var/lib/pacemaker /var/log/pacemaker")?;
     }
+    Ok(())
+}
+
+fn there_and_back(world: &mut World) -> TestResult {
+    set_up_pacemaker(world)?;
     start_pacemaker(world)?;
     world.until_output(
         0,
@@ -108,6 +135,7 @@ fn there_and_back(world: &mut World) -> TestResult {
         &format!("{USE_DISTRIBUTION_TOOLS} crm_resource -W -r ruled; crm_resource -W -r failed"),
         &["ruled is running on: ser1", "failed is running on: ser2"],
     )?;
+    world.run_ok(0, &format!("{USE_DISTRIBUTION_TOOLS} {NEED_TICKETS}"))?;
     let history = |world: &World| {
         Ok::<_, crate::world::TestError>(format!(
             "{:?}",
@@ -148,7 +176,7 @@ fn there_and_back(world: &mut World) -> TestResult {
     world.expect_output(
         0,
         &unpacked("move-back finish"),
-        &["Pacemaker manages the cluster again"],
+        &["Ticket restored: auto", "Pacemaker manages the cluster again"],
     )?;
     world.expect_failure(0, &unpacked("move-back finish"), &["no unfinished move back"])?;
     world.expect_failure(
@@ -167,6 +195,82 @@ fn there_and_back(world: &mut World) -> TestResult {
     world.expect_output(1, "pcs property", &["batch-limit=17"])?;
     let after = history(world)?;
     ensure(started == after, || format!("resources were disturbed: {started} became {after}"))
+}
+
+/// Makes the nodes' certificates with the original tools.
+fn certify(world: &World, device: &Qnetd) -> TestResult {
+    let on_node = |node, line: String| {
+        world.run_ok(node, &format!("{USE_DISTRIBUTION_TOOLS} {line}")).map(|output| output.stdout)
+    };
+    let on_device = |line: String| device.must(&world.cluster, &line).map(|output| output.stdout);
+    let receive = |text: &str| format!("echo {text} | base64 -d > /run/file &&");
+    let (tool, own) = ("corosync-qdevice-net-certutil", "/etc/corosync/qdevice/net/nssdb");
+    let issued = "/etc/corosync/qnetd/nssdb";
+    let ca = receive(&on_device(format!("base64 -w0 {issued}/qnetd-cacert.crt"))?);
+    for node in 0..2 {
+        on_node(
+            node,
+            format!("mkdir -p /etc/corosync/qdevice/net && {ca} {tool} -i -c /run/file"),
+        )?;
+    }
+    on_node(0, format!("{tool} -r -n mycluster"))?;
+    let request = receive(&on_node(0, format!("base64 -w0 {own}/qdevice-net-node.crq"))?);
+    on_device(format!("{request} corosync-qnetd-certutil -s -c /run/file -n mycluster"))?;
+    let signed = receive(&on_device(format!("base64 -w0 {issued}/cluster-mycluster.crt"))?);
+    on_node(0, format!("{signed} {tool} -M -c /run/file"))?;
+    let pkcs12 = receive(&on_node(0, format!("base64 -w0 {own}/qdevice-net-node.p12"))?);
+    on_node(1, format!("{pkcs12} {tool} -m -c /run/file")).map(drop)
+}
+
+/// Starts Pacemaker and corosync-qdevice, and waits for the device's vote.
+fn start_with_original_client(world: &World) -> TestResult {
+    start_pacemaker(world)?;
+    for node in 0..2 {
+        let start = "mkdir -p /run/corosync-qdevice && corosync-qdevice";
+        world.run_ok(node, &format!("{USE_DISTRIBUTION_TOOLS} {start}"))?;
+    }
+    let show = "corosync-qdevice-tool -sv; crm_mon -1";
+    let expected = ["client certificate sent", "Yes (cast vote)", "Online: [ ser1 ser2 ]"];
+    (0..2).try_for_each(|node| {
+        world.until_output(node, &format!("{USE_DISTRIBUTION_TOOLS} {show}"), &expected)
+    })
+}
+
+fn with_quorum_device(world: &mut World) -> TestResult {
+    let device = Qnetd::boot(&mut world.cluster)?;
+    set_up_pacemaker(world)?;
+    for node in 0..2 {
+        world.run_ok(
+            node,
+            "pcs quorum device add model net host=qnetd algorithm=ffsplit tls=required \
+             --corosync_conf=/etc/corosync/corosync.conf",
+        )?;
+    }
+    certify(world, &device)?;
+    start_with_original_client(world)?;
+    let steps = ["Nothing blocks the move", "disable --now corosync-qdevice"];
+    world.expect_output(0, &unpacked("move-over prepare"), &steps)?;
+    stop_pacemaker(world)?;
+    world.cluster.start_all()?;
+    device.wait_for_votes(&world.cluster, 2)?;
+    world.run_ok(0, "pcs property set maintenance-mode=false")?;
+
+    // The original client must also accept the certificates that Systole makes.
+    world.expect_output(
+        0,
+        "pcs quorum device update model host=qnetd",
+        &["certificates", "votes."],
+    )?;
+    world.until_idle(0)?;
+    world.expect_output(
+        0,
+        "systole move-back prepare",
+        &["corosync corosync-qdevice pacemaker"],
+    )?;
+    world.run_ok(0, "pcs cluster stop --all")?;
+    start_with_original_client(world)?;
+    let finished = world.expect_output(0, &unpacked("move-back finish"), &["manages"])?.combined();
+    ensure(!finished.contains("does not vote"), || finished)
 }
 
 fn unprepared(world: &mut World) -> TestResult {

@@ -7,9 +7,9 @@ use client::agent_files;
 use super::error::MoveError;
 use super::finding::{Finding, Report};
 use super::output::{print_line, progress};
-use super::{cluster, configuration};
+use super::{cluster, configuration, device};
 
-const NEXT_STEPS: &str = "\
+pub(super) const NEXT_STEPS: &str = "\
 The cluster is ready. Its resources keep running, but are not monitored until the last step.
   1. On one node:   cp /usr/sbin/systole /root/ && pcs cluster stop --all
   2. On all nodes:  install the old packages, with corosync and pacemaker masked meanwhile (see moving.md)
@@ -26,7 +26,7 @@ pub(super) fn prepare(force: bool) -> Result<(), MoveError> {
     findings.extend(only_in_systole(&document));
     super::output::accept(&Report { findings }, force)?;
     cluster::save(Phase::Leaving)?;
-    print_line(NEXT_STEPS);
+    print_line(&device::with_client_service(NEXT_STEPS, &cluster::read_conf()?));
     Ok(())
 }
 
@@ -48,6 +48,10 @@ fn only_in_systole(document: &Element) -> Vec<Finding> {
             Finding::blocker(text, "install it (resource-agents has those of the provider heartbeat), or replace the resource")
         })
         .collect();
+    for name in pengine::arbitrators(document) {
+        let text = format!("{name} is an arbitrator, and Pacemaker would run resources on it");
+        all.push(Finding::blocker(text, format!("run 'pcs cluster node remove {name}'")));
+    }
     let value = |name| document.get(name).unwrap_or("none");
     let (features, schema) = (value("crm_feature_set"), value("validate-with"));
     if is_of_pacemaker_3(features) || schema.starts_with("pacemaker-4") {
@@ -93,6 +97,7 @@ pub(super) fn finish(force: bool) -> Result<(), MoveError> {
     }
     cluster::wait_until_idle()?;
     restore_attributes()?;
+    restore_tickets()?;
     cluster::wait_until_idle()?;
     let objections = client::move_over::objections(&cluster::query()?);
     if !objections.is_empty() && !force {
@@ -104,13 +109,48 @@ pub(super) fn finish(force: bool) -> Result<(), MoveError> {
     cluster::set_maintenance(false)?;
     // Record in a cluster property that the move back is complete. A later Systole installation
     // then knows that its own stored configuration is outdated.
-    cluster::set_mark(Mark { phase: Phase::Left, ..mark }, &[])?;
+    cluster::set_mark(Mark { phase: Phase::Left, ..mark }, &[], &[])?;
     cluster::output(
         "crm_attribute",
         &["--type=crm_config", "--delete", "--name", move_over::SAVED],
         None,
     )?;
+    cluster::read_conf()
+        .ok()
+        .as_ref()
+        .and_then(device::missing_client)
+        .into_iter()
+        .for_each(progress);
     print_line("Pacemaker manages the cluster again.");
+    Ok(())
+}
+
+/// Recreates the saved tickets in Pacemaker, unless all nodes that ran resources have rebooted.
+fn restore_tickets() -> Result<(), MoveError> {
+    let document = cluster::query()?;
+    let (saved, present) = (move_over::saved(&document), cluster::nodes(&document));
+    let has_kept_running = saved
+        .iter()
+        .filter(|before| !before.running.is_empty())
+        .any(|before| present.iter().any(|now| now.id == before.id && !has_rebooted(before, now)));
+    let now = jiff::Timestamp::now().as_second();
+    for edit in move_over::saved_tickets(&document) {
+        if cib::tickets::find(&document, &edit.ticket).is_some() {
+            continue;
+        }
+        if edit.grants() && (!has_kept_running || super::tickets::has_expired(&edit, now)) {
+            progress(&format!(
+                "Warning: ticket {} is not restored, because another site may have it by now",
+                edit.ticket
+            ));
+            continue;
+        }
+        let state =
+            Element::new("tickets").with_child(cib::tickets::element(&edit.ticket, &edit.set));
+        let arguments = ["--modify", "--allow-create", "--scope=status", "--xml-pipe"];
+        cluster::output("cibadmin", &arguments, Some(&state.to_xml()))?;
+        progress(&format!("Ticket restored: {}", edit.ticket));
+    }
     Ok(())
 }
 

@@ -8,6 +8,7 @@ use cib::Element;
 use cib::move_over::{self, Mark, Phase, SavedNode};
 use client::live::Live;
 use corosync_conf::{Conf, NodeEntry};
+use model::ticket::TicketEdit;
 
 use super::error::MoveError;
 use super::output::progress;
@@ -90,11 +91,15 @@ pub(super) fn set_maintenance(is_on: bool) -> Result<(), MoveError> {
     .map(drop)
 }
 
-/// Stores the current phase of the migration (`mark`) and the saved state of each node as cluster
-/// properties, in one CIB change.
+/// Stores the current phase of the migration (`mark`), the saved state of each node and the tickets
+/// as cluster properties, in one CIB change.
 ///
 /// The XML is piped, because the values can be too long for a command line.
-pub(super) fn set_mark(mark: Mark, nodes: &[SavedNode]) -> Result<(), MoveError> {
+pub(super) fn set_mark(
+    mark: Mark,
+    nodes: &[SavedNode],
+    tickets: &[TicketEdit],
+) -> Result<(), MoveError> {
     const SET: &str = "cib-bootstrap-options";
     let pair = |name: &str, value: String| {
         Element::new("nvpair")
@@ -105,7 +110,7 @@ pub(super) fn set_mark(mark: Mark, nodes: &[SavedNode]) -> Result<(), MoveError>
     let set = Element::new("cluster_property_set")
         .with("id", SET)
         .with_child(pair(move_over::MARK, mark.to_string()))
-        .with_child(pair(move_over::SAVED, move_over::encode(nodes)));
+        .with_child(pair(move_over::SAVED, move_over::encode(nodes, tickets)));
     output(
         "cibadmin",
         &["--modify", "--allow-create", "--scope=crm_config", "--xml-pipe"],
@@ -165,9 +170,10 @@ pub(super) fn save(phase: Phase) -> Result<(), MoveError> {
 
 fn save_attributes(phase: Phase) -> Result<(), MoveError> {
     wait_until_idle()?;
-    let nodes = nodes(&query()?);
+    let document = query()?;
+    let (nodes, tickets) = (nodes(&document), super::tickets::to_save(&document, is_systole()));
     let mark = Mark { phase, time: jiff::Timestamp::now().as_second() };
-    set_mark(mark, &nodes)?;
+    set_mark(mark, &nodes, &tickets)?;
     let file = client::hosts::paths().cib_dir().join("cib.xml");
     wait_for("the writing of cib.xml", || {
         Ok(client::cib_source::read(&file).is_ok_and(|stored| Mark::of(&stored) == Some(mark)))
@@ -175,5 +181,18 @@ fn save_attributes(phase: Phase) -> Result<(), MoveError> {
     let counts: Vec<String> =
         nodes.iter().map(|node| format!("{} of {}", node.attributes.len(), node.name)).collect();
     progress(&format!("Saved the transient attributes: {}", counts.join(", ")));
+    for line in tickets.iter().filter_map(super::tickets::describe) {
+        progress(&line);
+    }
     Ok(())
+}
+
+/// Reads this host's corosync.conf.
+pub(super) fn read_conf() -> Result<Conf, MoveError> {
+    let path = client::hosts::paths().corosync_conf();
+    let name = path.display().to_string();
+    let bytes = std::fs::read(&path)
+        .map_err(|error| MoveError::Conf(format!("cannot read {name}: {error}")))?;
+    corosync_conf::load(bytes, &name)
+        .map_err(|error| MoveError::Conf(format!("Systole cannot use this file: {error}")))
 }

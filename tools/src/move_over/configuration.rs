@@ -19,15 +19,15 @@ pub(super) fn unsupported(document: &Element, conf: &Conf) -> Vec<Finding> {
         let remedy = "remove 'arbitrator' from corosync.conf, and set it after the move";
         all.push(Finding::blocker(text, remedy));
     }
-    let mut lacks = |text: String| all.push(Finding::blocker(text, NOT_YET));
-    if conf.quorum.device.is_some() {
-        lacks("the cluster has a quorum device".to_owned());
+    if let Some(error) = conf.quorum.device.as_ref().and_then(|device| device.error.as_ref()) {
+        let text = format!("the quorum device would not vote: {error}");
+        all.push(Finding::blocker(text, "correct the section 'device' of corosync.conf"));
     }
+    let mut lacks = |text: String| all.push(Finding::blocker(text, NOT_YET));
     for element in document.child("configuration").into_iter().flat_map(Element::descendants) {
         let id = element.id().unwrap_or_default();
         match element.name() {
             "bundle" => lacks(format!("{id} is a bundle")),
-            "rsc_ticket" => lacks(format!("the constraint {id} needs a ticket")),
             "nvpair" if element.get("name") == Some("remote-node") => {
                 lacks(format!("{} is a guest node", element.get("value").unwrap_or(id)));
             }
@@ -124,10 +124,8 @@ mod tests {
             <primitive id='vm' class='ocf' provider='heartbeat' type='VirtualDomain'><meta_attributes id='m'>\
             <nvpair id='g' name='remote-node' value='guest'/></meta_attributes></primitive>";
         let expected = [
-            "the cluster has a quorum device",
             "b is a bundle",
             "guest is a guest node",
-            "the constraint k needs a ticket",
             "far is a remote node",
             "t (ocf:pacemaker:controld) needs the lock manager for shared storage",
             "n has an agent of the class nagios",

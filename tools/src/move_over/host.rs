@@ -12,8 +12,9 @@ use super::cluster::output;
 use super::finding::Finding;
 
 /// The Debian and RPM packages that Systole's package replaces.
-const REPLACED: [&str; 9] = [
+const REPLACED: [&str; 10] = [
     "corosync",
+    "corosync-qdevice",
     "pacemaker",
     "pacemaker-cli",
     "pacemaker-cli-utils",
@@ -25,9 +26,10 @@ const REPLACED: [&str; 9] = [
 ];
 
 /// The systemd units that belong to the cluster stack itself.
-const OWN_UNITS: [&str; 5] = [
+const OWN_UNITS: [&str; 6] = [
     "corosync.service",
     "corosync-notifyd.service",
+    "corosync-qdevice.service",
     "crm_mon.service",
     "pacemaker.service",
     "sbd.service",

@@ -6,12 +6,14 @@
 mod back;
 mod cluster;
 mod configuration;
+mod device;
 mod error;
 mod finding;
 mod host;
 mod output;
 mod port;
 mod remote;
+mod tickets;
 
 use std::process::ExitCode;
 
@@ -77,7 +79,7 @@ impl Over {
             Self::Prepare { force } => {
                 accept(&check(false)?, force)?;
                 cluster::save(Phase::Prepared)?;
-                print_line(NEXT_STEPS);
+                print_line(&device::with_client_service(NEXT_STEPS, &cluster::read_conf()?));
                 Ok(true)
             }
         })
@@ -105,7 +107,7 @@ fn check(is_local: bool) -> Result<Report, MoveError> {
     if cluster::is_systole() {
         return Err(MoveError::SystoleRuns);
     }
-    let (document, conf) = (cluster::query()?, read_conf()?);
+    let (document, conf) = (cluster::query()?, cluster::read_conf()?);
     let me = cluster::local_node(&conf)?;
     let mut findings = Vec::new();
     if !is_local {
@@ -114,6 +116,8 @@ fn check(is_local: bool) -> Result<Report, MoveError> {
         findings.extend(missing_tokens(&conf));
     }
     findings.extend(host::findings(&document, &conf, me));
+    let of_device = device::findings(&conf, &client::hosts::paths());
+    findings.extend(of_device.into_iter().map(|finding| finding.on(me.name.as_str())));
     for node in conf.nodes.values().filter(|node| !is_local && node.id != me.id) {
         findings.extend(remote::findings(node));
     }
@@ -129,15 +133,6 @@ fn missing_tokens(conf: &Conf) -> Option<Finding> {
         let remedy = format!("set the password of hacluster on all nodes; after the installation run 'pcs host auth {}'", names.join(" "));
         Finding::warning("pcs on this node is not authorized for all nodes", remedy)
     })
-}
-
-fn read_conf() -> Result<Conf, MoveError> {
-    let path = client::hosts::paths().corosync_conf();
-    let name = path.display().to_string();
-    let bytes = std::fs::read(&path)
-        .map_err(|error| MoveError::Conf(format!("cannot read {name}: {error}")))?;
-    corosync_conf::load(bytes, &name)
-        .map_err(|error| MoveError::Conf(format!("Systole cannot use this file: {error}")))
 }
 
 fn finish(step: impl FnOnce() -> Result<bool, MoveError>) -> ExitCode {
