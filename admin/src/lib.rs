@@ -49,6 +49,8 @@
 //! ```
 
 pub mod action;
+mod arbitrators;
+pub mod booth;
 mod change;
 pub mod checkpoint;
 pub mod desired;
@@ -67,6 +69,7 @@ pub mod masked_export;
 mod node_address;
 pub mod plan;
 pub mod progress;
+pub mod qnetd;
 pub mod quorum;
 pub mod resource;
 mod sbd_mode;

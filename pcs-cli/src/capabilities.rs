@@ -2,7 +2,7 @@
 //! drive pcs.
 //!
 //! Only working features are listed, and `tests/cli/capabilities.rs` has a command for each.
-//! Capabilities for fence actions, SBD, quorum devices, bundles, tickets and remote nodes on a
+//! Capabilities for fence actions, SBD, bundles and remote nodes on a
 //! running cluster are added together with their implementation.
 
 /// The capability names that `pcs --version --full` prints, sorted.
@@ -28,7 +28,12 @@ pub const CAPABILITIES: &[&str] = &[
     "corosync.link.remove",
     "corosync.link.remove.list",
     "corosync.link.update",
+    "corosync.qdevice",
+    "corosync.qdevice.model.net",
     "corosync.quorum",
+    "corosync.quorum.device",
+    "corosync.quorum.device.heuristics",
+    "corosync.quorum.device.model.net",
     "corosync.quorum.set-expected-votes-runtime",
     "corosync.quorum.status",
     "corosync.quorum.unblock",

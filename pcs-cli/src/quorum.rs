@@ -1,7 +1,8 @@
 //! `pcs quorum`: quorum options, the quorum device, and recovery from a loss of quorum.
 
+use admin::hosts::DeviceChange;
 use pcs::cluster::config;
-use pcs::cluster::device::{self, DeviceRequest};
+use pcs::cluster::device::DeviceRequest;
 use wire::tools::action::{ExpectedVotes, Kind};
 
 use crate::cluster::config::{change, document, plain, section};
@@ -214,61 +215,65 @@ fn update(context: &mut Context, words: &[String]) -> Cli {
 }
 
 fn run_device(context: &mut Context, words: &[String]) -> Cli {
-    match words.split_first().map(|(first, rest)| (first.as_str(), rest)) {
+    let change = match words.split_first().map(|(first, rest)| (first.as_str(), rest)) {
         Some(("add", rest)) if !rest.is_empty() => {
-            device_options(context, &["--force"])?;
-            require_conf_file(context)?;
-            let request = request(context, rest, true)?;
-            change(context, |document, reports| device::add(document, &request, reports))
+            device_options(context, true)?;
+            DeviceChange::Add(request(context, rest, true)?)
         }
         Some(("remove" | "delete", rest)) => {
-            device_options(context, &[])?;
+            device_options(context, false)?;
             if !rest.is_empty() {
                 return usage("device remove");
             }
-            change(context, |document, _| device::remove(document))
+            DeviceChange::Remove
         }
         Some(("update", rest)) if !rest.is_empty() => {
-            device_options(context, &["--force"])?;
-            let request = request(context, rest, false)?;
-            change(context, |document, reports| device::update(document, &request, reports))
+            device_options(context, true)?;
+            DeviceChange::Update(request(context, rest, false)?)
         }
-        Some(("status", [])) => {
-            context.supports(&["--full", "--request-timeout"])?;
-            if config::view(&document(context)?).quorum_device.is_none() {
-                return fail("no quorum device is defined in this cluster");
-            }
-            fail("This version does not ask a quorum device (corosync-qnetd), so it has no status")
-        }
+        Some(("status", [])) => return device_status(context),
         Some(("heuristics", [verb, rest @ ..])) if verb == "delete" || verb == "remove" => {
-            device_options(context, &[])?;
+            device_options(context, false)?;
             if !rest.is_empty() {
                 return usage("device heuristics");
             }
-            change(context, |document, _| device::remove_heuristics(document))
+            DeviceChange::RemoveHeuristics
         }
-        Some(("heuristics", _)) => usage("device heuristics"),
-        _ => usage("device"),
-    }
+        Some(("heuristics", _)) => return usage("device heuristics"),
+        _ => return usage("device"),
+    };
+    let (force, offline) = (context.force(), crate::hosts::offline(context));
+    context.call(|session| session.change_quorum_device(&change, force, offline)).map(drop)
 }
 
-/// Accepts the options common to all quorum device commands, plus those in `besides`.
-fn device_options(context: &Context, besides: &[&str]) -> Cli {
+/// Accepts the options of the commands that change the quorum device. With `--corosync_conf`, only
+/// a command that takes device options has something that `--force` can override.
+fn device_options(context: &Context, takes_options: bool) -> Cli {
     let mut options = vec!["--corosync_conf", "--plan", "--request-timeout", "--skip-offline"];
-    options.extend(besides);
+    options.extend((takes_options || !context.has("--corosync_conf")).then_some("--force"));
     context.supports(&options)
 }
 
-/// Fails unless `--corosync_conf` is given. A quorum device may be configured only in a file,
-/// because the running cluster never contacts one and would always lack its votes.
-fn require_conf_file(context: &Context) -> Cli {
-    if context.has("--corosync_conf") {
-        return Ok(());
+/// Runs `pcs quorum device status`.
+fn device_status(context: &mut Context) -> Cli {
+    context.supports(&["--full", "--output-format", "--request-timeout"])?;
+    let format = context.output_format(&["json", "text"])?;
+    if config::view(&document(context)?).quorum_device.is_none() {
+        return fail("no quorum device is defined in this cluster");
     }
-    fail(
-        "This version does not ask a quorum device (corosync-qnetd), so its votes would always be \
-         missing; with '--corosync_conf' a file can be given one all the same",
-    )
+    let group = context.live()?.info().or_else(|error| fail(error.to_string()))?.membership;
+    let Some(device) = &group.device else {
+        return fail(
+            "The cluster on this node does not use the quorum device of corosync.conf yet; run 'pcs \
+             cluster reload corosync'",
+        );
+    };
+    let text = match format.as_str() {
+        "json" => json::pretty(&serde_json::json!(device)),
+        _ => status::device_text::tool_status(&group, device, context.has("--full")),
+    };
+    context.print(text.trim_end());
+    Ok(())
 }
 
 /// Parses `[generic] model [MODEL] [options] [heuristics options]`.

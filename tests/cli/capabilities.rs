@@ -234,6 +234,11 @@ const ABOUT_HOSTS: &[(&str, &str)] = &[
     ("pcsd certkey a b", "pcs.daemon-ssl-cert.set"),
     ("pcsd sync-certificates", "pcs.daemon-ssl-cert.sync-to-local-cluster"),
     ("quorum config", "corosync.quorum"),
+    ("qdevice status net", "corosync.qdevice corosync.qdevice.model.net"),
+    (
+        "quorum device add model net host=q algorithm=lms heuristics mode=on exec_a=/bin/true",
+        "corosync.quorum.device corosync.quorum.device.heuristics corosync.quorum.device.model.net",
+    ),
     ("quorum status", "corosync.quorum.status"),
     ("quorum expected-votes 3", "corosync.quorum.set-expected-votes-runtime"),
     ("quorum unblock --yes", "corosync.quorum.unblock pcs.yes-to-confirm-commands"),

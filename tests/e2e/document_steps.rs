@@ -558,7 +558,7 @@ const CONSTRAINTS: &[Step] = &[
         &["id=\"all\""],
     ),
     succeeds(0, "pcs constraint remove all", &[]).then_absent(1, QUERY_LOCAL_CONFIG, "id=\"all\""),
-    succeeds(0, "pcs constraint ticket add T B id=t", &["keeps no tickets"]).then(
+    succeeds(0, "pcs constraint ticket add T B id=t", &[]).then(
         1,
         QUERY_LOCAL_CONFIG,
         &["id=\"t\""],
@@ -715,7 +715,7 @@ const WHOLE_CONFIGURATION: &[Step] = &[
     succeeds(1, "pcs status corosync", &["(local)"]),
     succeeds(1, "pcs status quorum", &["Quorate:          Yes"]),
     succeeds(1, "pcs status xml", &["<nodes_configured number=\"2\"/>"]),
-    fails(1, "pcs status qdevice net", &["corosync-qnetd"]),
+    fails(1, "pcs status qdevice disk", &["use 'net'"]),
     succeeds(1, "pcs cluster status", &["Current DC: ser"]),
     succeeds(1, "pcs cluster verify --full", &[]),
     succeeds(1, "pcs config", &["Resource: A"]),

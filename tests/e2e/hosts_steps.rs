@@ -198,32 +198,30 @@ const QUORUM: &[Step] = &[
     fails(0, "pcs quorum recover ser2 --force", &["ser2 is not lost"]),
     fails(0, "pcs quorum device status", &["no quorum device is defined"]),
     fails(0, "pcs quorum device delete", &["no quorum device is defined"]),
-    fails(0, "pcs quorum device add model net host=q algorithm=lms", &["--corosync_conf"])
+    fails(0, "pcs quorum device add model net host=q algorithm=lms", &["pcs host auth q"])
         .then_absent(0, SHOW_COROSYNC_CONF, "device"),
-    // Put a quorum device into `corosync.conf`, as a former corosync cluster may have left it. It
-    // must be possible to update and remove it.
+    // Nothing listens on this port. `quorum_device` tests a device that votes.
     succeeds(
         0,
-        "cp /etc/corosync/corosync.conf /run/with; pcs quorum device add model net host=q \
-         algorithm=lms heuristics mode=on exec_a=/bin/true --corosync_conf=/run/with; \
-         cp /run/with /etc/corosync/corosync.conf; pcs cluster sync",
-        &["ser3: Succeeded"],
+        "pcs quorum device add model net host=ser4 port=1 algorithm=lms tls=off heuristics mode=on \
+         exec_a=/bin/true",
+        &["ser3: Succeeded", "does not vote for ser3"],
     ),
-    succeeds(0, "pcs quorum device update model host=r", &["ser3: Succeeded"]).then(
+    succeeds(0, "pcs quorum device update model port=2", &["ser3: Succeeded"]).then(
         2,
         SHOW_COROSYNC_CONF,
-        &["host: r"],
+        &["port: 2"],
     ),
-    fails(0, "pcs quorum device status", &["does not ask a quorum device"]),
+    succeeds(0, "pcs quorum device status", &["ser4:2"]),
     succeeds(0, "pcs quorum device heuristics delete", &["ser3: Succeeded"]).then_absent(
         2,
         SHOW_COROSYNC_CONF,
         "exec_a",
     ),
-    succeeds(0, "pcs quorum device remove --plan", &["- ", "host: r"]).then(
+    succeeds(0, "pcs quorum device remove --plan", &["- ", "host: ser4"]).then(
         0,
         SHOW_COROSYNC_CONF,
-        &["host: r"],
+        &["host: ser4"],
     ),
     succeeds(0, "pcs quorum device remove", &["ser3: Succeeded"]).then_absent(
         2,
@@ -270,9 +268,11 @@ const DAEMONS: &[Step] = &[
          chmod +x /run/bin/$p; done",
         &[],
     ),
-    fails(0, "pcs qdevice setup model net", &["comes with the package corosync-qnetd"]),
+    fails(0, "PATH=$(dirname $(command -v pcs)) pcs qdevice setup model net", &["the package corosync-qnetd"]),
+    succeeds(0, "mkdir -p /run/systemd/system", &[]),
     succeeds(0, "PATH=/run/bin:$PATH pcs qdevice setup model net --enable --start", &["initialized"])
         .then(0, "cat /run/asked", &["certutil -i", "enable corosync-qnetd", "start corosync-qnetd"]),
+    succeeds(0, "mkdir /etc/corosync/qnetd/nssdb; touch /etc/corosync/qnetd/nssdb/cert9.db", &[]),
     succeeds(0, "PATH=/run/bin:$PATH pcs qdevice status net", &["corosync-qnetd-tool -s"]),
     succeeds(0, "PATH=/run/bin:$PATH pcs status qdevice net", &["corosync-qnetd-tool -s"]),
     succeeds(0, "PATH=/run/bin:$PATH pcs qdevice start net", &["device started"]),
@@ -284,6 +284,7 @@ const DAEMONS: &[Step] = &[
     succeeds(0, "PATH=/run/bin:$PATH pcs qdevice disable net", &["device disabled"]),
     succeeds(0, "PATH=/run/bin:$PATH pcs qdevice destroy net", &["files removed"])
         .then(0, "cat /run/asked", &["disable corosync-qnetd"]),
+    succeeds(0, "rm -r /run/systemd", &[]),
 ];
 
 const SECRETS: &[Step] = &[
@@ -339,20 +340,29 @@ const BOOTH: &[Step] =
         fails(0, "pcs booth ticket grant T 172.25.0.1", &["booth"]),
         fails(0, "pcs booth ticket revoke T 172.25.0.1", &["booth"]),
         fails(0, "pcs booth status", &["booth"]),
-        succeeds(0, "PATH=/run/bin:$PATH pcs booth status", &["DAEMON STATUS:"]),
-        succeeds(0, "PATH=/run/bin:$PATH pcs status booth", &["DAEMON STATUS:"]),
-        succeeds(0, "PATH=/run/bin:$PATH pcs booth enable", &["booth@booth enabled"]).then(
-            0,
-            "cat /run/asked",
-            &["enable booth@booth"],
+        fails(0, "pcs status booth", &["booth"]),
+        succeeds(0, "pcs booth ticket standby T", &[]).then(1, "pcs status", &["[standby]"]),
+        succeeds(0, "pcs booth ticket unstandby T", &[]).then_absent(1, "pcs status", "[standby]"),
+        succeeds(0, "pcs booth ticket cleanup T", &[]).then_absent(1, "pcs status", "Tickets:"),
+        fails(0, "pcs booth start", &["none of the arbitrator addresses"]),
+        // From here on the host seems to have systemd, whose `systemctl` records its arguments.
+        succeeds(
+            2,
+            "mkdir -p /run/fake /run/systemd/system; \
+             printf '#!/bin/sh\\necho \"$@\" >> /run/asked\\n' > /run/fake/systemctl; \
+             chmod +x /run/fake/systemctl",
+            &[],
         ),
-        succeeds(0, "PATH=/run/bin:$PATH pcs booth disable", &["booth@booth disabled"]),
-        succeeds(0, "PATH=/run/bin:$PATH pcs booth start", &["booth@booth started"]),
-        succeeds(0, "PATH=/run/bin:$PATH pcs booth stop", &["booth@booth stopped"]).then(
-            0,
+        fails(2, "PATH=/run/fake:$PATH pcs booth start", &["a node of a cluster"]),
+        succeeds(2, "PATH=/run/fake:$PATH pcs booth enable --force", &["booth@booth enabled"]),
+        succeeds(2, "PATH=/run/fake:$PATH pcs booth start --force", &["booth@booth started"]),
+        succeeds(2, "PATH=/run/fake:$PATH pcs booth stop", &["booth@booth stopped"]),
+        succeeds(2, "PATH=/run/fake:$PATH pcs booth disable", &["booth@booth disabled"]).then(
+            2,
             "cat /run/asked",
-            &["stop booth@booth"],
+            &["enable booth@booth\nstart booth@booth\nstop booth@booth\ndisable booth@booth"],
         ),
+        succeeds(2, "rmdir /run/systemd/system", &[]),
         succeeds(0, "pcs booth create ip 172.25.0.77 --force", &[]).then(
             1,
             "cibadmin -Q --local",

@@ -32,14 +32,27 @@ pub(super) struct Facts {
     /// The `token` from corosync.conf, if it is set.
     pub(super) token_ms: Option<u64>,
     pub(super) tie_breaker: corosync_conf::TieBreaker,
+    /// The address of the quorum device, if there is one and its name can be resolved.
+    pub(super) device_address: Option<std::net::IpAddr>,
     /// The past resource operations from the event history, oldest first. Only root can read them.
     pub(super) operations: Vec<Operation>,
     pub(super) fencing: FenceFacts,
+    pub(super) booth: Vec<BoothInstance>,
     /// For each node, the facts that its pcsd reported, or the reason why it could not be asked.
     pub(super) hosts: BTreeMap<String, Result<HostReport, Unchecked>>,
     /// Two readings of the local clock: one before the hosts were queried, and one after all of
     /// them had responded.
     pub(super) asked_ms: (i64, i64),
+}
+
+/// An instance of booth that this cluster uses.
+#[derive(Clone, Debug, Default)]
+pub(super) struct BoothInstance {
+    pub(super) name: String,
+    /// The configuration on this host, or `None` if it cannot be read.
+    pub(super) config: Option<pcs::booth::Config>,
+    /// The problems of the configuration, and of the sites and arbitrators.
+    pub(super) problems: Vec<Problem>,
 }
 
 /// The facts that one host reported through its pcsd.
@@ -69,14 +82,19 @@ impl Facts {
         self.hosts.iter().filter_map(|(name, report)| Some((name.as_str(), report.as_ref().ok()?)))
     }
 
-    /// Returns the full cluster nodes, which excludes remote and guest nodes.
+    /// Returns the full cluster nodes, which excludes arbitrators, remote and guest nodes.
     pub(super) fn nodes(&self) -> impl Iterator<Item = &NodeStatus> {
         self.status.nodes.iter().filter(|node| node.kind == NodeKind::Member)
+    }
+
+    pub(super) fn is_arbitrator(&self, name: &str) -> bool {
+        self.status.nodes.iter().any(|node| node.name == name && node.kind == NodeKind::Arbitrator)
     }
 
     /// Returns the names of the nodes that accept resources.
     pub(super) fn available_nodes(&self) -> Vec<&str> {
         let nodes = self.status.nodes.iter().filter(|node| node.online && !node.unclean);
+        let nodes = nodes.filter(|node| node.kind != NodeKind::Arbitrator);
         nodes.filter(|node| !node.standby && !node.maintenance).map(|n| n.name.as_str()).collect()
     }
 

@@ -148,6 +148,10 @@ fn untested_devices(facts: &Facts, forecasts: &Forecasts<'_>) -> Vec<Problem> {
 fn race(facts: &Facts, forecasts: &Forecasts<'_>) -> Option<Problem> {
     let both: Vec<String> = facts.nodes().map(|node| node.name.clone()).collect();
     let [first, second] = both.as_slice() else { return None };
+    // A quorum device gives quorum to only one of the nodes.
+    if facts.info.membership.quorum.device.is_some() {
+        return None;
+    }
     let devices = |node: &str| match forecasts.method(node, &both, true) {
         Method::Devices(ids) => {
             Some(forecasts.devices().iter().filter(|device| ids.contains(&device.id)).collect())

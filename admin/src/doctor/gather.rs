@@ -12,7 +12,7 @@ use status::{clock, event_files};
 
 use super::facts::{Facts, HostReport, Unchecked};
 use crate::fencing::FenceFacts;
-use crate::hosts::{Fields, RemoteHost, node_names};
+use crate::hosts::{Fields, RemoteHost, node_names, resolve_host};
 use crate::status::StatusRequest;
 use crate::{Error, Host, Result, Session};
 
@@ -35,6 +35,7 @@ impl Session {
             self.status(&StatusRequest { operations: true, ..StatusRequest::default() })?;
         let info = current.state.live.ok_or(Error::NeedsCluster)?;
         let cib = self.without_false_changes(current.state.cib);
+        let booth = self.booth_instances(&cib);
         let (host, (now, options)) = (self.host(), clock::scheduler());
         let conf = host.corosync_conf()?;
         let names = node_names(&conf);
@@ -51,6 +52,7 @@ impl Session {
             operations: operations(host),
             is_filtered: self.is_filtered(),
             current: current.problems,
+            device_address: conf.quorum.device.as_ref().and_then(|one| resolve_host(&one.host)),
             token_ms: conf.totem.token_ms,
             tie_breaker: conf.quorum.auto_tie_breaker.clone().unwrap_or_default(),
             now,
@@ -58,6 +60,7 @@ impl Session {
             cib,
             info,
             fencing,
+            booth,
             hosts,
             asked_ms,
         })

@@ -84,7 +84,7 @@ fn of_host(facts: &Facts, name: &str, report: &HostReport) -> Vec<Problem> {
             "Make room: a node that cannot write leaves the log".into(),
         );
     }
-    for agent in &host.missing_agents {
+    for agent in host.missing_agents.iter().filter(|_| !facts.is_arbitrator(name)) {
         let message = format!("{name} does not have the agent {agent}, and cannot take over");
         let advice = match agent.strip_prefix("stonith:").filter(|kind| kind.contains('/')) {
             Some(plugin) => exec::fence_agent::plugin_remedy(plugin),
@@ -104,11 +104,11 @@ fn boot(facts: &Facts) -> Option<Problem> {
     }
     let votes =
         Votes::of_cluster(&facts.info, &facts.tie_breaker, |name, _| !disabled.contains(&name));
-    let names = disabled.join(", ");
+    let (names, quorum) = (disabled.join(", "), &facts.info.membership.quorum);
     let (severity, message) = if disabled.len() == facts.hosts.len() {
         let text = "no node starts the cluster at boot, so nothing runs after a power failure";
         (Severity::Warning, text.to_owned())
-    } else if votes.can_recover() && !facts.info.membership.quorum.wait_for_all {
+    } else if (votes.can_start() || quorum.two_node) && !quorum.wait_for_all {
         let effect = "so a reboot or a fencing keeps it stopped there";
         (Severity::Notice, format!("the cluster does not start at boot on {names}, {effect}"))
     } else {

@@ -3,6 +3,7 @@
 //! [`Session::doctor`] gathers the facts once. Each module below derives one group of findings
 //! from them, without any input or output.
 
+mod device;
 mod facts;
 mod fencing;
 mod files;
@@ -15,6 +16,7 @@ mod resources;
 mod sbd;
 #[cfg(test)]
 mod tests;
+mod tickets;
 mod timeouts;
 
 use std::cmp::Reverse;
@@ -37,14 +39,16 @@ impl Session {
 /// Runs all checks, and returns their findings together with the problems that `pcs status` shows,
 /// most severe first.
 fn examine(facts: &Facts) -> Vec<Problem> {
-    let checks: [fn(&Facts) -> Vec<Problem>; 8] = [
+    let checks: [fn(&Facts) -> Vec<Problem>; 10] = [
         nodes::check,
+        device::check,
         fencing::check,
         sbd::check,
         hosts::check,
         files::check,
         resources::check,
         timeouts::check,
+        tickets::check,
         loss::check,
     ];
     let found: Vec<Problem> = checks.iter().flat_map(|check| check(facts)).collect();

@@ -1,6 +1,7 @@
 //! Checks quorum, links, and the states in which nodes cannot take over.
 
 use corosync_conf::ShortToken;
+use model::quorum_device::DeviceVote;
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 
 use super::facts::Facts;
@@ -49,7 +50,14 @@ fn next_loss(facts: &Facts) -> Option<Problem> {
         (_, false) => "ends quorum",
     };
     let loss = format!("the next loss of a node ({}) {effect}", vital.join(" or "));
+    let lacks_device =
+        info.membership.quorum.device.is_some_and(|one| one.vote != Some(DeviceVote::Granted));
     Some(match absent.as_slice() {
+        [] if lacks_device => warning(
+            ProblemKind::NoRedundancy,
+            format!("without the quorum device, {loss}"),
+            Remedy::run("See why it does not vote", ["pcs", "quorum", "device", "status"]),
+        ),
         [] => warning(ProblemKind::NoRedundancy, loss, Remedy::manual("Add a node to the cluster")),
         _ => warning(
             ProblemKind::NoRedundancy,

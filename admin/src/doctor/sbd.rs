@@ -13,7 +13,8 @@ pub(super) fn check(facts: &Facts) -> Vec<Problem> {
         let problem = Problem::new(ProblemKind::SbdSetting, Severity::Warning, subject, message);
         problems.push(problem.with_remedy(Remedy::manual(advice)));
     };
-    if facts.hosts.len() == 2 && hosts.iter().any(|(_, sbd)| !sbd.has_disks) {
+    let has_device = facts.info.membership.quorum.device.is_some();
+    if facts.hosts.len() == 2 && !has_device && hosts.iter().any(|(_, sbd)| !sbd.has_disks) {
         if facts.info.membership.quorum.auto_tie_breaker {
             add(Subject::Cluster, PAIR_LIMIT.to_owned(), PAIR_REMEDY);
         } else {

@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use model::WallTime;
-use pcs::cluster::protocol::HostFacts;
+use model::quorum_device::{DeviceConnection, DeviceStatus, DeviceVote};
+use pcs::cluster::protocol::{DeviceCertificate, HostFacts};
 use pcs::cluster::sbd_settings::SbdFacts;
 use status::durations::RecurringOperation;
 use status::fencings::{DistrustedDevice, FencerInfo, Fencing, Outcome};
@@ -48,9 +49,11 @@ fn facts(text: &str) -> Facts {
         is_filtered: false,
         current: Vec::new(),
         token_ms: None,
+        device_address: None,
         tie_breaker: corosync_conf::TieBreaker::Lowest,
         operations: Vec::new(),
         fencing: FenceFacts::default(),
+        booth: Vec::new(),
         asked_ms: (0, 100),
         cib,
         now,
@@ -318,4 +321,117 @@ fn a_fence_race_is_judged_by_the_delay_of_each_target() {
     assert!(remedy(&running).is_some(), "priority-fencing-delay needs a priority");
     let priority = r#"<meta_attributes id="t"><nvpair id="t1" name="priority" value="1"/></meta_attributes><operations>"#;
     assert_eq!(remedy(&running.replace("<operations>", priority)), None);
+}
+
+/// Returns a cluster that runs booth with `tickets`, and in which `web` needs the ticket `T`.
+fn with_booth(policy: &str, tickets: &str) -> Facts {
+    let constraint = format!(
+        r#"<primitive id="b" class="ocf" provider="pacemaker" type="booth-site"><operations>
+        <op id="bm" name="monitor" interval="10s"/></operations></primitive></resources>
+        <constraints><rsc_ticket id="k" rsc="web" ticket="T" loss-policy="{policy}"/></constraints>"#
+    );
+    let mut facts = facts(&GOOD.replace("</resources><constraints/>", &constraint));
+    let config = pcs::booth::Config::parse(&format!("authfile = /k\n{tickets}")).ok();
+    facts.booth =
+        vec![super::facts::BoothInstance { name: "booth".into(), config, problems: vec![] }];
+    facts
+}
+
+#[test]
+fn a_ticket_must_exist_in_booth_and_leave_time_for_the_stops() {
+    let found = |policy, tickets| texts(&with_booth(policy, tickets)).join("\n");
+    assert_eq!(found("stop", "ticket = T\nacquire-after = 20"), "");
+    assert_eq!(found("stop", "ticket = T\nmode = manual"), "");
+    for (policy, tickets, expected) in [
+        (
+            "stop",
+            "ticket = T\nacquire-after = 19",
+            "may need 20s to stop (web 20s), but another site waits only 19s",
+        ),
+        ("stop", "ticket = T", "set 'acquire-after = 20'"),
+        ("fence", "ticket = T\nacquire-after = 20", "may need 1m to stop (stonith-timeout)"),
+        ("freeze", "ticket = T\nacquire-after = 20", "k has loss-policy=freeze"),
+        ("stop", "ticket = U", "need ticket T, which booth does not have"),
+    ] {
+        assert!(found(policy, tickets).contains(expected), "{}", found(policy, tickets));
+    }
+}
+
+#[test]
+fn the_files_of_booth_must_be_equal_and_private_on_all_nodes() {
+    use pcs::cluster::protocol::BoothFacts;
+    let good = BoothFacts { key_digest: Some("k".to_owned()), ..BoothFacts::default() };
+    let found = |second: Option<BoothFacts>| {
+        let mut facts = with_booth("stop", "ticket = T\nmode = manual");
+        for (report, files) in facts.hosts.values_mut().zip([Some(good.clone()), second]) {
+            let files = files.map(|files| ("booth".to_owned(), files));
+            report.as_mut().unwrap().facts.booth = Some(files.into_iter().collect());
+        }
+        texts(&facts).join("\n")
+    };
+    assert_eq!(found(Some(good.clone())), "");
+    for (second, expected) in [
+        (None, "booth.conf is missing on ser2"),
+        (
+            Some(BoothFacts { config_digest: "x".into(), ..good.clone() }),
+            "booth.conf on ser2 differs",
+        ),
+        (Some(BoothFacts { key_digest: None, ..good.clone() }), "key is missing on ser2"),
+        (Some(BoothFacts { key_digest: Some("x".into()), ..good.clone() }), "key on ser2 differs"),
+        (Some(BoothFacts { is_key_exposed: true, ..good.clone() }), "key on ser2 is open"),
+    ] {
+        let text = found(second);
+        assert!(text.contains(expected) && text.ends_with("(on ser1): pcs booth sync"), "{text}");
+    }
+}
+
+/// Returns the facts of a pair whose quorum device is connected with TLS and votes.
+fn with_device(change: impl FnOnce(&mut DeviceStatus)) -> Facts {
+    let mut facts = facts(GOOD);
+    for id in [1, 2] {
+        let link = |number| serde_json::json!({"link": number, "address": format!("10.0.{number}.{id}"), "up": true});
+        let node = serde_json::json!({"id": id, "name": format!("ser{id}"), "votes": 1,
+            "member": true, "contact": "Mutual", "joins": 1, "links": [link(0), link(1)]});
+        facts.info.membership.nodes.push(serde_json::from_value(node).unwrap());
+    }
+    let mut device = DeviceStatus {
+        host: "q".to_owned(),
+        connection: DeviceConnection::Connected,
+        tls_active: true,
+        vote: Some(DeviceVote::Granted),
+        ..DeviceStatus::default()
+    };
+    change(&mut device);
+    "shop".clone_into(&mut facts.info.cluster_name);
+    facts.info.membership.device = Some(device);
+    facts
+}
+
+#[test]
+fn a_quorum_device_must_vote_use_tls_and_run_outside_the_cluster() {
+    use ProblemKind::{EvenVotes, QuorumDeviceError, QuorumDeviceSetting};
+    let mut facts = with_device(|_| {});
+    assert_eq!(kinds(&facts), []);
+    facts.info.membership.device = None;
+    assert_eq!(kinds(&facts), [EvenVotes]);
+    assert_eq!(kinds(&with_device(|one| one.vote = Some(DeviceVote::Denied))), [QuorumDeviceError]);
+    assert_eq!(kinds(&with_device(|one| one.tls_active = false)), [QuorumDeviceSetting]);
+    let on_node = texts(&with_device(|one| one.host = "10.0.1.2".to_owned()));
+    assert!(on_node[0].contains("runs on the node ser2"), "{on_node:?}");
+}
+
+#[test]
+fn a_certificate_for_the_quorum_device_must_fit_the_cluster_and_last() {
+    let found = |cluster_name: &str, days: i64| {
+        let mut facts = with_device(|_| {});
+        let (cluster_name, expires) =
+            (cluster_name.to_owned(), Some(WallTime::from_secs(days * 86_400)));
+        let host = facts.hosts.get_mut("ser2").unwrap().as_mut().unwrap();
+        host.facts.device_certificate = Some(DeviceCertificate::Present { cluster_name, expires });
+        texts(&facts).concat()
+    };
+    assert_eq!(found("Shop", 365), "");
+    assert!(found("shop", 30).contains("certificate of ser2 for the quorum device expires on"));
+    assert!(found("shop", -1).contains("expired on"));
+    assert!(found("other", 365).contains("is for the cluster 'other'"));
 }

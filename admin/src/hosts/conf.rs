@@ -82,6 +82,13 @@ impl Session {
         offline: Offline,
     ) -> Result<ConfChange> {
         self.require_stopped(OfflineChange::RenameCluster)?;
+        // The quorum device accepts only a certificate with the cluster's name. An invalid name is
+        // reported below.
+        let mut renamed = self.host().corosync_conf()?.document;
+        let is_valid = config::rename(&mut renamed, name, force, &mut Vec::new()).is_ok();
+        if is_valid && !self.is_dry_run() && !self.host().conf_file.is_detached() {
+            self.renew_device_certificates(&renamed, offline)?;
+        }
         self.change_corosync_conf(offline, |conf, reports| {
             config::rename(conf, name, force, reports)
         })

@@ -8,8 +8,11 @@ use std::path::PathBuf;
 use client::hosts::{ReadKnownHostsError, reason};
 use client::peers::{PcsdError, RuntimeError};
 use pcs::Report;
+use pcs::cluster::service::{Service, ServiceAction};
 use pcs::text::quoted;
 
+use super::device::error::DeviceError;
+use super::external::ProgramError;
 use super::{ActionFailure, CheckFailure, HostFailure, LateNode, LocalAction, OfflineChange};
 
 /// Corosync's limits for the length of a key, in bytes.
@@ -49,6 +52,12 @@ pub enum HostsError {
     Local(PcsdError),
     #[error("Unable to {action} the cluster on this host: {}", error.text("this host"))]
     LocalAction { action: LocalAction, error: PcsdError },
+    #[error("Unable to {action} {service}: {cause}")]
+    Service { service: Service, action: ServiceAction, cause: Box<HostsError> },
+    #[error(transparent)]
+    Program(#[from] ProgramError),
+    #[error(transparent)]
+    Device(#[from] DeviceError),
     /// These hosts could not be reached before a change. Nothing was changed.
     #[error("{}", self.messages().join("\n"))]
     Unreachable(BTreeMap<String, PcsdError>),
@@ -109,6 +118,15 @@ pub enum HostsError {
     SbdDisksRequired { node: String },
     #[error("Cluster uses SBD without shared storage, cannot specify devices for node '{node}'")]
     SbdDisksNotUsed { node: String },
+    #[error("'{node}' needs no watchdog and no device, because an arbitrator is never fenced")]
+    ArbitratorWithSbd { node: String },
+    #[error(
+        "An arbitrator needs a newer version of Systole on {}; upgrade there first",
+        .nodes.join(", ")
+    )]
+    TooOldForArbitrator { nodes: Vec<String> },
+    #[error("The new node needs SBD settings, and this host has none; run the command on '{node}'")]
+    SbdElsewhere { node: String },
     /// The operation changes hosts and does not support a dry run. Nothing was changed.
     #[error("this operation changes hosts, and cannot be planned")]
     DryRun,

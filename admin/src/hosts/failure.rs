@@ -40,6 +40,8 @@ pub enum HostAction {
     SaveBoothConf {
         hosts: Vec<String>,
     },
+    SaveDeviceCertificate,
+    RemoveDeviceCertificate,
     SaveSbdConf,
     EnableSbd,
     DisableSbd,
@@ -60,6 +62,8 @@ impl HostAction {
             Self::Destroy | Self::DestroyRemains => Request::ClusterDestroy,
             Self::UpdateConf | Self::CopyConf => Request::SetCorosyncConf,
             Self::SaveBoothConf { .. } => Request::SetBoothConfig,
+            Self::SaveDeviceCertificate => Request::ImportDeviceCertificate,
+            Self::RemoveDeviceCertificate => Request::DestroyDeviceStorage,
             Self::SaveSbdConf => Request::SetSbdConfig,
             Self::EnableSbd => Request::SbdEnable,
             Self::DisableSbd => Request::SbdDisable,
@@ -79,6 +83,7 @@ impl HostAction {
             Self::Destroy | Self::DestroyRemains => "Successfully destroyed cluster",
             Self::UpdateConf | Self::CopyConf => "Succeeded",
             Self::SaveBoothConf { .. } => "Booth config saved",
+            Self::SaveDeviceCertificate | Self::RemoveDeviceCertificate => "Succeeded",
             Self::SaveSbdConf => "SBD config saved",
             Self::EnableSbd => "sbd enabled",
             Self::DisableSbd => "sbd disabled",
@@ -110,6 +115,11 @@ impl HostAction {
             Self::SaveBoothConf { hosts } => {
                 format!("Unable to save the booth configuration on all of {}", quoted(hosts))
             }
+            Self::SaveDeviceCertificate => {
+                "Unable to store the certificate for the quorum device; corosync.conf was not changed"
+                    .to_owned()
+            }
+            Self::RemoveDeviceCertificate => return None,
             Self::SaveSbdConf | Self::EnableSbd | Self::DisableSbd | Self::OpenDisks { .. } => {
                 return None;
             }

@@ -5,11 +5,14 @@
 //! add and remove nodes, and distribute files.
 
 mod access;
+mod arbitrators;
 mod auth;
 mod auth_error;
 mod checks;
 mod conf;
+mod device;
 mod error;
+mod external;
 mod failure;
 mod files;
 mod joining;
@@ -30,7 +33,12 @@ pub use auth_error::{AuthError, AuthFailure};
 pub use client::hosts::node_names;
 pub use client::peers::{Fields, PcsdError, RemoteHost};
 pub use conf::ConfChange;
+pub use device::{
+    DeviceChange, DeviceCredentials, DeviceError, DeviceProgress, device_certificate,
+};
 pub use error::HostsError;
+pub use external::ProgramError;
+pub(crate) use external::run_program;
 pub use failure::{
     ActionFailure, CheckFailure, FailureCause, HostAction, HostFailure, LateNode, LocalAction,
     OfflineChange,

@@ -4,9 +4,9 @@ use std::slice;
 use std::time::Duration;
 
 use client::peers::send_request;
-use pcs::cluster::members;
 use pcs::cluster::protocol::{FileKind, Request};
 use pcs::cluster::setup::NewNode;
+use pcs::cluster::{arbitrator, members};
 
 use super::conf::update_steps;
 use super::requests::names;
@@ -22,6 +22,8 @@ use crate::{Result, Session};
 pub struct AddNodeRequest {
     /// The node to add. If it has no addresses, the address stored in `known-hosts` is used.
     pub node: NewNode,
+    /// `true` to add a node that votes and stores the configuration, but runs no resources.
+    pub arbitrator: bool,
     /// The watchdog for SBD, or `None` for the default one.
     pub watchdog: Option<String>,
     /// The node's paths of the SBD disks.
@@ -36,6 +38,19 @@ pub struct AddNodeRequest {
     pub start: bool,
     /// The time to wait for the started node to join, or `None` not to wait.
     pub wait: Option<Duration>,
+}
+
+impl AddNodeRequest {
+    /// Adds `node`, which is the requested node with its addresses filled in, to corosync.conf.
+    pub(crate) fn add_to(
+        &self,
+        conf: &mut corosync_conf::Document,
+        node: &NewNode,
+        reports: &mut Vec<pcs::Report>,
+    ) -> pcs::Outcome {
+        let add = if self.arbitrator { arbitrator::add } else { members::add_node };
+        add(conf, node, reports)
+    }
 }
 
 /// A request to remove nodes, and to destroy the cluster on their hosts.
@@ -67,16 +82,33 @@ impl Session {
         self.complete_address(&mut node, &known);
         let before = self.host().corosync_conf()?;
         let mut conf = before.document.clone();
-        self.validate(|reports| members::add_node(&mut conf, &node, reports))?;
+        self.validate(|reports| request.add_to(&mut conf, &node, reports))?;
         let members = self.reachable(peers(&known, &node_names(&before))?, request.offline)?;
         self.check_new_hosts(&newcomer, request.force)?;
-        let sbd = self.sbd_settings_for(&newcomer, request)?;
+        let sbd = if request.arbitrator {
+            self.check_arbitrator(request, &members, &newcomer)?;
+            Vec::new()
+        } else {
+            self.require_sbd_source(&conf, &members)?;
+            self.sbd_settings_for(&newcomer, request)?
+        };
+        let booth = if request.arbitrator { Vec::new() } else { self.booth_files()? };
+        let credentials = self.device_credentials_for(&newcomer, &before, &conf)?;
         if self.plan_on_hosts(|| steps(request, update_steps(&members, &before.document, &conf))) {
             return Ok(());
         }
-        self.cluster_keys().and_then(|keys| self.prepare_hosts(&newcomer, &known, &keys)).map_err(
-            |cause| HostsError::NodeNotAdded { node: node.name, cause: Box::new(cause) },
-        )?;
+        let prepared = self.cluster_keys().and_then(|keys| {
+            self.prepare_hosts(&newcomer, &known, &keys)?;
+            self.copy_credentials(&newcomer, credentials.as_ref())
+        });
+        prepared.map_err(|cause| HostsError::NodeNotAdded {
+            node: node.name,
+            cause: Box::new(cause),
+        })?;
+        booth.iter().try_for_each(|files| self.send_booth_files(&newcomer, files))?;
+        if arbitrator::has_tie_breaker(&before.document) && !arbitrator::has_tie_breaker(&conf) {
+            self.notify(HostProgress::DisablingTieBreaker);
+        }
         // Update the existing members first, so that they know the new node before it sends traffic.
         self.update_conf(&members, &mut conf)?;
         self.write_files(&newcomer, &[(FileKind::CorosyncConf, conf.to_string().into_bytes())])?;
@@ -121,6 +153,9 @@ impl Session {
         let mut remaining = [staying.as_slice(), &leaving].concat();
         if !not_destroyed.is_empty() {
             self.validate(|reports| members::remove_nodes(&mut conf, &not_destroyed, reports))?;
+            if leaving.is_empty() {
+                self.replace_arbitrator(&before.document, &mut conf, &staying)?;
+            }
             self.update_conf(&remaining, &mut conf)?;
         }
         // Remove the nodes one at a time, so that the remaining nodes recalculate quorum after each.
@@ -129,6 +164,9 @@ impl Session {
             remaining.retain(|other| other.name != peer.name);
             let name = slice::from_ref(&peer.name);
             self.validate(|reports| members::remove_nodes(&mut conf, name, reports))?;
+            if remaining.len() == staying.len() {
+                self.replace_arbitrator(&before.document, &mut conf, &staying)?;
+            }
             self.update_conf(&remaining, &mut conf)?;
         }
         let is_left_in_cib = !self.remove_from_cib(&staying, &request.nodes)?;

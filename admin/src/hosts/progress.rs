@@ -7,6 +7,7 @@ use pcs::cluster::protocol::FileKind;
 use pcs::cluster::sbd_settings::{PAIR_LIMIT, PAIR_REMEDY, WATCHDOG, nowayout_warning};
 use pcs::text::quoted;
 
+use super::device::progress::DeviceProgress;
 use super::{ActionFailure, CheckFailure, HostAction, HostFailure};
 
 /// A progress message or warning of an operation on hosts. Its text is what `pcs` prints.
@@ -116,6 +117,8 @@ pub enum HostProgress {
         watchdog: String,
     },
     EnablingTieBreaker,
+    /// A new arbitrator makes `auto_tie_breaker` unnecessary.
+    DisablingTieBreaker,
     /// A two-node cluster uses SBD without disks, so it survives the loss of one particular node
     /// but not of the other.
     SbdPairWithoutDisks,
@@ -123,6 +126,7 @@ pub enum HostProgress {
     EnablingSbd,
     DisablingSbd,
     RestartRequired,
+    Device(DeviceProgress),
 }
 
 impl fmt::Display for HostProgress {
@@ -217,6 +221,9 @@ impl fmt::Display for HostProgress {
             Self::WatchdogCannotStop { host, watchdog } => {
                 write!(f, "Warning: {}", nowayout_warning(host, watchdog))
             }
+            Self::DisablingTieBreaker => {
+                f.write_str("The arbitrator replaces auto_tie_breaker, which will be disabled.")
+            }
             Self::EnablingTieBreaker => f.write_str(
                 "Warning: SBD fencing is enabled in the cluster. To keep it effective, \
                  auto_tie_breaker quorum option will be enabled.",
@@ -225,6 +232,7 @@ impl fmt::Display for HostProgress {
                 f,
                 "Warning: {PAIR_LIMIT}. To survive the failure of either node, {PAIR_REMEDY}"
             ),
+            Self::Device(progress) => progress.fmt(f),
             Self::SendingSbdConf => f.write_str("Distributing SBD config..."),
             Self::EnablingSbd => f.write_str("Enabling sbd..."),
             Self::DisablingSbd => f.write_str("Disabling sbd..."),

@@ -68,6 +68,7 @@ mod tests {
             quorum,
             local: None,
             takes_tie_breaker: false,
+            device: None,
             members: votes.iter().map(|(name, votes)| ((*name).to_owned(), *votes)).collect(),
         }
     }

@@ -65,6 +65,23 @@ impl Session {
         Ok(peers)
     }
 
+    /// Returns the hosts among `peers` whose version lacks a [`feature`](status::live::feature).
+    pub(super) fn nodes_without_feature(
+        &self,
+        peers: &[RemoteHost],
+        feature: &str,
+    ) -> Result<Vec<String>, HostsError> {
+        let (host, request, mut nodes) = (self.host(), Request::PacemakerNodeStatus, Vec::new());
+        for (name, response) in host.request_all(peers, request, &Fields::new(), host.timeout())? {
+            let state: JoinState = HostFailure::parse(&name, response)
+                .map_err(|failure| HostsError::Checks(vec![super::CheckFailure::Host(failure)]))?;
+            if !state.features.iter().any(|one| one == feature) {
+                nodes.push(name);
+            }
+        }
+        Ok(nodes)
+    }
+
     pub(super) fn notify(&self, progress: HostProgress) {
         self.observer().progress(Progress::Hosts(progress));
     }

@@ -3,7 +3,7 @@
 use pcs::cluster::protocol::FileKind;
 
 use super::requests::flag;
-use super::{HostsError, peers};
+use super::{DeviceCredentials, HostsError, peers};
 use crate::{Result, Session};
 
 /// A request to replace the files of stopped nodes.
@@ -12,6 +12,8 @@ pub struct RestoreRequest {
     pub nodes: Vec<String>,
     /// The keys, and the settings of pcsd.
     pub files: Vec<(FileKind, Vec<u8>)>,
+    /// The credentials for the quorum device. If they are `None`, each node keeps its own.
+    pub device: Option<DeviceCredentials>,
     pub corosync_conf: String,
     /// The initial CIB of the restored cluster. If it is `None`, the nodes get the CIB from the
     /// other members of an existing cluster.
@@ -42,6 +44,7 @@ impl Session {
         }
         self.destroy_remains(&peers, &flag("restores"))?;
         self.write_files(&peers, &request.files)?;
+        self.copy_credentials(&peers, request.device.as_ref())?;
         let conf = &request.corosync_conf;
         match &request.cib {
             Some(cib) => self.write_first_conf(&peers, conf, Some(cib))?,

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use client::peers::send_to_all;
 use pcs::Severity;
-use pcs::cluster::config;
 use pcs::cluster::protocol::Request;
 use pcs::cluster::sbd_settings::{
     HostSettings, SbdRequest, SbdState, check_state, is_common, lines, settings,
 };
+use pcs::cluster::{arbitrator, config};
 
 use super::requests::names;
 use super::{
@@ -38,7 +38,10 @@ impl Host {
 impl Session {
     /// Enables SBD on all nodes. The change takes effect when the cluster next starts.
     pub fn enable_sbd(&self, request: &EnableSbdRequest) -> Result {
-        let peers = self.host().cluster_peers()?;
+        let mut peers = self.host().cluster_peers()?;
+        // An arbitrator is never fenced, so it needs no SBD.
+        let arbitrators = arbitrator::names(&self.host().corosync_conf()?.document);
+        peers.retain(|peer| !arbitrators.contains(&peer.name));
         let nodes = names(&peers);
         let settings =
             self.validate(|reports| settings(&request.settings, &nodes, request.force, reports))?;
@@ -47,9 +50,9 @@ impl Session {
             self.notify(HostProgress::WatchdogNotValidated);
         }
         self.check_sbd(&peers, &settings, request.skips_watchdog_check)?;
-        if settings.iter().all(|host| host.disks.is_empty()) {
+        if arbitrators.is_empty() && settings.iter().all(|host| host.disks.is_empty()) {
             self.enable_tie_breaker(&peers)?;
-            if nodes.len() == 2 {
+            if nodes.len() == 2 && self.host().corosync_conf()?.quorum.device.is_none() {
                 self.notify(HostProgress::SbdPairWithoutDisks);
             }
         }

@@ -20,6 +20,14 @@ pub enum HostStep {
     CopyKeys {
         hosts: Vec<String>,
     },
+    /// Gets a certificate from the quorum device on the host `issuer`, and stores it on the nodes.
+    WriteDeviceCertificates {
+        issuer: String,
+        hosts: Vec<String>,
+    },
+    RemoveDeviceCertificates {
+        hosts: Vec<String>,
+    },
     WriteConf {
         hosts: Vec<String>,
         changes: FileChanges,
@@ -71,6 +79,16 @@ impl fmt::Display for HostStep {
             }
             Self::WriteConf { hosts, changes } => {
                 return write!(f, "Write corosync.conf on {}:{changes}", hosts.join(", "));
+            }
+            Self::WriteDeviceCertificates { issuer, hosts } => {
+                let hosts = hosts.join(", ");
+                return write!(
+                    f,
+                    "Write a new certificate from the quorum device {issuer} on {hosts}"
+                );
+            }
+            Self::RemoveDeviceCertificates { hosts } => {
+                ("Remove the certificate for the quorum device on", hosts)
             }
             Self::DestroyRemains { hosts } => ("Destroy what is left of a cluster on", hosts),
             Self::WriteNewKeys { hosts } => ("Write new keys on", hosts),

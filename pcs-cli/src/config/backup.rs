@@ -6,6 +6,8 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::time::SystemTime;
 
+use admin::hosts::DeviceCredentials;
+
 use crate::context::{Cli, Context, Failure, fail};
 use crate::hosts;
 use client::replace::replace_with_mode;
@@ -21,6 +23,10 @@ pub(crate) const BACKUP_FILES: [(&str, &str); 4] = [
     ("corosync.conf", "/etc/corosync/corosync.conf"),
     ("pcs_settings.conf", "/var/lib/pcsd/pcs_settings.conf"),
 ];
+
+/// The names in the archive of the quorum device's CA certificate, and of the cluster's key and
+/// certificate for the device.
+pub(crate) const DEVICE_FILES: [&str; 2] = ["qnetd-cacert.crt", "qdevice-net-node.p12"];
 
 /// The uidgid directory, as `(name in the archive, path on the host)`.
 pub(crate) const UIDGID_DIR: (&str, &str) = ("uidgid.d", "/etc/corosync/uidgid.d");
@@ -65,6 +71,18 @@ fn packed(context: &mut Context) -> Cli<Vec<u8>> {
             "unable to create tarball: there is no corosync.conf, this host is no member of a \
              cluster",
         );
+    }
+    match DeviceCredentials::read(&hosts::paths()) {
+        Ok(credentials) => {
+            let contents = credentials.into_iter().flat_map(|one| [one.ca, one.pkcs12]);
+            let entry = |(name, content): (&str, _)| ArchiveEntry {
+                name: name.to_owned(),
+                mode: 0o600,
+                content,
+            };
+            files.extend(DEVICE_FILES.into_iter().zip(contents).map(entry));
+        }
+        Err(error) => context.warn(&format!("{error}; the backup does not contain them")),
     }
     let (name, place) = UIDGID_DIR;
     let mut users: Vec<_> =

@@ -3,11 +3,11 @@
 
 use std::io::Read as _;
 
-use admin::hosts::RestoreRequest;
+use admin::hosts::{DeviceCredentials, RestoreRequest};
 use pcs::cluster::protocol::FileKind;
 use pcs::text::quoted;
 
-use super::backup::{FORMAT_VERSION, UIDGID_DIR};
+use super::backup::{DEVICE_FILES, FORMAT_VERSION, UIDGID_DIR};
 use crate::context::{Cli, Context, Failure, fail};
 use crate::hosts::{self, progress};
 use client::tarball::{self, Files};
@@ -45,8 +45,13 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     // Do not restore the CIB with `--local`. The other members have a newer one, which this host
     // receives when it joins.
     let cib = (!context.has("--local")).then_some(backup.document);
-    let request =
-        RestoreRequest { nodes: names, files: backup.keys, corosync_conf: backup.conf, cib };
+    let request = RestoreRequest {
+        nodes: names,
+        files: backup.keys,
+        device: backup.device,
+        corosync_conf: backup.conf,
+        cib,
+    };
     context.call(|session| session.restore_cluster(&request))?;
     if request.cib.is_some() {
         progress("The cluster has been restored, start it with 'pcs cluster start --all'.");
@@ -57,6 +62,7 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
 /// An unpacked and validated backup archive.
 struct Backup {
     keys: Vec<(FileKind, Vec<u8>)>,
+    device: Option<DeviceCredentials>,
     conf: String,
     document: String,
     users: Vec<String>,
@@ -105,9 +111,11 @@ impl Backup {
         if !keys.iter().any(|(kind, _)| *kind == FileKind::CorosyncAuthkey) {
             return broken("there is no 'corosync_authkey' in the backup".to_owned());
         }
+        let [ca, pkcs12] = DEVICE_FILES.map(|name| files.remove(name));
+        let device = ca.zip(pkcs12).map(|(ca, pkcs12)| DeviceCredentials { ca, pkcs12 });
         let directory = format!("{}/", UIDGID_DIR.0);
         let users = files.into_keys().filter(|name| name.starts_with(&directory)).collect();
-        Ok(Self { keys, conf, document, users })
+        Ok(Self { keys, device, conf, document, users })
     }
 
     fn nodes(&self) -> Cli<Vec<String>> {

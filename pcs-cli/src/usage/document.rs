@@ -153,7 +153,7 @@ pub(crate) const COMMANDS: &[Row] = &[
     ("status", "quorum", "[--output-format=json|text]", "Show whether there is a quorum and why"),
     ("status", "pcsd", "[<node>...] [--output-format=json|text]", "Show whose pcsd answers"),
     ("status", "booth", "[--name=<instance>]", "Show what booth says of itself"),
-    ("status", "qdevice", "net [--full] [<cluster>]", "Show whom the arbiter on this host serves"),
+    ("status", "qdevice", "net [--full] [<cluster>]", "Show the clients of the quorum device on this host"),
     ("status", "xml", "", "Print the state as crm_mon does in XML"),
     ("status", "query resource <resource-id> exists", "[--quiet]", "Is there such a resource"),
     ("status", "query resource <resource-id> is-type", "<bundle | clone | group | primitive> [unique] [promotable] [--quiet]", "Is it of this type"),

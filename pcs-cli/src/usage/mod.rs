@@ -27,7 +27,7 @@ pub(crate) const AREAS: [(&str, &str); 25] = [
     ("node", "Manage nodes: standby, maintenance, attributes"),
     ("host", "Make hosts known to each other"),
     ("quorum", "Show and manage quorum"),
-    ("qdevice", "Manage an arbiter on this host"),
+    ("qdevice", "Manage a quorum device on this host"),
     ("tag", "Manage names for several resources at once"),
     ("director", "Manage load balancers and their real servers"),
     ("alert", "Manage programs that are told what happens"),

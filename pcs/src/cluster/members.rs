@@ -82,6 +82,15 @@ pub fn remove_nodes(
     }
     if known.iter().all(|node| names.contains(&node.name)) {
         reports.push(error(ClusterMessage::NoNodesLeft));
+    } else if known.iter().all(|node| node.arbitrator || names.contains(&node.name)) {
+        reports.push(error(ClusterMessage::OnlyArbitratorsLeft));
+    }
+    let sections = document.section("quorum").into_iter().flat_map(|one| one.sections("device"));
+    let tie_breaker =
+        sections.flat_map(|one| one.sections("net")).find_map(|one| one.get("tie_breaker"));
+    let mut leaving = known.iter().filter(|node| names.contains(&node.name));
+    if let Some(node) = leaving.find(|node| Some(node.nodeid.as_str()) == tie_breaker) {
+        reports.push(error(ClusterMessage::NodeBreaksDeviceTies { node: node.name.clone() }));
     }
     fail_on_errors(reports)?;
     let ids: BTreeSet<&str> = known

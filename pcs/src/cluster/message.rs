@@ -85,6 +85,11 @@ pub enum ClusterMessage {
     // --- quorum ---
     #[error("no quorum device is defined in this cluster")]
     NoQuorumDevice,
+    #[error(
+        "Node '{node}' is the tie breaker of the quorum device; choose another one first with 'pcs \
+         quorum device update model tie_breaker=lowest'"
+    )]
+    NodeBreaksDeviceTies { node: String },
     #[error("quorum device is already defined")]
     QuorumDeviceExists,
     #[error("These options cannot be set when the cluster uses a quorum device: {}", quoted(.names))]
@@ -129,6 +134,26 @@ pub enum ClusterMessage {
         "No nodes would be left in the cluster, use 'pcs cluster destroy' to remove the cluster"
     )]
     NoNodesLeft,
+    #[error(
+        "Only arbitrators would be left, and they run no resources; add another node first, or use 'pcs cluster destroy' to remove the cluster"
+    )]
+    OnlyArbitratorsLeft,
+    #[error(
+        "This arbitrator needs at least {needed} ordinary nodes, so that they keep quorum without any arbitrator; add an ordinary node first"
+    )]
+    TooManyArbitrators { needed: usize },
+    #[error(
+        "A cluster cannot have both an arbitrator and a quorum device; to replace the device, run 'pcs quorum device remove' first"
+    )]
+    ArbitratorBesideDevice,
+    #[error(
+        "The arbitrator would make the number of nodes even, and cannot be used with auto_tie_breaker; an odd number of nodes needs no arbitrator"
+    )]
+    ArbitratorBesideTieBreaker,
+    #[error(
+        "auto_tie_breaker cannot be used with the arbitrator '{node}'; to replace it, run 'pcs cluster node remove {node}' first"
+    )]
+    TieBreakerBesideArbitrator { node: String },
     #[error("Link '{link}' does not exist, existing links: {}", quoted(.existing))]
     LinkNotFound { link: String, existing: Vec<String> },
     #[error("Cannot remove all links, at least one must be left")]

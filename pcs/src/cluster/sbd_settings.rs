@@ -51,8 +51,8 @@ pub const PAIR_LIMIT: &str = "with two nodes and sbd without a disk, a failure o
 
 /// The advice that accompanies [`PAIR_LIMIT`], the warning about diskless SBD in a two-node
 /// cluster.
-pub const PAIR_REMEDY: &str = "add a third node, or use a shared disk: pcs stonith sbd enable device=DISK, and \
-    pcs quorum update auto_tie_breaker=0";
+pub const PAIR_REMEDY: &str = "add a third node, an arbitrator or a quorum device (pcs quorum device add), or use a shared \
+    disk: pcs stonith sbd enable device=DISK, and pcs quorum update auto_tie_breaker=0";
 
 /// Returns the warning about a watchdog that cannot be switched off.
 pub fn nowayout_warning(node: &str, watchdog: &str) -> String {

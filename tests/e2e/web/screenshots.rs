@@ -7,6 +7,7 @@ use std::path::PathBuf;
 use super::browser::{Browser, Display, origin};
 use super::{perform, shop};
 use crate::balancer::{serve, stop_server};
+use crate::sites::fixture;
 use crate::world::{TestResult, World};
 
 pub(super) const TESTS: &[(&str, fn() -> TestResult)] = &[
@@ -17,6 +18,19 @@ pub(super) const TESTS: &[(&str, fn() -> TestResult)] = &[
         World::with_fencing(3, |world| perform(world, &[("failure", failure)]))
     }),
     ("screenshots_empty", || World::with_hosts(2, 1, |world| perform(world, &[("empty", empty)]))),
+    ("screenshots_sites", || {
+        World::with_hosts(fixture::HOSTS, 1, |world| perform(world, &[("sites", sites)]))
+    }),
+    ("screenshots_device", || {
+        World::with_fencing(2, |world| perform(world, &[("device", quorum_device)]))
+    }),
+    ("screenshots_arbitrator", || {
+        World::with_hosts(3, 1, |world| {
+            world.cluster.set_up_with("mycluster", 2, "")?;
+            world.run_ok(0, "pcs cluster start --all --wait=60")?;
+            perform(world, &[("arbitrator", arbitrator)])
+        })
+    }),
     ("screenshots_large", || World::with_fencing(16, |world| perform(world, &[("large", large)]))),
 ];
 
@@ -110,6 +124,43 @@ fn capture_cluster(browser: &mut Browser, situation: &str, node: &str) -> TestRe
     browser.open(&format!("/nodes/{node}"))?;
     browser.click("Standby")?;
     capture(browser, situation, "plan")
+}
+
+fn quorum_device(world: &mut World, browser: &mut Browser) -> TestResult {
+    let device = lab::qnetd::Qnetd::boot(&mut world.cluster)?;
+    device.add_to(&world.cluster, "algorithm=ffsplit heuristics mode=on exec_disk=/bin/true")?;
+    world.run_ok(0, "pcs resource create web ocf:heartbeat:Dummy --wait=60")?;
+    capture_all(browser, "device", &[("overview", "/")])?;
+    device.must(&world.cluster, "pcs qdevice kill net")?;
+    world.until_output(0, "pcs status", &["gives no vote"])?;
+    capture_all(browser, "device-away", &[("overview", "/"), ("node-loss", "/nodes/ser1/loss")])
+}
+
+/// Adds an arbitrator with the form, and saves the screens that show it.
+fn arbitrator(world: &mut World, browser: &mut Browser) -> TestResult {
+    world.run_ok(0, "pcs stonith create power fence_lab pcmk_host_list=ser1,ser2")?;
+    world.run_ok(0, "pcs resource create web ocf:heartbeat:Dummy --wait=60")?;
+    browser.open("/forms/add-node")?;
+    browser.fill("The new machine", "ser3")?;
+    browser.fill("Password of hacluster", lab::cluster::PASSWORD)?;
+    browser.choose("Add it as an arbitrator")?;
+    capture(browser, "arbitrator", "form")?;
+    browser.click("Show the plan")?;
+    browser.see(&["Add the arbitrator ser3"])?;
+    browser.apply()?;
+    world.until_output(0, "pcs status", &["Arbitrator ser3: online"])?;
+    let screens = [("overview", "/"), ("node", "/nodes/ser3"), ("cluster", "/cluster")];
+    capture_all(browser, "arbitrator", &screens)
+}
+
+/// Saves the screens of the site that holds a ticket, and of the passive one.
+fn sites(world: &mut World, browser: &mut Browser) -> TestResult {
+    fixture::set_up(world)?;
+    for (situation, host) in [("sites-active", 0), ("sites-passive", 2)] {
+        browser.visit(world, host)?;
+        capture_all(browser, situation, &[("overview", "/"), ("resource", "/resources/web")])?;
+    }
+    Ok(())
 }
 
 /// Configures the shop with a promotable clone and a load balancer.

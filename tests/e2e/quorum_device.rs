@@ -1,0 +1,246 @@
+//! Tests the commands that set up, show, change and remove a quorum device, against the installed
+//! corosync-qnetd. `splits` tests the failures of nodes, networks and the device.
+
+use std::path::Path;
+
+use crate::steps::{Step, execute, exits_with, fails, succeeds};
+use crate::world::{TestResult, World, ensure};
+
+pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
+    (COMMANDS, || World::with_hosts(4, 1, commands)),
+    (WATCHDOGS, || World::with_hosts(3, 1, watchdogs)),
+    (ORIGINAL_PCSD, || World::with_hosts(3, 1, original_pcsd)),
+];
+
+const COMMANDS: &str = "a_quorum_device_is_added_changed_and_removed_while_the_cluster_runs";
+const WATCHDOGS: &str = "a_quorum_device_replaces_the_tie_breaker_of_a_running_pair_with_watchdogs";
+const ORIGINAL_PCSD: &str = "the_original_pcsd_issues_the_certificate_of_a_quorum_device";
+
+/// Returns the missing prerequisite of a test and how to install it, or `None` if the test can run.
+pub(crate) fn missing(story: &str) -> Option<String> {
+    if story == ORIGINAL_PCSD && !Path::new("/usr/share/pcsd/pcsd").exists() {
+        return Some("the original pcsd is not there; on Debian: apt-get install pcs".to_owned());
+    }
+    [COMMANDS, WATCHDOGS, ORIGINAL_PCSD].contains(&story).then(lab::qnetd::missing)?
+}
+
+/// The nodes are ser1 and ser2, ser3 has the device, and ser4 joins later.
+fn commands(world: &mut World) -> TestResult {
+    world.cluster.set_up_with("shop", 2, "")?;
+    world.run_ok(0, "pcs cluster start --all --wait=90")?;
+    world.run_ok(0, "pcs property set stonith-enabled=false")?;
+    world.run_ok(0, "pcs resource create web ocf:heartbeat:Dummy --wait=60")?;
+    [ADD, SHOW, UPDATE, NODES, REMOVE].iter().try_for_each(|steps| execute(world, steps))?;
+    let history = world.expect_output(0, "pcs status history web", &["start"])?.combined();
+    ensure(!history.contains("stop"), || format!("a change has stopped the resource:\n{history}"))?;
+    execute(world, STOPPED)
+}
+
+const CONF: &str = "cat /etc/corosync/corosync.conf";
+const CERTIFICATES: &str = "ls /etc/corosync/qdevice/net/nssdb";
+const VOTES: &str = "The quorum device at ser3:5403 votes.";
+const GRANTED: &str = "TLS): votes for this partition";
+
+const ADD: &[Step] = &[
+    fails(0, "pcs cluster doctor", &["both have quorum", "pcs quorum device add"]),
+    fails(
+        0,
+        "pcs quorum device add model net host=ser3 algorithm=ffsplit",
+        &["ser3: Quorum device 'net' has not been initialized", "Nothing was changed"],
+    )
+    .then_absent(1, CONF, "device")
+    .then(1, CERTIFICATES, &["No such file"]),
+    fails(2, "pcs qdevice start net", &["pcs qdevice setup model net"]),
+    succeeds(2, "pcs qdevice setup model net --enable", &["initialized", "device enabled"]),
+    fails(2, "pcs qdevice status net", &["is not running"]),
+    succeeds(
+        2,
+        "echo 'COROSYNC_QNETD_OPTIONS=\"-s none\"' > /etc/default/corosync-qnetd; \
+         pcs qdevice start net; rm /etc/default/corosync-qnetd",
+        &["Unable to start corosync-qnetd", "tls must be"],
+    ),
+    succeeds(2, "pcs qdevice setup model net --start", &["keeps its certificates", "started"]),
+    // A file in place of the directory makes one node fail.
+    succeeds(1, "touch /etc/corosync/qdevice", &[]),
+    fails(
+        0,
+        "pcs quorum device add model net host=ser3 algorithm=ffsplit",
+        &["ser2: ", "not changed"],
+    )
+    .then_absent(0, CONF, "device")
+    .then(0, CERTIFICATES, &["No such file"]),
+    succeeds(1, "rm /etc/corosync/qdevice", &[]),
+    succeeds(
+        0,
+        "pcs quorum device add model net host=ser3 algorithm=ffsplit --plan",
+        &["a new certificate from the quorum device ser3", "two_node"],
+    )
+    .then(0, CERTIFICATES, &["No such file"]),
+    succeeds(
+        0,
+        "pcs quorum device add model net host=ser3 algorithm=ffsplit tls=required",
+        &["Setting up qdevice certificates", "ser2: Succeeded", VOTES],
+    )
+    .then_absent(1, CONF, "two_node"),
+];
+
+const SHOW: &[Step] = &[
+    succeeds(1, "pcs status", &["Quorum Device:\n  * ser3:5403 (ffsplit, 1 vote, TLS): votes for"]),
+    succeeds(1, "pcs status --output-format=json", &["\"quorum_device\": {", "\"Granted\""]),
+    succeeds(
+        1,
+        "pcs quorum status",
+        &["Total votes:      3", "Quorate Qdevice", "A,V,NMW ser1", "1            Qdevice"],
+    ),
+    succeeds(1, "pcs quorum device status", &["QNetd host:\t\tser3:5403", "State:\t\t\tConnected"]),
+    succeeds(1, "corosync-qdevice-tool -sv", &["Yes (client certificate sent)", "Yes (cast vote)"]),
+    succeeds(
+        2,
+        "pcs qdevice status net --full shop",
+        &["Node ID 2", "client certificate verified"],
+    ),
+    fails(2, "pcs qdevice stop net", &["used by cluster(s): 'shop'"]),
+    fails(2, "pcs qdevice destroy net", &["used by cluster(s): 'shop'"]),
+    fails(0, "pcs cluster doctor", &["fencing is off"]).then_absent(
+        0,
+        "pcs cluster doctor",
+        "quorum",
+    ),
+    succeeds(2, "pcs qdevice kill net", &[]).then(
+        1,
+        "pcs status",
+        &["not connected: it refuses the connection", "gives no vote", "partition with quorum"],
+    ),
+    fails(0, "pcs cluster doctor", &["gives no vote", "without the quorum device, the next loss"]),
+    fails(0, "pcs cluster stop ser2", &["loss of the quorum"]),
+    succeeds(2, "pcs qdevice start net", &[]).then(0, "pcs status", &[GRANTED]),
+];
+
+const UPDATE: &[Step] = &[
+    succeeds(
+        0,
+        "pcs quorum device update model algorithm=lms heuristics mode=on exec_disk=/bin/false",
+        &[VOTES],
+    )
+    .then(1, "pcs status", &["(lms, 1 vote", "exec_disk exited with status 1"])
+    .then(2, "pcs qdevice status net", &["LMS"]),
+    succeeds(0, "pcs quorum device heuristics remove", &[]).then_absent(
+        1,
+        "pcs status",
+        "euristics",
+    ),
+    fails(0, "pcs quorum device update model algorithm=best --force", &["could not vote"]),
+    succeeds(0, "pcs quorum device update model algorithm=ffsplit tls=off", &[VOTES]),
+    fails(0, "pcs cluster doctor", &["has no TLS", "update model tls=required"]),
+    succeeds(0, "pcs quorum device update model tls=on tie_breaker=2", &["certificates", VOTES]),
+    succeeds(1, "rm -r /etc/corosync/qdevice/net/nssdb", &[]),
+    fails(0, "pcs cluster doctor", &["the certificate of ser2", "update model host=ser3"]),
+    succeeds(0, "pcs quorum device update model host=ser3", &["certificates", VOTES]).then_absent(
+        0,
+        "pcs cluster doctor",
+        "certificate",
+    ),
+];
+
+const NODES: &[Step] =
+    &[
+        fails(0, "pcs cluster node add ser4 --arbitrator", &["quorum device"]),
+        succeeds(0, "pcs cluster node add ser4 --start --wait=90", &["qdevice certificates"]).then(
+            3,
+            "pcs status",
+            &[GRANTED],
+        ),
+        fails(0, "pcs cluster doctor", &["with 3 nodes, a quorum device with ffsplit"]),
+        fails(0, "pcs cluster node remove ser2", &["tie breaker of the quorum device"]),
+        succeeds(0, "pcs cluster node remove ser4", &[])
+            .then(3, CERTIFICATES, &["No such file"])
+            .then(0, "corosync-quorumtool -s", &["Expected votes:   3", "Total votes:      3"]),
+    ];
+
+const REMOVE: &[Step] = &[
+    succeeds(0, "pcs config backup /run/saved", &[]),
+    succeeds(0, "pcs quorum device remove", &["Removing qdevice certificates"])
+        .then(1, "corosync-quorumtool -s", &["2Node Quorate", "Expected votes:   2"])
+        .then(1, CERTIFICATES, &["No such file"]),
+    exits_with(0, "corosync-qdevice-tool -s", 3, &["has no quorum device"]),
+];
+
+const STOPPED: &[Step] = &[
+    succeeds(0, "pcs cluster stop ser2", &[]),
+    fails(0, "pcs quorum device add model net host=ser3 algorithm=ffsplit", &["Without 'ser2'"]),
+    succeeds(0, "pcs cluster stop --all", &[]),
+    succeeds(0, "pcs config restore /run/saved.tar.bz2", &["qdevice certificates"]),
+    succeeds(0, "pcs cluster start --all --wait=90", &[]).then(1, "pcs status", &[GRANTED]),
+    succeeds(0, "pcs cluster stop --all && pcs cluster rename store", &["qdevice certificates"]),
+    succeeds(0, "pcs cluster start --all --wait=90", &[]).then(1, "pcs status", &[GRANTED]),
+    succeeds(0, "pcs cluster destroy --all", &[]).then(1, CERTIFICATES, &["No such file"]),
+    succeeds(2, "pcs qdevice destroy net", &["files removed"]).then_absent(
+        2,
+        "ss -Hltn sport = :5403",
+        "LISTEN",
+    ),
+];
+
+/// A node that lost quorum would reset itself, and no later step could run there.
+fn watchdogs(world: &mut World) -> TestResult {
+    world.cluster.set_up_with("shop", 2, "")?;
+    execute(world, WITH_WATCHDOGS)?;
+    let history = world.expect_output(1, "pcs status history web", &["start"])?.combined();
+    ensure(!history.contains("stop"), || format!("a change has stopped the resource:\n{history}"))
+}
+
+const PAIR_LIMIT: &str = "also resets the other node";
+
+const WITH_WATCHDOGS: &[Step] = &[
+    succeeds(0, "touch /var/lib/watchdog", &[]),
+    succeeds(1, "touch /var/lib/watchdog", &[]),
+    succeeds(2, "pcs qdevice setup model net --start", &[]),
+    succeeds(
+        0,
+        "pcs stonith sbd enable watchdog=/var/lib/watchdog SBD_WATCHDOG_TIMEOUT=15",
+        &[PAIR_LIMIT, "pcs quorum device add"],
+    ),
+    succeeds(0, "pcs cluster start --all --wait=90", &[]),
+    succeeds(0, "pcs resource create web ocf:heartbeat:Dummy --wait=60", &[]),
+    succeeds(0, "pcs quorum device add model net host=ser3 algorithm=ffsplit", &[VOTES])
+        .then_absent(1, CONF, "auto_tie_breaker")
+        .then_absent(0, "pcs cluster doctor", PAIR_LIMIT),
+    succeeds(0, "pcs stonith sbd enable watchdog=/var/lib/watchdog SBD_WATCHDOG_TIMEOUT=15", &[])
+        .then_absent(1, CONF, "auto_tie_breaker"),
+    succeeds(0, "pcs quorum device remove", &["auto_tie_breaker quorum option will be enabled"])
+        .then(1, "corosync-quorumtool -s", &["Flags:            Quorate AutoTieBreaker \n"])
+        .then(0, "pcs cluster doctor", &[PAIR_LIMIT]),
+];
+
+/// The device's host ser3 runs nothing of Systole.
+fn original_pcsd(world: &mut World) -> TestResult {
+    world.cluster.set_up_with("shop", 2, "")?;
+    world.host(2).kill("pcsd")?;
+    world.until_absent(2, "ss -Hltn sport = :2224", "LISTEN")?;
+    world.run_ok(
+        2,
+        "export PATH=/usr/sbin:/usr/bin:/sbin:/bin; rm -f /var/lib/pcsd/* /run/pcsd.socket && \
+         echo hacluster:original | chpasswd && mkdir -p /etc/corosync/qnetd /run/corosync-qnetd && \
+         corosync-qnetd-certutil -i && corosync-qnetd && \
+         for daemon in /usr/share/pcsd/pcsd /usr/sbin/pcsd; do $daemon >>/run/pcsd.out 2>&1 & done",
+    )?;
+    world.until_output(2, "ss -Hltnx", &[":2224", "pcsd-ruby.socket"])?;
+    execute(
+        world,
+        &[
+            succeeds(0, "pcs host auth ser3 -u hacluster -p original", &["ser3: Authorized"]),
+            succeeds(
+                0,
+                "pcs quorum device add model net host=ser3 algorithm=ffsplit",
+                &["ser2: Succeeded", "when the cluster starts"],
+            ),
+            succeeds(0, "pcs cluster start --all --wait=90", &[])
+                .then(1, "pcs status", &[GRANTED])
+                .then(
+                    2,
+                    "corosync-qnetd-tool -l -v",
+                    &["Node ID 2", "client certificate verified"],
+                ),
+        ],
+    )
+}
