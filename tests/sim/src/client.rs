@@ -8,6 +8,7 @@ use node::core::message::{Action, Caller, Change, Outcome, Target, ToolId, ToolR
 
 use crate::configuration::{self, nvpair};
 use crate::invariants::kept_writes;
+use crate::tickets::TicketChange;
 use crate::world::{SimEvent, World};
 
 /// The interval at which the simulated administrator repeats a request until it succeeds.
@@ -30,6 +31,9 @@ pub(crate) enum AdminRequest {
     Maintenance(bool),
     /// Shuts down the receiving node cleanly.
     Leave,
+    Ticket(TicketChange),
+    /// Deletes a removed node from the CIB. The text is the path of its element.
+    Delete(NodeId, &'static str),
 }
 
 impl AdminRequest {
@@ -54,6 +58,8 @@ pub(crate) struct Client {
     pub(crate) configured: bool,
     pub(crate) acknowledged: BTreeSet<u64>,
     writes: u64,
+    /// For each unacknowledged write, the writes that were acknowledged before it was sent.
+    preceding: BTreeMap<u64, BTreeSet<u64>>,
     /// The requests that must succeed, in order, before the cluster can be healthy.
     todo: VecDeque<AdminRequest>,
     /// The distinct requests queued so far that undo an earlier change, such as ending a standby.
@@ -74,6 +80,16 @@ impl Client {
             self.reversals.push_back(admin_request.clone());
         }
         self.todo.push_back(admin_request);
+    }
+
+    /// Queues the requests that delete a removed node from the CIB.
+    pub(crate) fn forget_node(&mut self, node: NodeId) {
+        let paths = ["configuration/nodes/node", "status/node_state"];
+        self.todo.extend(paths.map(|path| AdminRequest::Delete(node, path)));
+    }
+
+    pub(crate) fn awaits_ticket_change(&self) -> bool {
+        self.open.values().any(|(_, request)| matches!(request, AdminRequest::Ticket(_)))
     }
 
     /// Returns `true` if the cluster is configured and no request is queued.
@@ -100,6 +116,7 @@ impl World {
         if self.client.configured {
             self.client.writes += 1;
             let write = self.client.writes;
+            self.client.preceding.insert(write, self.client.acknowledged.clone());
             self.send_request(node, AdminRequest::Write(write));
         }
     }
@@ -145,6 +162,15 @@ impl World {
                 "<cluster_property_set id='cib-bootstrap-options'>{}</cluster_property_set>",
                 nvpair("cib-bootstrap-options", "maintenance-mode", &on.to_string())
             )),
+            AdminRequest::Delete(node, path) => ToolRequest::Change(Change {
+                caller,
+                action: "delete".to_owned(),
+                xpath: format!("/cib/{path}[@uname='n{node}']"),
+                ..Change::default()
+            }),
+            AdminRequest::Ticket(change) => {
+                ToolRequest::Change(node::core::tickets::ticket_change(caller, &change.edit()))
+            }
             AdminRequest::Leave => {
                 ToolRequest::Act { caller, action: Action::Leave { all: false } }
             }
@@ -166,12 +192,18 @@ impl World {
             self.client.todo.push_back(reversal);
             self.client.retry_at = self.now + RETRY_MS;
         }
+        if let AdminRequest::Ticket(change) = admin_request {
+            self.ticket_changed(change, outcome);
+        }
         if outcome.code != ExitCode::Ok {
             return;
         }
         match &admin_request {
             AdminRequest::Configure => self.client.configured = true,
             AdminRequest::Write(write) => {
+                let earlier = self.client.preceding.remove(write).unwrap_or_default();
+                let outcome = kept_writes::check_order(&self.hosts, *write, &earlier);
+                self.record_check(outcome);
                 self.client.acknowledged.insert(*write);
             }
             _ => {}
@@ -187,7 +219,8 @@ impl World {
     pub(crate) fn undo_disturbances(&mut self) {
         // Repeat every undo request, because the change that it undoes may have been delayed and
         // applied after it.
-        self.client.todo = std::mem::take(&mut self.client.reversals);
+        self.client.todo.retain(|request| matches!(request, AdminRequest::Delete(..)));
+        self.client.todo.append(&mut self.client.reversals);
         self.client.todo.push_back(AdminRequest::Cleanup);
     }
 
@@ -205,6 +238,8 @@ impl World {
         if self.client.retry_at > self.now {
             return;
         }
+        let is_for_removed = |request: &AdminRequest| matches!(request, AdminRequest::Standby(node, _) if !self.hosts.contains_key(node));
+        self.client.todo.retain(|request| !is_for_removed(request));
         let admin_request = if self.client.configured {
             self.client.todo.front().cloned()
         } else {

@@ -3,6 +3,7 @@
 use crate::devices::Device;
 use crate::protection::Protection;
 use crate::setting::{Fencing, RESOURCES, SLOW_RESOURCE, Setting};
+use crate::tickets::{TICKET, TICKET_RESOURCE};
 
 /// Returns the `configuration` element for a simulated cluster.
 pub(crate) fn to_xml(setting: &Setting, removed: Option<Protection>) -> String {
@@ -10,13 +11,17 @@ pub(crate) fn to_xml(setting: &Setting, removed: Option<Protection>) -> String {
     let devices: String = devices.map(|one| device(*one, setting, removed)).collect();
     let [a, b, first, second] = RESOURCES.map(|id| primitive(id, setting));
     let levels = if setting.fencing == Fencing::Levels { levels() } else { String::new() };
+    let ticket = format!(
+        "<rsc_ticket id='needs-ticket' rsc='{TICKET_RESOURCE}' ticket='{TICKET}' loss-policy='stop'/>"
+    );
+    let ticket = if setting.has_ticket { ticket.as_str() } else { "" };
     format!(
         "<configuration><crm_config><cluster_property_set id='cib-bootstrap-options'>{}\
          </cluster_property_set></crm_config><nodes/><resources>{devices}{a}{b}\
          <group id='pair'>{first}{second}</group></resources><constraints>\
          <rsc_location id='a-likes-n1' rsc='a' node='n1' score='100'/>\
          <rsc_order id='a-then-b' first='a' then='b'/>\
-         <rsc_colocation id='pair-not-with-b' rsc='pair' with-rsc='b' score='-50'/>\
+         <rsc_colocation id='pair-not-with-b' rsc='pair' with-rsc='b' score='-50'/>{ticket}\
          </constraints>{levels}</configuration>",
         properties(setting)
     )

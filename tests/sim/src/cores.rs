@@ -1,24 +1,24 @@
-//! Simulates the node daemons. Feeds events to the state machines of their heartbeat thread and
-//! main loop, and carries out the outputs.
+//! Simulates the node daemons. Feeds events to the state machine of their main loop, and carries
+//! out the outputs.
 
 use crmd::core::interface::Duty;
 use crmd::core::journal::JournalEvent;
-use membership::core::beat::Heartbeat;
-use membership::core::{Effect, Event, Group, Identity};
-use model::group::LinkId;
-use model::{ExecutorCommand, Incarnation, Monotonic, NodeId, View};
+use membership::core::{Event, Group, Identity};
+use model::{ExecutorCommand, Incarnation, Monotonic, NodeId};
 use node::core::host_facts::{FACTS_INTERVAL_MS, HostFacts, Links};
 use node::core::message::PeerMessage;
 use node::core::sbd_report::SbdReporter;
+use node::core::tickets::{SavedTickets, TicketFile};
 use node::core::work::AT_ONCE_BYTES;
 use node::core::{Input, NodeCore, Output, Settings};
 use stonithd::core::device::AgentTraits;
 use stonithd::core::{Message, Record, State};
 
 use crate::disk::Batch;
-use crate::host::{DaemonInstance, Hang, STUCK_MS};
-use crate::invariants::{one_dc, safe_start};
+use crate::host::{DaemonInstance, Hang};
+use crate::invariants::{one_dc, safe_start, tickets};
 use crate::protection::Protection;
+use crate::quorum_device::DeviceClient;
 use crate::setting::TOKEN_MS;
 use crate::step::Step;
 use crate::world::{SimEvent, World};
@@ -49,9 +49,8 @@ impl World {
         let (seed, salt, uuid) = (self.random.number(), self.random.number(), self.random.id());
         let now = self.now;
         let host = self.host(node);
-        if !host.is_in_boot(boots) || host.core.is_some() {
-            return;
-        }
+        let may_start = host.is_in_boot(boots) && host.core.is_none();
+        let Some(conf) = host.conf.clone().filter(|_| may_start) else { return };
         host.incarnation = (host.incarnation + 1).max(now);
         let incarnation = Incarnation(host.incarnation);
         let (boot, marked, last_view) = (host.boot, host.marked, host.last_view);
@@ -61,8 +60,9 @@ impl World {
             me: node,
             boot,
             incarnation,
-            nodelist: self.setting.nodelist(),
+            nodelist: conf.names(),
             unnamed: Default::default(),
+            arbitrators: self.setting.arbitrator.into_iter().collect(),
             cluster_name: "sim".to_owned(),
             uuid: format!("{uuid:032x}"),
             version: "sim".to_owned(),
@@ -73,22 +73,28 @@ impl World {
             existing_cib_version: None,
             decisions: String::new(),
             attributes: self.host(node).kept_attributes.clone(),
-            may_go_alone: false,
+            may_go_alone: self.setting.may_go_alone(),
             // Let half of the daemons run all CIB work as background jobs, by setting the size
             // limit for inline work to 0.
             at_once_bytes: if salt % 2 == 0 { AT_ONCE_BYTES } else { 0 },
         };
         let clocks = self.clocks(node, now);
         let mut first = Vec::new();
-        let core = NodeCore::open(settings, durable, clocks, &mut first);
-        let group = Group::new(identity, self.conf.clone(), Monotonic(0));
+        let mut core = NodeCore::open(settings, durable, clocks, &mut first);
+        let (leases, saved_at) = self.host(node).kept_leases.clone();
+        let revocations = self.host(node).kept_revocations.clone();
+        let saved = SavedTickets { leases, age_ms: now - saved_at, revocations };
+        core.restore_tickets(clocks, &saved, &mut first);
+        let group = Group::new(identity, self.group_conf(node, &conf), Monotonic(0));
         let (life, first_connection) = (incarnation.0, self.number());
         self.host(node).core = Some(DaemonInstance {
             life,
             began: now,
+            conf: conf.clone(),
             group,
             core,
             voucher: SbdReporter::default(),
+            device: DeviceClient::default(),
             view_at: now,
             known_members: Default::default(),
             worked_at: now,
@@ -103,16 +109,17 @@ impl World {
             first_connection,
         });
         self.note(|| format!("n{node} node daemon {life} starts"));
+        self.configure_device_client(node);
         self.carry_out(node, life, false, first);
         self.inherit_fence_agents(node, life);
         let is_recent = |(then, at)| then == boot && now - at <= node::core::QUORUM_MEMORY_MS;
-        if self.setting.nodes == 2 && self.host(node).had_quorum.is_some_and(is_recent) {
+        if conf.nodes.len() == 2 && self.host(node).had_quorum.is_some_and(is_recent) {
             self.group_event(node, Event::WaitForAllSatisfied);
         }
         self.group_event(node, Event::Tick { late_ms: 0 });
         self.after(BUSY_TICK_MS, SimEvent::DaemonTick { node, life });
         self.after(1, SimEvent::DialExecutor { node, life });
-        for other in self.ids().into_iter().filter(|other| *other != node) {
+        for other in conf.nodes.into_iter().filter(|other| *other != node) {
             let after = self.random.between(5, 60);
             self.dial_later(node, other, after);
         }
@@ -127,6 +134,7 @@ impl World {
         self.random = chance;
         self.note(|| format!("n{node} node daemon {} ends", core.life));
         self.client.forget(node);
+        self.close_device_client(&core.device);
         self.break_wires_of(node);
         self.executor_daemon_disconnected(node);
     }
@@ -142,165 +150,6 @@ impl World {
 
     pub(crate) fn daemon_of(&mut self, node: NodeId, life: u64) -> Option<&mut DaemonInstance> {
         self.hosts.get_mut(&node)?.core.as_mut().filter(|core| core.life == life)
-    }
-
-    pub(crate) fn group_wakes(&mut self, node: NodeId, life: u64) {
-        let now = self.now;
-        let Some(core) = self.daemon_of(node, life) else { return };
-        if core.group_wake <= now {
-            core.group_wake = u64::MAX;
-        }
-        if core.group_due <= now {
-            let late_ms = now - core.group_due;
-            self.group_event(node, Event::Tick { late_ms });
-        } else {
-            self.arm_group(node);
-        }
-    }
-
-    pub(crate) fn hear(&mut self, to: NodeId, link: LinkId, heartbeat: Box<Heartbeat>) {
-        self.group_event(to, Event::HeartbeatReceived { link, heartbeat });
-    }
-
-    /// Passes an event to the membership state machine of a node. If its timer is overdue, a tick
-    /// is delivered first.
-    pub(crate) fn group_event(&mut self, node: NodeId, event: Event) {
-        let now = self.now;
-        let Some(core) = self.hosts.get_mut(&node).and_then(|host| host.core.as_mut()) else {
-            return;
-        };
-        let at = Monotonic(now - core.began);
-        let mut out = Vec::new();
-        if core.group_due < now && !matches!(event, Event::Tick { .. }) {
-            let late_ms = now - core.group_due;
-            core.group.handle(at, Event::Tick { late_ms }, &mut out);
-        }
-        core.group.handle(at, event, &mut out);
-        core.group_due = core.began + core.group.wake_at(at).0;
-        let life = core.life;
-        for effect in out {
-            match effect {
-                Effect::Send { link, to, heartbeat } => {
-                    let proposal = &heartbeat.proposal;
-                    if heartbeat
-                        .installed
-                        .as_ref()
-                        .is_some_and(|view| view.digest != proposal.digest)
-                    {
-                        self.note(|| {
-                            let members: Vec<u32> =
-                                proposal.members.iter().map(|id| id.0).collect();
-                            format!(
-                                "n{node} proposes {} {members:?} {:?}",
-                                proposal.number, proposal.score
-                            )
-                        });
-                    }
-                    self.send_heartbeat(node, link, &to, &heartbeat);
-                }
-                Effect::View(view) => self.install_view(node, life, view),
-                Effect::Left => self.after(0, SimEvent::Left { node, life }),
-                Effect::Listen { ms } => {
-                    let input = Box::new(Input::Listen { ms });
-                    self.after(1, SimEvent::Input { node, life, input });
-                }
-                Effect::MemberRestarted { node: other, .. } => self.break_wire(node, other),
-                Effect::Peer { node: peer, change } => {
-                    self.note(|| format!("n{node} sees n{peer}: {change:?}"))
-                }
-                // These effects are irrelevant here, because all nodes have the same
-                // `corosync.conf`.
-                Effect::AnswerUnlisted { .. } | Effect::LinkChange { .. } | Effect::Warning(_) => {}
-            }
-        }
-        self.arm_group(node);
-    }
-
-    fn install_view(&mut self, node: NodeId, life: u64, view: View) {
-        self.note(|| {
-            let members: Vec<u32> = view.members.keys().map(|id| id.0).collect();
-            format!("n{node} view {} {members:?} quorate {}", view.number, view.quorate)
-        });
-        self.host(node).last_view = view.number;
-        for (other, host) in &mut self.hosts {
-            // Forget the resources that a host lost in a power failure once it is a member again
-            // after a reboot. The cluster then knows that they are stopped.
-            let is_new_boot = host.powered || host.lost_in_boot != host.boots;
-            if *other != node && is_new_boot && view.has_boot(*other, host.boot) {
-                host.lost_with.clear();
-            }
-        }
-        self.after(1, SimEvent::Input { node, life, input: Box::new(Input::View(view)) });
-    }
-
-    /// Records which nodes a new membership `view` removes and adds, before the node daemon's main
-    /// loop receives it.
-    fn observe_view(&mut self, node: NodeId, life: u64, view: &View) {
-        let now = self.now;
-        let Some(daemon) = self.daemon_of(node, life) else { return };
-        let before = &daemon.core.view().members;
-        let lost: Vec<NodeId> =
-            before.keys().copied().filter(|id| !view.members.contains_key(id)).collect();
-        let had_witness = before.len() > 2;
-        let joined: Vec<_> =
-            view.members.values().filter(|m| !before.contains_key(&m.id)).collect();
-        let merges = joined.iter().any(|m| daemon.known_members.get(&m.id) == Some(&m.incarnation));
-        let rejoined = joined.iter().map(|m| m.id).find(|id| daemon.known_members.contains_key(id));
-        daemon.known_members.extend(joined.iter().map(|m| (m.id, m.incarnation)));
-        daemon.view_at = now;
-        let is_current = daemon.group.view() == Some(view);
-        self.counts.merges += u64::from(merges && view.lowest() == Some(node));
-        if let Some(other) = rejoined {
-            self.reach_step(Step::Rejoin, node, other);
-        }
-        for other in lost {
-            self.break_wire(node, other);
-            self.reach_step(Step::LossSeen, node, other);
-            let accused = self.host(other).core.as_ref().and_then(|daemon| daemon.group.view());
-            if is_current && had_witness && accused.is_some_and(|view| view.quorate) {
-                let outcome = self.causes.check_view(node, view, other);
-                self.record_check(outcome);
-            }
-        }
-    }
-
-    /// Suspends or resumes a node's heartbeats by making its main loop appear stuck.
-    fn withdraw(&mut self, node: NodeId, life: u64, is_withdrawn: bool) {
-        self.note(|| format!("n{node} suspends its heartbeats: {is_withdrawn}"));
-        let Some(daemon) = self.daemon_of(node, life) else { return };
-        daemon.is_withdrawn = is_withdrawn;
-        self.after(if is_withdrawn { STUCK_MS } else { 0 }, SimEvent::LoopChecked { node, life });
-    }
-
-    /// Tells a node's heartbeat thread whether the daemon's main loop is stuck. It sends no
-    /// heartbeats while that is the case.
-    pub(crate) fn check_loop(&mut self, node: NodeId, life: u64) {
-        let now = self.now;
-        if let Some(daemon) = self.daemon_of(node, life) {
-            let (stalled_until, is_withdrawn) = (daemon.stalled_until, daemon.is_withdrawn);
-            if stalled_until > now {
-                // Check again later, because another hang may have extended the stall.
-                self.at(stalled_until, SimEvent::LoopChecked { node, life });
-            }
-            let is_stuck = stalled_until > now || is_withdrawn;
-            self.group_event(node, Event::Stuck(is_stuck));
-        }
-    }
-
-    /// Schedules the next timer of a node's membership state machine. While faults are being
-    /// injected, timers sometimes fire late.
-    fn arm_group(&mut self, node: NodeId) {
-        let late = if !self.calm && self.random.permille(30) { self.random.below(80) } else { 0 };
-        let now = self.now;
-        let Some(core) = self.hosts.get_mut(&node).and_then(|host| host.core.as_mut()) else {
-            return;
-        };
-        let due = core.group_due.max(now + 1);
-        if core.group_wake > due {
-            core.group_wake = due + late;
-            let life = core.life;
-            self.at(due + late, SimEvent::GroupWake { node, life });
-        }
     }
 
     pub(crate) fn daemon_ticks(&mut self, node: NodeId, life: u64) {
@@ -320,7 +169,7 @@ impl World {
         self.after(pause + late, SimEvent::DaemonTick { node, life });
         self.input(node, life, Input::Tick);
         self.report_facts(node, life);
-        if self.setting.fencing.has_sbd() {
+        if self.setting.has_sbd(node) {
             self.send_sbd_report(node, life);
         }
     }
@@ -383,6 +232,7 @@ impl World {
             if role_now == Duty::Dc && self.client.configured {
                 self.counts.elections += 1;
                 self.reach_step(Step::Election, node, node);
+                self.observe_generation(node);
             }
         }
         self.carry_out(node, life, is_relayed, out);
@@ -417,6 +267,12 @@ impl World {
                     self.after(took, SimEvent::Input { node, life, input });
                 }
                 Output::KeepAttributes(text) => self.host(node).kept_attributes = text,
+                Output::KeepTickets { file: TicketFile::Leases, text } => {
+                    self.host(node).kept_leases = (text, self.now)
+                }
+                Output::KeepTickets { file: TicketFile::Revocations, text } => {
+                    self.host(node).kept_revocations = text
+                }
                 Output::LogCreated => self.host(node).marked = false,
                 Output::Executor(command) => {
                     if !is_relayed {
@@ -452,19 +308,19 @@ impl World {
                         self.clean_up_late_failure();
                     }
                     if let JournalEvent::Fenced { node: name, .. } = &entry.what {
-                        let fenced = self.setting.nodelist().into_iter().find(|(_, n)| n == name);
+                        let fenced = self.conf.names().into_iter().find(|(_, n)| n == name);
                         let fenced = fenced.map_or(node, |(id, _)| id);
                         self.host(fenced).is_cut_off_unnoticed = false;
                         self.reach_step(Step::Confirmed, node, fenced);
                     }
                 }
                 Output::Leave { in_order } => self.leave(node, life, in_order),
+                Output::Reload => self.after(1, SimEvent::Reload { node }),
                 Output::Event(_) => {}
                 Output::Warn(text) => self.note(|| format!("n{node} warns: {text}")),
                 Output::SoleVoter => self.group_event(node, Event::WaitForAllSatisfied),
-                Output::HoldsTieBreaker(holds) => {
-                    self.group_event(node, Event::HoldsTieBreaker(holds))
-                }
+                Output::LogChanged(_) if self.removed == Some(Protection::HalfHasMetOthers) => {}
+                Output::LogChanged(claim) => self.group_event(node, Event::Log(claim)),
                 Output::ExpectVotes(votes) => {
                     self.group_event(node, Event::ExpectedVotes(votes));
                 }
@@ -479,8 +335,7 @@ impl World {
                 | Output::KeepDecisions(_)
                 | Output::Alert(_)
                 | Output::SaveInput { .. }
-                | Output::Announce(_)
-                | Output::Reload => {}
+                | Output::Announce(_) => {}
             }
         }
         for to in snapshots {
@@ -534,6 +389,9 @@ impl World {
                 format!("n{node} to executor of n{target}: {} under {authority}", operation.key())
             });
             self.record_check(outcome);
+            if let Some(loss) = self.ticket.loss.filter(|_| self.terms.is_newest(authority)) {
+                self.record_check(tickets::check_start(loss, self.now, operation));
+            }
             if operation.action == model::AgentAction::Start {
                 self.reach_step(Step::StartSent, node, target);
             }

@@ -18,17 +18,43 @@ pub struct Counts {
     /// The number of faults that were injected on purpose during the recovery from an earlier
     /// fault.
     pub second_faults: u64,
+    /// The number of faults that cut off or switched off exactly half of the nodes.
+    pub even_splits: u64,
+    /// The number of times that two of four or five nodes became the only voters.
+    pub halves_went_on: u64,
+    /// The number of times that one node became the only voter.
+    pub nodes_went_on: u64,
+    pub nodes_added: u64,
+    pub nodes_removed: u64,
+    /// The number of times that a quorum device gave quorum to a node that had just lost half of the
+    /// cluster.
+    pub device_grants: u64,
+    /// The number of times that a quorum device denied a node its vote.
+    pub device_denials: u64,
+    /// The number of views from which an arbitrator was lost.
+    pub arbitrator_losses: u64,
+    /// The number of acknowledged revocations and expiring grants of a ticket.
+    pub ticket_losses: u64,
 }
 
 impl Counts {
     /// Returns the name and the value of each count.
-    pub fn columns(&self) -> [(&'static str, u64); 5] {
+    pub fn columns(&self) -> [(&'static str, u64); 14] {
         [
             ("elections", self.elections),
             ("fencings", self.fencings),
             ("unfencings", self.unfencings),
             ("merges", self.merges),
             ("second faults", self.second_faults),
+            ("even splits", self.even_splits),
+            ("halves that went on", self.halves_went_on),
+            ("nodes that went on alone", self.nodes_went_on),
+            ("nodes added", self.nodes_added),
+            ("nodes removed", self.nodes_removed),
+            ("device grants", self.device_grants),
+            ("device denials", self.device_denials),
+            ("losses of an arbitrator", self.arbitrator_losses),
+            ("losses of a ticket", self.ticket_losses),
         ]
     }
 
@@ -45,6 +71,15 @@ impl AddAssign for Counts {
         self.unfencings += other.unfencings;
         self.merges += other.merges;
         self.second_faults += other.second_faults;
+        self.even_splits += other.even_splits;
+        self.halves_went_on += other.halves_went_on;
+        self.nodes_went_on += other.nodes_went_on;
+        self.nodes_added += other.nodes_added;
+        self.nodes_removed += other.nodes_removed;
+        self.device_grants += other.device_grants;
+        self.device_denials += other.device_denials;
+        self.arbitrator_losses += other.arbitrator_losses;
+        self.ticket_losses += other.ticket_losses;
     }
 }
 

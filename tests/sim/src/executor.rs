@@ -11,7 +11,7 @@ use model::{
 use node::core::Input;
 
 use crate::host::{Call, ExecutorInstance, Hang, Process};
-use crate::invariants::{one_dc, one_place, restarts};
+use crate::invariants::{arbitrator, one_dc, one_place, restarts};
 use crate::protection::Protection;
 use crate::setting::SLOW_RESOURCE;
 use crate::world::{SimEvent, World};
@@ -269,6 +269,8 @@ impl World {
         operation: Arc<Operation>,
     ) {
         let outcome = restarts::check(&self.causes, node, &operation);
+        self.record_check(outcome);
+        let outcome = arbitrator::check_operation(&self.setting, node, &operation);
         self.record_check(outcome);
         let is_stop = operation.action == AgentAction::Stop;
         // Stops may fail only if fencing works, because nothing else recovers from a failed stop.

@@ -5,10 +5,10 @@ use model::{NodeId, ResourceId};
 use crate::client::AdminRequest;
 use crate::host::{Hang, STUCK_MS};
 use crate::invariants::healthy_node::Harm;
-use crate::setting::{Fencing, RESOURCES, TOKEN_MS};
+use crate::setting::{Fencing, Kind, Pace, RESOURCES, TOKEN_MS};
 use crate::world::{SimEvent, World};
 
-/// A fault or an operator action that affects one node.
+/// A fault or an operator action that begins at one node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Fault {
     PowerLoss,
@@ -49,6 +49,26 @@ enum Fault {
     Standby,
     Disable,
     Cleanup,
+    /// Half of the nodes lose their power.
+    HalfLoss,
+    /// The nodes split into halves, for longer than a `Partition`.
+    HalfSplit,
+    /// All nodes but one lose their power, one after another.
+    Cascade,
+    /// The hosts that are off boot at once.
+    EarlyReturn,
+    /// This node's partition loses its power, and the hosts that are off boot.
+    SwapSides,
+    /// The server of the quorum device ends and starts again.
+    QnetdRestart,
+    /// The host of the quorum device loses its power.
+    QnetdLoss,
+    /// This node, or a half with it, is cut off from the quorum device.
+    QnetdCut,
+    /// The heuristics fail on half of the nodes.
+    FailingHeuristics,
+    /// The ticket is revoked or expires.
+    TicketLoss,
 }
 
 /// The faults with their relative weights.
@@ -83,6 +103,28 @@ const FAULTS: [(u64, Fault); 28] = [
     (2, Fault::Cleanup),
 ];
 
+/// The faults that test quorum rules, with their relative weights.
+const QUORUM_FAULTS: [(u64, Fault); 4] =
+    [(6, Fault::HalfLoss), (6, Fault::HalfSplit), (2, Fault::Cascade), (1, Fault::SwapSides)];
+
+/// The faults of a quorum device, with their relative weights.
+const QNETD_FAULTS: [(u64, Fault); 4] = [
+    (3, Fault::QnetdRestart),
+    (2, Fault::QnetdLoss),
+    (4, Fault::QnetdCut),
+    (2, Fault::FailingHeuristics),
+];
+
+/// The second faults that are most dangerous while the voters of the log change, with their
+/// relative weights.
+const INTERRUPTIONS: [(u64, Fault); 5] = [
+    (3, Fault::PowerLoss),
+    (3, Fault::DaemonRestart),
+    (1, Fault::DaemonOutage),
+    (2, Fault::EarlyReturn),
+    (3, Fault::SwapSides),
+];
+
 impl Fault {
     /// Returns `true` if this fault applies to a cluster that uses `fencing`, and the cluster is
     /// expected to survive it.
@@ -98,10 +140,20 @@ impl Fault {
             | Self::Maintenance
             | Self::Standby
             | Self::Disable
-            | Self::Cleanup => true,
+            | Self::Cleanup
+            | Self::HalfLoss
+            | Self::Cascade
+            | Self::EarlyReturn
+            | Self::SwapSides
+            | Self::QnetdRestart
+            | Self::QnetdLoss
+            | Self::QnetdCut
+            | Self::TicketLoss
+            | Self::FailingHeuristics => true,
             Self::DaemonOutage
             | Self::Cut
             | Self::Partition
+            | Self::HalfSplit
             | Self::CableOut
             | Self::CableOutForToken
             | Self::NoMessages
@@ -130,10 +182,16 @@ impl Fault {
             | Self::Standby
             | Self::Disable
             | Self::Cleanup
+            | Self::EarlyReturn
+            | Self::TicketLoss
+            // Each loss of a cascade is recorded when it happens.
+            | Self::Cascade
             // A partition is not attributed to this node: it affects the nodes on the smaller side,
             // which are marked separately.
+            | Self::HalfSplit
             | Self::Partition => Harm::None,
             Self::Maintenance => Harm::Unmanaged,
+            Self::QnetdRestart | Self::QnetdLoss | Self::QnetdCut | Self::FailingHeuristics => Harm::NoVote,
             Self::CableOut | Self::CableOutForToken | Self::DaemonPause | Self::HostPause => {
                 Harm::Absence
             }
@@ -145,6 +203,8 @@ impl Fault {
             | Self::PowerLoss
             | Self::DaemonOutage
             | Self::Cut
+            | Self::HalfLoss
+            | Self::SwapSides
             | Self::SbdHang => Harm::Serious,
         }
     }
@@ -152,18 +212,43 @@ impl Fault {
 
 impl World {
     pub(crate) fn any_node(&mut self) -> NodeId {
-        NodeId(self.random.node_number(self.setting.nodes))
+        let ids = self.ids();
+        self.random.pick(&ids).copied().unwrap_or_else(|| unreachable!("a cluster has a node"))
     }
 
-    fn any_other_node(&mut self, node: NodeId) -> NodeId {
-        let nodes = self.setting.nodes;
-        NodeId((node.0 - 1 + self.random.node_number(nodes - 1)) % nodes + 1)
+    /// Returns a random node other than `node`, or `node` itself if it is the only one.
+    pub(crate) fn any_other_node(&mut self, node: NodeId) -> NodeId {
+        let others: Vec<NodeId> = self.ids().into_iter().filter(|id| *id != node).collect();
+        self.random.pick(&others).copied().unwrap_or(node)
     }
 
     /// Injects a random fault.
     pub(crate) fn inject_any(&mut self, node: NodeId) {
+        let share = match self.setting.kind {
+            Kind::Plain | Kind::Growing => 40,
+            _ => 450,
+        };
+        let tests_quorum = self.random.permille(share);
+        self.inject_one_of(node, if tests_quorum { &QUORUM_FAULTS } else { &FAULTS });
+    }
+
+    /// Injects a random fault that interrupts a recovery.
+    pub(crate) fn inject_second(&mut self, node: NodeId) {
+        let interrupts =
+            self.random.permille(if self.setting.kind == Kind::Plain { 100 } else { 500 });
+        self.inject_one_of(node, if interrupts { &INTERRUPTIONS } else { &FAULTS });
+    }
+
+    fn inject_one_of(&mut self, node: NodeId, faults: &[(u64, Fault)]) {
+        let hits_qnetd = self.setting.device.is_some() && self.random.permille(250);
+        let hits_ticket = self.setting.has_ticket && self.random.permille(300);
+        let faults: &[_] = match (hits_qnetd, hits_ticket) {
+            (true, _) => &QNETD_FAULTS,
+            (false, true) => &[(1, Fault::TicketLoss)],
+            (false, false) => faults,
+        };
         let fault = loop {
-            let fault = self.random.weighted(&FAULTS);
+            let fault = self.random.weighted(faults);
             if fault.suits(self.setting.fencing) {
                 break fault;
             }
@@ -172,10 +257,18 @@ impl World {
         self.causes.note(self.now, node, fault.harm());
         self.record_fault_duration(0);
         self.inject(node, fault);
+        if (hits_qnetd || hits_ticket)
+            && self.setting.pace == Pace::Episodes
+            && self.random.permille(500)
+        {
+            // The cluster reaches no step after this fault that could trigger a second one.
+            let (node, after) = (self.any_node(), self.random.below(3_000));
+            self.after(after, SimEvent::FurtherFault { node });
+        }
     }
 
     /// Picks a random duration for a fault and returns its end time.
-    fn draw_end(&mut self, shortest_ms: u64, longest_ms: u64) -> u64 {
+    pub(crate) fn draw_end(&mut self, shortest_ms: u64, longest_ms: u64) -> u64 {
         let ms = self.random.between(shortest_ms, longest_ms);
         self.note(|| format!("  for {ms} ms"));
         self.record_fault_duration(ms)
@@ -213,9 +306,38 @@ impl World {
                 self.break_wire(node, other);
             }
             Fault::ClockStep => self.step_clock(node),
-            Fault::Cut | Fault::Partition | Fault::CableOut | Fault::CableOutForToken => {
-                self.cut_network(node, fault);
+            Fault::Cut
+            | Fault::Partition
+            | Fault::HalfSplit
+            | Fault::CableOut
+            | Fault::CableOutForToken => self.cut_network(node, fault),
+            Fault::QnetdRestart => {
+                let longest = self.random.weighted(&[(1, 300), (1, 8_000)]);
+                let end = self.draw_end(20, longest);
+                self.restart_qnetd(end);
             }
+            Fault::QnetdLoss => {
+                let end = self.draw_end(500, 15_000);
+                self.cut_from_qnetd(&self.ids(), end);
+                self.restart_qnetd(end);
+            }
+            Fault::QnetdCut => {
+                let nodes =
+                    if self.random.permille(500) { self.half_with(node) } else { vec![node] };
+                let end = self.draw_end(200, 12_000);
+                self.cut_from_qnetd(&nodes, end);
+            }
+            Fault::FailingHeuristics => {
+                let end = self.draw_end(1_000, 15_000);
+                for node in self.half_with(node) {
+                    self.host(node).heuristics_fail_until = end;
+                }
+            }
+            Fault::TicketLoss => self.end_ticket(node),
+            Fault::HalfLoss => self.lose_half(node),
+            Fault::Cascade => self.lose_one_by_one(node),
+            Fault::EarlyReturn => self.boot_all(),
+            Fault::SwapSides => self.swap_sides(node),
             Fault::NoMessages => self.drop_messages(node),
             Fault::DaemonPause | Fault::ExecutorPause | Fault::HostPause => self.pause(node, fault),
             Fault::LoopHang => self.hang_loop(node),
@@ -285,13 +407,23 @@ impl World {
 
     fn cut_network(&mut self, node: NodeId, fault: Fault) {
         let other = self.any_other_node(node);
+        if other == node {
+            return;
+        }
         let (side, rest): (Vec<NodeId>, Vec<NodeId>) = match fault {
             Fault::Cut => (vec![node], vec![other]),
-            Fault::Partition if self.setting.nodes > 3 => {
+            Fault::HalfSplit => {
+                let half = self.half_with(node);
+                self.ids().into_iter().partition(|id| !half.contains(id))
+            }
+            Fault::Partition if self.hosts.len() > 3 => {
                 self.ids().into_iter().partition(|id| [node, other].contains(id))
             }
             _ => self.ids().into_iter().partition(|id| *id == node),
         };
+        if fault != Fault::Cut {
+            self.note_even_split(&side);
+        }
         // Mark the nodes that this network fault justifies fencing: the smaller side, or both sides
         // if they have the same size.
         let harmed = if side.len() == rest.len() { &rest[..] } else { &[] };
@@ -318,15 +450,22 @@ impl World {
         }
         let end = match fault {
             Fault::CableOutForToken => self.draw_end(TOKEN_MS - 200, TOKEN_MS + 150),
+            Fault::HalfSplit => self.draw_end(1_500, 20_000),
             _ => self.draw_end(200, 9_000),
         };
         self.at(end, SimEvent::CutEnds(cuts));
+        if self.setting.device.is_some() && fault != Fault::Cut && self.random.permille(500) {
+            let cut_off = if side.contains(&node) { side } else { rest };
+            self.cut_from_qnetd(&cut_off, end);
+        }
     }
 
-    /// Returns `true` if a permanent hang may be injected. This requires working fencing and no
-    /// other hung node.
+    /// Returns `true` if a permanent hang may be injected. This requires working fencing, a
+    /// node that can fence, and no other hung node.
     fn may_hang_for_ever(&self) -> bool {
-        self.setting.fencing.works() && self.hosts.values().all(|host| host.hang.is_none())
+        self.setting.fencing.works()
+            && self.hosts.len() > 1
+            && self.hosts.values().all(|host| host.hang.is_none())
     }
 
     fn drop_messages(&mut self, node: NodeId) {

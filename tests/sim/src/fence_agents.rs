@@ -10,7 +10,7 @@ use stonithd::core::AgentCall;
 
 use crate::devices::{AgentRun, Device};
 use crate::host::FenceRun;
-use crate::invariants::unfencing;
+use crate::invariants::{arbitrator, unfencing};
 use crate::protection::Protection;
 use crate::step::Step;
 use crate::watchdog::MSGWAIT_MS;
@@ -40,6 +40,8 @@ impl World {
             )));
         };
         self.note(|| format!("n{by} runs {} '{}' for n{target}", call.device, call.action));
+        let outcome = arbitrator::check_fence_agent(&self.setting, by, target);
+        self.record_check(outcome);
         let switches_on = call.action == "on";
         let unfences = switches_on && device == Device::Storage;
         let deadline = self.now + call.timeout_ms;

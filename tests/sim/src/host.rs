@@ -11,9 +11,11 @@ use node::core::sbd_report::SbdReporter;
 use sbd::core::Guard;
 use stonithd::core::CallOrigin;
 
+use crate::conf_file::ConfFile;
 use crate::devices::Device;
 use crate::disk::Disk;
-use crate::setting::Fencing;
+use crate::quorum_device::DeviceClient;
+use crate::setting::RESOURCES;
 
 /// The time after which a node daemon with a hung main loop stops sending heartbeats.
 pub(crate) const STUCK_MS: u64 = 5_000;
@@ -22,6 +24,10 @@ pub(crate) const STUCK_MS: u64 = 5_000;
 #[derive(Debug)]
 pub(crate) struct Host {
     pub(crate) powered: bool,
+    /// The time before which the host cannot be switched on.
+    pub(crate) stays_off_until: u64,
+    /// The host's `corosync.conf`, or `None` if the host is in no cluster.
+    pub(crate) conf: Option<ConfFile>,
     /// The time of the last power-on or power-off.
     pub(crate) switched_at: u64,
     /// The host's power supplies that a fence device has switched off. The host runs as long as one
@@ -36,6 +42,8 @@ pub(crate) struct Host {
     /// `true` if a fence device revoked this host's storage access, but no node has learned of it.
     pub(crate) is_cut_off_unnoticed: bool,
     pub(crate) sbd: Sbd,
+    /// The time until which the heuristics for the quorum device fail.
+    pub(crate) heuristics_fail_until: u64,
     /// The offset of this host's wall clock from the true time.
     pub(crate) clock_offset_ms: i64,
     /// A hang that lasts until the cluster restarts the executor or fences the node, and its start
@@ -62,6 +70,10 @@ pub(crate) struct Host {
     pub(crate) marked: bool,
     /// The copy of the transient node attributes in `/run/systole`.
     pub(crate) kept_attributes: String,
+    /// The saved leases of tickets, and the time at which they were saved. A reboot clears them.
+    pub(crate) kept_leases: (String, u64),
+    /// The saved revocations of tickets that are not in the log yet.
+    pub(crate) kept_revocations: String,
     /// The boot id and time at which the node daemon last had quorum.
     pub(crate) had_quorum: Option<(model::BootId, u64)>,
     pub(crate) incarnation: u64,
@@ -135,9 +147,12 @@ pub(crate) enum Hang {
 pub(crate) struct DaemonInstance {
     pub(crate) life: u64,
     pub(crate) began: u64,
+    /// The `corosync.conf` that the daemon has loaded.
+    pub(crate) conf: ConfFile,
     pub(crate) group: Group,
     pub(crate) core: NodeCore,
     pub(crate) voucher: SbdReporter,
+    pub(crate) device: DeviceClient,
     /// The time of the last membership change.
     pub(crate) view_at: u64,
     /// Every node that this daemon has seen as a cluster member, with the number that identifies
@@ -220,10 +235,13 @@ impl Process {
 }
 
 impl Host {
-    /// Creates a host that has never been powered on.
-    pub(crate) fn new(has_storage: bool) -> Self {
+    /// Creates a host that has never been powered on. With `conf`, it is part of a new cluster.
+    pub(crate) fn new(conf: Option<ConfFile>, has_storage: bool) -> Self {
         Self {
             powered: false,
+            stays_off_until: 0,
+            marked: conf.is_some(),
+            conf,
             switched_at: 0,
             supplies_off: BTreeSet::new(),
             has_storage,
@@ -231,6 +249,7 @@ impl Host {
             lost_in_boot: 0,
             is_cut_off_unnoticed: false,
             sbd: Sbd::default(),
+            heuristics_fail_until: 0,
             clock_offset_ms: 0,
             hang: None,
             stops_fail: false,
@@ -241,8 +260,9 @@ impl Host {
             boot: BootId(0),
             boots: 0,
             disk: Disk::default(),
-            marked: true,
             kept_attributes: String::new(),
+            kept_leases: Default::default(),
+            kept_revocations: String::new(),
             had_quorum: None,
             incarnation: 0,
             last_view: 0,
@@ -258,6 +278,19 @@ impl Host {
         }
     }
 
+    /// Continues the numbering of the `former` host with the same node ID, so that late events for
+    /// that host are discarded.
+    pub(crate) fn continue_numbers_of(&mut self, former: &Self) {
+        self.boots = former.boots;
+        self.incarnation = former.incarnation;
+        self.executor_incarnations = former.executor_incarnations;
+    }
+
+    /// Returns `true` if any resource is active or starting on this host.
+    pub(crate) fn may_run_resources(&self) -> bool {
+        RESOURCES.into_iter().any(|id| self.may_be_active(&ResourceId::from(id)))
+    }
+
     /// Returns `true` if the host is powered on and its boot number is `boots`.
     pub(crate) fn is_in_boot(&self, boots: u64) -> bool {
         self.powered && self.boots == boots
@@ -265,14 +298,14 @@ impl Host {
 
     /// Returns `true` if the host is back to normal: its daemons run, nothing hangs or has failed
     /// to stop, no fencing is in effect, and only healthy monitors are running.
-    pub(crate) fn is_undisturbed(&self, fencing: Fencing) -> bool {
+    pub(crate) fn is_undisturbed(&self, needs_storage: bool) -> bool {
         let is_harmless = |process: &Process| !process.has_runner() && !process.is_faulty;
         self.hang.is_none()
             && self.executor.is_some()
             && self.failed_stops.is_empty()
             && self.supplies_off.is_empty()
             && !self.sbd.has_mail
-            && (self.has_storage || fencing != Fencing::Storage)
+            && (self.has_storage || !needs_storage)
             && self.core.as_ref().is_some_and(|daemon| !daemon.core.is_leaving())
             && self.processes.values().all(is_harmless)
     }

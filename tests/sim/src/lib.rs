@@ -1,9 +1,10 @@
-//! A deterministic simulator for clusters of two to five nodes.
+//! A deterministic simulator for clusters of one to five nodes.
 //!
 //! It runs the production state machines ("cores") with a simulated network, disk, clock, agents
 //! and fence devices. Each host has a heartbeat thread (`membership::core::Group`), a main loop
 //! (`node::core::NodeCore`), an executor (`lrmd::core::Executor`), a scheduler
-//! (`pengine::schedule`) and optionally sbd (`sbd::core::Guard`). Only their I/O is simulated.
+//! (`pengine::schedule`), and optionally sbd (`sbd::core::Guard`) and the client of a quorum device
+//! (`qdevice::core::Client`). Only their I/O is simulated.
 //!
 //! A run has two phases. In the fault phase, random faults are injected and nothing unsafe may
 //! happen. In the calm phase that follows, the cluster must become healthy. The module `invariants`
@@ -16,6 +17,7 @@
 )]
 
 mod client;
+mod conf_file;
 mod configuration;
 mod cores;
 pub mod counts;
@@ -24,20 +26,28 @@ mod disk;
 mod executor;
 mod faults;
 mod fence_agents;
+mod halves;
+mod heartbeats;
 mod host;
 mod invariants;
 mod network;
 mod power;
 pub mod protection;
+mod qnetd;
+mod quorum_device;
 mod random;
+mod resize;
 pub mod run;
 mod schedule;
 mod scheduler;
+mod selection;
 mod setting;
 mod step;
+mod tickets;
 mod watchdog;
 mod world;
 
 pub use counts::Counts;
 pub use protection::Protection;
 pub use run::{Report, RunOptions, run};
+pub use selection::Selector;

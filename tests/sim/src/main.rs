@@ -3,17 +3,21 @@
 
 #![allow(clippy::print_stdout, reason = "this is a command line")]
 
+use std::num::NonZero;
 use std::process::ExitCode;
 use std::sync::Mutex;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Instant;
 
 use clap::Parser;
-use sim::{Counts, Protection, RunOptions, run};
+use sim::{Counts, Protection, RunOptions, Selector, run};
 
 /// The numbers of seeds and steps from which a run must have exercised every kind of event in
 /// `Counts`, such as elections and fencings.
 const COVERING: (u64, u64) = (100, 400);
+
+/// The number of seeds among which every possible combination of `--only` occurs.
+const SAMPLE: u64 = 100_000;
 
 /// The results of the simulation runs, summed over all seeds.
 #[derive(Default)]
@@ -29,13 +33,14 @@ struct Totals {
 
 /// Runs simulated clusters under random faults, and checks their invariants.
 ///
-/// With 100 seeds and 400 steps or more, a count of zero in the report is a failure.
+/// With 100 seeds and 400 steps or more, a count of zero in the report is a failure, unless
+/// --only restricts the search.
 #[derive(Parser)]
 #[command(name = "sim")]
 struct Arguments {
     /// Run so many seeds
     #[arg(long, value_name = "N", default_value_t = 100)]
-    seeds: u64,
+    seeds: usize,
     /// Begin with this seed
     #[arg(long, value_name = "SEED", default_value_t = 1)]
     first: u64,
@@ -45,6 +50,12 @@ struct Arguments {
     /// Steps with faults, 40 simulated milliseconds each
     #[arg(long, value_name = "N", default_value_t = 1000)]
     steps: u64,
+    /// Run only seeds whose cluster has all these properties; an unknown name lists them all
+    #[arg(long, value_name = "NAME,...", value_delimiter = ',', conflicts_with = "seed")]
+    only: Vec<Selector>,
+    /// Use so many threads [default: one for each core]
+    #[arg(long, value_name = "N")]
+    threads: Option<NonZero<usize>>,
     /// Print the event log
     #[arg(long)]
     trace: bool,
@@ -65,22 +76,24 @@ fn main() -> ExitCode {
     let arguments = Arguments::parse();
     let (first, count) =
         arguments.seed.map_or((arguments.first, arguments.seeds), |seed| (seed, 1));
+    let is_selected = |seed: &u64| arguments.only.iter().all(|only| only.selects(*seed));
+    if !(1..=SAMPLE).any(|seed| is_selected(&seed)) {
+        println!("FAILED: no simulated cluster has all the properties of --only");
+        return ExitCode::FAILURE;
+    }
+    let selected: Vec<u64> = (first..=u64::MAX).filter(is_selected).take(count).collect();
     // Suppress panic messages, because a panic in the simulated daemons is reported as that seed's
     // failure.
     if !arguments.trace {
         std::panic::set_hook(Box::new(|_| {}));
     }
     let began = Instant::now();
-    let next = AtomicU64::new(0);
+    let next = AtomicUsize::new(0);
     let totals = Mutex::new(Totals::default());
-    let threads = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
+    let threads = arguments.threads.or_else(|| std::thread::available_parallelism().ok());
     let work = || {
         loop {
-            let at = next.fetch_add(1, Ordering::Relaxed);
-            if at >= count {
-                return;
-            }
-            let seed = first + at;
+            let Some(&seed) = selected.get(next.fetch_add(1, Ordering::Relaxed)) else { return };
             let removed = arguments.removed.as_ref().map(|(_, protection)| *protection);
             if removed.is_some_and(|protection| !protection.matters_to(seed)) {
                 continue;
@@ -108,12 +121,12 @@ fn main() -> ExitCode {
                 flag.unwrap_or_default()
             );
             if arguments.stop {
-                next.store(count, Ordering::Relaxed);
+                next.store(selected.len(), Ordering::Relaxed);
             }
         }
     };
     std::thread::scope(|scope| {
-        for _ in 0..threads {
+        for _ in 0..threads.map_or(1, NonZero::get) {
             scope.spawn(work);
         }
     });
@@ -125,7 +138,8 @@ fn main() -> ExitCode {
         arguments.steps,
         began.elapsed().as_secs_f64()
     );
-    let must_cover = seeds >= COVERING.0 && arguments.steps >= COVERING.1;
+    let must_cover =
+        seeds >= COVERING.0 && arguments.steps >= COVERING.1 && arguments.only.is_empty();
     let zeros = if must_cover { counts.zeros() } else { Vec::new() };
     for name in &zeros {
         println!("FAILED: these seeds had no {name}, so they do not test them");

@@ -40,7 +40,7 @@ impl World {
 
     /// Returns `true` if messages from `from` to `to` are blocked, either by a network cut or by a
     /// fault that passes only heartbeats.
-    fn is_blocked(&self, from: NodeId, to: NodeId) -> bool {
+    pub(crate) fn is_blocked(&self, from: NodeId, to: NodeId) -> bool {
         self.is_cut(from, to) || self.muted.contains(&(from, to))
     }
 
@@ -119,6 +119,7 @@ impl World {
     pub(crate) fn dial(&mut self, from: NodeId, to: NodeId) {
         let reachable = !self.is_blocked(from, to) && !self.is_blocked(to, from);
         let here = self.hosts.get(&from).and_then(|host| host.core.as_ref());
+        let here = here.filter(|daemon| daemon.conf.nodes.contains(&to));
         let Some(life) = here.map(|core| core.life) else {
             if let Some(wire) = self.wires.get_mut(&(from, to)) {
                 wire.dialling = false;
@@ -127,6 +128,7 @@ impl World {
         };
         let frozen = |core: &crate::host::DaemonInstance| core.frozen_until > self.now;
         let there = self.hosts.get(&to).and_then(|host| host.core.as_ref());
+        let there = there.filter(|daemon| daemon.conf.nodes.contains(&from));
         let answers = there.is_some_and(|core| !frozen(core)) && !here.is_some_and(frozen);
         if !reachable || !answers {
             self.after(DIAL_PAUSE_MS, SimEvent::Dial { from, to });
@@ -245,7 +247,11 @@ impl World {
     /// until it reboots.
     pub(crate) fn unmute(&mut self, directions: &[(NodeId, NodeId)]) {
         for (from, to) in directions.iter().copied() {
-            let hangs = |node| matches!(self.host(node).hang, Some((Hang::Messages, _)));
+            let hangs = |node| {
+                self.hosts
+                    .get(&node)
+                    .is_some_and(|host| matches!(host.hang, Some((Hang::Messages, _))))
+            };
             if ![from, to].into_iter().any(hangs) && self.muted.remove(&(from, to)) {
                 self.release(from, to);
             }

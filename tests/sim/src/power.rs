@@ -16,9 +16,10 @@ const LEAVE_MS: u64 = 1_000;
 const SBD_REPORT_RETRY_MS: u64 = 50;
 
 impl World {
-    /// Boots a host, unless it is already running or both its power supplies are off.
+    /// Boots a host, unless it is already running, was removed or has no power.
     pub(crate) fn power_on(&mut self, node: NodeId) {
-        if self.host(node).powered || self.host(node).supplies_off.len() == 2 {
+        let Some(host) = self.hosts.get(&node) else { return };
+        if host.powered || host.supplies_off.len() == 2 || host.stays_off_until > self.now {
             return;
         }
         let keeps_id = self.removed == Some(Protection::BootId) && self.host(node).boots > 0;
@@ -30,9 +31,16 @@ impl World {
         if !keeps_id {
             host.boot = boot;
         }
-        let boots = host.boots;
         self.note(|| format!("n{node} power on"));
-        if self.setting.fencing.has_sbd() {
+        if self.host(node).conf.is_some() {
+            self.start_services(node);
+        }
+    }
+
+    /// Starts sbd, if the cluster uses it, and then the cluster's daemons.
+    pub(crate) fn start_services(&mut self, node: NodeId) {
+        let boots = self.host(node).boots;
+        if self.setting.has_sbd(node) {
             self.after(10, SimEvent::SbdTick { node, boots });
         } else {
             self.start_cluster(node, 0);
@@ -79,6 +87,7 @@ impl World {
         }
         host.lost_with.append(&mut host.active);
         host.calls.clear();
+        host.kept_leases.0.clear();
         host.fence_runs.clear();
         host.started.clear();
         host.stops_fail = false;
@@ -102,6 +111,7 @@ impl World {
         let Some(daemon) = self.daemon_of(node, life) else { return };
         daemon.left_in_order = Some(in_order);
         self.host(node).kept_attributes.clear();
+        self.host(node).kept_leases.0.clear();
         self.host(node).had_quorum = None;
         // Announce the departure only after a short delay, so that the daemon's last messages go
         // out first.
@@ -119,12 +129,16 @@ impl World {
     /// random delay.
     pub(crate) fn stop_cluster(&mut self, node: NodeId, life: u64) {
         let Some(daemon) = self.daemon_of(node, life) else { return };
-        let must_tell_sbd = daemon.left_in_order == Some(true) && self.setting.fencing.has_sbd();
+        let in_order = daemon.left_in_order == Some(true);
+        let must_tell_sbd = in_order && self.setting.has_sbd(node);
         if must_tell_sbd && !self.report_to_sbd(node, ClusterState::Left) {
             return self.after(SBD_REPORT_RETRY_MS, SimEvent::Left { node, life });
         }
         self.end_daemon(node);
         self.end_executor(node);
+        if in_order && self.destroy_if_removed(node) {
+            return;
+        }
         let delay_ms = self.random.between(500, 8_000);
         self.start_cluster(node, delay_ms);
     }

@@ -34,13 +34,16 @@ pub enum Protection {
     /// Each boot has a unique id. To disable this protection, the simulator lets hosts keep their
     /// boot id across reboots.
     BootId,
+    /// Half of the voters continue only if they have seen the other half since they started. Both
+    /// the log and the quorum rules check this, so the simulator also hides the log from the latter.
+    HalfHasMetOthers,
     /// A safety check in the production code, which has its own switch for tests.
     Safeguard(Safeguard),
 }
 
 impl Protection {
     /// All protections with their command-line names.
-    pub const ALL: [(&'static str, Self); 18] = [
+    pub const ALL: [(&'static str, Self); 20] = [
         ("authority", Self::Authority),
         ("persistence", Self::Persistence),
         ("taking-up", Self::TakingUp),
@@ -59,6 +62,8 @@ impl Protection {
         ("stored-authority", Self::Safeguard(Safeguard::StoredAuthority)),
         ("tie-breaker-handover", Self::Safeguard(Safeguard::TieBreakerHandover)),
         ("problem-withdrawal", Self::Safeguard(Safeguard::ProblemWithdrawal)),
+        ("quorum-needs-log", Self::Safeguard(Safeguard::QuorumNeedsLog)),
+        ("half-has-met-others", Self::HalfHasMetOthers),
     ];
 
     /// Returns `true` if the cluster generated from `seed` can have the failure that this
@@ -73,6 +78,7 @@ impl Protection {
     pub fn safeguard(self) -> Option<Safeguard> {
         match self {
             Self::Safeguard(safeguard) => Some(safeguard),
+            Self::HalfHasMetOthers => Some(Safeguard::HalfHasMetOthers),
             _ => None,
         }
     }

@@ -13,6 +13,9 @@ use crate::world::World;
 /// The simulated duration of one simulation step. Each step may inject a fault.
 const STEP_MS: u64 = 40;
 
+/// The factor by which the phase with faults is longer while a cluster grows and shrinks.
+const RESIZING_FACTOR: u64 = 3;
+
 /// The maximum time that a cluster may take to become healthy after the last fault. Recovery from a
 /// hung member takes longest, and invariant 10 sets the limit for it.
 const RECOVERY_TIMEOUT_MS: u64 = 180_000;
@@ -80,9 +83,15 @@ pub fn run(order: RunOptions) -> Report {
 }
 
 /// Injects faults for `steps` steps, then runs without faults until the cluster is healthy. Returns
-/// the duration of that recovery in simulated milliseconds.
+/// the duration of that recovery in simulated milliseconds. A growing cluster then completes its way
+/// back to one node.
 fn run_phases(world: &mut World, steps: u64) -> u64 {
-    for _ in 0..steps {
+    let mut step = 0;
+    while step < steps
+        || (step < RESIZING_FACTOR * steps && world.must_resize())
+        || world.is_awaiting_dc()
+    {
+        step += 1;
         world.run_until(world.now + STEP_MS);
         if world.failure.is_some() {
             return 0;
@@ -94,6 +103,10 @@ fn run_phases(world: &mut World, steps: u64) -> u64 {
     world.end_faults();
     run_until_healthy(world);
     let recovery_ms = world.now - calm_at;
+    while world.failure.is_none() && world.must_resize() {
+        world.begin_resize();
+        run_until_healthy(world);
+    }
     run_until_problems_end(world);
     recovery_ms
 }
@@ -157,11 +170,14 @@ fn run_until_healthy(world: &mut World) {
 }
 
 fn whole(world: &World) -> Result<(), String> {
-    if !world.client.is_done() {
+    if !world.client.is_done() || world.resizing.is_in_progress() {
         return Err("what was asked of the cluster is not done".to_owned());
     }
     if world.schedule.faults_end_at > world.now || !world.agents.is_empty() {
         return Err("a fault or a fence agent has not ended".to_owned());
+    }
+    if !world.have_all_device_vote() {
+        return Err("a node lacks the vote of the quorum device".to_owned());
     }
     convergence::check(&world.hosts, |node| world.daemon_clocks(node))
 }

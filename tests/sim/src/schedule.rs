@@ -4,9 +4,9 @@
 use model::NodeId;
 
 use crate::host::Hang;
-use crate::invariants::{convergence, deadlines, no_quorum};
-use crate::setting::{Fencing, Pace};
-use crate::step::{STEPS, Step};
+use crate::invariants::{can_act, convergence, deadlines, no_quorum, one_side};
+use crate::setting::{Fencing, Kind, Pace, TieBreaker};
+use crate::step::{COMMON_STEPS, Step};
 use crate::world::{SimEvent, World};
 
 /// The time for which the cluster must be idle, with all nodes online, to count as recovered from
@@ -22,30 +22,60 @@ impl World {
     pub(crate) fn disturb(&mut self) {
         let node = self.any_node();
         let has_settled = self.update_settled();
-        if self.random.permille(8) {
+        if self.random.permille(if self.setting.kind == Kind::Plain { 8 } else { 20 }) {
             self.write(node);
+        }
+        if has_settled && self.must_resize() && self.random.permille(750) {
+            self.arm_second_fault(&[Step::Resize; 12]);
+            return self.begin_resize();
         }
         let is_due = match self.setting.pace {
             Pace::Random { permille } => self.random.permille(permille),
             Pace::Episodes => has_settled,
         };
-        if !is_due {
-            return;
+        if is_due && !self.is_awaiting_dc() {
+            let further: &[Step] = match self.setting.kind {
+                Kind::Ffsplit | Kind::Lms => &[Step::WentOn, Step::Confirmed, Step::VoteGranted],
+                Kind::Plain | Kind::Arbitrator if self.hosts.len() > 2 => &[],
+                _ => &[Step::WentOn, Step::Confirmed],
+            };
+            self.arm_second_fault(further);
+            self.inject_any(node);
         }
+    }
+
+    /// Returns `true` while no fault may begin or end, because a partition with quorum has to show
+    /// that it can elect a DC.
+    pub(crate) fn is_awaiting_dc(&self) -> bool {
+        self.setting.awaits_dc && !self.calm && !self.leaderless.is_empty()
+    }
+
+    /// Usually chooses a point for a second fault, among the common points and `further`.
+    fn arm_second_fault(&mut self, further: &[Step]) {
         if self.random.permille(600) {
-            let count = STEPS.len() - usize::from(self.setting.fencing != Fencing::Storage);
-            self.schedule.trigger = self.random.pick(&STEPS[..count]).copied();
+            let mut steps = [&COMMON_STEPS, further].concat();
+            steps.extend((self.setting.fencing == Fencing::Storage).then_some(Step::Unfencing));
+            self.schedule.trigger = self.random.pick(&steps).copied();
+            self.schedule.skips = match self.schedule.trigger {
+                Some(Step::Resize) => self.random.below(2 * self.hosts.len() as u64 + 1),
+                Some(Step::WentOn | Step::Election) => 0,
+                _ => self.random.weighted(&[(3, 0), (1, 1)]),
+            };
         }
-        self.inject_any(node);
     }
 
     /// Reports that the node `actor` has reached `step` while handling a failure of the node
     /// `subject`. If that step was chosen as a trigger, schedules a second fault on either node or
     /// on a random one.
     pub(crate) fn reach_step(&mut self, step: Step, actor: NodeId, subject: NodeId) {
-        if self.calm || self.schedule.trigger.take_if(|trigger| *trigger == step).is_none() {
+        if self.calm || self.schedule.trigger != Some(step) {
             return;
         }
+        if self.schedule.skips > 0 {
+            self.schedule.skips -= 1;
+            return;
+        }
+        self.schedule.trigger = None;
         let any = self.any_node();
         let node = self.random.weighted(&[(2, actor), (2, subject), (1, any)]);
         let longest = self.random.weighted(&[(1, 1), (1, 30), (1, 300)]);
@@ -54,21 +84,26 @@ impl World {
     }
 
     pub(crate) fn second_fault(&mut self, node: NodeId, step: Step) {
-        if !self.calm {
+        if !self.calm && self.hosts.contains_key(&node) {
             self.note(|| format!("a second fault follows {step:?}"));
             self.counts.second_faults += 1;
-            self.inject_any(node);
+            self.inject_second(node);
         }
     }
 
     /// Returns `true` if the cluster has recovered from all faults. In that case, also forgets
     /// those faults, so that they no longer justify a fencing.
     fn update_settled(&mut self) -> bool {
+        let needs_storage = |node| {
+            self.setting.fencing == Fencing::Storage && self.setting.arbitrator != Some(node)
+        };
         let is_idle = self.schedule.faults_end_at <= self.now
             && self.client.is_done()
+            && !self.resizing.is_in_progress()
             && self.agents.is_empty()
             && self.are_watchdogs_fed()
-            && self.hosts.values().all(|host| host.is_undisturbed(self.setting.fencing))
+            && self.have_all_device_vote()
+            && self.hosts.iter().all(|(node, host)| host.is_undisturbed(needs_storage(*node)))
             && convergence::is_idle(&self.hosts, |node| self.daemon_clocks(node));
         if !is_idle {
             self.schedule.idle_since = None;
@@ -95,13 +130,17 @@ impl World {
     /// Checks the time-limited invariants and performs the operator's pending actions.
     pub(crate) fn supervise(&mut self) {
         self.send_next_request();
+        self.continue_resize();
+        self.tend_ticket();
+        let outcome = can_act::check(self).and_then(|()| one_side::check(self));
+        self.record_check(outcome);
         let outcome = deadlines::check(&self.hosts, self.now, self.schedule.faults_end_at);
         self.record_check(outcome);
         if self.setting.no_quorum_policy == "stop" && self.causes.lets_resources_stop() {
             let outcome = no_quorum::check(&self.hosts, self.now, self.causes.last_fault_at());
             self.record_check(outcome);
         }
-        if self.agents.is_empty() {
+        if self.agents.is_empty() && !self.is_awaiting_dc() {
             for node in self.ids() {
                 self.repair(node);
             }
@@ -115,12 +154,17 @@ impl World {
     /// - Repairs the firewall of a node that no other node can replace.
     fn repair(&mut self, node: NodeId) {
         let now = self.now;
-        let breaks_tie = self.setting.fencing == Fencing::Watchdog && node == NodeId(1);
+        let breaks_tie = match self.setting.auto_tie_breaker {
+            Some(TieBreaker::Lowest) => self.conf.nodes.first() == Some(&node),
+            Some(TieBreaker::Highest) => self.conf.nodes.last() == Some(&node),
+            Some(TieBreaker::Node(id)) => id == node,
+            None => self.setting.device.is_some(),
+        };
         let hangs_since = self.host(node).hang.map_or(u64::MAX, |(_, since)| since);
         let mut peers = self.hosts.iter().filter(|(id, _)| **id != node);
         let peer_is_new = peers
             .any(|(_, peer)| peer.core.as_ref().is_some_and(|daemon| daemon.began > hangs_since));
-        let pair_waits = self.setting.nodes == 2
+        let pair_waits = self.hosts.len() == 2
             && (breaks_tie || peer_is_new || !self.causes.lets_resources_stop());
         let host = self.host(node);
         let is_sole_dc = host.core.as_ref().is_some_and(|daemon| {

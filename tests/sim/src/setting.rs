@@ -1,9 +1,6 @@
 //! The randomly chosen parameters of a simulated cluster: size, fencing, timing and fault rate.
 
-use std::collections::BTreeMap;
-
-use membership::core::GroupConf;
-use model::{NodeId, NodeName};
+use model::NodeId;
 
 use crate::random::Random;
 
@@ -15,6 +12,44 @@ pub const SLOW_RESOURCE: &str = "b";
 
 /// The token timeout, after which a silent peer counts as lost.
 pub const TOKEN_MS: u64 = 1_000;
+
+/// The quorum rules of a cluster, and whether its size changes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Kind {
+    /// The default rules. A pair has `two_node`, unless watchdogs need the tie breaker.
+    Plain,
+    /// Two or four nodes with `auto_tie_breaker`.
+    TieBreaker,
+    /// `last_man_standing`, sometimes with `auto_tie_breaker`.
+    LastManStanding,
+    /// The cluster grows from one node to five and shrinks back.
+    Growing,
+    /// A quorum device with the algorithm `ffsplit`.
+    Ffsplit,
+    /// A quorum device with the algorithm `lms`.
+    Lms,
+    /// Two or four nodes and an arbitrator.
+    Arbitrator,
+}
+
+/// The kinds of cluster with their command-line names and relative weights.
+pub const KINDS: [(&str, u64, Kind); 7] = [
+    ("plain", 10, Kind::Plain),
+    ("tie-breaker", 3, Kind::TieBreaker),
+    ("last-man-standing", 2, Kind::LastManStanding),
+    ("growing", 2, Kind::Growing),
+    ("ffsplit", 4, Kind::Ffsplit),
+    ("lms", 3, Kind::Lms),
+    ("arbitrator", 2, Kind::Arbitrator),
+];
+
+/// The node whose half wins an even split.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TieBreaker {
+    Lowest,
+    Highest,
+    Node(NodeId),
+}
 
 /// The fencing setup of a cluster. It determines which faults the cluster can survive safely.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,6 +74,18 @@ pub enum Fencing {
     SbdDisk,
 }
 
+/// The fencing setups with their command-line names and relative weights.
+pub const FENCINGS: [(&str, u64, Fencing); 8] = [
+    ("no-fencing", 2, Fencing::Disabled),
+    ("failing", 2, Fencing::Failing),
+    ("power", 5, Fencing::Power),
+    ("levels", 2, Fencing::Levels),
+    ("wrong-outlet", 1, Fencing::WrongOutlet),
+    ("storage", 4, Fencing::Storage),
+    ("watchdog", 3, Fencing::Watchdog),
+    ("sbd-disk", 2, Fencing::SbdDisk),
+];
+
 impl Fencing {
     /// Returns `true` if a node can be fenced.
     pub fn works(self) -> bool {
@@ -57,6 +104,30 @@ impl Fencing {
     }
 }
 
+/// The settings of a quorum device, apart from its algorithm.
+#[derive(Clone, Copy, Debug)]
+pub struct QuorumDevice {
+    pub tie_breaker: TieBreaker,
+    pub keeps_active_partition: bool,
+    /// The `mode` of the heuristics.
+    pub heuristics: &'static str,
+    /// The value of `timeout`, if set.
+    pub timeout_ms: Option<u64>,
+}
+
+impl QuorumDevice {
+    fn draw(chance: &mut Random, tie_breaker: TieBreaker, fencing: Fencing) -> Self {
+        // A longer timeout would let the watchdogs expire before the device decides.
+        let long = if fencing == Fencing::Watchdog { 0 } else { 1 };
+        Self {
+            tie_breaker,
+            keeps_active_partition: chance.permille(800),
+            heuristics: chance.weighted(&[(2, "off"), (1, "on"), (1, "sync")]),
+            timeout_ms: chance.weighted(&[(4, None), (long, Some(2_000)), (long, Some(5_000))]),
+        }
+    }
+}
+
 /// The timing of faults.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Pace {
@@ -71,8 +142,12 @@ pub enum Pace {
 /// The parameters of a simulated cluster.
 #[derive(Clone, Debug)]
 pub struct Setting {
-    /// The number of nodes, from 2 to 5.
+    pub kind: Kind,
+    /// The initial number of nodes, from 1 to 5.
     pub nodes: u32,
+    pub auto_tie_breaker: Option<TieBreaker>,
+    pub device: Option<QuorumDevice>,
+    pub arbitrator: Option<NodeId>,
     /// The number of heartbeat links per node.
     pub links: u32,
     pub fencing: Fencing,
@@ -96,30 +171,55 @@ pub struct Setting {
     pub slow_stop_ms: u64,
     /// `true` if resource agents, fence agents and the scheduler also fail at random.
     pub random_failures: bool,
+    /// `true` if no fault begins or ends while a partition with quorum waits for a DC. Otherwise
+    /// the return of the missing nodes would hide that the partition cannot elect one.
+    pub awaits_dc: bool,
+    /// `true` if a resource depends on a ticket.
+    pub has_ticket: bool,
 }
 
 impl Setting {
     /// Generates random cluster parameters.
     pub fn draw(chance: &mut Random) -> Self {
-        let nodes = chance.weighted(&[(6, 2), (9, 3), (2, 4), (3, 5)]);
-        let fencing = chance.weighted(&[
-            (2, Fencing::Disabled),
-            (2, Fencing::Failing),
-            (5, Fencing::Power),
-            (2, Fencing::Levels),
-            (1, Fencing::WrongOutlet),
-            (4, Fencing::Storage),
-            (2, Fencing::Watchdog),
-            (2, Fencing::SbdDisk),
-        ]);
+        let kind = chance.weighted(&KINDS.map(|(_, weight, kind)| (weight, kind)));
+        let nodes = match kind {
+            Kind::Plain => chance.weighted(&[(6, 2), (9, 3), (2, 4), (3, 5)]),
+            Kind::TieBreaker => chance.weighted(&[(1, 2), (3, 4)]),
+            Kind::LastManStanding => chance.weighted(&[(1, 2), (1, 3), (4, 4), (2, 5)]),
+            Kind::Growing => 1,
+            Kind::Ffsplit => chance.weighted(&[(1, 2), (1, 4)]),
+            Kind::Lms => chance.weighted(&[(3, 2), (1, 3), (3, 4), (1, 5)]),
+            Kind::Arbitrator => chance.weighted(&[(3, 3), (1, 5)]),
+        };
+        let fencing = chance.weighted(&FENCINGS.map(|(_, weight, fencing)| (weight, fencing)));
+        let has_device = matches!(kind, Kind::Ffsplit | Kind::Lms);
+        // A device matters most to a cluster that has nothing but watchdogs.
+        let fencing = if has_device && chance.permille(200) { Fencing::Watchdog } else { fencing };
+        let named = TieBreaker::Node(NodeId(chance.node_number(nodes)));
+        let tie_breaker =
+            chance.weighted(&[(2, TieBreaker::Lowest), (1, TieBreaker::Highest), (1, named)]);
+        // Enable the tie breaker as `pcs stonith sbd enable` does.
+        let needs_tie_breaker =
+            fencing == Fencing::Watchdog && (nodes.is_multiple_of(2) || kind == Kind::Growing);
+        let auto_tie_breaker = match kind {
+            Kind::TieBreaker => Some(tie_breaker),
+            Kind::LastManStanding if chance.permille(500) => Some(tie_breaker),
+            _ if has_device => None,
+            _ => needs_tie_breaker.then_some(TieBreaker::Lowest),
+        };
+        // A node is added or removed only when all nodes are online, which frequent faults prevent.
         let pace = chance.weighted(&[
-            (3, Pace::Random { permille: 55 }),
+            (if kind == Kind::Growing { 0 } else { 3 }, Pace::Random { permille: 55 }),
             (2, Pace::Random { permille: 15 }),
             (5, Pace::Episodes),
         ]);
         let links = chance.weighted(&[(3, 1), (1, 2)]);
         Self {
+            kind,
             nodes,
+            auto_tie_breaker,
+            device: has_device.then(|| QuorumDevice::draw(chance, tie_breaker, fencing)),
+            arbitrator: (kind == Kind::Arbitrator).then(|| NodeId(chance.node_number(nodes))),
             links,
             fencing,
             pace,
@@ -134,42 +234,19 @@ impl Setting {
             monitor_ms: chance.weighted(&[(1, 1_000), (1, 2_000)]),
             slow_stop_ms: chance.weighted(&[(2, 700), (1, 8_000)]),
             random_failures: chance.permille(if pace == Pace::Episodes { 200 } else { 700 }),
+            awaits_dc: chance.permille(400),
+            has_ticket: kind != Kind::Growing && chance.permille(150),
         }
     }
 
-    /// Returns the nodes' names.
-    pub fn nodelist(&self) -> BTreeMap<NodeId, NodeName> {
-        (1..=self.nodes).map(|id| (NodeId(id), NodeName::from(format!("n{id}")))).collect()
+    /// Returns `true` if half of the nodes may continue without fencing. Under `two_node`, both
+    /// nodes could do so, and the acknowledged changes of one would be discarded by design.
+    pub fn may_go_alone(&self) -> bool {
+        self.kind == Kind::TieBreaker || self.device.is_some()
     }
 
-    /// Returns `true` for `two_node` mode, in which each node has quorum alone.
-    pub fn is_two_node(&self) -> bool {
-        self.nodes == 2 && self.fencing != Fencing::Watchdog
-    }
-
-    /// Returns the membership settings, parsed from a generated `corosync.conf`.
-    ///
-    /// # Panics
-    /// Panics if the generated file is invalid.
-    #[allow(clippy::expect_used, reason = "the text is a constant of this file")]
-    pub fn group_conf(&self) -> GroupConf {
-        let two_node = u32::from(self.is_two_node());
-        // Enable the tie breaker as `pcs stonith sbd enable` does.
-        let tie_breaker =
-            u32::from(self.fencing == Fencing::Watchdog && self.nodes.is_multiple_of(2));
-        let node = |id| {
-            let address = |link| format!(" ring{link}_addr: 10.0.{link}.{id}\n");
-            let addresses: String = (0..self.links).map(address).collect();
-            format!("node {{\n name: n{id}\n nodeid: {id}\n{addresses}}}\n")
-        };
-        let nodes: String = (1..=self.nodes).map(node).collect();
-        let text = format!(
-            "totem {{\n version: 2\n cluster_name: sim\n transport: knet\n token: {TOKEN_MS}\n}}\n\
-             nodelist {{\n{nodes}}}\n\
-             quorum {{\n provider: corosync_votequorum\n two_node: {two_node}\n \
-             auto_tie_breaker: {tie_breaker}\n}}\n"
-        );
-        let conf = corosync_conf::load(&text, "corosync.conf").expect("a corosync.conf");
-        GroupConf::new(&conf, TOKEN_MS, NodeId(1), &"host".into())
+    /// Returns `true` if sbd runs on `node`.
+    pub fn has_sbd(&self, node: NodeId) -> bool {
+        self.fencing.has_sbd() && self.arbitrator != Some(node)
     }
 }

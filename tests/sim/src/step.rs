@@ -12,11 +12,16 @@ pub(crate) enum Step {
     StartSent,
     Rejoin,
     Unfencing,
+    /// At most half of the nodes have become the only voters and have a DC.
+    WentOn,
+    /// The quorum device has voted for one half.
+    VoteGranted,
+    /// A step of adding or removing a node.
+    Resize,
 }
 
-/// All points during a recovery at which a second fault can be injected. Only a cluster with
-/// storage fencing reaches `Unfencing`, which must stay last.
-pub(crate) const STEPS: [Step; 8] = [
+/// The points that every kind of cluster reaches.
+pub(crate) const COMMON_STEPS: [Step; 7] = [
     Step::LossSeen,
     Step::Election,
     Step::FencingRequested,
@@ -24,5 +29,4 @@ pub(crate) const STEPS: [Step; 8] = [
     Step::Confirmed,
     Step::StartSent,
     Step::Rejoin,
-    Step::Unfencing,
 ];

@@ -82,8 +82,10 @@ impl World {
     /// Sends the node daemon's state to sbd, and tells the node daemon how soon the watchdog would
     /// reset its host, as the real I/O layer does.
     pub(crate) fn send_sbd_report(&mut self, node: NodeId, life: u64) {
-        let (now, two_node) = (self.now, self.setting.is_two_node());
-        let Some(daemon) = self.daemon_of(node, life) else { return };
+        let now = self.now;
+        let daemon = self.hosts.get_mut(&node).and_then(|host| host.core.as_mut());
+        let Some(daemon) = daemon.filter(|daemon| daemon.life == life) else { return };
+        let two_node = daemon.conf.is_two_node(&self.setting);
         let uptime = Duration::from_millis(now - daemon.began);
         if !daemon.voucher.is_due(uptime) {
             return;
@@ -147,6 +149,8 @@ impl World {
         if self.setting.fencing == Fencing::Watchdog {
             self.causes.excuse_lost_quorum(node, self.hosts.len());
         }
+        let outcome = self.causes.only_split().map_or(Ok(()), |split| split.check_target(node));
+        self.record_check(outcome);
         self.count_fencing(node);
         if self.setting.fencing == Fencing::SbdDisk && !self.host(node).sbd.has_mail {
             // Count the reset as a further fault, because the other nodes are unaware of it and

@@ -4,24 +4,30 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crmd::core::Now;
 use lrmd::core::{Outcome, Token};
-use membership::core::GroupConf;
 use membership::core::beat::Heartbeat;
 use model::group::LinkId;
-use model::{ExecutorCommand, ExecutorReport, Incarnation, Monotonic, NodeId, WallTime};
+use model::{
+    ExecutorCommand, ExecutorReport, Generation, Incarnation, Monotonic, NodeId, WallTime,
+};
 use node::core::Input;
 use node::core::message::PeerMessage;
 
 use crate::client::{AdminRequest, Client};
+use crate::conf_file::ConfFile;
 use crate::counts::Counts;
 use crate::devices::AgentRun;
 use crate::host::{Call, Host};
+use crate::invariants::can_act::Leaderless;
 use crate::invariants::healthy_node::Causes;
 use crate::invariants::one_dc::Terms;
 use crate::network::{Directions, PeerConnection};
 use crate::protection::Protection;
+use crate::quorum_device::{DeviceEvent, DeviceHost};
 use crate::random::Random;
+use crate::resize::{LARGEST, Resizing};
 use crate::setting::{Fencing, Setting};
 use crate::step::Step;
+use crate::tickets::TicketManager;
 
 /// The wall-clock time at the start of a simulation: 2026-01-01.
 const EPOCH_MS: i64 = 1_767_225_600_000;
@@ -29,10 +35,27 @@ const EPOCH_MS: i64 = 1_767_225_600_000;
 /// The maximum number of events at one instant. Exceeding it indicates a livelock.
 const AT_ONCE_MAX: u64 = 100_000;
 
+/// The time by which the end of a fault is postponed while a partition waits for a DC.
+const PROLONG_MS: u64 = 500;
+
 /// A scheduled simulation event.
 #[derive(Debug)]
 pub(crate) enum SimEvent {
     PowerOn {
+        node: NodeId,
+    },
+    /// A host loses its power until the given time, as part of a fault that is already recorded.
+    Blackout {
+        node: NodeId,
+        until: u64,
+    },
+    /// Like `Blackout`, but as a fault of its own.
+    NextLoss {
+        node: NodeId,
+        until: u64,
+    },
+    /// A node daemon is asked to read `corosync.conf` again.
+    Reload {
         node: NodeId,
     },
     StartDaemon {
@@ -138,6 +161,7 @@ pub(crate) enum SimEvent {
         agent: u64,
         succeeds: bool,
     },
+    Device(DeviceEvent),
     SbdTick {
         node: NodeId,
         boots: u64,
@@ -165,6 +189,9 @@ pub(crate) enum SimEvent {
         node: NodeId,
         step: Step,
     },
+    FurtherFault {
+        node: NodeId,
+    },
     /// A network cut ends.
     CutEnds(Directions),
     /// A fault that passed only heartbeats ends, so other messages get through again.
@@ -181,6 +208,8 @@ pub(crate) enum SimEvent {
 pub(crate) struct Schedule {
     /// The point in the next recovery at which a second fault is injected, if any.
     pub(crate) trigger: Option<Step>,
+    /// The number of times that the trigger's point is passed before the second fault.
+    pub(crate) skips: u64,
     /// The time at which the last fault with a known duration ends.
     pub(crate) faults_end_at: u64,
     /// The time since which the cluster has been idle with all nodes online.
@@ -191,7 +220,9 @@ pub(crate) struct Schedule {
 #[derive(Debug)]
 pub struct World {
     pub(crate) setting: Setting,
-    pub(crate) conf: GroupConf,
+    /// The newest `corosync.conf`.
+    pub(crate) conf: ConfFile,
+    pub(crate) resizing: Resizing,
     pub(crate) now: u64,
     pub(crate) random: Random,
     pub(crate) calm: bool,
@@ -201,6 +232,8 @@ pub struct World {
     queue: BTreeMap<(u64, u64, u64), SimEvent>,
     numbers: u64,
     pub(crate) hosts: BTreeMap<NodeId, Host>,
+    /// The hosts that were removed from the cluster. Late events may still refer to them.
+    pub(crate) removed_hosts: BTreeMap<NodeId, Host>,
     pub(crate) wires: BTreeMap<(NodeId, NodeId), PeerConnection>,
     /// The `(sender, receiver)` pairs whose traffic is cut, each with the number of active faults
     /// that cut it.
@@ -210,11 +243,16 @@ pub struct World {
     /// The running fence agents.
     pub(crate) agents: BTreeMap<u64, AgentRun>,
     pub(crate) devices_fail_until: u64,
+    pub(crate) qnetd: DeviceHost,
     pub(crate) schedule: Schedule,
     pub(crate) causes: Causes,
     pub(crate) counts: Counts,
     pub(crate) client: Client,
+    pub(crate) ticket: TicketManager,
     pub(crate) terms: Terms,
+    pub(crate) leaderless: Leaderless,
+    /// The highest generation of the log in which a DC has taken office.
+    pub(crate) generation: Generation,
     pub(crate) failure: Option<String>,
     pub(crate) trace: Option<Vec<String>>,
     at_once: u64,
@@ -229,10 +267,10 @@ impl World {
     pub fn new(seed: u64, removed: Option<Protection>, trace: bool) -> Self {
         let mut random = Random::new(seed);
         let setting = Setting::draw(&mut random);
-        let host = || Host::new(setting.fencing != Fencing::Storage);
+        let conf = ConfFile::initial(&setting);
+        let host = || Host::new(Some(conf.clone()), setting.fencing != Fencing::Storage);
         let ids: Vec<NodeId> = (1..=setting.nodes).map(NodeId).collect();
         let mut world = Self {
-            conf: setting.group_conf(),
             now: 0,
             random,
             calm: false,
@@ -240,17 +278,24 @@ impl World {
             queue: BTreeMap::new(),
             numbers: 0,
             hosts: ids.iter().map(|id| (*id, host())).collect(),
+            removed_hosts: BTreeMap::new(),
             setting,
+            conf,
+            resizing: Resizing::default(),
             wires: BTreeMap::new(),
             cut: BTreeMap::new(),
             muted: BTreeSet::new(),
             agents: BTreeMap::new(),
             devices_fail_until: 0,
+            qnetd: DeviceHost::default(),
             schedule: Schedule::default(),
             causes: Causes::at_first_start(&ids),
             counts: Counts::default(),
             client: Client::default(),
+            ticket: TicketManager::default(),
             terms: Terms::default(),
+            leaderless: Leaderless::default(),
+            generation: Generation::default(),
             failure: None,
             trace: trace.then(Vec::new),
             at_once: 0,
@@ -260,12 +305,14 @@ impl World {
         };
         let setting = format!("{:?}", world.setting);
         world.note(|| setting);
-        for from in &ids {
-            for to in ids.iter().filter(|to| *to != from) {
-                world.wires.insert((*from, *to), PeerConnection::default());
+        for from in (1..=LARGEST).map(NodeId) {
+            for to in (1..=LARGEST).map(NodeId).filter(|to| *to != from) {
+                world.wires.insert((from, to), PeerConnection::default());
             }
+        }
+        for node in ids {
             let after = world.random.below(1_000);
-            world.after(after, SimEvent::PowerOn { node: *from });
+            world.after(after, SimEvent::PowerOn { node });
         }
         world
     }
@@ -325,7 +372,8 @@ impl World {
     }
 
     pub(crate) fn host(&mut self, node: NodeId) -> &mut Host {
-        self.hosts.entry(node).or_insert_with(|| unreachable!("there is no such host"))
+        let host = self.hosts.get_mut(&node).or_else(|| self.removed_hosts.get_mut(&node));
+        host.unwrap_or_else(|| unreachable!("there is no such host"))
     }
 
     pub(crate) fn ids(&self) -> Vec<NodeId> {
@@ -357,7 +405,14 @@ impl World {
     fn dispatch(&mut self, due: u64, number: u64, event: SimEvent) {
         let Some(event) = self.defer_if_paused(due, number, event) else { return };
         match event {
+            SimEvent::PowerOn { .. } | SimEvent::CutEnds(_) if self.is_awaiting_dc() => {
+                let at = self.record_fault_duration(PROLONG_MS);
+                self.at(at, event);
+            }
             SimEvent::PowerOn { node } => self.power_on(node),
+            SimEvent::Blackout { node, until } => self.blackout(node, until),
+            SimEvent::NextLoss { node, until } => self.next_loss(node, until),
+            SimEvent::Reload { node } => self.reload(node),
             SimEvent::StartDaemon { node, boots } => self.start_daemon(node, boots),
             SimEvent::StartExecutor { node, boots } => self.start_executor(node, boots),
             SimEvent::GroupWake { node, life } => self.group_wakes(node, life),
@@ -392,12 +447,15 @@ impl World {
                 let result = if succeeds { Ok("done".into()) } else { Err("timed out".into()) };
                 self.end_fence_agent(agent, result);
             }
+            SimEvent::Device(event) => self.dispatch_device(event),
             SimEvent::SbdTick { node, boots } => self.sbd_ticks(node, boots),
             SimEvent::WatchdogExpires { node } => self.watchdog_expires(node),
             SimEvent::LoopChecked { node, life } => self.check_loop(node, life),
             SimEvent::LeaveGroup { node, life } => self.leave_group(node, life),
             SimEvent::Left { node, life } => self.stop_cluster(node, life),
             SimEvent::SecondFault { node, step } => self.second_fault(node, step),
+            SimEvent::FurtherFault { .. } if self.calm => {}
+            SimEvent::FurtherFault { node } => self.inject_any(node),
             SimEvent::CutEnds(directions) => self.restore_directions(&directions),
             SimEvent::Unmute(directions) => self.unmute(&directions),
             SimEvent::StopsWork { node } => self.host(node).stops_fail = false,
@@ -411,11 +469,13 @@ impl World {
         let until = match &event {
             SimEvent::GroupWake { node, .. }
             | SimEvent::HeartbeatArrives { to: node, .. }
+            | SimEvent::Device(DeviceEvent::AtClient { node, .. })
             | SimEvent::LoopChecked { node, .. }
             | SimEvent::LeaveGroup { node, .. }
             | SimEvent::Left { node, .. } => self.hosts.get(node)?.core.as_ref()?.frozen_until,
             SimEvent::DaemonTick { node, .. }
             | SimEvent::Input { node, .. }
+            | SimEvent::Reload { node }
             | SimEvent::MessageArrives { to: node, .. }
             | SimEvent::FromExecutor { node, .. } => {
                 let core = self.hosts.get(node)?.core.as_ref()?;

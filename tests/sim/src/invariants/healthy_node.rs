@@ -13,7 +13,8 @@
 //! - Network cuts affect every node that they separate from the majority, because such a node
 //!   appears lost.
 //! - With watchdog-only fencing, a node without quorum must reset itself. Faults that affect half
-//!   of the nodes therefore affect all.
+//!   of the nodes, or one node and the quorum device, therefore affect all. Invariant 14 is
+//!   stricter for a single split of a cluster with a device.
 //! - Each further fault, on any node, permits one more fencing of an affected node, because the
 //!   confirmation of the first fencing may have been lost.
 //! - A reset that no running node is waiting for counts as a further fault. This applies to a
@@ -24,6 +25,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::NodeId;
 
+use super::one_side::Split;
+
 /// The effect of a fault on its node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Harm {
@@ -31,6 +34,8 @@ pub(crate) enum Harm {
     None,
     /// Like `None`, but resources are unmanaged for a while.
     Unmanaged,
+    /// Like `None`, but a partition may not get the vote of the quorum device.
+    NoVote,
     /// The fault justifies fencing only in combination with another fault.
     Slight,
     /// Like `Slight`, but the fault must not affect any resource if it is the only fault.
@@ -53,6 +58,10 @@ pub(crate) struct Causes {
     /// `true` if all resources were running when the cluster was last idle, and agents do not fail
     /// at random. Only an injected fault can then change a resource.
     was_steady: bool,
+    /// `true` once the cluster has been idle with all nodes online.
+    has_settled: bool,
+    /// The last even split of a cluster with a quorum device.
+    split: Option<Split>,
 }
 
 impl Causes {
@@ -64,7 +73,8 @@ impl Causes {
 
     /// Clears all recorded faults and returns `true` if there were any.
     pub(crate) fn settle(&mut self, is_steady: bool) -> bool {
-        std::mem::replace(self, Self { was_steady: is_steady, ..Self::default() }).faults > 0
+        let settled = Self { was_steady: is_steady, has_settled: true, ..Self::default() };
+        std::mem::replace(self, settled).faults > 0
     }
 
     /// Records an injected fault.
@@ -77,6 +87,15 @@ impl Causes {
         }
     }
 
+    pub(crate) fn note_split(&mut self, split: Split) {
+        self.split = Some(split);
+    }
+
+    /// Returns the even split if no other fault was injected since the cluster settled.
+    pub(crate) fn only_split(&mut self) -> Option<&mut Split> {
+        self.split.as_mut().filter(|_| self.has_settled && self.harms.len() == 1)
+    }
+
     /// Records a failure of an agent or a device.
     pub(crate) fn note_fault(&mut self) {
         self.faults += 1;
@@ -87,13 +106,14 @@ impl Causes {
         self.affected.insert(node);
     }
 
-    /// Allows `node` to be fenced if faults have affected at least half of the nodes, which may
-    /// have cost it quorum.
+    /// Allows `node` to be fenced if faults have affected at least half of the nodes, or any node
+    /// and the quorum device. That may have cost it quorum.
     pub(crate) fn excuse_lost_quorum(&mut self, node: NodeId, nodes: usize) {
         let harmed = self.harms.iter().map(|(node, _)| *node);
         let mut away: BTreeSet<NodeId> = harmed.filter(|node| self.is_affected(*node)).collect();
         away.extend(&self.affected);
-        if 2 * away.len() >= nodes {
+        let lacks_vote = self.harms.iter().any(|(_, harm)| *harm == Harm::NoVote);
+        if 2 * away.len() >= nodes || (lacks_vote && !away.is_empty()) {
             self.mark_affected(node);
         }
     }
@@ -111,6 +131,10 @@ impl Causes {
     /// with all resources running.
     pub(super) fn only_fault(&self) -> Option<(NodeId, Harm)> {
         self.harms.first().copied().filter(|_| self.was_steady && self.faults == 1)
+    }
+
+    pub(crate) fn faults(&self) -> u64 {
+        self.faults
     }
 
     pub(crate) fn last_fault_at(&self) -> u64 {

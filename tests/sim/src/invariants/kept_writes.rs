@@ -1,12 +1,17 @@
 //! Invariant 3: an acknowledged configuration write is never lost.
 //!
-//! This also holds without fencing, because the simulator never lets the survivor of such a
-//! two-node cluster continue alone.
+//! A node that has a write must also have all writes that were acknowledged before that one was
+//! sent. After the recovery, every node must have all acknowledged writes.
+//!
+//! This also holds without fencing, because the simulator never lets a node continue alone under
+//! `two_node` in such a cluster.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
 use model::NodeId;
+
+use crate::host::Host;
 
 /// Checks that a node's CIB contains every acknowledged write.
 pub(crate) fn check(
@@ -20,6 +25,21 @@ pub(crate) fn check(
         return Ok(());
     }
     Err(format!("invariant 3: n{node} lacks acknowledged writes: {missing:?}"))
+}
+
+/// Checks that every node that has `write` also has the `earlier` writes.
+pub(crate) fn check_order(
+    hosts: &BTreeMap<NodeId, Host>,
+    write: u64,
+    earlier: &BTreeSet<u64>,
+) -> Result<(), String> {
+    for (node, host) in hosts {
+        let document = host.core.as_ref().map(|daemon| daemon.core.store().committed());
+        if let Some(document) = document.filter(|document| document.find_id(&id(write)).is_some()) {
+            check(earlier, *node, document)?;
+        }
+    }
+    Ok(())
 }
 
 /// Returns the ID of the CIB element that the simulated administrator's numbered change `write`

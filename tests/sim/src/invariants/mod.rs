@@ -2,6 +2,8 @@
 //!
 //! Invariant 8, that no daemon's state machine panics, is checked by [`run`](crate::run::run).
 
+pub(crate) mod arbitrator;
+pub(crate) mod can_act;
 pub(crate) mod convergence;
 pub(crate) mod deadlines;
 pub(crate) mod healthy_node;
@@ -10,7 +12,9 @@ pub(crate) mod kept_writes;
 pub(crate) mod no_quorum;
 pub(crate) mod one_dc;
 pub(crate) mod one_place;
+pub(crate) mod one_side;
 pub(crate) mod problems_end;
 pub(crate) mod restarts;
 pub(crate) mod safe_start;
+pub(crate) mod tickets;
 pub(crate) mod unfencing;

@@ -16,6 +16,11 @@ pub(crate) struct Terms {
 }
 
 impl Terms {
+    /// Returns `true` unless a DC has acted in a later term than that of `authority`.
+    pub(crate) fn is_newest(&self, authority: Authority) -> bool {
+        self.acted.keys().all(|term| *term <= (authority.generation, authority.term))
+    }
+
     /// Records that `node` sent a command as DC, and checks that no other node has done so in the
     /// same Raft election term.
     pub(crate) fn note(&mut self, node: NodeId, authority: Authority) -> Result<(), String> {

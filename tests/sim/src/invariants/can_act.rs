@@ -1,0 +1,86 @@
+//! Invariant 13: quorum means that the cluster can act. A stable partition that has quorum and
+//! working fencing has a DC within a bounded time.
+//!
+//! A partition is stable while its members agree on the view, run without a pause or a hang, and
+//! reach each other. The time limit restarts with every fault, including a failure of a fence
+//! device.
+//!
+//! Exemptions, because the partition cannot confirm that the missing nodes are off:
+//! - The fence devices always fail, or no fence device is configured yet.
+//! - Maintenance mode prevents fencing.
+//! - A member is cut off from the storage or from sbd's disk, through which it would fence.
+
+use std::collections::BTreeMap;
+
+use crmd::core::interface::Duty;
+use model::{NodeId, View};
+
+use crate::setting::Fencing;
+use crate::world::World;
+
+/// The maximum time without a DC. It allows for two slow fencings, one after the other.
+const LIMIT_MS: u64 = 45_000;
+
+/// The stable partitions that have quorum but no DC.
+#[derive(Debug, Default)]
+pub(crate) struct Leaderless {
+    /// The view number of each partition and the start of its wait, by its lowest member.
+    since: BTreeMap<NodeId, (u64, u64)>,
+    /// The number of faults at the last check.
+    faults: u64,
+}
+
+impl Leaderless {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.since.is_empty()
+    }
+}
+
+/// Checks that no stable partition with quorum has been without a DC for too long.
+pub(crate) fn check(world: &mut World) -> Result<(), String> {
+    let (now, faults) = (world.now, world.causes.faults());
+    let mut before = std::mem::take(&mut world.leaderless);
+    before.since.retain(|_, _| before.faults == faults);
+    let mut since = BTreeMap::new();
+    for (node, host) in &world.hosts {
+        let Some(view) = host.core.as_ref().map(|daemon| daemon.core.view()) else { continue };
+        if view.lowest() != Some(*node) || !view.quorate || !must_elect(world, view) {
+            continue;
+        }
+        let known = before.since.get(node).filter(|(number, _)| *number == view.number);
+        let began = known.map_or(now, |(_, began)| *began);
+        if now - began > LIMIT_MS {
+            let members: Vec<u32> = view.members.keys().map(|id| id.0).collect();
+            return Err(format!(
+                "invariant 13: {members:?} have had quorum for {} s, but no DC",
+                LIMIT_MS / 1_000
+            ));
+        }
+        since.insert(*node, (view.number, began));
+    }
+    world.leaderless = Leaderless { since, faults };
+    Ok(())
+}
+
+/// Returns `true` if the partition `view` has no DC, although it is stable and can fence.
+fn must_elect(world: &World, view: &View) -> bool {
+    let fencing = world.setting.fencing;
+    let needs_no_proof = fencing == Fencing::Disabled && world.setting.may_go_alone();
+    let can_fence = fencing.works() && world.devices_fail_until <= world.now;
+    let is_ready = |node: &NodeId| {
+        let Some(host) = world.hosts.get(node) else { return false };
+        let Some(daemon) = &host.core else { return false };
+        daemon.core.view() == view
+            && daemon.core.controller().duty() != Duty::Dc
+            && !daemon.core.is_leaving()
+            && daemon.frozen_until.max(daemon.stalled_until) <= world.now
+            && host.hang.is_none()
+            && host.cut_off_at.is_none()
+            && host.sbd.disk_lost_until <= world.now
+            && view.members.keys().all(|other| !world.is_blocked(*node, *other))
+    };
+    (can_fence || needs_no_proof)
+        && world.client.configured
+        && world.causes.lets_resources_stop()
+        && view.members.keys().all(is_ready)
+}

@@ -1,0 +1,64 @@
+//! Invariant 14: with a quorum device, exactly one half serves after an even split or the loss of
+//! the other half. One half has quorum, and the halves never both ask to fence each other.
+//!
+//! A reset by sbd counts as a fencing by the other half.
+//!
+//! Exemptions:
+//! - The invariant is checked only while the split is the only injected fault since the cluster
+//!   settled. After a further fault, the device may rightly choose the other half or none.
+//! - A node whose stop has failed is fenced for that reason, whichever half it is in.
+
+use std::collections::BTreeSet;
+
+use model::NodeId;
+
+use crate::world::World;
+
+/// The time within which one half must have quorum. It covers the token and the longest time for
+/// which the device waits for a silent node.
+const DECISION_MS: u64 = 10_000;
+
+/// An even split.
+#[derive(Debug)]
+pub(crate) struct Split {
+    half: BTreeSet<NodeId>,
+    at: u64,
+    /// The first node that was to be fenced by the other half.
+    loser: Option<NodeId>,
+    has_stop_failed: bool,
+}
+
+impl Split {
+    pub(crate) fn new(half: &[NodeId], at: u64) -> Self {
+        Self { half: half.iter().copied().collect(), at, loser: None, has_stop_failed: false }
+    }
+
+    /// Records that `target` is to be fenced by the other half.
+    pub(crate) fn check_target(&mut self, target: NodeId) -> Result<(), String> {
+        let loser = *self.loser.get_or_insert(target);
+        if self.half.contains(&loser) == self.half.contains(&target) || self.has_stop_failed {
+            return Ok(());
+        }
+        Err(format!("invariant 14: after one split, both n{loser} and n{target} are to be fenced"))
+    }
+}
+
+/// Checks the quorum and the pending fencings of all nodes.
+pub(crate) fn check(world: &mut World) -> Result<(), String> {
+    let Some(split) = world.causes.only_split() else { return Ok(()) };
+    split.has_stop_failed |= world.hosts.values().any(|host| !host.failed_stops.is_empty());
+    let mut has_quorum = false;
+    for (node, host) in &world.hosts {
+        let Some(daemon) = &host.core else { continue };
+        has_quorum |= daemon.core.view().quorate;
+        for target in daemon.core.fencer().targets().filter_map(|target| target.node) {
+            if split.half.contains(&target) != split.half.contains(node) {
+                split.check_target(target)?;
+            }
+        }
+    }
+    if has_quorum || split.has_stop_failed || world.now < split.at + DECISION_MS {
+        return Ok(());
+    }
+    Err("invariant 14: after one split, no half has quorum".to_owned())
+}

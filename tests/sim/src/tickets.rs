@@ -1,0 +1,130 @@
+//! Simulates the ticket manager of a site. It revokes the ticket or lets a grant expire, and grants
+//! the ticket again later.
+
+use model::ticket::{EXPIRES, GRANTED, TicketEdit};
+use model::{ExitCode, NodeId};
+use node::core::message::Outcome;
+
+use crate::client::AdminRequest;
+use crate::invariants::convergence;
+use crate::invariants::tickets::{self, Loss};
+use crate::world::World;
+
+/// The ID of the ticket.
+pub(crate) const TICKET: &str = "site";
+
+/// The resource that depends on the ticket.
+pub(crate) const TICKET_RESOURCE: &str = "a";
+
+/// The time for which the cluster is idle before a lost ticket is granted again.
+const IDLE_MS: u64 = 300;
+
+/// A change of the ticket.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum TicketChange {
+    Grant,
+    /// A grant that expires at the simulated time `at`. The receiving node's wall clock then shows
+    /// `expires`, in seconds.
+    GrantUntil {
+        at: u64,
+        expires: i64,
+    },
+    Revoke,
+}
+
+impl TicketChange {
+    pub(crate) fn edit(self) -> TicketEdit {
+        let granted = (GRANTED, if self == Self::Revoke { "false" } else { "true" });
+        match self {
+            Self::GrantUntil { expires, .. } => {
+                TicketEdit::setting(TICKET, &[granted, (EXPIRES, &expires.to_string())])
+            }
+            Self::Grant => TicketEdit {
+                delete: vec![EXPIRES.to_owned()],
+                ..TicketEdit::setting(TICKET, &[granted])
+            },
+            Self::Revoke => TicketEdit::setting(TICKET, &[granted]),
+        }
+    }
+}
+
+/// The ticket manager's knowledge of its own requests.
+#[derive(Debug, Default)]
+pub(crate) struct TicketManager {
+    /// The acknowledged end of the grant, unless another grant may follow it.
+    pub(crate) loss: Option<Loss>,
+    /// The number of requests that may still take effect.
+    unresolved: u64,
+    idle_since: Option<u64>,
+}
+
+impl World {
+    /// Asks `node` to revoke the ticket, or to let it expire soon.
+    pub(crate) fn end_ticket(&mut self, node: NodeId) {
+        let change = if self.random.permille(500) {
+            TicketChange::Revoke
+        } else {
+            let wall = self.wall(node).0;
+            let expires = wall / 1_000 + self.random.between(1, 6).cast_signed();
+            let at = self.record_fault_duration((expires * 1_000).abs_diff(wall));
+            TicketChange::GrantUntil { at, expires }
+        };
+        self.change_ticket(node, change);
+    }
+
+    fn change_ticket(&mut self, node: NodeId, change: TicketChange) {
+        if self.client.configured && self.host(node).core.is_some() {
+            self.ticket.loss.take_if(|_| change != TicketChange::Revoke);
+            self.ticket.unresolved += 1;
+            self.ticket.idle_since = None;
+            self.send_request(node, AdminRequest::Ticket(change));
+        }
+    }
+
+    /// Handles the response to a change of the ticket.
+    pub(crate) fn ticket_changed(&mut self, change: TicketChange, outcome: &Outcome) {
+        if !matches!(outcome.code, ExitCode::Ok | ExitCode::Quorum | ExitCode::NoDc) {
+            return;
+        }
+        self.ticket.unresolved = self.ticket.unresolved.saturating_sub(1);
+        let loss = match change {
+            TicketChange::Grant => return,
+            TicketChange::GrantUntil { at, .. } => Loss::Expiry { at },
+            TicketChange::Revoke if outcome.message.is_empty() => Loss::Revocation,
+            TicketChange::Revoke => Loss::UnloggedRevocation,
+        };
+        if outcome.code == ExitCode::Ok && self.ticket.unresolved == 0 {
+            self.counts.ticket_losses += 1;
+            self.ticket.loss = Some(loss);
+        }
+    }
+
+    /// Once the cluster is idle, checks that a loss of the ticket has held, and grants the ticket
+    /// again. The cluster also loses it by design when all nodes reboot.
+    pub(crate) fn tend_ticket(&mut self) {
+        if !self.setting.has_ticket {
+            return;
+        }
+        let is_idle = self.schedule.faults_end_at <= self.now
+            && self.client.is_done()
+            && !self.client.awaits_ticket_change()
+            && convergence::is_idle(&self.hosts, |node| self.daemon_clocks(node));
+        let since = self.ticket.idle_since.unwrap_or(self.now);
+        self.ticket.idle_since = is_idle.then_some(since);
+        if !is_idle || self.now < since + IDLE_MS {
+            return;
+        }
+        self.ticket.unresolved = 0;
+        self.ticket.idle_since = None;
+        if let Some(loss) = self.ticket.loss {
+            let outcome = tickets::check_kept(&self.hosts, loss);
+            self.record_check(outcome);
+        }
+        if !self.hosts.values().all(tickets::is_granted) {
+            let node = self.any_node();
+            self.causes.note_fault();
+            self.record_fault_duration(0);
+            self.change_ticket(node, TicketChange::Grant);
+        }
+    }
+}
