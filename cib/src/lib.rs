@@ -18,6 +18,7 @@ pub mod schemas;
 pub mod secrets;
 pub mod stream;
 mod texts;
+pub mod tickets;
 pub mod tree;
 pub mod tree_digest;
 pub mod upgrade;

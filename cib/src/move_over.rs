@@ -6,7 +6,9 @@
 
 use std::fmt;
 
-use crate::Element;
+use model::ticket::TicketEdit;
+
+use crate::{Element, tickets};
 
 /// The cluster property that holds the [`Mark`], as `PHASE SECONDS`.
 pub const MARK: &str = "systole-move";
@@ -109,9 +111,14 @@ fn name_value_pairs<'a>(elements: impl Iterator<Item = &'a Element>) -> Vec<(Str
         .collect()
 }
 
-/// Returns the value of the property [`SAVED`] for these nodes.
-pub fn encode(nodes: &[SavedNode]) -> String {
+/// Returns the value of the property [`SAVED`] for these nodes, and for the edits that recreate the
+/// tickets.
+pub fn encode(nodes: &[SavedNode], saved_tickets: &[TicketEdit]) -> String {
     let mut all = Element::new("nodes");
+    for edit in saved_tickets {
+        let ticket = Element::new("ticket").with("manual", edit.manual.to_string());
+        all.push(ticket.with_child(tickets::element(&edit.ticket, &edit.set)));
+    }
     for node in nodes {
         let mut element = Element::new("node").with("id", &node.id).with("uname", &node.name);
         for (name, value) in &node.attributes {
@@ -140,7 +147,25 @@ pub fn saved(document: &Element) -> Vec<SavedNode> {
             .map(str::to_owned)
             .collect(),
     };
-    all.children().map(node).collect()
+    all.children_named("node").map(node).collect()
+}
+
+/// Returns the edits that recreate the tickets saved in the `SAVED` cluster property. They leave a
+/// ticket alone that has got a new state since.
+pub fn saved_tickets(document: &Element) -> Vec<TicketEdit> {
+    let all =
+        property(document, SAVED).and_then(|text| crate::parse(text).ok()).unwrap_or_default();
+    let edit = |ticket: &Element| {
+        let state = ticket.children().next()?;
+        Some(TicketEdit {
+            ticket: state.id()?.to_owned(),
+            set: tickets::attributes(state),
+            manual: ticket.get("manual").is_some_and(model::is_true),
+            only_if_new: true,
+            ..TicketEdit::default()
+        })
+    };
+    all.children_named("ticket").filter_map(edit).collect()
 }
 
 /// Returns `true` if the whole cluster is in maintenance mode.

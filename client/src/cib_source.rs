@@ -7,7 +7,8 @@ use std::path::{Path, PathBuf};
 
 use cib::Element;
 use cib::edit::{self, EditError, Request};
-use model::ExitCode;
+use model::ticket::TicketEdit;
+use model::{ExitCode, WallTime};
 
 use crate::replace::rewrite;
 
@@ -103,6 +104,12 @@ pub trait Cluster {
     /// # Errors
     /// Returns an error if the cluster is unreachable or rejects the request.
     fn change(&mut self, request: &Request) -> Result<(), SourceError>;
+
+    /// Changes a ticket. Returns a warning if a revocation has reached only some nodes.
+    ///
+    /// # Errors
+    /// Returns an error if the cluster is unreachable or rejects the request.
+    fn change_ticket(&mut self, edit: &TicketEdit) -> Result<Option<String>, SourceError>;
 }
 
 /// Connects to the live cluster.
@@ -208,6 +215,28 @@ impl CibSource {
                 cluster.query(None)
             }
         }
+    }
+
+    /// Changes a ticket in one step. Returns a warning if a revocation has reached only some nodes.
+    /// `now` is the time of a grant in a file.
+    ///
+    /// # Errors
+    /// Returns an error if the change is invalid or rejected, or cannot be stored.
+    pub fn change_ticket(
+        &mut self,
+        edit: &TicketEdit,
+        now: WallTime,
+    ) -> Result<Option<String>, SourceError> {
+        if let Self::Live(cluster) = self {
+            return cluster.change_ticket(edit);
+        }
+        let invalid = |message: String| EditError { code: ExitCode::Usage, message };
+        edit.validate().map_err(|error| invalid(error.to_string()))?;
+        let mut document = self.query()?;
+        cib::tickets::apply(&mut document, edit, now);
+        let xml = document.child_or_insert("status").clone();
+        let target = edit::Target::Section("status".to_owned());
+        self.send(&Request::Replace { target, xml }).map(|()| None)
     }
 
     /// Like [`Self::change`], but does not fetch the new CIB.

@@ -14,6 +14,7 @@ use crate::move_over::{self, Objection};
 use cib::Element;
 use cib::edit::{EditError, Request, Target};
 use model::ExitCode;
+use model::ticket::{self, TicketEdit};
 use status::live::LiveInfo;
 use wire::tools::action::WaitIdle;
 use wire::tools::cluster_client::ClusterClient;
@@ -520,6 +521,17 @@ impl Cluster for Live {
 
     fn change(&mut self, request: &Request) -> Result<(), SourceError> {
         accepted(&Self::change(self, to_wire(request))?)
+    }
+
+    fn change_ticket(&mut self, edit: &TicketEdit) -> Result<Option<String>, SourceError> {
+        let xml = serde_json::to_string(edit).unwrap_or_default();
+        let change = Change { action: ticket::CHANGE_ACTION.to_owned(), xml, ..Change::default() };
+        let mut outcome = Self::change(self, change.clone())?;
+        if ExitCode::from_code(outcome.code) == ExitCode::Indeterminate {
+            // The DC was lost meanwhile. Repeating the change is harmless, and booth does not.
+            outcome = Self::change(self, change)?;
+        }
+        accepted(&outcome).map(|()| Some(outcome.message).filter(|text| !text.is_empty()))
     }
 }
 

@@ -25,6 +25,7 @@ pub mod real_server;
 pub mod safeguard;
 pub mod score;
 pub mod secret;
+pub mod ticket;
 pub mod time;
 pub mod version;
 pub mod view;

@@ -58,4 +58,5 @@ mod secrets;
 mod shared_parts;
 mod simulate;
 mod single_answers;
+mod tickets;
 mod tools;

@@ -1,18 +1,21 @@
 //! `crm_ticket`: queries and changes the tickets of a multi-site cluster.
 
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
-use cib::Element;
-use cib::edit::{Request, Target};
+use cib::{Element, tickets};
 use jiff::Timestamp;
-use model::ExitCode;
+use model::ticket::{
+    EXPIRES, GRANTED, LAST_GRANTED, STANDBY, TicketAttributes, TicketEdit, VALID_UNTIL,
+};
+use model::{ExitCode, WallTime};
 use status::summary_text;
 
 use client::cib_source::CibSource;
 
 use super::answer::ToolOutput;
-use super::frame;
 use super::options::{Options, Spec, Takes};
+use super::{booth_mode, frame};
 
 const TOOL: &str = "crm_ticket";
 
@@ -45,21 +48,11 @@ const SPECS: [Spec; 26] = [
     (' ', "get-attribute", Takes::Value),
 ];
 
-const COMMANDS: [&str; 13] = [
-    "info",
-    "details",
-    "raw",
-    "query-xml",
-    "constraints",
-    "grant",
-    "revoke",
-    "standby",
-    "activate",
-    "get-attr",
-    "set-attr",
-    "delete-attr",
-    "cleanup",
-];
+const QUERIES: [&str; 7] =
+    ["info", "details", "raw", "query-xml", "constraints", "get-attr", "get-attribute"];
+
+const CHANGES: [&str; 7] =
+    ["grant", "revoke", "standby", "activate", "set-attr", "delete-attr", "cleanup"];
 
 /// Runs `crm_ticket`.
 pub(crate) fn run(arguments: &[String]) -> ExitCode {
@@ -72,18 +65,27 @@ fn fail(code: ExitCode, text: impl std::fmt::Display) -> ToolOutput {
 
 fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     let options = frame::options(TOOL, arguments, &SPECS, USAGE)?;
-    let Some(command) = options.last_of(&COMMANDS) else {
-        return Err(fail(ExitCode::Usage, "Must supply a command"));
-    };
+    let changes = options.last_of(&CHANGES).is_some();
+    let query = options.last_of(&QUERIES);
+    match (query, changes) {
+        (None, false) => return Err(fail(ExitCode::Usage, "Must supply a command")),
+        (Some(query), true) => {
+            return Err(fail(
+                ExitCode::Usage,
+                format!("--{query} cannot be combined with a change"),
+            ));
+        }
+        _ => {}
+    }
     let mut source =
         CibSource::open_named(options.value("xml-file")).map_err(|error| not_connected(&error))?;
     let document = source.query().map_err(|error| not_connected(&error))?;
-    match command {
-        "info" | "details" | "raw" => show(&options, &document, command),
-        "query-xml" => query_xml(&options, &document),
-        "constraints" => constraints(&options, &document),
-        "get-attr" => get(&options, &document),
-        _ => change(&options, &mut source, &document, command),
+    match query {
+        None => change(&options, &mut source, &document),
+        Some("query-xml") => query_xml(&options, &document),
+        Some("constraints") => constraints(&options, &document),
+        Some("get-attr" | "get-attribute") => get(&options, &document),
+        Some(command) => show(&options, &document, command),
     }
 }
 
@@ -91,23 +93,19 @@ fn not_connected(error: &client::cib_source::SourceError) -> ToolOutput {
     fail(error.code(), format!("Could not connect to the CIB: {}", error.chain()))
 }
 
-fn states(document: &Element) -> Vec<&Element> {
-    let tickets = document.at(&["status", "tickets"]);
-    let mut all: Vec<&Element> =
-        tickets.into_iter().flat_map(|all| all.children_named("ticket_state")).collect();
-    all.sort_by_key(|state| state.id());
-    all
+fn no_such_ticket(id: &str) -> ToolOutput {
+    fail(ExitCode::NoSuch, format!("No such ticket '{id}'"))
 }
 
-fn selected<'a>(options: &Options, document: &'a Element) -> Result<Vec<&'a Element>, ToolOutput> {
-    let mut all = states(document);
-    if let Some(id) = options.value("ticket") {
-        all.retain(|state| state.id() == Some(id));
-        if all.is_empty() {
-            return Err(fail(ExitCode::NoSuch, format!("No such ticket '{id}'")));
-        }
-    }
-    Ok(all)
+fn ticket_constraints(document: &Element) -> impl Iterator<Item = &Element> {
+    let all = document.at(&["configuration", "constraints"]).into_iter();
+    all.flat_map(|all| all.children_named("rsc_ticket"))
+}
+
+/// Returns the tickets that have a state or that a constraint names.
+fn ticket_ids(document: &Element) -> BTreeSet<&str> {
+    let needed = ticket_constraints(document).filter_map(|constraint| constraint.get("ticket"));
+    tickets::states(document).filter_map(Element::id).chain(needed).collect()
 }
 
 fn required_ticket(options: &Options) -> Result<&str, ToolOutput> {
@@ -117,40 +115,41 @@ fn required_ticket(options: &Options) -> Result<&str, ToolOutput> {
         .ok_or_else(|| fail(ExitCode::Usage, "Must supply ticket ID with -t"))
 }
 
-fn is_flag_set(state: &Element, key: &str) -> bool {
-    state.get(key).is_some_and(pcs::options::is_true)
-}
-
-/// Formats a ticket attribute's value, showing `last-granted` as a date.
+/// Formats a ticket attribute's value, showing times as dates.
 fn readable(key: &str, value: &str) -> String {
     match value.parse() {
-        Ok(seconds) if key == "last-granted" => format!("'{}'", summary_text::time(seconds)),
+        Ok(seconds) if [LAST_GRANTED, EXPIRES, VALID_UNTIL].contains(&key) => {
+            format!("'{}'", summary_text::time(seconds))
+        }
         _ => value.to_owned(),
     }
 }
 
 fn show(options: &Options, document: &Element, command: &str) -> Result<ToolOutput, ToolOutput> {
+    let mut ids = ticket_ids(document);
+    if let Some(wanted) = options.value("ticket") {
+        ids = BTreeSet::from([ids.take(wanted).ok_or_else(|| no_such_ticket(wanted))?]);
+    }
     let mut text = String::new();
-    for state in selected(options, document)? {
-        let id = state.id().unwrap_or_default();
+    for id in ids {
         if command == "raw" {
             let _infallible = writeln!(text, "{id}");
             continue;
         }
-        let granted = if is_flag_set(state, "granted") { "granted" } else { "revoked" };
-        let standby = if is_flag_set(state, "standby") { "[standby]" } else { "         " };
+        let state = tickets::find(document, id).unwrap_or_default();
+        let granted = if state.is_granted() { "granted" } else { "revoked" };
+        let standby = if state.is_standby() { "[standby]" } else { "         " };
         let mut line = format!("{id}\t{granted} {standby}");
         if command == "details" {
             let all: Vec<String> = state
-                .attributes()
-                .filter(|(key, _)| *key != "id")
+                .iter()
                 .map(|(key, value)| format!("{key}={}", readable(key, value)))
                 .collect();
             if !all.is_empty() {
                 let _infallible = write!(line, " ({})", all.join(", "));
             }
-        } else if let Some(last) = state.get("last-granted") {
-            let _infallible = write!(line, " last-granted={}", readable("last-granted", last));
+        } else if let Some(last) = state.get(LAST_GRANTED) {
+            let _infallible = write!(line, " last-granted={}", readable(LAST_GRANTED, last));
         }
         let _infallible = writeln!(text, "{}", line.trim_end());
     }
@@ -158,23 +157,17 @@ fn show(options: &Options, document: &Element, command: &str) -> Result<ToolOutp
 }
 
 fn query_xml(options: &Options, document: &Element) -> Result<ToolOutput, ToolOutput> {
-    let found = selected(options, document)?;
-    let xml = match (options.value("ticket"), found.first()) {
-        (Some(_), Some(state)) => state.to_xml(),
-        _ => match document.at(&["status", "tickets"]) {
-            Some(tickets) => tickets.to_xml(),
-            None => return Err(fail(ExitCode::NoSuch, "There are no tickets")),
-        },
+    let found = match options.value("ticket") {
+        Some(id) => tickets::states(document).find(|state| state.id() == Some(id)),
+        None => document.at(&["status", "tickets"]),
     };
-    Ok(ToolOutput::text(format!("State XML:\n\n{xml}")))
+    let none = || fail(ExitCode::NoSuch, "Could not query ticket XML: No such device or address");
+    Ok(ToolOutput::text(format!("State XML:\n\n{}", found.ok_or_else(none)?.to_xml())))
 }
 
 fn constraints(options: &Options, document: &Element) -> Result<ToolOutput, ToolOutput> {
     let selected = options.value("ticket");
-    let found: Vec<&Element> = document
-        .at(&["configuration", "constraints"])
-        .into_iter()
-        .flat_map(|all| all.children_named("rsc_ticket"))
+    let found: Vec<&Element> = ticket_constraints(document)
         .filter(|constraint| selected.is_none_or(|id| constraint.get("ticket") == Some(id)))
         .collect();
     let xml = match found.as_slice() {
@@ -198,14 +191,10 @@ fn constraints(options: &Options, document: &Element) -> Result<ToolOutput, Tool
 
 fn get(options: &Options, document: &Element) -> Result<ToolOutput, ToolOutput> {
     let id = required_ticket(options)?;
-    let key = options.value("get-attr").unwrap_or_default();
-    let state = states(document).into_iter().find(|state| state.id() == Some(id));
-    let value = state.and_then(|state| state.get(key)).or(options.value("default"));
-    match value {
-        Some(value) => {
-            let readable = readable(key, value);
-            Ok(ToolOutput::text(format!("{}\n", readable.trim_matches('\''))))
-        }
+    let key = options.value("get-attr").or(options.value("get-attribute")).unwrap_or_default();
+    let state = tickets::states(document).find(|state| state.id() == Some(id));
+    match state.and_then(|state| state.get(key)).or(options.value("default")) {
+        Some(value) => Ok(ToolOutput::text(format!("{value}\n"))),
         None => Err(ToolOutput { code: Some(ExitCode::NoSuch), ..ToolOutput::default() }),
     }
 }
@@ -230,100 +219,105 @@ fn revoke_warning(id: &str) -> String {
     )
 }
 
+/// Collects all changes of the command line into one edit.
+fn edit_of(options: &Options) -> Result<TicketEdit, ToolOutput> {
+    let mut edit = TicketEdit::setting(required_ticket(options)?, &[]);
+    let no_value = |name| fail(ExitCode::Usage, format!("Must supply value with -v for -S {name}"));
+    let no_name =
+        |value| fail(ExitCode::Usage, format!("Must supply attribute name with -S for -v {value}"));
+    // `-S` and `-v` form a pair in either order.
+    let (mut name, mut value) = (None, None);
+    for (option, argument) in options.all() {
+        let argument = argument.unwrap_or_default();
+        match option {
+            "grant" => edit.set.set(GRANTED, "true"),
+            "revoke" => edit.set.set(GRANTED, "false"),
+            "standby" => edit.set.set(STANDBY, "true"),
+            "activate" => edit.set.set(STANDBY, "false"),
+            "delete-attr" => edit.delete.push(argument.to_owned()),
+            "cleanup" => edit.cleanup = true,
+            "set-attr" => name.replace(argument).map_or(Ok(()), |name| Err(no_value(name)))?,
+            "attr-value" => value.replace(argument).map_or(Ok(()), |value| Err(no_name(value)))?,
+            _ => {}
+        }
+        if let Some(pair) = name.zip(value) {
+            edit.set.set(pair.0, pair.1);
+            (name, value) = (None, None);
+        }
+    }
+    match (name, value) {
+        (Some(name), _) => Err(no_value(name)),
+        (_, Some(value)) => Err(no_name(value)),
+        _ if edit.cleanup && !(edit.set.is_empty() && edit.delete.is_empty()) => {
+            Err(fail(ExitCode::Usage, "--cleanup cannot be combined with other changes"))
+        }
+        _ => Ok(edit),
+    }
+}
+
+/// Refuses a grant or revocation without `--force`. booth 1.0 relies on the exit status.
+fn require_force(
+    options: &Options,
+    edit: &TicketEdit,
+    state: Option<&TicketAttributes>,
+) -> Result<(), ToolOutput> {
+    let is_granted = state.is_some_and(TicketAttributes::is_granted);
+    if options.has("force") || !edit.touches(GRANTED) || (edit.cleanup && !is_granted) {
+        return Ok(());
+    }
+    let warning = if edit.grants() { grant_warning } else { revoke_warning };
+    let (out, err) = match edit.cleanup {
+        true => (String::new(), warning(&edit.ticket)),
+        false => (warning(&edit.ticket), format!("{TOOL}: Ticket modification not allowed\n")),
+    };
+    Err(ToolOutput { out, err, code: Some(ExitCode::InsufficientPriv) })
+}
+
 fn change(
     options: &Options,
     source: &mut CibSource,
     document: &Element,
-    command: &str,
 ) -> Result<ToolOutput, ToolOutput> {
-    let id = required_ticket(options)?;
-    if source.is_live() {
-        return Err(fail(
-            ExitCode::UnimplementFeature,
-            "a running cluster of this version keeps no tickets yet; nothing was changed",
-        ));
+    let mut edit = edit_of(options)?;
+    let id = edit.ticket.clone();
+    let state = tickets::find(document, &id);
+    if edit.cleanup && !ticket_ids(document).contains(id.as_str()) {
+        return Err(no_such_ticket(&id));
     }
-    let known = states(document).into_iter().find(|state| state.id() == Some(id));
-    let (key, value) = match command {
-        "grant" => ("granted", Some("true")),
-        "revoke" => ("granted", Some("false")),
-        "standby" => ("standby", Some("true")),
-        "activate" => ("standby", Some("false")),
-        "delete-attr" => (options.value("delete-attr").unwrap_or_default(), None),
-        "set-attr" => {
-            let Some(value) = options.value("attr-value") else {
-                return Err(fail(
-                    ExitCode::Usage,
-                    format!("Must supply attribute value with -v for ticket '{id}'"),
-                ));
-            };
-            (options.value("set-attr").unwrap_or_default(), Some(value))
-        }
-        _ => return cleanup(options, source, known, id),
-    };
-    if key == "granted" && !options.has("force") {
-        let warning = if value.is_some_and(pcs::options::is_true) {
-            grant_warning(id)
-        } else {
-            revoke_warning(id)
-        };
-        return Err(ToolOutput {
-            out: warning,
-            err: format!("{TOOL}: Ticket modification not allowed\n"),
-            code: Some(ExitCode::InsufficientPriv),
-        });
-    }
-    let mut state = known.cloned().unwrap_or_else(|| Element::new("ticket_state").with("id", id));
-    match value {
-        Some(value) => {
-            state.set(key, value);
-            let newly = !known.is_some_and(|known| is_flag_set(known, "granted"));
-            if key == "granted" && pcs::options::is_true(value) && newly {
-                state.set("last-granted", Timestamp::now().as_second().to_string());
-            }
-        }
-        None => {
-            if state.unset(key).is_none() {
-                return Ok(ToolOutput::default());
-            }
-        }
-    }
-    let target = Target::Section("status".to_owned());
-    let request = if known.is_some() {
-        Request::Replace { target, xml: state }
-    } else {
-        let tickets = Element::new("tickets").with_child(state);
-        Request::Modify { target, xml: tickets, allow_create: true }
-    };
-    send(source, &request)?;
-    Ok(ToolOutput::default())
+    require_force(options, &edit, state.as_ref())?;
+    edit.manual = source.is_live() && booth_mode::is_manual(&edit);
+    let now = WallTime(Timestamp::now().as_millisecond());
+    let warning = source.change_ticket(&edit, now).map_err(|error| {
+        fail(error.code(), format!("Could not modify ticket: {}", error.chain()))
+    })?;
+    let remark = source.is_live().then(|| expiry_remark(&edit, state.as_ref(), now)).flatten();
+    Ok(ToolOutput {
+        out: if edit.cleanup { format!("Cleaned up {id}\n") } else { String::new() },
+        err: warning.or(remark).map(|text| format!("{TOOL}: {text}\n")).unwrap_or_default(),
+        code: None,
+    })
 }
 
-fn send(source: &mut CibSource, request: &Request) -> Result<(), ToolOutput> {
-    source
-        .send(request)
-        .map_err(|error| fail(error.code(), format!("Could not modify ticket: {}", error.chain())))
-}
-
-fn cleanup(
-    options: &Options,
-    source: &mut CibSource,
-    known: Option<&Element>,
-    id: &str,
-) -> Result<ToolOutput, ToolOutput> {
-    let Some(state) = known else {
-        return Err(fail(ExitCode::NoSuch, format!("No such ticket '{id}'")));
-    };
-    if is_flag_set(state, "granted") && !options.has("force") {
-        return Err(ToolOutput {
-            err: revoke_warning(id),
-            code: Some(ExitCode::InsufficientPriv),
-            ..ToolOutput::default()
-        });
+/// Returns a warning if a grant in a running cluster lasts longer or shorter than it may seem to.
+fn expiry_remark(
+    edit: &TicketEdit,
+    before: Option<&TicketAttributes>,
+    now: WallTime,
+) -> Option<String> {
+    if !edit.grants() || edit.manual {
+        return None;
     }
-    let xml = Some(Element::new("ticket_state").with("id", id));
-    send(source, &Request::Delete { target: Target::Section("status".to_owned()), xml })?;
-    Ok(ToolOutput::text(format!("Cleaned up {id}\n")))
+    let id = &edit.ticket;
+    if let Some(expires) = edit.set.get(EXPIRES) {
+        let is_past = expires.parse::<i64>().is_ok_and(|end| end <= now.secs());
+        return is_past
+            .then(|| format!("ticket {id} has expired at once: 'expires' is in the past"));
+    }
+    before.filter(|before| !before.is_granted() && before.get(EXPIRES).is_some()).map(|_| {
+        format!(
+            "the former 'expires' of ticket {id} is deleted, so this grant lasts until it is revoked"
+        )
+    })
 }
 
 const USAGE: &str = "\
@@ -347,13 +341,16 @@ Commands:
  -D, --delete-attr=NAME  Delete an attribute
  -C, --cleanup           Forget a ticket
 
-A running cluster keeps no tickets yet: commands that change them work on files (CIB_file) only.
+All changes of one call are applied together. In a running cluster, a grant with the attribute
+'expires' (seconds since 1970) ends at that time unless it is renewed. A revocation needs no quorum.
+A stop of all nodes deletes the states of all tickets.
 
 Options:
  -t, --ticket=ID         The ticket
  -v, --attr-value=VALUE  With -S
  -d, --default=VALUE     With -G: shown where there is none
- -f, --force             Do it in spite of doubts
+ -f, --force             Confirm a grant, a revocation, or the cleanup of a granted ticket
+ -x, --xml-file=FILE     Use this CIB instead of the running cluster
  -h, --help              This text
  -$, --version           Version information
 ";

@@ -133,6 +133,7 @@ impl Entry {
             JournalEvent::Changed { user, .. } | JournalEvent::FencingRequested { user, .. } => {
                 Some(user)
             }
+            JournalEvent::Ticket { user, .. } if !user.is_empty() => Some(user),
             _ => None,
         }
     }

@@ -153,9 +153,6 @@ impl Applier<'_> {
                 let unit = self.is_live.then(|| ConfigWarning::no_systemd(id, agent)).flatten();
                 address.into_iter().chain(unit).collect()
             }
-            Step::CreateConstraint(
-                Constraint::Ticket { .. } | Constraint::Sets { kind: SetKind::Ticket, .. },
-            ) if self.is_live => vec![ConfigWarning::NoTickets],
             _ => Vec::new(),
         }
     }

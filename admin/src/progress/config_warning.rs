@@ -23,12 +23,15 @@ pub enum ConfigWarning {
         node: String,
     },
     AddressConflict(AddressConflict),
+    /// A constraint, a standby or a maintenance mode names an arbitrator.
+    Arbitrator {
+        node: String,
+        setting: String,
+    },
     /// The resource is a systemd unit, and this host does not run systemd.
     NoSystemd {
         resource: String,
     },
-    /// A constraint requires a ticket, but tickets cannot be granted in a running cluster.
-    NoTickets,
 }
 
 impl ConfigWarning {
@@ -64,14 +67,14 @@ impl fmt::Display for ConfigWarning {
                  moves: choose an address that no host has"
             ),
             Self::AddressConflict(conflict) => conflict.fmt(f),
+            Self::Arbitrator { node, setting } => write!(
+                f,
+                "{setting} has no effect on '{node}', which is an arbitrator and never runs resources"
+            ),
             Self::NoSystemd { resource } => write!(
                 f,
                 "systemd does not run on this node, so '{resource}' can only run on others; use an \
                  ocf: or lsb: agent"
-            ),
-            Self::NoTickets => f.write_str(
-                "a running cluster of this version keeps no tickets: what needs one stays stopped \
-                 until the constraint is deleted",
             ),
         }
     }

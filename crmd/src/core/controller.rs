@@ -35,10 +35,14 @@ pub struct Controller {
     /// its resources.
     pub(super) had_quorum: bool,
     pub(super) nodelist: BTreeMap<NodeId, NodeName>,
+    /// The nodes that `corosync.conf` makes arbitrators. See [`Self::is_arbitrator`].
+    pub(super) arbitrators: BTreeSet<NodeId>,
     /// The watchdogs that members have reported. Each resets its host if the host becomes isolated.
     pub(super) watchdogs: BTreeMap<NodeId, Watchdog>,
     pub(super) config: Configuration,
     pub(super) records: Records,
+    /// The `<tickets>` element, if any ticket has a state.
+    pub(super) tickets: Option<Arc<Element>>,
     pub(super) attributes: NodeAttributes,
     pub(super) section: StatusSection,
     pub(super) members: Members,
@@ -67,9 +71,11 @@ impl Controller {
             view: View::default(),
             had_quorum: false,
             nodelist: BTreeMap::new(),
+            arbitrators: BTreeSet::new(),
             watchdogs: BTreeMap::new(),
             config: Configuration::default(),
             records: Records::default(),
+            tickets: None,
             attributes: NodeAttributes::default(),
             section: StatusSection::default(),
             members: Members::default(),
@@ -89,8 +95,11 @@ impl Controller {
     pub fn handle(&mut self, now: Now, event: Event, out: &mut Vec<Effect>) {
         match event {
             Event::Nodelist(nodelist) => self.nodelist = nodelist,
+            // Wait for the node list that belongs to these arbitrators.
+            Event::Arbitrators(nodes) => return self.arbitrators = nodes,
             Event::View(view) => self.view_changed(now, view, out),
             Event::Config(config) => self.config_changed(now, config),
+            Event::Tickets(tickets) => self.tickets_changed(now, tickets),
             Event::NodeRecords(records) => self.records_changed(now, records, out),
             Event::TakeOver { duty, generation, term } => {
                 self.take_over(now, duty, generation, term, out);
@@ -145,6 +154,8 @@ impl Controller {
         self.advance_quarantines(now, out);
         self.repeat_proposals(now, out);
         self.note_added(now, out);
+        self.mark_arbitrators(now, out);
+        self.release_arbitrators(now, out);
         self.request_config_updates(now, out);
         self.ask_for_plan(now, out);
         self.advance_transition(now, out);
@@ -240,6 +251,7 @@ impl Controller {
                 && !self.is_being_fenced(node)
                 && !self.members.is_leaving(node)
                 && !member.is_dismissed()
+                && !self.is_arbitrator(node)
                 && !self.may_start(node)
             {
                 let record = self.records.get(node);
@@ -420,7 +432,14 @@ impl Controller {
             return;
         }
         let options = self.config.options();
-        let has_watchdog = self.watchdogs.contains_key(&self.identity.me);
+        // An arbitrator needs no watchdog, so it judges by those of the other nodes.
+        let has_watchdog = match self.is_arbitrator(self.identity.me) {
+            true => {
+                let property = options.properties.get("have-watchdog");
+                !self.watchdogs.is_empty() || property.is_some_and(|value| model::is_true(value))
+            }
+            false => self.watchdogs.contains_key(&self.identity.me),
+        };
         let properties = [
             ("have-watchdog", if has_watchdog { "true" } else { "false" }),
             ("dc-version", self.identity.version.as_str()),

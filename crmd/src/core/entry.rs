@@ -1,9 +1,11 @@
 //! The entries of the replicated log: configuration changes, records of whether resources may be
-//! running on a node, and the cluster's feature level.
+//! running on a node, changes of tickets, and the cluster's feature level.
 
 use serde::{Deserialize, Serialize};
 
 use model::{AgentSpec, BootId, Incarnation, NodeId, ResourceId, WallTime};
+
+use super::ticket_entry::TicketEntry;
 
 /// An entry of the replicated log, which every member applies.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -15,6 +17,8 @@ pub enum Entry {
     /// A new cluster feature level. It is raised only when the software on all voting nodes
     /// supports it.
     FeatureLevel(u32),
+    /// A change of a ticket. It needs feature level 3.
+    Ticket(TicketEntry),
 }
 
 /// A configuration change, validated on a copy of the CIB before it was proposed.

@@ -86,6 +86,8 @@ pub enum Fault {
 pub enum Event {
     /// The node list was read from `corosync.conf`, at startup or on a reload.
     Nodelist(BTreeMap<NodeId, NodeName>),
+    /// The nodes that `corosync.conf` makes arbitrators. A `Nodelist` must follow.
+    Arbitrators(BTreeSet<NodeId>),
     /// This node has just regained quorum, and the heartbeats of missing nodes may still arrive.
     Listen {
         /// The time until which to wait for the missing nodes.
@@ -95,6 +97,8 @@ pub enum Event {
     View(View),
     /// A configuration was committed. The element is `<cib>` without `<status>`.
     Config(Arc<Element>),
+    /// The states of the tickets have changed. The element is `<tickets>`.
+    Tickets(Option<Arc<Element>>),
     /// All committed node records. A node record is an entry of the replicated log that says
     /// whether resources may be running on a node.
     NodeRecords(BTreeMap<NodeId, NodeRecord>),

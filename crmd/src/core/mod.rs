@@ -4,7 +4,7 @@
 //! [`controller`] is the state machine. It joins nodes ([`members`]), requests plans ([`planning`])
 //! and executes them ([`carrying`]). It also fences nodes ([`fencing`]), readmits fenced nodes that
 //! return without a reboot ([`quarantine`]), records results ([`results`]) and handles shutdowns
-//! ([`leaving`]).
+//! ([`leaving`]). It keeps resources away from [`arbitrators`].
 //!
 //! [`state`] and [`in_flight`] hold its data. The [`runner`] walks a plan's [`graph`]. [`status`]
 //! and [`history`] write the status section. [`waiting`] and [`journal`] produce reports for users.
@@ -12,6 +12,7 @@
 
 #![warn(clippy::wildcard_enum_match_arm)]
 
+mod arbitrators;
 pub mod attributes;
 mod carrying;
 pub mod controller;
@@ -40,6 +41,8 @@ pub mod task;
 pub(crate) mod testing;
 #[cfg(test)]
 mod tests;
+pub mod ticket_entry;
+mod tickets;
 mod unresponsive;
 pub mod waiting;
 

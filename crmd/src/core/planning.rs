@@ -98,7 +98,7 @@ impl Controller {
 
     fn may_plan(&self, at: Monotonic) -> bool {
         self.config.document().is_some()
-            && self.members.all_answered()
+            && self.members.unanswered().all(|node| self.is_arbitrator(node))
             && !self.must_finish_first()
             && self.first_plan_at().is_none_or(|until| at >= until)
     }
@@ -135,6 +135,7 @@ impl Controller {
         self.name_members(&mut document);
         self.name_removed(&mut document);
         document.push(self.status_for_planning());
+        self.add_tickets(&mut document);
         document.set("have-quorum", if self.view.quorate { "1" } else { "0" });
         document.set("dc-uuid", self.identity.me.to_string());
         if self.had_quorum && !self.view.quorate {

@@ -85,7 +85,8 @@ impl Controller {
         }
         let options = self.config.options();
         let stops_resources = match options.no_quorum_policy.as_str() {
-            "ignore" | "freeze" => false,
+            "ignore" => false,
+            "freeze" => self.has_lost_ticket(),
             "fence" | "suicide" => !(options.fencing && self.had_quorum),
             _ => true,
         };

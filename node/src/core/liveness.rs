@@ -152,13 +152,15 @@ impl NodeCore {
         let has_failed =
             self.pings.has_executor_failed() && Safeguard::ExecutorDeadline.is_enabled();
         let code = if has_failed { ExitCode::Unavailable } else { ExitCode::Ok };
-        let outcome = Outcome { code, ..Outcome::done() };
+        let xml = serde_json::to_string(&self.own_report()).unwrap_or_default();
+        let outcome = Outcome { code, xml, ..Outcome::done() };
         self.send_response(from, PING_ID, outcome, out);
     }
 
     /// Handles another member's response to a ping.
     pub(super) fn handle_ping_response(&mut self, now: Now, from: NodeId, outcome: &Outcome) {
         self.pings.peer_responded(from);
+        self.peer_reports.note(from, outcome);
         if outcome.code == ExitCode::Unavailable {
             self.report_fault(now, from, Fault::Executor);
         }

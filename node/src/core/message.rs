@@ -10,6 +10,7 @@ use model::{ExecutorCommand, ExecutorReport, ExitCode, NodeId, ResourceId};
 
 use super::decisions::{Decision, Subject};
 use super::journal::JournalMessage;
+use super::tickets::LeaseReport;
 
 /// A message between the nodes of a two-node cluster without fencing, after a split has healed.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
@@ -58,6 +59,8 @@ pub enum PeerMessage {
     Journal(JournalMessage),
     /// The standby and maintenance settings that an operator made without quorum.
     Decisions(Vec<Decision>),
+    /// The leases of tickets that are new or have ended, or all leases for a new member.
+    TicketLeases(Vec<LeaseReport>),
 }
 
 /// The request ID of all pings.
@@ -102,7 +105,7 @@ pub enum Ask {
 pub struct Change {
     pub caller: Caller,
     /// The operation: `create`, `modify`, `replace`, `delete`, `delete-all`, `upgrade`, `erase`,
-    /// `bump` or `patch`.
+    /// `bump`, `patch` or [`ticket`](model::ticket::CHANGE_ACTION).
     pub action: String,
     /// The element, CIB or patch. It may be empty if the action needs no input.
     pub xml: String,

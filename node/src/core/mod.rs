@@ -11,15 +11,19 @@
 //! - [`leave`] – graceful shutdown.
 //! - [`events`] – the journal.
 //! - [`without_quorum`] – standby and maintenance without quorum.
+//! - [`tickets`] – tickets and their expiry.
+//! - [`feature_level`] – the log entries that all nodes understand.
 //! - [`dc_confirmation`] – a DC after a stall.
 //! - [`leader_check`] – a stopped replicated log.
 //! - [`liveness`] – pings.
+//! - [`arbitrator`] – a node that only votes.
 //! - [`problems`] – the problems and waits that `pcs status` shows.
 //! - [`fencing`] and [`votes`]: fencing and quorum requests.
 
 #![warn(clippy::wildcard_enum_match_arm)]
 
 pub mod alerts;
+mod arbitrator;
 mod changes;
 mod controller_updates;
 mod dc_confirmation;
@@ -28,6 +32,7 @@ mod effects;
 mod events;
 #[cfg(test)]
 mod executor_testing;
+mod feature_level;
 mod fencing;
 pub mod host_facts;
 mod inputs;
@@ -39,17 +44,20 @@ mod liveness;
 pub mod message;
 mod names;
 pub mod node_core;
+mod peer_reports;
 mod problems;
 pub mod sbd_report;
 mod size;
 mod state;
 pub mod store;
 mod store_use;
+mod survivors;
 pub mod take_over;
 #[cfg(test)]
 pub(crate) mod testing;
 #[cfg(test)]
 mod tests;
+pub mod tickets;
 mod tool_requests;
 mod votes;
 mod without_quorum;

@@ -23,12 +23,14 @@ use super::interface::{DocumentParts, Input, Output, Settings};
 use super::journal::Journal;
 use super::message::PeerMessage;
 use super::names::Nodelist;
+use super::peer_reports::PeerReports;
 use super::state::{
     Admitted, AlertedFencings, GoingAlone, KeptAttributes, Leaving, Listening, LogRequests,
     Mandate, OwnExecutor, PendingDecisions, PendingRequests, Pings, Policy, Postponed, Problems,
-    StoppedLog, Withdrawal,
+    SmallQuorum, StoppedLog, Succession, Withdrawal,
 };
 use super::store::Store;
+use super::tickets::Tickets;
 use super::work::Jobs;
 
 /// The state machine of one node daemon.
@@ -54,6 +56,7 @@ pub struct NodeCore {
     pub(super) is_executor_connected: bool,
     pub(super) problems: Problems,
     pub(super) pings: Pings,
+    pub(super) succession: Succession,
     pub(super) withdrawal: Withdrawal,
     pub(super) view: View,
     /// The peers to which this node has a working connection.
@@ -67,11 +70,16 @@ pub struct NodeCore {
     pub(super) postponed: Postponed,
     pub(super) leaving: Leaving,
     pub(super) going_alone: GoingAlone,
+    pub(super) small_quorum: SmallQuorum,
     pub(super) listening: Listening,
     pub(super) admitted: Admitted,
     /// The standby and maintenance changes that were made without quorum and are not in the CIB
     /// yet.
     pub(super) unwritten: PendingDecisions,
+    pub(super) tickets: Tickets,
+    pub(super) peer_reports: PeerReports,
+    /// The earliest time at which this node, as the DC, proposes a higher feature level.
+    pub(super) raise_level_at: model::Monotonic,
     /// The nodes whose existing `cib.xml` was refused as the cluster's initial configuration
     /// because it cannot be used.
     pub(super) offers_refused: BTreeSet<NodeId>,
@@ -124,6 +132,7 @@ impl NodeCore {
         let nodelist = Nodelist {
             names: settings.nodelist.clone(),
             unnamed: std::mem::take(&mut settings.unnamed),
+            arbitrators: settings.arbitrators.clone(),
         };
         settings.nodelist = nodelist.resolved(store.committed());
         let mut core = Self {
@@ -144,6 +153,7 @@ impl NodeCore {
             is_executor_connected: false,
             problems: Problems::default(),
             pings: Pings::default(),
+            succession: Succession::default(),
             withdrawal: Withdrawal::default(),
             view: View::default(),
             links: BTreeSet::new(),
@@ -156,8 +166,12 @@ impl NodeCore {
             leaving: Leaving::default(),
             admitted: Admitted::default(),
             going_alone: GoingAlone::default(),
+            small_quorum: SmallQuorum::default(),
             listening: Listening::new(),
             unwritten: PendingDecisions::default(),
+            tickets: Tickets::default(),
+            peer_reports: PeerReports::default(),
+            raise_level_at: now.monotonic,
             offers_refused: BTreeSet::new(),
             offer_awaited_since: None,
             is_opening: true,
@@ -166,6 +180,7 @@ impl NodeCore {
         };
         core.load_decisions();
         core.queue.extend(effects.into_iter().map(QueuedEffect::Consensus));
+        core.publish_arbitrators(now);
         let nodelist = core.settings.nodelist.clone();
         core.notify_fencer(now, stonithd::core::Event::Nodes(nodelist.clone()));
         core.notify_controller(now, crmd::core::Event::Nodelist(nodelist));
@@ -195,8 +210,10 @@ impl NodeCore {
             self.notify_consensus(now, raft::Event::Tick);
             self.drain_queue(now, out);
         }
+        self.update_tickets(now, out);
         match input {
             Input::View(view) => self.handle_view(now, view, out),
+            Input::SmallestQuorum(size) => self.small_quorum.set_size(size),
             Input::Listen { ms } => self.listening.begin(now.monotonic, ms),
             Input::Token(token_ms) => {
                 self.settings.token_ms = token_ms;
@@ -209,6 +226,8 @@ impl NodeCore {
                     now,
                     raft::Event::DesiredNodes(nodelist.names.keys().copied().collect()),
                 );
+                self.settings.arbitrators.clone_from(&nodelist.arbitrators);
+                self.publish_arbitrators(now);
                 self.nodelist.replace(nodelist);
                 let names = self.nodelist.resolved(self.store.committed());
                 self.settings.nodelist.clone_from(&names);
@@ -279,6 +298,8 @@ impl NodeCore {
                 self.check_leader(now, out);
                 self.check_liveness(now, out);
                 self.write_decisions(now, out);
+                self.raise_feature_level(now);
+                self.watch_for_standstill(now);
                 if !self.is_leaving() {
                     let copy = self.kept_attributes.update(
                         now.monotonic,
@@ -314,7 +335,10 @@ impl NodeCore {
             if self.start_next_queued(now, out) {
                 continue;
             }
+            self.offer_leadership(now);
+            self.update_tickets(now, out);
             self.update_duty(now, out);
+            self.update_dispensable(now);
             self.resume_postponed(now, out);
             self.continue_leaving(now, out);
             if self.queue.is_empty() {
@@ -325,7 +349,7 @@ impl NodeCore {
         if self.going_alone.note_sole_voter(self.consensus.is_sole_voter()) {
             out.push(Output::SoleVoter);
         }
-        self.update_tie_breaker(out);
+        self.publish_log_claim(out);
     }
 
     pub(super) fn notify_consensus(&mut self, now: Now, event: raft::Event) {
@@ -364,7 +388,10 @@ impl NodeCore {
                 self.executor.dc().filter(|dc| self.view.members.contains_key(dc))
             }
             Duty::Member if self.view.quorate => {
-                self.leadership.leader.filter(|leader| self.view.members.contains_key(leader))
+                let stand_in = || self.ticket_stand_in().filter(|node| *node != self.settings.me);
+                let leader = self.leadership.leader.or_else(stand_in);
+                let survivor = self.first_survivor().filter(|node| *node != self.settings.me);
+                survivor.or(leader.filter(|leader| self.view.members.contains_key(leader)))
             }
             Duty::Member => self.view.lowest(),
         }
@@ -386,6 +413,7 @@ impl NodeCore {
         DocumentParts {
             committed: self.configuration(),
             status: Arc::clone(self.controller.status()),
+            tickets: self.tickets.element().cloned(),
             dc: self.dc(),
             quorate: self.view.quorate,
         }

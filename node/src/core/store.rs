@@ -1,5 +1,5 @@
 //! The state machine of the replicated log: the configuration, a record for each node of whether it
-//! may run resources, and the version of the entry format (feature level).
+//! may run resources, the tickets, and the version of the entry format (feature level).
 //!
 //! `committed` is the CIB according to the log. The head is that CIB plus this leader's uncommitted
 //! proposals, so each change is built and validated on the CIB it will be applied to. A node that
@@ -22,8 +22,11 @@ use cib::tree_digest::{TreeDigests, is_tree_digest};
 use crmd::core::entry::{ConfigPatch, Entry, NodeRecord};
 use model::NodeId;
 
-/// The version of the log entry format that this program writes and understands.
-pub const FEATURE_LEVEL: u32 = 2;
+use super::tickets::{TicketTable, TicketTransition};
+
+/// The newest version of the log entry format that this program understands. A log starts at
+/// [`TREE_DIGESTS`], and is raised when all nodes support this version. Version 3 adds tickets.
+pub const FEATURE_LEVEL: u32 = 3;
 
 /// The first version of the log entry format that identifies a CIB by a digest cached per subtree,
 /// which does not get slower as the CIB grows.
@@ -65,6 +68,8 @@ pub enum Applied {
     Node(NodeId),
     /// The version of the log entry format changed.
     Level,
+    /// The state of a ticket changed.
+    Ticket(Box<TicketTransition>),
 }
 
 /// The replicated state that all voters agree on.
@@ -78,6 +83,7 @@ pub struct Store {
     /// This leader's uncommitted proposals, each based on the previous one.
     proposed: VecDeque<Proposed>,
     records: BTreeMap<NodeId, NodeRecord>,
+    tickets: Arc<TicketTable>,
     feature_level: u32,
     /// The previous CIB and the last applied change, kept until `take_change` is called.
     change: Option<(Arc<Element>, Arc<ConfigPatch>)>,
@@ -102,7 +108,13 @@ struct Snapshot {
     #[serde(default)]
     digest: String,
     records: Vec<NodeRecord>,
-    feature_level: u32,
+    /// The feature level if there are no tickets.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    feature_level: Option<u32>,
+    /// The feature level and the tickets, if there are any. A version that would drop the tickets
+    /// then misses `feature_level`, and refuses the snapshot.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    with_tickets: Option<(u32, TicketTable)>,
 }
 
 /// Returns the CIB with which every replicated log starts.
@@ -127,7 +139,7 @@ pub fn empty_document() -> Element {
 
 impl Default for Store {
     fn default() -> Self {
-        Self::of(empty_document(), BTreeMap::new(), FEATURE_LEVEL)
+        Self::of(empty_document(), BTreeMap::new(), TREE_DIGESTS)
     }
 }
 
@@ -135,9 +147,17 @@ impl Store {
     fn of(document: Element, records: BTreeMap<NodeId, NodeRecord>, feature_level: u32) -> Self {
         let (committed, proposed) = (Arc::new(document), VecDeque::new());
         let (digest, digests, bytes) = (String::new(), Arc::default(), 0);
-        let change = None;
-        let mut store =
-            Self { committed, digest, bytes, proposed, records, feature_level, change, digests };
+        let mut store = Self {
+            committed,
+            digest,
+            bytes,
+            proposed,
+            records,
+            tickets: Arc::default(),
+            feature_level,
+            change: None,
+            digests,
+        };
         store.digest = store.digest_of(&Arc::clone(&store.committed));
         store
     }
@@ -195,6 +215,15 @@ impl Store {
 
     pub fn records(&self) -> &BTreeMap<NodeId, NodeRecord> {
         &self.records
+    }
+
+    pub(super) fn tickets(&self) -> &Arc<TicketTable> {
+        &self.tickets
+    }
+
+    /// Returns the version of the entry format that all nodes are known to understand.
+    pub fn feature_level(&self) -> u32 {
+        self.feature_level
     }
 
     /// Discards all uncommitted proposals after a change of leader or term.
@@ -275,6 +304,13 @@ impl Store {
                 self.feature_level = level;
                 Ok(Applied::Level)
             }
+            Entry::Ticket(entry) => {
+                // Always make a new table, because its users notice a change by its address.
+                let mut tickets = TicketTable::clone(&self.tickets);
+                let transition = tickets.apply(entry);
+                self.tickets = Arc::new(tickets);
+                Ok(Applied::Ticket(Box::new(transition)))
+            }
         }
     }
 
@@ -320,11 +356,13 @@ impl Store {
 
     /// Serializes the committed state.
     pub fn snapshot(&self) -> Vec<u8> {
+        let has_tickets = !self.tickets.is_empty();
         let snapshot = Snapshot {
             document: self.committed.to_xml(),
             digest: self.digest.clone(),
             records: self.records.values().cloned().collect(),
-            feature_level: self.feature_level,
+            feature_level: (!has_tickets).then_some(self.feature_level),
+            with_tickets: has_tickets.then(|| (self.feature_level, (*self.tickets).clone())),
         };
         serde_json::to_vec(&snapshot).unwrap_or_default()
     }
@@ -342,7 +380,12 @@ impl Store {
         let snapshot: Snapshot = serde_json::from_slice(data).map_err(|e| unreadable(&e))?;
         let document = cib::parse(&snapshot.document).map_err(|e| unreadable(&e))?;
         let records = snapshot.records.into_iter().map(|record| (record.node, record)).collect();
-        let mut restored = Self::of(document, records, snapshot.feature_level);
+        let (feature_level, tickets) = snapshot
+            .with_tickets
+            .or(snapshot.feature_level.map(|level| (level, TicketTable::default())))
+            .ok_or_else(|| unreadable(&"the snapshot has no feature level"))?;
+        let mut restored = Self::of(document, records, feature_level);
+        restored.tickets = Arc::new(tickets);
         restored.bytes = snapshot.document.len();
         if !snapshot.digest.is_empty() {
             let document = Arc::clone(&restored.committed);

@@ -16,6 +16,7 @@ use stonithd::core::device::AgentTraits;
 
 use super::executor_testing::Executor;
 use super::message::{Action, Caller, Change, Outcome, PeerMessage, ToolId, ToolRequest};
+use super::tickets::{SavedTickets, TicketFile};
 use super::work::Job;
 use super::{Input, NodeCore, Output, Settings};
 
@@ -53,7 +54,8 @@ pub(super) struct Host {
     pub(super) heartbeats_suspended: bool,
     /// `true` if the daemon has emitted `Output::SoleVoter`.
     pub(super) is_sole_voter: bool,
-    pub(super) holds_tie_breaker: bool,
+    /// The last `Output::LogChanged`.
+    pub(super) log_claim: Option<Box<membership::core::log_claim::LogClaim>>,
     /// `true` if the daemon has emitted `Output::Leave`.
     pub(super) left: bool,
     /// `true` if the node left gracefully.
@@ -64,6 +66,10 @@ pub(super) struct Host {
     /// The standby and maintenance changes made without quorum, as the daemon saved them.
     decisions: String,
     attributes: String,
+    /// The saved ticket state, and the time at which its leases were saved.
+    tickets: (SavedTickets, u64),
+    /// The error of this host's wall clock in milliseconds.
+    pub(super) clock_error_ms: i64,
     /// `true` if all disk writes fail.
     pub(super) disk_is_full: bool,
     /// If set, writes do not finish, and their sequence numbers are collected here.
@@ -78,6 +84,8 @@ pub(crate) struct Cluster {
     pub(super) now: u64,
     pub(super) hosts: BTreeMap<NodeId, Host>,
     names: BTreeMap<NodeId, NodeName>,
+    /// The nodes that are arbitrators for each daemon that starts.
+    pub(super) arbitrators: BTreeSet<NodeId>,
     messages: VecDeque<(NodeId, NodeId, PeerMessage)>,
     /// The local inputs to deliver after the current input, each with its node and the number of
     /// the daemon run that it is for.
@@ -158,13 +166,15 @@ impl Cluster {
             port_is_closed: false,
             heartbeats_suspended: false,
             is_sole_voter: false,
-            holds_tie_breaker: false,
+            log_claim: None,
             left: false,
             left_in_order: false,
             warnings: Vec::new(),
             stalled: false,
             decisions: String::new(),
             attributes: String::new(),
+            tickets: Default::default(),
+            clock_error_ms: 0,
             disk_is_full: false,
             pending_writes: None,
             documents: 0,
@@ -179,6 +189,7 @@ impl Cluster {
             job_ms: 1,
             held: BTreeSet::new(),
             left_with: BTreeMap::new(),
+            arbitrators: BTreeSet::new(),
             attributes_to_lose: 0,
             replies: BTreeMap::new(),
             tools: 0,
@@ -228,6 +239,7 @@ impl Cluster {
     pub(crate) fn start(&mut self, id: NodeId, marked: bool) {
         self.messages.retain(|(from, to, _)| *from != id && *to != id);
         let (now, nodelist, may_go_alone) = (self.clocks(), self.names.clone(), self.may_go_alone);
+        let arbitrators = self.arbitrators.clone();
         let host = self.host(id);
         host.incarnation = (host.incarnation + 1).max(now.monotonic.0 + 1);
         let settings = Settings {
@@ -236,6 +248,7 @@ impl Cluster {
             incarnation: Incarnation(host.incarnation),
             nodelist,
             unnamed: BTreeMap::new(),
+            arbitrators,
             cluster_name: "story".to_owned(),
             uuid: format!("{:08x}-0000-4000-8000-{:012x}", id.0, host.incarnation),
             version: "story".to_owned(),
@@ -250,11 +263,14 @@ impl Cluster {
             at_once_bytes: crate::core::work::AT_ONCE_BYTES,
         };
         let mut out = Vec::new();
-        let core = NodeCore::open(settings, host.disk.clone(), now, &mut out);
+        let mut core = NodeCore::open(settings, host.disk.clone(), now, &mut out);
+        let (saved, saved_at) = host.tickets.clone();
+        let age_ms = now.monotonic.0 - saved_at;
+        core.restore_tickets(now, &SavedTickets { age_ms, ..saved }, &mut out);
         host.core = Some(core);
         host.left = false;
         host.is_sole_voter = false;
-        host.holds_tie_breaker = false;
+        host.log_claim = None;
         host.executor.quorate = false;
         self.carry_out(id, out);
         self.input(id, Input::ExecutorUp);
@@ -411,6 +427,7 @@ impl Cluster {
         let now = self.clocks();
         while let Some((id, incarnation, input)) = self.own.pop_front() {
             let host = self.host(id);
+            let now = Now { wall: WallTime(now.wall.0 + host.clock_error_ms), ..now };
             let Some(core) = host.core.as_mut().filter(|_| host.incarnation == incarnation) else {
                 continue;
             };
@@ -452,6 +469,7 @@ impl Cluster {
         for id in &gone {
             self.left_with.insert(*id, self.core(*id).consensus().voters().len());
             self.kill_daemon(*id);
+            self.host(*id).tickets.0.leases.clear();
         }
         let rest: Vec<NodeId> =
             self.hosts.iter().filter(|(_, host)| host.core.is_some()).map(|(id, _)| *id).collect();
@@ -579,6 +597,13 @@ impl Cluster {
                     self.host(id).left_in_order = in_order;
                     self.host(id).attributes.clear();
                 }
+                Output::KeepTickets { file: TicketFile::Leases, text } => {
+                    let (saved, saved_at) = &mut self.host(id).tickets;
+                    (saved.leases, *saved_at) = (text, now.monotonic.0);
+                }
+                Output::KeepTickets { file: TicketFile::Revocations, text } => {
+                    self.host(id).tickets.0.revocations = text;
+                }
                 Output::KeepAttributes(text) => self.host(id).attributes = text,
                 Output::KeepDecisions(text) => self.host(id).decisions = text,
                 Output::SaveDocument(_) => self.host(id).documents += 1,
@@ -594,7 +619,7 @@ impl Cluster {
                 | Output::ServesWithoutQuorum(_)
                 | Output::Journal(_)
                 | Output::Event(_) => {}
-                Output::HoldsTieBreaker(holds) => self.host(id).holds_tie_breaker = holds,
+                Output::LogChanged(claim) => self.host(id).log_claim = Some(claim),
                 Output::SoleVoter => self.host(id).is_sole_voter = true,
             }
         }

@@ -29,7 +29,7 @@ impl NodeCore {
         out: &mut Vec<Output>,
     ) {
         match request {
-            ToolRequest::Change(change) => self.route_request(now, id, Ask::Change(change), out),
+            ToolRequest::Change(change) => self.route_change(now, id, change, out),
             ToolRequest::Act { caller: _, action: Action::Leave { all } } => {
                 self.leaving.shutdown_for_tool(now.monotonic, id, all);
             }
@@ -76,7 +76,7 @@ impl NodeCore {
 
     /// Executes a local tool's request if this node is the DC or stands in for it, and otherwise
     /// forwards the request to the DC.
-    fn route_request(&mut self, now: Now, id: ToolId, what: Ask, out: &mut Vec<Output>) {
+    pub(super) fn route_request(&mut self, now: Now, id: ToolId, what: Ask, out: &mut Vec<Output>) {
         if let Ask::Change(change) = &what
             && let Err(outcome) = size::admit_text(&change.xml)
         {
@@ -209,6 +209,9 @@ impl NodeCore {
         if self.duty() != Duty::Dc {
             let outcome = self.no_dc_outcome();
             return self.respond(requester, outcome, out);
+        }
+        if change.action == model::ticket::CHANGE_ACTION {
+            return self.change_ticket(now, requester, &change, from, out);
         }
         let is_allowed = if change.action == take_over::ACTION {
             self.may_take_over(from)

@@ -137,6 +137,8 @@ pub(crate) enum FileWrite {
     View(u64),
     /// A journal event as one line.
     Event(String),
+    /// The revocations of tickets that are not in the replicated log yet.
+    Revocations { path: PathBuf, text: String },
     /// The fencing history.
     Fencings { path: PathBuf, archive: stonithd::core::Archive },
     /// A scheduler input.
@@ -305,6 +307,9 @@ impl Writer {
                 {
                     tracing::error!("cannot write {}: {error}", path.display());
                 }
+            }
+            FileWrite::Revocations { path, text } => {
+                super::ticket_files::write_revocations(&path, &text);
             }
             FileWrite::Fencings { path, archive } => super::fencing_file::write(&path, &archive),
             FileWrite::Event(line) => {

@@ -8,6 +8,7 @@ use cib::Element;
 use cib::move_over::{self, Mark, Phase};
 use crmd::core::attributes::{AttributeChange, Stamp};
 use exec::files::{self, FileOptions};
+use model::ticket::TicketEdit;
 use model::{BootId, NodeId};
 
 use super::disk::DECISIONS;
@@ -54,16 +55,30 @@ pub(super) fn set_log_aside(cib_dir: &Path, mark: Mark, now_secs: i64) -> io::Re
 )]
 pub(super) struct Rebooted;
 
+/// Returns `true` if state was saved for a migration, and resources may still run with it.
+fn has_saved_state((document, mark): &(Element, Mark)) -> bool {
+    matches!(mark.phase, Phase::Prepared | Phase::Leaving) && move_over::is_in_maintenance(document)
+}
+
+/// Returns the edits that recreate the tickets saved during a migration. A host that has rebooted
+/// since cannot tell whether the site has kept running, and returns none.
+pub(super) fn tickets(file: &(Element, Mark), booted_secs: Option<i64>) -> Vec<TicketEdit> {
+    let is_same_boot = booted_secs.is_some_and(|booted| booted <= file.1.time);
+    if has_saved_state(file) && is_same_boot {
+        move_over::saved_tickets(&file.0)
+    } else {
+        Vec::new()
+    }
+}
+
 /// Returns the transient attributes that were saved for this node during a migration from
 /// Pacemaker, if its resources were left running.
 pub(super) fn attributes(
-    (document, mark): &(Element, Mark),
+    file @ (document, mark): &(Element, Mark),
     (node, boot): (NodeId, BootId),
     booted_secs: Option<i64>,
 ) -> Result<Vec<AttributeChange>, Rebooted> {
-    if !matches!(mark.phase, Phase::Prepared | Phase::Leaving)
-        || !move_over::is_in_maintenance(document)
-    {
+    if !has_saved_state(file) {
         return Ok(Vec::new());
     }
     if booted_secs.is_none_or(|booted| booted > mark.time) {
@@ -101,11 +116,9 @@ mod tests {
 
     fn prepared(directory: &Path, time: i64) -> (Element, Mark) {
         let attributes = vec![("pingd".to_owned(), "1000".to_owned())];
-        let saved = move_over::encode(&[SavedNode {
-            id: "2".to_owned(),
-            attributes,
-            ..SavedNode::default()
-        }]);
+        let node = SavedNode { id: "2".to_owned(), attributes, ..SavedNode::default() };
+        let ticket = TicketEdit { manual: true, ..TicketEdit::setting("T", &[("granted", "1")]) };
+        let saved = move_over::encode(&[node], &[ticket]);
         let mut set = Element::new("cluster_property_set");
         let mark = Mark { phase: Phase::Prepared, time }.to_string();
         for (name, value) in
@@ -128,6 +141,18 @@ mod tests {
         };
         assert_eq!((count(2, Some(400)), count(1, Some(400))), (Ok(1), Ok(0)));
         assert_eq!((count(2, Some(501)), count(2, None)), (Err(Rebooted), Err(Rebooted)));
+    }
+
+    #[test]
+    fn saved_tickets_apply_only_to_their_boot_and_never_replace_a_newer_state() {
+        let directory = tempfile::tempdir().unwrap();
+        let file = prepared(directory.path(), 500);
+        let grant = TicketEdit::setting("T", &[("granted", "1")]);
+        assert_eq!(
+            tickets(&file, Some(400)),
+            [TicketEdit { manual: true, only_if_new: true, ..grant }]
+        );
+        assert_eq!(tickets(&file, Some(501)), []);
     }
 
     #[test]

@@ -142,6 +142,7 @@ mod tests {
         DocumentParts {
             committed: Arc::new(document),
             status: Arc::new(Element::new("status")),
+            tickets: None,
             dc: Some(NodeId(1)),
             quorate: true,
         }

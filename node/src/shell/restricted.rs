@@ -54,6 +54,7 @@ fn names(document: &Element) -> BTreeSet<(&str, &str)> {
     let of_status = status.filter_map(|element| match element.name() {
         "node_state" => Some(("node_state", element.get("uname")?)),
         "nvpair" => Some(("nvpair", element.get("name")?)),
+        "ticket_state" => Some(("ticket_state", element.id()?)),
         _ => None,
     });
     let named = document.descendants().filter(|element| NAMED.contains(&element.name()));

@@ -267,6 +267,14 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     // Examine `cib.xml` now, before the committed configuration overwrites it.
     let mut found =
         existing_cib::examine(&paths.cib_dir(), is_written || bootstrap.configuration.is_some());
+    let ticket_files = super::ticket_files::TicketFiles::new(paths);
+    let saved_tickets = ticket_files.read();
+    let moved_tickets = match &marked_file {
+        Some(file) if saved_tickets.leases.is_empty() || pacemakers_mark.is_some() => {
+            move_over::tickets(file, move_over::booted_secs())
+        }
+        Some(_) | None => Vec::new(),
+    };
     // Restore the saved transient attributes, unless they belong to a former cluster. Otherwise use
     // those saved during a migration from Pacemaker, if there are any.
     let kept = fs::read_to_string(&attributes_file).ok();
@@ -291,6 +299,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         incarnation,
         nodelist: nodelist.names,
         unnamed: nodelist.unnamed,
+        arbitrators: nodelist.arbitrators,
         cluster_name: cluster_name(&conf),
         uuid: uuid(random_u64()?, salt),
         version: env!("CARGO_PKG_VERSION").to_owned(),
@@ -308,6 +317,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     let now = clock.now();
     let mut first = Vec::new();
     let mut core = NodeCore::open(settings, recovered.state, now, &mut first);
+    core.restore_tickets(now, &saved_tickets, &mut first);
     match event_files::read(&paths.events_dir(), KEPT_MAX) {
         Ok(events) => core.restore_events(events),
         Err(error) => tracing::warn!("cannot read the saved events: {error}"),
@@ -334,6 +344,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         me: me.id,
         name: me.name.clone(),
         found,
+        tickets: moved_tickets,
         state,
         mark: startup_tasks::mark(paths),
         tools: tool_sender.clone(),
@@ -349,7 +360,14 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     let files = (file_writer.sender, file_writer.write_error);
     let components = Components {
         network: Network::new(me.id, &conf, paths, heartbeats, (peers, peer_inputs)),
-        storage: Storage::new((log, log_done), files, fencing_file, bootstrap, quorum_memory),
+        storage: Storage::new(
+            (log, log_done),
+            files,
+            fencing_file,
+            bootstrap,
+            quorum_memory,
+            ticket_files,
+        ),
         executor,
         planner,
         fence_agents: FenceAgents::new(paths),

@@ -1,6 +1,6 @@
-//! One-time tasks after the daemon starts: offering an existing `cib.xml` to the cluster and
-//! applying `PCMK_node_start_state`. Where necessary, the daemon finishes these tasks before it
-//! connects to the executor.
+//! One-time tasks after the daemon starts: offering an existing `cib.xml` and Pacemaker's tickets
+//! to the cluster, and applying `PCMK_node_start_state`. Where necessary, the daemon finishes these
+//! tasks before it connects to the executor.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -8,12 +8,14 @@ use std::time::Duration;
 use cib::Element;
 use exec::files::{self, FileOptions};
 use exec::pacemaker::StartState;
+use model::ticket::TicketEdit;
 use model::{ExitCode, NodeId, NodeName, Paths};
 use tokio::sync::{mpsc, oneshot};
 
 use crate::core::host_facts::Incident;
 use crate::core::message::{Caller, Change};
 use crate::core::take_over::TIMEOUT_MS;
+use crate::core::tickets::ticket_change;
 
 use super::existing_cib::{self, ExistingCib};
 use super::publisher::Published;
@@ -25,6 +27,8 @@ pub(super) struct StartupTasks {
     pub(super) me: NodeId,
     pub(super) name: NodeName,
     pub(super) found: ExistingCib,
+    /// The edits that recreate the tickets that the site had before a migration.
+    pub(super) tickets: Vec<TicketEdit>,
     pub(super) state: StartState,
     /// The marker file that is created once `PCMK_node_start_state` has been applied.
     pub(super) mark: PathBuf,
@@ -75,11 +79,29 @@ impl StartupTasks {
                 offered.await;
             }
         }
+        // Restore the tickets before the probes, after which maintenance mode may end.
+        let mut restored = std::pin::pin!(self.restore_tickets());
+        if tokio::time::timeout(Duration::from_millis(TIMEOUT_MS), &mut restored).await.is_err() {
+            may_link.take_if(|_| !waits_for_state);
+            restored.await;
+        }
         may_link.take_if(|_| !waits_for_state);
         if is_due {
             self.apply_start_state().await;
         }
         drop(may_link);
+    }
+
+    async fn restore_tickets(&self) {
+        for edit in &self.tickets {
+            let (user, client) = ("root".to_owned(), "move-over".to_owned());
+            let change = ticket_change(Caller { user, client, ..Caller::default() }, edit);
+            let outcome = existing_cib::submit_with_retry(change, &self.tools).await;
+            // Tickets are refused until all nodes have started. The last node then restores them.
+            if let Some(refusal) = outcome.filter(|outcome| outcome.code != ExitCode::Ok) {
+                tracing::info!("ticket {} is not restored here: {}", edit.ticket, refusal.message);
+            }
+        }
     }
 
     async fn apply_start_state(&self) {

@@ -76,6 +76,7 @@ mod tests {
         let mut parts = DocumentParts {
             committed: element("cib"),
             status: element("status"),
+            tickets: None,
             dc: None,
             quorate: false,
         };

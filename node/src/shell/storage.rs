@@ -8,11 +8,13 @@ use tokio::sync::mpsc;
 
 use crate::core::NodeCore;
 use crate::core::host_facts::WriteFailure;
+use crate::core::tickets::TicketFile;
 
 use super::bootstrap::Bootstrap;
 use super::disk::{Batch, FileWrite, LogDone, WriteErrorReceiver};
 use super::fencing_file::FencingFile;
 use super::quorum_memory::QuorumMemory;
+use super::ticket_files::TicketFiles;
 
 /// The queues of the two writer threads, and the small files that the event loop maintains.
 pub(super) struct Storage {
@@ -23,6 +25,7 @@ pub(super) struct Storage {
     fencing_file: FencingFile,
     bootstrap: Bootstrap,
     quorum_memory: QuorumMemory,
+    tickets: TicketFiles,
 }
 
 impl Storage {
@@ -32,8 +35,18 @@ impl Storage {
         fencing_file: FencingFile,
         bootstrap: Bootstrap,
         quorum_memory: QuorumMemory,
+        tickets: TicketFiles,
     ) -> Self {
-        Self { log, log_results, files, write_error, fencing_file, bootstrap, quorum_memory }
+        Self {
+            log,
+            log_results,
+            files,
+            write_error,
+            fencing_file,
+            bootstrap,
+            quorum_memory,
+            tickets,
+        }
     }
 
     /// Waits for the next event of the thread that writes the replicated log.
@@ -82,11 +95,21 @@ impl Storage {
         }
     }
 
-    /// Discards the saved transient attributes and quorum state. They are only meant for a restart
-    /// after a crash.
+    pub(super) fn save_tickets(&self, file: TicketFile, text: String) {
+        match file {
+            TicketFile::Leases => self.tickets.save_leases(&text),
+            TicketFile::Revocations => {
+                self.write(FileWrite::Revocations { path: self.tickets.revocations().into(), text })
+            }
+        }
+    }
+
+    /// Discards the saved transient attributes, leases and quorum state. They are only meant for a
+    /// restart after a crash.
     pub(super) fn discard_restart_state(&self) {
         self.write(FileWrite::Attributes(String::new()));
         self.quorum_memory.note(false);
+        self.tickets.discard_leases();
     }
 
     /// Returns the files and log sinks that cannot be written now.

@@ -427,13 +427,6 @@ fn parse_sets(words: &[String]) -> Cli<(Vec<SetArguments>, Pairs)> {
     Ok((sets, options))
 }
 
-/// Warns that a running cluster cannot grant tickets, so resources that require one are stopped.
-fn warn_of_tickets(context: &mut Context) {
-    if context.is_live() {
-        context.warn(&admin::progress::ConfigWarning::NoTickets.to_string());
-    }
-}
-
 fn run_ticket(context: &mut Context, words: &[String]) -> Cli {
     match words {
         [] => config(context, &[], ConstraintKind::Ticket),
@@ -457,17 +450,13 @@ fn run_ticket(context: &mut Context, words: &[String]) -> Cli {
             let force = context.force();
             context.change(|env| {
                 ticket::add(env, ticket, role.as_deref(), &resource, &options, force)
-            })?;
-            warn_of_tickets(context);
-            Ok(())
+            })
         }
         [command, rest @ ..] if command == "set" => {
             context.supports(&["--force", "-f"])?;
             let (sets, options) = parse_sets(rest)?;
             let force = context.force();
-            context.change(|env| ticket::add_sets(env, &sets, &options, force))?;
-            warn_of_tickets(context);
-            Ok(())
+            context.change(|env| ticket::add_sets(env, &sets, &options, force))
         }
         [command, rest @ ..] if command == "delete" || command == "remove" => {
             context.supports(&["-f"])?;

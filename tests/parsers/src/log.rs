@@ -2,9 +2,11 @@
 //! journal of cluster events.
 
 use crmd::core::entry::{Entry, NodeRecord, RecordState};
+use crmd::core::ticket_entry::{LeaseEnd, LeaseId, TicketEntry};
 use membership::raft::durable;
 use membership::raft::log_store::{frame, replay};
 use membership::raft::record::Record;
+use model::ticket::TicketEdit;
 use model::{BootId, NodeId, WallTime};
 use node::core::store::{self, Store};
 use prost::Message as _;
@@ -71,7 +73,15 @@ fn entries() -> Vec<Vec<u8>> {
     let change = Store::default().propose(xml::document(), "root", "n1/pcs", WallTime(0));
     let change = change.ok().flatten().expect("the seed changes the empty configuration");
     let record = NodeRecord::new(NodeId(1), BootId(7), RecordState::Condemned);
-    [Entry::Config(change), Entry::Node(record), Entry::FeatureLevel(1)]
+    let ticket = TicketEntry {
+        ended: Some((LeaseId(1), LeaseEnd::Expired)),
+        edit: TicketEdit::setting("T", &[("granted", "true"), ("expires", "9")]),
+        lease: LeaseId(2),
+        author: "root".to_owned(),
+        client: "n1/crm_ticket".to_owned(),
+        time: WallTime(0),
+    };
+    [Entry::Config(change), Entry::Node(record), Entry::FeatureLevel(1), Entry::Ticket(ticket)]
         .iter()
         .map(store::encode)
         .collect()

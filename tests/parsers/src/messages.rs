@@ -50,6 +50,11 @@ pub const MESSAGES: Target = Target {
             seeds: || texts(&[DECISIONS]),
         },
         Parser {
+            name: "ticket-leases",
+            run: |json| read(Kind::TicketLeases(json.to_vec())),
+            seeds: || texts(&[TICKET_LEASES]),
+        },
+        Parser {
             name: "attribute-request",
             run: read_attribute_request,
             seeds: attribute_requests,
@@ -71,6 +76,9 @@ pub const MESSAGES: Target = Target {
         },
     ],
 };
+
+const TICKET_LEASES: &str = r#"[{"id":7,"ticket":"T","remaining_ms":600000,"end":null},
+    {"id":8,"ticket":"T","remaining_ms":null,"end":{"Revoked":{"ticket":"T","set":[["granted","false"]]}}}]"#;
 
 const ATTRIBUTES: &str = r#"[{"node":1,"boot":"7","set":"s","name":"ping","value":"1",
     "dampening_ms":5,"private":false,"stamp":{"time":1,"author":1}}]"#;

@@ -25,6 +25,7 @@ impl NodeCore {
         let mut all = Vec::from_iter(self.log_stopped().map(|why| self.log_stopped_problem(why)));
         all.extend(facts.write_failures.iter().map(|failure| write_problem(&me, failure)));
         all.extend(self.executor_problem(&me));
+        all.extend(self.pending_arbitrator(&me));
         all.into_iter().map(Condition::from).collect()
     }
 
@@ -36,12 +37,30 @@ impl NodeCore {
         all.extend(self.why_not_alone().map(cannot_continue));
         all.extend(self.unwritten_decisions());
         all.extend(self.refuted_fencings());
+        all.extend(self.expired_tickets());
         all.into_iter().map(Condition::from).collect()
     }
 
     pub(in crate::core) fn log_stopped_problem(&self, reason: &str) -> Problem {
         let message = format!("this node takes no part in the log any more: {reason}");
         critical(node_warning(ProblemKind::LogStopped, &self.name_of(self.settings.me), message))
+    }
+
+    /// Returns a problem if corosync.conf makes this node an arbitrator while it may run resources.
+    fn pending_arbitrator(&self, me: &str) -> Option<Problem> {
+        let is_pending = self.settings.arbitrators.contains(&self.settings.me)
+            && self
+                .store
+                .records()
+                .get(&self.settings.me)
+                .is_some_and(|record| record.may_run() && record.boot == self.settings.boot);
+        is_pending.then(|| {
+            let message = "corosync.conf makes this node an arbitrator, but it stays an ordinary \
+                           node until its resources have been stopped";
+            let advice = "Stop the cluster on it, then start it again";
+            node_warning(ProblemKind::SettingIgnored, me, message)
+                .with_remedy(Remedy::run(advice, ["pcs", "cluster", "stop", me]))
+        })
     }
 
     fn executor_problem(&self, me: &str) -> Option<Problem> {

@@ -1,0 +1,39 @@
+//! The facts about itself that a node sends with each response to a ping.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use model::NodeId;
+
+use super::message::Outcome;
+
+/// One node's facts. An earlier version sends none, which reads as the default.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct PeerReport {
+    /// The newest feature level of the log that the node understands.
+    pub(super) level: u32,
+    /// `true` if the node is not the DC and follows no leader of the log.
+    pub(super) is_leaderless: bool,
+    /// `true` if the node takes part in the log.
+    pub(super) has_log: bool,
+    /// `true` if the node knows of the end of a grant that is not in its log.
+    pub(super) has_unlogged_loss: bool,
+}
+
+/// The last report of each other node.
+#[derive(Debug, Default)]
+pub(super) struct PeerReports(BTreeMap<NodeId, PeerReport>);
+
+impl PeerReports {
+    /// Records the report in a response to a ping.
+    pub(super) fn note(&mut self, from: NodeId, response: &Outcome) {
+        self.0.insert(from, serde_json::from_str(&response.xml).unwrap_or_default());
+    }
+
+    /// Returns a node's last report, or `None` if the node has never responded to this daemon.
+    pub(super) fn get(&self, node: NodeId) -> Option<PeerReport> {
+        self.0.get(&node).copied()
+    }
+}

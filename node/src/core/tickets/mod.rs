@@ -1,0 +1,35 @@
+//! Tickets in a running cluster.
+//!
+//! The state of a ticket has two parts:
+//!
+//! - Its attributes are in the replicated log ([`table`]), outside the configuration.
+//! - Its *lease* ([`leases`]) is outside the log. The nodes pass leases to each other, and each node
+//!   times them with its own monotonic clock.
+//!
+//! A record in the log counts only as long as its lease does. That covers the cases in which the
+//! log cannot help:
+//!
+//! - Every node sees by itself that a lease has expired, even without quorum. A wall clock is read
+//!   only once, on the node that takes the request, which is also the clock that booth has used.
+//! - A revocation ends the leases of the ticket at once, and needs no quorum.
+//! - A node that leaves or reboots forgets its leases and learns them again from the others. After
+//!   a stop of all nodes, no lease is left, so replaying the log grants nothing.
+//!
+//! The DC writes the end of a lease to the log as soon as it can. [`requests`] handles changes, and
+//! [`upkeep`] does everything that follows from time and from other nodes. [`stand_in`] covers a
+//! partition that has quorum but no DC.
+
+mod leases;
+mod requests;
+mod stand_in;
+mod state;
+mod table;
+#[cfg(test)]
+mod tests;
+mod upkeep;
+
+pub use leases::LeaseReport;
+pub use requests::ticket_change;
+pub(super) use state::Tickets;
+pub use state::{SAVED_LEASES_MAX_AGE_MS, SavedTickets, TicketFile};
+pub(super) use table::{TicketTable, TicketTransition};

@@ -1,0 +1,247 @@
+//! Handles a tool's change of a ticket: first on the tool's node, then on the DC.
+
+use serde::{Deserialize, Serialize};
+
+use cib::Element;
+use cib::acl::{self, Permissions};
+use crmd::core::Now;
+use crmd::core::interface::Duty;
+use crmd::core::ticket_entry::{LeaseId, TicketEntry};
+use model::ticket::{CHANGE_ACTION, EXPIRES, GRANTED, TicketEdit};
+use model::{ExitCode, NodeId, WallTime};
+
+use super::leases::LeaseReport;
+use super::table::differences;
+use crate::core::interface::Output;
+use crate::core::message::{Ask, Caller, Change, Outcome, Requester, ToolId};
+use crate::core::node_core::NodeCore;
+use crate::core::state::Pending;
+
+/// The maximum size of one change of a ticket, as JSON.
+const EDIT_BYTES_MAX: usize = 64 << 10;
+
+/// The content of a ticket change that a node passes to the DC.
+#[derive(Serialize, Deserialize)]
+struct Prepared {
+    edit: TicketEdit,
+    lease: LeaseId,
+}
+
+/// Returns the request with which a tool changes a ticket.
+pub fn ticket_change(caller: Caller, edit: &TicketEdit) -> Change {
+    let xml = serde_json::to_string(edit).unwrap_or_default();
+    Change { caller, action: CHANGE_ACTION.to_owned(), xml, ..Change::default() }
+}
+
+fn parse<T: serde::de::DeserializeOwned>(change: &Change) -> Result<T, Outcome> {
+    serde_json::from_str(&change.xml).map_err(|error| {
+        Outcome::refused(ExitCode::DataErr, format!("this is no change of a ticket: {error}"))
+    })
+}
+
+/// Returns `true` if a change of the CIB is aimed at the states of tickets.
+fn edits_ticket_states(change: &Change) -> bool {
+    let is_named = |name: &str| matches!(name, "tickets" | "ticket_state");
+    let has_states = |xml: Element| {
+        is_named(xml.name()) || (xml.name() == "status" && xml.child("tickets").is_some())
+    };
+    let mut steps = change.xpath.split('/').filter_map(|step| step.split('[').next());
+    is_named(&change.section)
+        || steps.any(is_named)
+        || (change.xml.len() <= EDIT_BYTES_MAX
+            && (change.xml.contains("<tickets") || change.xml.contains("<ticket_state"))
+            && cib::parse(&change.xml).is_ok_and(has_states))
+}
+
+/// Returns the milliseconds from `now` until the time in an `expires` attribute.
+fn remaining_ms(expires: &str, now: WallTime) -> u64 {
+    let end = WallTime::from_secs(expires.parse().unwrap_or(0));
+    u64::try_from(end.0.saturating_sub(now.0)).unwrap_or(0)
+}
+
+impl NodeCore {
+    /// Handles a local tool's change request, which may be one for a ticket.
+    pub(in crate::core) fn route_change(
+        &mut self,
+        now: Now,
+        id: ToolId,
+        change: Change,
+        out: &mut Vec<Output>,
+    ) {
+        let change = if change.action == CHANGE_ACTION {
+            self.prepare_ticket_change(now, change, out)
+        } else if edits_ticket_states(&change) {
+            let text = "the states of tickets in a running cluster can only be changed with \
+                        crm_ticket; nothing was done";
+            Err(Outcome::refused(ExitCode::UnimplementFeature, text))
+        } else {
+            Ok(change)
+        };
+        match change {
+            Ok(change) => self.route_request(now, id, Ask::Change(change), out),
+            Err(outcome) => out.push(Output::Reply { id, outcome }),
+        }
+    }
+
+    /// Does the part of a ticket change that needs no DC, and returns the request for the DC.
+    ///
+    /// # Errors
+    /// Returns the response if the request ends on this node. It is a success for a revocation that
+    /// cannot be written to the log now.
+    fn prepare_ticket_change(
+        &mut self,
+        now: Now,
+        change: Change,
+        out: &mut Vec<Output>,
+    ) -> Result<Change, Outcome> {
+        if change.xml.len() > EDIT_BYTES_MAX {
+            let text = format!("a change of a ticket is limited to {EDIT_BYTES_MAX} bytes");
+            return Err(Outcome::refused(ExitCode::DataErr, text));
+        }
+        let mut edit: TicketEdit = parse(&change)?;
+        edit.validate().map_err(|error| Outcome::refused(ExitCode::Usage, error.to_string()))?;
+        self.check_ticket_access(now, &change.caller, &edit)?;
+        if self.store.tickets().is_empty() {
+            self.require_current_level("tickets")?;
+        }
+        if edit.revokes() && !edit.only_if_new {
+            self.revoke(now, &change.caller, &edit, out);
+            if !self.is_log_writable() {
+                return Err(self.unlogged_revocation(&edit));
+            }
+        }
+        if self.duty() == Duty::Coordinator || self.dc().is_none() {
+            return Err(self.no_dc_outcome());
+        }
+        let remaining_ms = self.lease_time(now, &mut edit);
+        let lease = self.tickets.new_lease_id(self.settings.salt);
+        let ticket = edit.ticket.clone();
+        self.merge_leases(
+            now,
+            vec![LeaseReport { id: lease, ticket, remaining_ms, end: None }],
+            out,
+        );
+        let xml = serde_json::to_string(&Prepared { edit, lease }).unwrap_or_default();
+        Ok(Change { xml, ..change })
+    }
+
+    /// Checks that the access lists let the caller write the state of the ticket.
+    fn check_ticket_access(
+        &self,
+        now: Now,
+        caller: &Caller,
+        edit: &TicketEdit,
+    ) -> Result<(), Outcome> {
+        if acl::is_exempt(&caller.user) || !acl::enabled(self.store.committed()) {
+            return Ok(());
+        }
+        // Check a change that is sure to alter the element. The real one may only alter the lease.
+        let marker = TicketEdit::setting(&edit.ticket, &[(model::ticket::EXPIRED, "checked")]);
+        let mut before = self.document();
+        before.child_or_insert("status").child_or_insert("tickets");
+        let mut after = before.clone();
+        cib::tickets::apply(&mut after, &marker, now.wall);
+        Permissions::of(&before, &caller.user, &caller.groups).check(&before, &after).map_err(|_| {
+            let (user, ticket) = (&caller.user, &edit.ticket);
+            let text = format!(
+                "the access lists do not let user `{user}` change ticket {ticket}; ask for a role \
+                 that may write /cib/status/tickets (pcs acl)"
+            );
+            Outcome::refused(ExitCode::InsufficientPriv, text)
+        })
+    }
+
+    /// Ends the leases of a ticket on all members, without waiting for the log.
+    fn revoke(&mut self, now: Now, caller: &Caller, edit: &TicketEdit, out: &mut Vec<Output>) {
+        let before = self.tickets.state_of(self.store.tickets(), &edit.ticket, now.monotonic);
+        if let Some(before) = before.filter(|before| before.is_granted()) {
+            let client = format!("{}/{}", self.name_of(self.settings.me), caller.client);
+            for event in differences(Some(&before), edit.apply(Some(&before), now.wall).as_ref()) {
+                self.record_ticket_event(now, &edit.ticket, event, (&caller.user, &client), out);
+            }
+        }
+        let revocations = self.tickets.leases().revocations(now.monotonic, edit);
+        self.merge_leases(now, revocations, out);
+    }
+
+    fn unlogged_revocation(&self, edit: &TicketEdit) -> Outcome {
+        let here: Vec<String> = self.view.members.keys().map(|node| self.name_of(*node)).collect();
+        let cause =
+            if self.view.quorate { "The log cannot be written" } else { "There is no quorum" };
+        let message = format!(
+            "{cause}: ticket {} is revoked on {}. The other nodes follow when they are reached",
+            edit.ticket,
+            if here.is_empty() { "this node".to_owned() } else { here.join(", ") }
+        );
+        Outcome { message, ..Outcome::done() }
+    }
+
+    /// Returns the duration of the lease for `edit`, or `None` if the lease never expires.
+    ///
+    /// A new grant without `expires` is the decision of an operator. It lasts until it is revoked,
+    /// so the `expires` of an earlier grant is deleted.
+    fn lease_time(&self, now: Now, edit: &mut TicketEdit) -> Option<u64> {
+        let table = self.store.tickets();
+        let state = self.tickets.state_of(table, &edit.ticket, now.monotonic).unwrap_or_default();
+        let lease = table.get(&edit.ticket).map(|record| record.lease);
+        let deadline = lease.and_then(|lease| self.tickets.leases().deadline(lease));
+        let current = deadline.map(|deadline| deadline.since(now.monotonic));
+        match edit.set.get(EXPIRES) {
+            Some(_) if edit.manual => None,
+            // Repeating a time cannot extend the grant, even if the wall clock was set back.
+            Some(expires) if state.get(EXPIRES) == Some(expires) && current.is_some() => current,
+            Some(expires) => Some(remaining_ms(expires, now.wall)),
+            None if edit.touches(EXPIRES) => None,
+            None if state.is_granted() => current,
+            None => {
+                if edit.grants() {
+                    edit.delete.push(EXPIRES.to_owned());
+                }
+                None
+            }
+        }
+    }
+
+    /// Proposes a ticket change to the log. Runs on the DC.
+    pub(in crate::core) fn change_ticket(
+        &mut self,
+        now: Now,
+        requester: Requester,
+        change: &Change,
+        from: NodeId,
+        out: &mut Vec<Output>,
+    ) {
+        match self.ticket_entry(now, change, from) {
+            Ok(entry) => {
+                let (outcome, also, digest) = (Outcome::done(), Vec::new(), String::new());
+                let pending = Pending::Change { requester, outcome, also, digest };
+                self.propose_ticket_entry(now, entry, pending);
+            }
+            Err(outcome) => self.respond(requester, outcome, out),
+        }
+    }
+
+    fn ticket_entry(
+        &self,
+        now: Now,
+        change: &Change,
+        from: NodeId,
+    ) -> Result<TicketEntry, Outcome> {
+        let Prepared { edit, lease } = parse(change)?;
+        let (leases, record) = (self.tickets.leases(), self.store.tickets().get(&edit.ticket));
+        let ended = record.and_then(|one| Some((one.lease, leases.end_of(one, now.monotonic)?)));
+        let is_open = ended.as_ref().is_some_and(|(_, end)| !self.is_certain(now, end));
+        if !leases.knows(lease) || (is_open && !edit.touches(GRANTED)) {
+            let text = "nodes are still joining; nothing was done, try again in a moment";
+            return Err(Outcome::refused(ExitCode::TempFail, text));
+        }
+        Ok(TicketEntry {
+            ended: ended.filter(|_| !is_open),
+            edit,
+            lease,
+            author: change.caller.user.clone(),
+            client: format!("{}/{}", self.name_of(from), change.caller.client),
+            time: now.wall,
+        })
+    }
+}

@@ -1,0 +1,69 @@
+//! Tests `crm_ticket` on a file. The expected output comes from Pacemaker 2.1.5, except where that
+//! version drops a part of the command.
+
+use crate::home::TestDir;
+
+/// Runs `crm_ticket` and returns its output, followed by the exit status if that is not 0.
+fn ticket(home: &TestDir, arguments: &str) -> String {
+    home.tool(&format!("crm_ticket {arguments}"), &[])
+}
+
+#[test]
+fn the_calls_of_booth_work() {
+    let home = TestDir::new();
+    assert!(ticket(&home, "-g -t any-ticket-name").ends_with("exit 4\n"));
+    assert!(ticket(&home, "-t T -q").ends_with("exit 105\n"));
+    assert!(!home.document().contains("ticket"));
+    assert_eq!(
+        ticket(&home, "-t T -g --force -S owner -v-5 -S expires -v1900000000 -S term -v3"),
+        ""
+    );
+    let last = ticket(&home, "-t T -G last-granted --quiet");
+    let state = |granted, owner| {
+        format!(
+            "State XML:\n\n<ticket_state id=\"T\" granted=\"{granted}\" last-granted=\"{}\" \
+             owner=\"{owner}\" expires=\"1900000000\" term=\"3\"/>\n",
+            last.trim().parse::<u64>().unwrap()
+        )
+    };
+    assert_eq!(ticket(&home, "-t T -q"), state(true, -5));
+    assert_eq!(ticket(&home, "-t T -r --force -S owner --attr-value=-1"), "");
+    assert_eq!(ticket(&home, "-t T -q"), state(false, -1));
+}
+
+#[test]
+fn all_changes_of_one_call_are_applied_or_none() {
+    let home = TestDir::new();
+    assert_eq!(ticket(&home, "-t T -s -S a -v 1 -v 2 -S b -S c -v 3"), "");
+    assert_eq!(ticket(&home, "-t T -D a -D b -S b -v 4"), "");
+    assert_eq!(ticket(&home, "-L"), "T\trevoked [standby] (standby=true, b=4, c=3)\n");
+    let before = home.document();
+    for (arguments, error, code) in [
+        ("-a -S d", "Must supply value with -v for -S d", 64),
+        ("-S x -S y -v 1", "Must supply value with -v for -S x", 64),
+        ("-a -v 2", "Must supply attribute name with -S for -v 2", 64),
+        ("-a -S id -v x", "cannot be set", 64),
+        ("-a -S 1<2 -v x", "not a valid attribute name", 64),
+        ("-g -f -S expires -v soon", "must be a number of seconds", 64),
+        ("-a -l", "--info cannot be combined with a change", 64),
+        ("-a -C", "--cleanup cannot be combined", 64),
+        ("-a -S granted -v true", "please specify --force", 4),
+        ("-a -D granted", "please specify --force", 4),
+    ] {
+        let output = ticket(&home, &format!("-t T {arguments}"));
+        assert!(output.contains(error) && output.ends_with(&format!("exit {code}\n")), "{output}");
+        assert_eq!(home.document(), before, "{arguments}");
+    }
+}
+
+#[test]
+fn only_a_granted_ticket_needs_force_to_be_cleaned_up() {
+    let home = TestDir::new();
+    assert!(ticket(&home, "-t T -C").ends_with("No such ticket 'T'\nexit 105\n"));
+    assert_eq!(ticket(&home, "-t T -g -f") + &ticket(&home, "-t U -s"), "");
+    assert!(ticket(&home, "-t T -C").ends_with("exit 4\n"));
+    assert_eq!(ticket(&home, "-t U -C"), "Cleaned up U\n");
+    assert_eq!(ticket(&home, "-w"), "T\n");
+    assert_eq!(ticket(&home, "-t T -C -f"), "Cleaned up T\n");
+    assert_eq!(ticket(&home, "-w"), "");
+}
